@@ -51,7 +51,7 @@ export function jsonBody(value: object): Buffer {
 }
 
 /** Returns a reader of a JSON response body. */
-export function bodyOf<Result>(schema: z.ZodType<Result>): (response: Command) => Result {
+export function bodyOf<Result>(schema: z.ZodType<Result>): (response: Pick<Command, 'body'>) => Result {
   return (response) => {
     const parsed = schema.safeParse(parseFastjson(response.body));
     if (parsed.success) return parsed.data;

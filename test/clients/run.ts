@@ -44,8 +44,8 @@ const { namesrv } = values;
 const chosen = positionals.flatMap((argument) => families[argument] ?? [argument]);
 const cases = chosen.filter((argument) => allCases.has(argument));
 const named = chosen.filter((argument) => clientNames.includes(argument));
-const available = namesrv === undefined ? clientNames : [...classicNames, 'migrate'];
-const wanted = named.length > 0 ? named : available.filter((name) => name !== 'migrate');
+const available = namesrv === undefined ? clientNames : classicNames;
+const wanted = named.length > 0 ? named : available;
 const topics = { normal: 'NORMAL', fifo: 'FIFO', delay: 'DELAY', transaction: 'TRANSACTION' } as const;
 
 /** The cluster change that each cue triggers when a program prints it. */
@@ -167,7 +167,7 @@ if (!isValid || !wanted.some(hasWork)) {
   );
   for (const [name, client] of Object.entries(clients))
     print(`  ${name}: ${(client.cases ?? caseNames).join(' ')}`);
-  print('  migrate: runs only if named; migrates from a RocketMQ that it starts, or from --namesrv');
+  print('  migrate: migrates from a RocketMQ that it starts');
   print('  mosquitto-broker: compares MQTT behavior with a Mosquitto that it starts');
   print('  artemis: runs the AMQP and STOMP cases against an ActiveMQ Artemis that it starts');
   process.exit(2);
@@ -199,5 +199,5 @@ if (wanted.includes('mosquitto-broker') && cases.length === 0) {
 const jmsWanted = jmsSelection.filter(([name]) => wanted.includes(name));
 if (jmsWanted.length > 0) good = (await jmsTour('flotilla', jmsWanted)) && good;
 if (hasWork('artemis')) good = (await jmsTour('artemis', jmsSelection)) && good;
-if (wanted.includes('migrate')) await migrationTour(namesrv);
+if (wanted.includes('migrate') && cases.length === 0) await migrationTour();
 process.exitCode = good ? 0 : 1;

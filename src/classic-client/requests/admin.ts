@@ -150,6 +150,18 @@ export function listGroupsOfTopic(topic: string): ClassicRequest<string[]> {
   );
 }
 
+export function getRuntimeInfo(): ClassicRequest<Map<string, string>> {
+  const schema = z.object({ table: mapOf(z.string(), z.coerce.string()) });
+  return typedRequest(requestCodes.getBrokerRuntimeInfo, {}, bodyOf(schema.transform((body) => body.table)));
+}
+
+export function getBrokerConfig(): ClassicRequest<Map<string, string>> {
+  return typedRequest(requestCodes.getBrokerConfig, {}, ({ body }) => {
+    const lines = body.toString().matchAll(/^(\w+)=(.*)$/gm);
+    return new Map(Array.from(lines, ([, name = '', value = '']) => [name, value]));
+  });
+}
+
 /** Flattens a table whose keys are queues, and sorts it by topic, broker name and queue id. */
 function offsetTable<Row extends object>(row: z.ZodType<Row>): z.ZodType<(MessageQueue & Row)[]> {
   const queue = z

@@ -9,6 +9,11 @@ function withSource(command: CliCommand): CliCommand {
       collect,
     )
     .option(
+      '--from-cluster <name>',
+      'RocketMQ clusters to migrate, comma-separated or repeated; required only if the NameServers serve several',
+      collect,
+    )
+    .option(
       '--from-credentials <file>',
       'file containing ACCESS_KEY:SECRET_KEY of a RocketMQ administrator (default: no authentication)',
     )
@@ -34,6 +39,11 @@ function withLayout(command: CliCommand): CliCommand {
       '--all',
       "start at the oldest stored message instead of the slowest consumer group's offset",
       false,
+    )
+    .option(
+      '--ordered <topic>',
+      'other topics that must accept FIFO messages, besides those that are detected, comma-separated or repeated',
+      collect,
     )
     .option(
       '--groups <names>',
@@ -103,12 +113,31 @@ export function addMigrateCommands(program: CliCommand): void {
     .addOption(
       durationOption(
         '--for <duration>',
-        'how long to run; choose the longest delay in use (default: until stopped)',
+        'maximum time to run; fails if messages are still pending then (default: until stopped)',
       ),
     )
+    .option(
+      '--until-empty',
+      'stop when RocketMQ holds no delayed messages, retries or open transactions',
+      false,
+    )
     .examples(
-      'flotilla migrate follow --from rocketmq:9876 --for 2h',
+      'flotilla migrate follow --from rocketmq:9876 --until-empty',
       'flotilla migrate follow --from rocketmq:9876 --topic orders',
     )
     .runs(async () => (await import('./follow.ts')).follow);
+  withSource(migrate.command('verify'))
+    .description('compare every message and offset, and report whether RocketMQ can be shut down (read-only)')
+    .option('--placeholders', 'accept a placeholder for each message that cannot be copied', false)
+    .option('--ignore-expired', "accept that Flotilla's retention has deleted migrated messages", false)
+    .option(
+      '--ignore-producer <group>',
+      'producer groups that may stay connected to RocketMQ, comma-separated or repeated',
+      collect,
+    )
+    .examples(
+      'flotilla migrate verify --from rocketmq:9876',
+      'flotilla migrate verify --from rocketmq:9876 --from-cluster DefaultCluster --json',
+    )
+    .runs(async () => (await import('./verify.ts')).verify);
 }

@@ -4,6 +4,7 @@ import { count } from '../shared/table.ts';
 import { sum } from './lists.ts';
 import type { Migration } from './migration.ts';
 import type { TopicPosition } from './positions.ts';
+import { copyRange } from './shift.ts';
 import { queueName } from './source.ts';
 
 /** One value in both clusters. */
@@ -23,6 +24,8 @@ export interface Comparison {
     readonly brokerName: string;
     readonly queueId: number;
     readonly targetId: number;
+    /** The amount by which the queue's offsets are higher in Flotilla. It is already subtracted from `flotilla`. */
+    readonly shift: number;
   })[];
 }
 
@@ -32,18 +35,25 @@ export async function compare(
   topic: string,
   position: TopicPosition,
 ): Promise<Comparison[]> {
+  const { queues: copies } = await admin.describeTopic(topic);
   const row = (
     group: string | undefined,
     here: ReadonlyMap<number, number>,
     messages: number,
   ): Comparison => {
-    const queues = position.queues.map(({ brokerName, queueId, targetId, max, offsets }) => ({
-      brokerName,
-      queueId,
-      targetId,
-      rocketmq: group === undefined ? max : (offsets.get(group) ?? 0),
-      flotilla: here.get(targetId),
-    }));
+    const queues = position.queues.map((queue) => {
+      const { brokerName, queueId, targetId, max, offsets } = queue;
+      const [offset, { shift }] = [here.get(targetId), copyRange(copies, queue)];
+      const rocketmq = group === undefined ? max : (offsets.get(group) ?? 0);
+      return {
+        brokerName,
+        queueId,
+        targetId,
+        shift,
+        rocketmq,
+        flotilla: offset === undefined ? undefined : offset - shift,
+      };
+    });
     return {
       topic,
       group,
@@ -52,17 +62,20 @@ export async function compare(
       queues,
     };
   };
-  const { queues } = await admin.describeTopic(topic);
-  const ends = new Map(queues.map(({ queueId, maxOffset }) => [queueId, maxOffset]));
+  const ends = new Map(copies.map(({ queueId, maxOffset }) => [queueId, maxOffset]));
   const rows = [
     row(
       undefined,
       ends,
-      sum(queues, ({ minOffset, maxOffset }) => maxOffset - minOffset),
+      sum(copies, ({ minOffset, maxOffset }) => maxOffset - minOffset),
     ),
   ];
   for (const group of position.groups) {
-    const own = (await admin.describeGroup(group)).queues.filter((queue) => queue.topic === topic);
+    const status = await admin.describeGroup(group).catch((error: unknown) => {
+      if (FlotillaError.is(error, 'GROUP_NOT_FOUND')) return undefined;
+      throw error;
+    });
+    const own = status?.queues.filter((queue) => queue.topic === topic) ?? [];
     const offsets = new Map(own.map(({ queueId, committedOffset }) => [queueId, committedOffset]));
     rows.push(
       row(

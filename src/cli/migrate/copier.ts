@@ -1,14 +1,15 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { several } from '../shared/table.ts';
+import { count, several } from '../shared/table.ts';
 import { inParallel, sum } from './lists.ts';
 import type { Meter } from './meter.ts';
 import type { Migration } from './migration.ts';
 import { positionOf, startOf, type QueuePosition, type TopicPosition } from './positions.ts';
 import { idAt, readBatches } from './read-queue.ts';
+import { copyRange, shiftStep, type CopyRange } from './shift.ts';
 import { queueName, type Range } from './source.ts';
 import type { MovingQueue, MovingTopic } from './survey.ts';
 
-type Job = MovingQueue & Range & { readonly end: number };
+type Job = MovingQueue & Range & { readonly here: CopyRange };
 
 /**
  * Copies messages into closed topics at their RocketMQ offsets. The end of each Flotilla queue is the only record of progress,
@@ -29,21 +30,32 @@ export class Copier {
   async prepare(): Promise<void> {
     const { admin, source } = this.#migration;
     await inParallel(this.#topics, async (topic) => {
-      const { name, state, layout } = topic;
+      const { name, type, state, layout } = topic;
       if (state === 'new')
-        await admin.createTopic(
-          { name, type: 'MIXED', queues: layout.queues, permission: 'NONE' },
-          layout.groups,
-        );
+        await admin.createTopic({ name, type, queues: layout.queues, permission: 'NONE' }, layout.groups);
       const position = await positionOf(source, topic);
+      const before = await this.rangesHere(topic);
+      await inParallel(position.queues, (queue) => this.#begin(queue, before(queue)));
       const here = await this.rangesHere(topic);
-      await inParallel(position.queues, (queue) => this.#prepareQueue(queue, here(queue)));
+      await inParallel(position.queues, (queue) => this.#checkQueue(queue, here(queue)));
+      const shifted = position.queues.filter((queue) => here(queue).shift > 0);
+      if (shifted.length > 0)
+        this.#meter.note(
+          `warning: topic ${name}: Flotilla cannot reuse the offsets of a deleted topic or an earlier copy, so the offsets of ${several(shifted.length, 'queue')} are higher than in RocketMQ by a multiple of ${count(shiftStep)}; consumer groups keep their positions, but offsets that clients store themselves become invalid`,
+        );
       await this.setOffsets(topic, position);
       this.#meter.add(name, 0);
     });
   }
 
-  async #prepareQueue(queue: QueuePosition, here: Range): Promise<void> {
+  async #begin(queue: QueuePosition, here: CopyRange): Promise<void> {
+    if (here.min < here.max) return;
+    const start = startOf(queue, this.#migration.options.all);
+    const offset = start + here.shift + (here.max > start ? shiftStep : 0);
+    await this.#migration.store({ topic: queue.topic, queueId: queue.targetId, mode: 'begin', offset });
+  }
+
+  async #checkQueue(queue: QueuePosition, here: CopyRange): Promise<void> {
     const { options, source, store } = this.#migration;
     const target = { topic: queue.topic, queueId: queue.targetId };
     const start = startOf(queue, options.all);
@@ -53,10 +65,10 @@ export class Copier {
       this.#meter.note(
         `warning: the copy of ${queueName(queue)} starts at offset ${here.min} and cannot be extended backwards, so it lacks ${several(here.min - start, 'message')} from offset ${start}`,
       );
-    if (here.min === here.max) return void (await store({ ...target, mode: 'begin', offset: start }));
+    if (here.min === here.max) return;
     const previousId = await idAt(source, queue, here.max - 1);
     try {
-      await store({ ...target, mode: 'exact', offset: here.max, previousId });
+      await store({ ...target, mode: 'exact', offset: here.max + here.shift, previousId });
     } catch (error) {
       if (FlotillaError.is(error, 'CHANGE_REFUSED')) throw mismatch(queue, error.message);
       if (!FlotillaError.is(error, 'POSITION_INVALID')) throw error;
@@ -73,23 +85,29 @@ export class Copier {
   async copyUpTo(ranges: readonly (readonly (MovingQueue & Range)[])[]): Promise<boolean> {
     const lists = await inParallel([...this.#topics.entries()], async ([index, topic]) => {
       const here = await this.rangesHere(topic);
-      return (ranges[index] ?? []).map((queue): Job => Object.assign({ end: here(queue).max }, queue));
+      return (ranges[index] ?? []).map((queue): Job => Object.assign({ here: here(queue) }, queue));
     });
-    const jobs = lists.flat().filter(({ end, max }) => end < max);
-    this.#meter.expect(sum(jobs, ({ end, max }) => max - end));
+    const jobs = lists.flat().filter(({ here, max }) => here.max < max);
+    this.#meter.expect(sum(jobs, ({ here, max }) => max - here.max));
     return (await inParallel(jobs, (job) => this.#copyQueue(job))).every(Boolean);
   }
 
   async #copyQueue(job: Job): Promise<boolean> {
     const { topic, targetId: queueId } = job;
-    let offset = job.end;
+    let offset = job.here.max;
     for await (const { messages, next } of readBatches(this.#migration, job, {
       from: offset,
       to: job.max,
       isExact: true,
     })) {
       try {
-        await this.#migration.store({ topic, queueId, mode: 'exact', offset, messages });
+        await this.#migration.store({
+          topic,
+          queueId,
+          mode: 'exact',
+          offset: offset + job.here.shift,
+          messages,
+        });
       } catch (error) {
         if (FlotillaError.is(error, 'POSITION_INVALID')) return false;
         throw error;
@@ -101,33 +119,31 @@ export class Copier {
   }
 
   /** Copies the consumer offsets as far as the copied messages reach. Retention then keeps the backlog, and no more than that. */
-  async setOffsets({ name: topic }: MovingTopic, { groups, queues }: TopicPosition): Promise<void> {
+  async setOffsets(topic: MovingTopic, { groups, queues }: TopicPosition): Promise<void> {
+    const here = await this.rangesHere(topic);
     for (const group of groups) {
-      const positions = queues.map(({ targetId, offsets }) => ({
-        queueId: targetId,
-        queueOffset: offsets.get(group) ?? 0,
+      const positions = queues.map((queue) => ({
+        queueId: queue.targetId,
+        queueOffset: (queue.offsets.get(group) ?? 0) + here(queue).shift,
       }));
-      await this.#migration.admin.resetGroup({ group, topic, positions, dryRun: false });
+      await this.#migration.admin.resetGroup({ group, topic: topic.name, positions, dryRun: false });
     }
   }
 
   /** Reads the ranges of a topic's Flotilla queues. Fails if a switch has opened the topic, because clients then write to it. */
-  async rangesHere({ name }: MovingTopic): Promise<(queue: MovingQueue) => Range> {
+  async rangesHere({ name }: MovingTopic): Promise<(queue: MovingQueue & Range) => CopyRange> {
     const { config, queues } = await this.#migration.admin.describeTopic(name);
     if (config.permission !== 'NONE')
       throw new FlotillaError('CHANGE_REFUSED', `topic ${name} is now open to clients`, {
         next: 'continue with `flotilla migrate follow`',
       });
-    const byId = new Map(
-      queues.map(({ queueId, minOffset, maxOffset }) => [queueId, { min: minOffset, max: maxOffset }]),
-    );
-    return ({ targetId }) => byId.get(targetId) ?? { min: 0, max: 0 };
+    return (queue) => copyRange(queues, queue);
   }
 }
 
 function mismatch(queue: MovingQueue, difference: string): FlotillaError {
   return new FlotillaError(
     'CHECK_FAILED',
-    `Flotilla does not hold a copy of ${queueName(queue)}: ${difference}; check --from. Flotilla never reuses the offsets of a topic, even after you delete the topic`,
+    `Flotilla does not hold a copy of ${queueName(queue)}: ${difference}; check --from and --from-cluster, or run "flotilla topic delete ${queue.topic}" and copy it again`,
   );
 }

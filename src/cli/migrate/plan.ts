@@ -1,17 +1,17 @@
-import { getProducerConnections } from '../../classic-client/requests/admin.ts';
-import { orUndefined } from '../../classic-client/request.ts';
-import { responseCodes } from '../../proto/remoting/codes.ts';
 import { note, printList } from '../shared/format.ts';
 import { count, several } from '../shared/table.ts';
 import type { MigrateOptions } from './options.ts';
-import { failedQueues } from './forwarder.ts';
-import type { Inventory } from './inventory.ts';
+import { consumersOf, producerGroups } from './clients.ts';
+import { failedQueues, isUnreadable, type FailedTopic } from './failed.ts';
 import { queueCount } from './layout.ts';
 import { inParallel, sum } from './lists.ts';
 import { withMigration, type Migration } from './migration.ts';
+import { describePending, pendingOf } from './pending.ts';
 import { positionOf, startOf } from './positions.ts';
+import { copyRange } from './shift.ts';
+import { noteSkipped, skippedBy } from './skipped.ts';
 import type { SourceCluster } from './source.ts';
-import { noteFindings, refuseProblems, survey, type MovingTopic } from './survey.ts';
+import { groupsOf, noteFindings, refuseProblems, survey, type MovingTopic } from './survey.ts';
 
 interface GroupPlan {
   readonly group: string;
@@ -22,9 +22,14 @@ interface GroupPlan {
   readonly consumers: readonly string[];
 }
 
-interface TopicPlan extends Pick<MovingTopic, 'state' | 'layout' | 'queues' | 'problems' | 'warnings'> {
+interface TopicPlan extends Pick<
+  MovingTopic,
+  'state' | 'type' | 'layout' | 'queues' | 'problems' | 'warnings'
+> {
   readonly topic: string;
   readonly toCopy: number;
+  /** The number of stored messages that are not copied, because every consumer group has consumed them. */
+  readonly consumed: number;
   readonly groups: readonly GroupPlan[];
 }
 
@@ -32,9 +37,11 @@ interface TopicPlan extends Pick<MovingTopic, 'state' | 'layout' | 'queues' | 'p
 export function plan(options: MigrateOptions): Promise<void> {
   return withMigration(options, async (migration) => {
     const { source } = migration;
-    const { inventory, topics } = await survey(migration);
-    const rows = await inParallel(topics, (topic) => planTopic(migration, inventory, topic));
-    note(`RocketMQ brokers: ${source.brokerNames.join(', ')}`);
+    const found = await survey(migration);
+    const { inventory, topics, failed } = found;
+    const consumers = await consumersOf(source, groupsOf(topics));
+    const rows = await inParallel(topics, (topic) => planTopic(migration, topic, failed, consumers));
+    note(`RocketMQ brokers: ${source.description}`);
     printList(options, {
       rows,
       columns: [
@@ -51,9 +58,25 @@ export function plan(options: MigrateOptions): Promise<void> {
       ],
       name: ({ topic }) => topic,
     });
+    for (const { topic, type } of rows)
+      if (type !== 'MIXED') note(`topic ${topic} has the type ${type} in Flotilla`);
     for (const { topic, groups } of rows) for (const group of groups) note(groupLine(topic, group));
-    note(`connected producer groups: ${await producersOf(source)}`);
-    note('not migrated: users and ACL rules, open transactions, and offsets that consumers store themselves');
+    for (const topic of failed.filter(({ group }) => !consumers.has(group)))
+      note(
+        `${topic.name}, whose consumer group consumes no topic: ${several(await waitingIn(source, [topic]), 'message')} to copy`,
+      );
+    const producers =
+      (await producerGroups(source))?.join(', ') ??
+      'unknown, because this RocketMQ release does not list them';
+    note(`connected producer groups: ${producers || 'none'}`);
+    const pending = describePending(await pendingOf(source, inventory));
+    note(`pending in RocketMQ, to be forwarded by "flotilla migrate follow": ${pending || 'nothing'}`);
+    for (const { topic, consumed } of rows)
+      if (consumed > 0)
+        note(`not migrated without --all: ${several(consumed, 'consumed message')} of topic ${topic}`);
+    noteSkipped(await skippedBy(migration, found));
+    for (const { name } of failed.filter(isUnreadable))
+      note(`warning: ${name} is not readable, so the switch will add the read permission in RocketMQ`);
     noteFindings(topics, 'warning', ({ warnings }) => warnings);
     refuseProblems(topics, ({ problems, blockers }) => [...problems, ...blockers]);
   });
@@ -61,35 +84,42 @@ export function plan(options: MigrateOptions): Promise<void> {
 
 async function planTopic(
   { source, admin, options }: Migration,
-  inventory: Inventory,
   topic: MovingTopic,
+  failed: readonly FailedTopic[],
+  consumers: ReadonlyMap<string, readonly string[]>,
 ): Promise<TopicPlan> {
   const { name, state, layout, queues, warnings } = topic;
   const position = await positionOf(source, topic);
   const here = state === 'copying' ? (await admin.describeTopic(name)).queues : [];
-  const toCopy = sum(state === 'switched' ? [] : position.queues, (queue) => {
-    const copied = here.find(
-      ({ queueId, minOffset, maxOffset }) => queueId === queue.targetId && minOffset < maxOffset,
-    );
-    return Math.max(0, queue.max - (copied?.maxOffset ?? startOf(queue, options.all)));
-  });
+  let [toCopy, consumed] = [0, 0];
+  for (const queue of state === 'switched' ? [] : position.queues) {
+    const [copy, start] = [copyRange(here, queue), startOf(queue, options.all)];
+    const { min, max } = copy.min < copy.max ? copy : { min: start, max: start };
+    toCopy += Math.max(0, queue.max - max);
+    consumed += Math.max(0, min - queue.min);
+  }
   const groups = await inParallel(topic.groups, async (group): Promise<GroupPlan> => {
-    const waiting = async (prefix: '%RETRY%' | '%DLQ%'): Promise<number> =>
-      sum(await failedQueues(source, inventory, group, prefix), ({ start, max }) => max - start);
+    const waiting = (kind: FailedTopic['kind']): Promise<number> =>
+      waitingIn(
+        source,
+        failed.filter((each) => each.group === group && each.kind === kind),
+      );
     const backlog = sum(position.queues, ({ max, offsets }) => max - (offsets.get(group) ?? max));
     return {
       group,
       backlog: position.groups.includes(group) ? backlog : undefined,
-      retries: await waiting('%RETRY%'),
-      deadLetters: await waiting('%DLQ%'),
-      consumers: await source.consumersOf(group),
+      retries: await waiting('retries'),
+      deadLetters: await waiting('deadLetters'),
+      consumers: consumers.get(group) ?? [],
     };
   });
   return {
     topic: name,
     state,
+    type: topic.type,
     layout,
     toCopy,
+    consumed,
     groups,
     queues,
     warnings,
@@ -107,11 +137,7 @@ function groupLine(topic: string, { group, backlog, retries, deadLetters, consum
   return `consumer group ${group} on ${topic}: ${facts.join(', ')}`;
 }
 
-async function producersOf(source: SourceCluster): Promise<string> {
-  const request = orUndefined(responseCodes.requestCodeNotSupported, getProducerConnections());
-  const tables = await inParallel(source.brokerNames, (broker) => source.call(broker, request));
-  if (tables.includes(undefined)) return 'unknown, because this RocketMQ release does not list them';
-  const groups = new Set(tables.flatMap((table) => Array.from(table?.keys() ?? [])));
-  groups.delete('CLIENT_INNER_PRODUCER');
-  return [...groups].toSorted().join(', ') || 'none';
+async function waitingIn(source: SourceCluster, topics: readonly FailedTopic[]): Promise<number> {
+  const queues = await inParallel(topics, (topic) => failedQueues(source, topic));
+  return sum(queues.flat(), ({ start, max }) => max - start);
 }

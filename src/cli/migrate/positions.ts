@@ -18,7 +18,9 @@ export async function positionOf(source: SourceCluster, topic: MovingTopic): Pro
   const stored = new Map<string, readonly (number | undefined)[]>();
   for (const group of topic.groups) {
     const offsets = await inParallel(topic.queues, (queue) => source.offsetOf(group, queue));
-    if (offsets.some((offset) => offset !== undefined)) stored.set(group, offsets);
+    // RocketMQ 4 returns 0 instead of reporting that a group has no offset.
+    const lowest = topic.broadcasting.includes(group) ? 1 : 0;
+    if (offsets.some((offset = -1) => offset >= lowest)) stored.set(group, offsets);
   }
   // The ranges are read last, so that no offset that a running consumer commits can be ahead of them.
   const queues = (await source.withRanges(topic.queues)).map((queue, index) => {

@@ -14,7 +14,7 @@ import type { DecodedMessage } from '../../proto/remoting/message.ts';
 import { decodeProperties, maxPropertiesBytes } from '../../proto/remoting/properties.ts';
 import { note } from '../shared/format.ts';
 import type { Migration } from './migration.ts';
-import { queueName, type SourceCluster } from './source.ts';
+import { noMessageAt, queueName, type SourceCluster } from './source.ts';
 
 interface Read {
   readonly from: number;
@@ -32,7 +32,7 @@ interface Batch {
 const batchMessages = 256;
 /** A batch exceeds this size only if it holds a single message. */
 const batchBytes = 512 * 1024;
-const placeholderTag = 'FLOTILLA_PLACEHOLDER';
+export const placeholderTag = 'FLOTILLA_PLACEHOLDER';
 
 /** Reads the offsets from `from` up to, but not including, `to`. Pulls use RocketMQ's group for tools, which stores no offsets. */
 export async function* readBatches(
@@ -62,7 +62,11 @@ interface Entry {
   readonly message: ImportedMessage;
 }
 
-async function* readMessages(migration: Migration, queue: MessageQueue, read: Read): AsyncGenerator<Entry> {
+export async function* readMessages(
+  migration: Migration,
+  queue: MessageQueue,
+  read: Read,
+): AsyncGenerator<Entry> {
   const { to } = read;
   for (let offset = read.from; offset < to;) {
     const request = pullMessages(toolsGroup, queue, {
@@ -70,11 +74,7 @@ async function* readMessages(migration: Migration, queue: MessageQueue, read: Re
       maxMessages: Math.min(batchMessages, to - offset),
     });
     const { messages, nextOffset, minOffset } = await migration.source.call(queue.brokerName, request);
-    if (nextOffset <= offset)
-      throw new FlotillaError(
-        'UNREACHABLE',
-        `RocketMQ returned no message at offset ${offset} of ${queueName(queue)}`,
-      );
+    if (nextOffset <= offset) throw noMessageAt(queue, offset);
     const reason = offset < minOffset ? 'RocketMQ has deleted them' : 'RocketMQ has no messages there';
     for (const message of messages) {
       if (message.queueOffset < offset || message.queueOffset >= to) continue;
@@ -115,7 +115,7 @@ function allowPlaceholder({ options }: Migration, problem: string): void {
       'CHECK_FAILED',
       `${problem}; to continue with a placeholder for each such message, pass --placeholders`,
     );
-  note(`warning: ${problem}; storing a placeholder instead`);
+  note(`warning: ${problem}; using a placeholder instead`);
 }
 
 function placeholder(

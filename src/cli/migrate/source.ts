@@ -1,17 +1,24 @@
 import { setTimeout } from 'node:timers/promises';
 import { ClassicError } from '../../classic-client/classic-error.ts';
 import { ClassicClient, type ClassicClientOptions } from '../../classic-client/client.ts';
-import type { ClassicRequest } from '../../classic-client/request.ts';
-import { getConsumerConnections, getTopicStats } from '../../classic-client/requests/admin.ts';
-import { getMaxOffset, getMinOffset, queryOffset } from '../../classic-client/requests/consume.ts';
-import { getClusterInfo } from '../../classic-client/requests/routes.ts';
+import { orUndefined, type ClassicRequest } from '../../classic-client/request.ts';
+import { createTopic, getTopicStats, type TopicConfig } from '../../classic-client/requests/admin.ts';
+import {
+  getMaxOffset,
+  getMinOffset,
+  pullMessages,
+  queryOffset,
+} from '../../classic-client/requests/consume.ts';
+import { getClusterInfo, getRoute } from '../../classic-client/requests/routes.ts';
 import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { toolsGroup } from '../../gateway/classic/names.ts';
 import { addressFault } from '../../net/address.ts';
 import { parseCertificates, pemOf } from '../../net/pem.ts';
 import { parseFile } from '../../net/tls-material.ts';
 import { responseCodes } from '../../proto/remoting/codes.ts';
 import type { MessageQueue } from '../../proto/remoting/fastjson.ts';
+import type { DecodedMessage } from '../../proto/remoting/message.ts';
 import { readFile } from '../shared/cluster-client.ts';
 import type { MigrateOptions } from './options.ts';
 import { inParallel, listed } from './lists.ts';
@@ -40,18 +47,49 @@ export function queueName({ topic, brokerName, queueId }: MessageQueue): string 
   return `queue ${queueId} of topic ${topic} on ${brokerName}`;
 }
 
+/** Makes a request return undefined if this RocketMQ release does not have it. */
+export function ifSupported<Result>(request: ClassicRequest<Result>): ClassicRequest<Result | undefined> {
+  return orUndefined(responseCodes.requestCodeNotSupported, request);
+}
+
 /** The RocketMQ cluster. Every request of a migration is safe to retry, and is retried until `--timeout` expires. */
 export class SourceCluster implements Disposable {
   readonly #client: ClassicClient;
   readonly #timeoutMs: number;
   readonly #signal: AbortSignal;
   /** A broker stays in this table if it leaves the NameServers, so that its queues are never overlooked. */
-  readonly brokers = new Map<string, SourceBroker>();
+  readonly #registered = new Map<string, SourceBroker>();
+  /** The selected clusters. */
+  readonly clusters: string[];
 
   constructor(options: MigrateOptions, signal: AbortSignal) {
     this.#client = new ClassicClient(clientOptions(options));
     this.#timeoutMs = options.timeout;
     this.#signal = signal;
+    this.clusters = listed(options.fromCluster);
+  }
+
+  /** The brokers of the selected clusters. */
+  get brokers(): ReadonlyMap<string, SourceBroker> {
+    return new Map([...this.#registered].filter(([, { cluster }]) => this.clusters.includes(cluster)));
+  }
+
+  /** The clusters that share the NameServers, but are not selected. */
+  get otherClusters(): string[] {
+    const all = new Set([...this.#registered.values()].map(({ cluster }) => cluster));
+    return [...all].filter((cluster) => !this.clusters.includes(cluster)).toSorted();
+  }
+
+  get description(): string {
+    return this.clusters
+      .map((cluster) => `cluster ${cluster} (${this.brokersIn(cluster).join(', ')})`)
+      .join(', ');
+  }
+
+  brokersIn(cluster: string): string[] {
+    return [...this.#registered]
+      .flatMap(([name, broker]) => (broker.cluster === cluster ? [name] : []))
+      .toSorted();
   }
 
   /** The broker names, in the order in which RocketMQ's clients sort them. */
@@ -68,14 +106,32 @@ export class SourceCluster implements Disposable {
         error,
       );
     }
-    if (this.brokers.size === 0)
+    if (this.#registered.size === 0)
       throw new FlotillaError('UNREACHABLE', 'no broker is registered at the RocketMQ NameServer');
+    this.#selectClusters();
+  }
+
+  #selectClusters(): void {
+    const others = this.otherClusters;
+    const unknown = this.clusters.find((cluster) => this.brokersIn(cluster).length === 0);
+    if (unknown !== undefined)
+      throw new FlotillaError(
+        'USAGE',
+        `--from-cluster: no broker of cluster ${unknown} is registered; other clusters: ${others.join(', ') || 'none'}`,
+      );
+    if (this.clusters.length > 0) return;
+    if (others.length > 1)
+      throw new FlotillaError(
+        'USAGE',
+        `the NameServers serve several RocketMQ clusters: ${others.join(', ')}; choose with --from-cluster`,
+      );
+    this.clusters.push(...others);
   }
 
   async #findBrokers(): Promise<void> {
     const { brokerAddrTable } = await this.#client.callNameServer(getClusterInfo(), { signal: this.#signal });
     for (const [name, { cluster, brokerAddrs }] of brokerAddrTable)
-      this.brokers.set(name, { cluster, master: brokerAddrs.get(0) });
+      this.#registered.set(name, { cluster, master: brokerAddrs.get(0) });
   }
 
   async call<Result>(brokerName: string, request: ClassicRequest<Result>): Promise<Result> {
@@ -84,7 +140,7 @@ export class SourceCluster implements Disposable {
       try {
         // The master may have changed. If no NameServer responds, the known address is still worth trying.
         if (isRetry) await this.#findBrokers().catch(() => undefined);
-        const address = this.brokers.get(brokerName)?.master;
+        const address = this.#registered.get(brokerName)?.master;
         if (address === undefined) throw new ClassicError('not-sent', 'the broker has no master');
         return await this.#client.call(address, request, { signal: this.#signal });
       } catch (error) {
@@ -93,6 +149,36 @@ export class SourceCluster implements Disposable {
         await setTimeout(retryPauseMs, undefined, { signal: this.#signal });
       }
     }
+  }
+
+  callAll<Result>(request: ClassicRequest<Result>): Promise<Result[]> {
+    return inParallel(this.brokerNames, (broker) => this.call(broker, request));
+  }
+
+  /** Returns the brokers that have a topic, in any cluster of the NameServers. */
+  async brokersOf(topic: string): Promise<string[]> {
+    try {
+      const route = await this.#client.callNameServer(ifSupported(getRoute(topic)), { signal: this.#signal });
+      return route?.queueDatas.map(({ brokerName }) => brokerName) ?? [];
+    } catch (error) {
+      throw failure(`cannot read the route of the RocketMQ topic ${topic}`, error);
+    }
+  }
+
+  /** Grants or revokes one of `permissions` on all brokers of the topics. */
+  async setPermission(
+    topics: readonly { readonly configs: ReadonlyMap<string, TopicConfig> }[],
+    permission: number,
+    isGranted: boolean,
+  ): Promise<void> {
+    await inParallel(
+      topics.flatMap(({ configs }) => Array.from(configs)),
+      ([broker, config]) => {
+        const perm = isGranted ? config.perm | permission : config.perm & ~permission;
+        // RocketMQ keeps the attributes that a request does not mention, and refuses to set some of them again.
+        return this.call(broker, createTopic({ ...config, perm, attributes: {} }));
+      },
+    );
   }
 
   /** Adds each queue's current range. All queues must belong to one topic. */
@@ -114,17 +200,30 @@ export class SourceCluster implements Disposable {
     return this.call(queue.brokerName, queryOffset(group, queue, { setZeroIfNotFound: false }));
   }
 
-  /** Returns the client ids of a consumer group's connected consumers. */
-  async consumersOf(group: string): Promise<string[]> {
-    const lists = await inParallel(this.brokerNames, (broker) =>
-      this.call(broker, getConsumerConnections(group)),
-    );
-    return [...new Set(lists.flatMap((list) => list?.connectionSet ?? []).map(({ clientId }) => clientId))];
+  /** Reads one of RocketMQ's internal queues, from an offset to the end that the queue has now. */
+  async *scan(queue: MessageQueue, from: number): AsyncGenerator<DecodedMessage> {
+    const end = await this.call(queue.brokerName, getMaxOffset(queue));
+    for (let offset = Math.max(0, from); offset < end;) {
+      const { messages, nextOffset } = await this.call(
+        queue.brokerName,
+        pullMessages(toolsGroup, queue, { offset }),
+      );
+      if (nextOffset <= offset) throw noMessageAt(queue, offset);
+      yield* messages;
+      offset = nextOffset;
+    }
   }
 
   [Symbol.dispose](): void {
     this.#client.close();
   }
+}
+
+export function noMessageAt(queue: MessageQueue, offset: number): FlotillaError {
+  return new FlotillaError(
+    'UNREACHABLE',
+    `RocketMQ returned no message at offset ${offset} of ${queueName(queue)}`,
+  );
 }
 
 function isTransient(error: unknown): boolean {

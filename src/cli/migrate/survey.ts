@@ -2,14 +2,18 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { classicGroupKey, classicTopicKey } from '../../gateway/classic/names.ts';
 import { validated } from '../../gateway/validate/rejected.ts';
 import { isOpen } from '../../model/cluster.ts';
-import { topicQueuesMax, type TopicConfig } from '../../model/topics.ts';
+import { inOrderFor } from '../../model/placement.ts';
+import { isOrdered, topicQueuesMax, type TopicConfig, type TopicType } from '../../model/topics.ts';
 import { permissions } from '../../proto/remoting/codes.ts';
 import type { MessageQueue } from '../../proto/remoting/fastjson.ts';
 import { note } from '../shared/format.ts';
-import { progressGroup, takeInventory, type Inventory, type SourceTopic } from './inventory.ts';
+import { failedTopicsOf, formerGroups, type FailedTopic } from './failed.ts';
+import { progressGroup, switchGroup, takeInventory, type Inventory, type SourceTopic } from './inventory.ts';
 import { layoutIn, queueCount, withTargets, type Layout } from './layout.ts';
-import { listed } from './lists.ts';
+import { inParallel, listed } from './lists.ts';
 import type { Migration } from './migration.ts';
+import type { SourceCluster } from './source.ts';
+import { copyTypes, typeFor, typeWarnings } from './topic-type.ts';
 
 /** A RocketMQ queue and the id of its copy in Flotilla. */
 export type MovingQueue = MessageQueue & { readonly targetId: number };
@@ -24,8 +28,11 @@ export interface MovingTopic extends SourceTopic {
    * - `conflict`: Flotilla has another topic of this name.
    */
   readonly state: 'new' | 'copying' | 'switched' | 'conflict';
+  readonly type: TopicType;
   readonly layout: Layout;
   readonly groups: readonly string[];
+  /** Those of `groups` whose connected consumers broadcast. */
+  readonly broadcasting: readonly string[];
   /** What prevents the copy. */
   readonly problems: readonly string[];
   /** What prevents only the switch. */
@@ -36,6 +43,8 @@ export interface MovingTopic extends SourceTopic {
 export interface Survey {
   readonly inventory: Inventory;
   readonly topics: readonly MovingTopic[];
+  /** The retry and dead-letter topics that move with them. */
+  readonly failed: readonly FailedTopic[];
 }
 
 const defaultRetries = 16;
@@ -47,50 +56,78 @@ export async function survey(migration: Migration): Promise<Survey> {
   const names = options.topic === undefined ? [...inventory.groupsByTopic.keys()] : listed(options.topic);
   if (names.length === 0) throw new FlotillaError('TOPIC_NOT_FOUND', 'there is no RocketMQ topic to migrate');
   const existing = new Map((await admin.listTopics()).map((config) => [config.name, config]));
+  for (const name of listed(options.ordered))
+    if (!names.includes(name) || existing.get(name)?.type === 'MIXED')
+      throw new FlotillaError(
+        'USAGE',
+        `--ordered: ${name} must be a selected topic that has not been copied as MIXED`,
+      );
   const ignored = ignoredGroups(inventory, listed(options.ignoreGroup));
-  const topics = names.map((name): MovingTopic => {
+  const topics = await inParallel(names, async (name): Promise<MovingTopic> => {
     const [topic, consumers] = [inventory.topics.get(name), inventory.groupsByTopic.get(name)];
     if (topic === undefined || consumers === undefined)
       throw new FlotillaError('USAGE', `--topic: RocketMQ has no application topic ${name}`);
     const here = existing.get(name);
     const state = stateOf(here, consumers);
     const groups = consumers.filter((group) => !ignored.has(group));
+    const type = here?.type ?? (await typeFor(migration, topic));
     const layout =
       here === undefined
-        ? layoutIn(brokerGroupsFor(topic, migration), topic.queues)
+        ? layoutIn(placementFor(topic, type, migration), topic.queues)
         : { groups: here.placement?.groups ?? [], queues: here.queues };
     return {
       ...topic,
       queues: withTargets(topic.queues, layout),
       state,
+      type,
       layout,
       groups,
+      broadcasting: groups.filter((group) => inventory.broadcasting.has(group)),
       problems: [...sourceProblems(topic, groups), ...targetProblems(topic, state, layout)],
       blockers: groups.flatMap((group) => sharedTopics(inventory, group, names)),
       warnings: [
         ...topicWarnings(topic, layout),
+        ...typeWarnings(topic, type),
+        ...(await foreignQueues(source, name)),
         ...groups.flatMap((group) => groupWarnings(inventory, group, name)),
       ],
     };
   });
-  return { inventory, topics };
+  const former =
+    options.topic === undefined ? formerGroups(inventory).filter((group) => !ignored.has(group)) : [];
+  const failed = [...groupsOf(topics), ...former].flatMap((group) => failedTopicsOf(inventory, group));
+  return { inventory, topics, failed };
 }
 
-function ignoredGroups(
-  { groupsByTopic, groupConfigs }: Inventory,
-  names: readonly string[],
-): ReadonlySet<string> {
-  const known = new Set([...groupsByTopic.values(), groupConfigs.map(({ groupName }) => groupName)].flat());
+async function foreignQueues(source: SourceCluster, topic: string): Promise<string[]> {
+  if (source.otherClusters.length === 0) return [];
+  const brokers = (await source.brokersOf(topic)).filter((broker) => !source.brokers.has(broker));
+  if (brokers.length === 0) return [];
+  return [
+    `its queues on ${brokers.join(', ')} belong to another cluster, so they are not migrated and stay writable; to include them, add that cluster to --from-cluster before the first copy`,
+  ];
+}
+
+function ignoredGroups(inventory: Inventory, names: readonly string[]): ReadonlySet<string> {
+  const configured = inventory.groupConfigs.map(({ groupName }) => groupName);
+  const known = new Set([...inventory.groupsByTopic.values(), configured, formerGroups(inventory)].flat());
   const unknown = names.find((name) => !known.has(name));
   if (unknown !== undefined)
     throw new FlotillaError('USAGE', `--ignore-group: RocketMQ has no consumer group ${unknown}`);
-  return new Set([progressGroup, ...names]);
+  return new Set([progressGroup, switchGroup, ...names]);
 }
 
 function stateOf(here: TopicConfig | undefined, consumers: readonly string[]): MovingTopic['state'] {
   if (here === undefined) return 'new';
-  if (here.permission === 'NONE') return here.type === 'MIXED' ? 'copying' : 'conflict';
+  if (here.permission === 'NONE') return copyTypes.includes(here.type) ? 'copying' : 'conflict';
   return consumers.includes(progressGroup) ? 'switched' : 'conflict';
+}
+
+/** Returns a new topic's broker groups in the order in which the cluster will place them, which determines the queue ids. */
+function placementFor(topic: SourceTopic, type: TopicType, migration: Migration): readonly string[] {
+  const groups = inOrderFor(topic.name, brokerGroupsFor(topic, migration));
+  // The barrier that orders new messages after the copied ones covers only one broker group.
+  return isOrdered(type) ? groups.slice(0, 1) : groups;
 }
 
 function brokerGroupsFor({ configs }: SourceTopic, { options, view }: Migration): readonly string[] {
@@ -131,7 +168,7 @@ function targetProblems(
   const needed = layoutIn(layout.groups, queues).queues;
   if (state === 'conflict')
     return [
-      `Flotilla already has a topic of this name, and a migration cannot merge two topics; if its messages are not needed, run "flotilla topic delete ${name}", but note that the copy then cannot include the offsets that the deleted topic has used`,
+      `Flotilla already has a topic of this name, and a migration cannot merge two topics; if its messages are not needed, run "flotilla topic delete ${name}"`,
     ];
   if (needed > topicQueuesMax)
     return [
@@ -162,13 +199,6 @@ function topicWarnings({ configs }: SourceTopic, layout: Layout): string[] {
     warnings.push(
       `it has ${writable} writable queues in RocketMQ and ${queueCount(layout)} in Flotilla, so queue selectors will map keys to other queues`,
     );
-  const type = all
-    .map(({ attributes }) => attributes['message.type'])
-    .find((each) => /^(?:FIFO|PRIORITY|LITE)$/.test(each ?? ''));
-  if (type !== undefined)
-    warnings.push(
-      `its type changes from ${type} to MIXED, which suits classic clients but refuses the ${type} messages of gRPC clients`,
-    );
   return warnings;
 }
 
@@ -176,14 +206,14 @@ function groupWarnings({ groupConfigs, topics }: Inventory, group: string, topic
   const config = groupConfigs.find(({ groupName }) => groupName === group);
   const warnings: string[] = [];
   if (config?.consumeEnable === false)
-    warnings.push(`consumer group ${group} is disabled in RocketMQ, but will be enabled in Flotilla`);
+    warnings.push(`consumer group ${group} is disabled in RocketMQ, so the switch pauses it in Flotilla`);
   if (config !== undefined && config.retryMaxTimes !== defaultRetries)
     warnings.push(
       `the retry limit of consumer group ${group} is not copied; to keep it, run "flotilla group set ${group} --max-attempts ${config.retryMaxTimes + 1}"`,
     );
   if (topics.has(`%RETRY%${group}_${topic}`) || topics.has(`%RETRY%${group}+${topic}`))
     warnings.push(
-      `consumer group ${group} uses POP or gRPC consumers, whose unacknowledged messages and retries are not copied; let them finish before you stop them`,
+      `consumer group ${group} uses POP or gRPC consumers, whose unacknowledged messages and retries become dead letters in Flotilla; let them finish before you stop them`,
     );
   return warnings;
 }
@@ -211,6 +241,10 @@ export function refuseProblems(
       'CHECK_FAILED',
       'the migration cannot continue until the problems above are resolved',
     );
+}
+
+export function isWritable({ configs }: SourceTopic): boolean {
+  return [...configs.values()].some(({ perm }) => (perm & permissions.write) !== 0);
 }
 
 export function groupsOf(topics: readonly MovingTopic[]): string[] {

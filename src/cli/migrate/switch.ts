@@ -1,4 +1,3 @@
-import { createGroup, createTopic } from '../../classic-client/requests/admin.ts';
 import { updateOffset } from '../../classic-client/requests/consume.ts';
 import { formatDuration } from '../../config/units.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -7,18 +6,20 @@ import { confirm } from '../shared/confirm.ts';
 import { note } from '../shared/format.ts';
 import { several } from '../shared/table.ts';
 import type { MigrateOptions } from './options.ts';
+import { connectedConsumers } from './clients.ts';
 import { compare, printComparison, refuseDifferences } from './compare.ts';
 import { Copier } from './copier.ts';
-import { connectedConsumers } from './follow.ts';
+import { failedQueues, type FailedTopic } from './failed.ts';
 import { Forwarder } from './forwarder.ts';
-import { progressGroup } from './inventory.ts';
-import { inParallel } from './lists.ts';
+import { createOwnGroups, progressGroup, switchGroup } from './inventory.ts';
+import { inParallel, sum } from './lists.ts';
 import { Meter } from './meter.ts';
 import { withMigration, type Migration } from './migration.ts';
+import { describePending, pendingOf } from './pending.ts';
 import { positionOf, type QueuePosition } from './positions.ts';
 import { repeat } from './repeat.ts';
 import { queueName, type SourceCluster } from './source.ts';
-import { noteFindings, refuseProblems, survey, type MovingTopic } from './survey.ts';
+import { groupsOf, noteFindings, refuseProblems, survey, type MovingTopic, type Survey } from './survey.ts';
 
 interface SwitchOptions extends MigrateOptions {
   readonly wait: number;
@@ -31,40 +32,31 @@ interface SwitchOptions extends MigrateOptions {
 export function switchTopics(options: SwitchOptions): Promise<void> {
   return withMigration(options, async (migration) => {
     if (options.undo) return undo(migration, options);
-    const closed = await closedTopics(migration);
-    noteFindings(closed, 'warning', ({ warnings }) => warnings);
-    if (closed.length > 0) await cutOver(migration, closed, options);
+    const closed = await closedPart(migration);
+    noteFindings(closed.topics, 'warning', ({ warnings }) => warnings);
+    if (closed.topics.length > 0) await cutOver(migration, closed, options);
     note('the topics are open: start the clients with the address of Flotilla');
-    // Retries are forwarded only now, because they could not be taken back if the switch were undone.
-    const { inventory, topics } = await survey(migration);
-    using meter = new Meter('forwarded');
-    const forwarder = new Forwarder(migration, meter);
-    await forwarder.prepare(inventory, topics);
-    await forwarder.catchUp();
-    const counts = meter.rows
-      .filter(({ messages }) => messages > 0)
-      .map(({ topic, messages }) => `${messages} from ${topic}`);
-    meter.note([meter.text, ...counts].join(', '));
     return note(
-      'run "flotilla migrate follow" to forward the delayed messages and retries that RocketMQ still holds',
+      'run "flotilla migrate follow --until-empty" to forward the delayed messages and retries that RocketMQ still holds',
     );
   });
 }
 
-/** Returns the selected topics that are not switched yet, provided that all of them can be. */
-async function closedTopics(migration: Migration): Promise<MovingTopic[]> {
-  const topics = (await survey(migration)).topics.filter(({ state }) => state !== 'switched');
+/** Limits the survey to the topics that are not switched yet, provided that all of them can be. */
+async function closedPart(migration: Migration): Promise<Survey> {
+  const found = await survey(migration);
+  const topics = found.topics.filter(({ state }) => state !== 'switched');
   refuseProblems(topics, ({ state, problems, blockers }) =>
     state === 'new'
       ? ['it has not been copied; run "flotilla migrate copy" first']
       : [...problems, ...blockers],
   );
-  return topics;
+  return { ...found, topics };
 }
 
 async function cutOver(
   migration: Migration,
-  topics: readonly MovingTopic[],
+  { inventory, topics, failed }: Survey,
   options: SwitchOptions,
 ): Promise<void> {
   const { source } = migration;
@@ -72,16 +64,32 @@ async function cutOver(
   const copier = new Copier(migration, topics, meter);
   await copier.prepare();
   await inParallel(topics, (topic) => checkReach(source, copier, topic));
+  const pending = await pendingOf(source, inventory);
+  meter.note(`pending in RocketMQ: ${describePending(pending) || 'nothing'}`);
+  if (sum(pending, ({ transactions }) => transactions) > 0)
+    meter.note(
+      'warning: RocketMQ discards an open transaction unless a producer of its group stays connected to resolve it',
+    );
+  const connected = await connectedConsumers(source, topics);
+  if (connected !== '') meter.note(`connected consumers: ${connected}`);
   await askFirst(
     source,
     options,
     `make ${several(topics.length, 'topic')} read-only in RocketMQ, which stops their producers`,
   );
-  // Copy the backlog first, so that producers are stopped for as short a time as possible.
+  // Whatever is slow or can fail comes first, so that producers are stopped for as short a time as possible.
+  await createOwnGroups(source);
+  await forgetTrialRun(migration, failed);
+  const forwarder = new Forwarder(migration, meter);
+  await forwarder.prepare({ topics: [], failed });
+  await forwarder.dryRun();
+  await forwardFailed(
+    migration,
+    failed.filter(({ kind }) => kind === 'deadLetters'),
+  );
   await copier.catchUp();
-  await inParallel(source.brokerNames, (broker) => source.call(broker, createGroup(progressGroup)));
   try {
-    await setWritable(source, topics, false);
+    await source.setPermission(topics, permissions.write, false);
     meter.note(`read-only in RocketMQ: ${topics.map(({ name }) => name).join(', ')}`);
     await waitForClients(migration, topics, { copier, meter }, options);
     await handOver(migration, meter);
@@ -91,6 +99,28 @@ async function cutOver(
     );
     throw error;
   }
+}
+
+/** A trial switch into another cluster leaves its progress in RocketMQ, which would skip retries and dead letters. */
+async function forgetTrialRun({ source, admin }: Migration, failed: readonly FailedTopic[]): Promise<void> {
+  const existing = new Set((await admin.listTopics()).map(({ name }) => name));
+  await inParallel(
+    failed.filter(({ target }) => !existing.has(target)),
+    async (topic) => {
+      for (const queue of await failedQueues(source, topic))
+        if (queue.start > queue.first)
+          await source.call(queue.brokerName, updateOffset(progressGroup, queue, queue.first));
+    },
+  );
+}
+
+async function forwardFailed(migration: Migration, failed: readonly FailedTopic[]): Promise<void> {
+  using meter = new Meter('forwarded');
+  const forwarder = new Forwarder(migration, meter);
+  await forwarder.prepare({ topics: [], failed });
+  await forwarder.catchUp();
+  for (const { topic, messages } of meter.rows)
+    meter.note(`forwarded ${several(messages, 'message')} from ${topic}`);
 }
 
 /** Checks that the copy has every message that a consumer group still needs. */
@@ -106,23 +136,7 @@ async function checkReach(source: SourceCluster, copier: Copier, topic: MovingTo
 }
 
 async function askFirst(source: SourceCluster, { yes }: SwitchOptions, what: string): Promise<void> {
-  const [{ cluster } = { cluster: '' }] = source.brokers.values();
-  if (!yes) await confirm(what, cluster);
-}
-
-async function setWritable(
-  source: SourceCluster,
-  topics: readonly MovingTopic[],
-  isWritable: boolean,
-): Promise<void> {
-  await inParallel(
-    topics.flatMap(({ configs }) => Array.from(configs)),
-    ([broker, config]) => {
-      const perm = isWritable ? config.perm | permissions.write : config.perm & ~permissions.write;
-      // RocketMQ keeps the attributes that a request does not mention, and refuses to set some of them again.
-      return source.call(broker, createTopic({ ...config, perm, attributes: {} }));
-    },
-  );
+  if (!yes) await confirm(what, source.clusters.join());
 }
 
 /**
@@ -156,11 +170,11 @@ function stillConnected(consumers: string): FlotillaError {
   });
 }
 
-/** Copies the last messages and the final offsets, compares both clusters, and opens the topics. */
+/** Copies the last messages and the final offsets, compares both clusters, and opens the topics. Opening cannot be undone, so it comes last. */
 async function handOver(migration: Migration, meter: Meter): Promise<void> {
   const { source, admin, options } = migration;
   // A consumer group may have started during the wait.
-  const topics = await closedTopics(migration);
+  const { inventory, topics, failed } = await closedPart(migration);
   const connected = await connectedConsumers(source, topics);
   if (connected !== '') throw stillConnected(connected);
   const copier = new Copier(migration, topics, meter);
@@ -171,25 +185,35 @@ async function handOver(migration: Migration, meter: Meter): Promise<void> {
   await copier.copyUpTo(finals.map(({ position }) => position.queues));
   const rows = await inParallel(finals, async ({ topic, position }) => {
     await copier.setOffsets(topic, position);
-    await recordEnds(source, position.queues);
+    for (const group of [progressGroup, switchGroup]) await recordEnds(source, group, position.queues);
     return compare(migration, topic.name, position);
   });
   meter.note(meter.text);
   printComparison(options, rows.flat());
   refuseDifferences(rows.flat());
+  const disabled = new Set(
+    inventory.groupConfigs.filter((config) => !config.consumeEnable).map(({ groupName }) => groupName),
+  );
+  for (const group of groupsOf(topics))
+    if (disabled.has(group)) await admin.updateGroup(group, { paused: true });
+  // Retries are forwarded as late as possible, because both clusters would deliver them if the switch were undone.
+  await forwardFailed(migration, failed);
   await inParallel(topics, ({ name }) => admin.updateTopic({ name, permission: 'READ_WRITE' }));
 }
 
 /** Stores in RocketMQ where forwarding must start, and reads it back, because these offsets cannot be determined later. */
-async function recordEnds(source: SourceCluster, queues: readonly QueuePosition[]): Promise<void> {
+async function recordEnds(
+  source: SourceCluster,
+  group: string,
+  queues: readonly QueuePosition[],
+): Promise<void> {
   // RocketMQ can lose one of a consumer group's first offsets on a topic if they are committed concurrently.
-  for (const queue of queues)
-    await source.call(queue.brokerName, updateOffset(progressGroup, queue, queue.max));
+  for (const queue of queues) await source.call(queue.brokerName, updateOffset(group, queue, queue.max));
   await inParallel(queues, async (queue) => {
-    if ((await source.offsetOf(progressGroup, queue)) !== queue.max)
+    if ((await source.offsetOf(group, queue)) !== queue.max)
       throw new FlotillaError(
         'CHECK_FAILED',
-        `RocketMQ did not store the offset of consumer group ${progressGroup} on ${queueName(queue)}`,
+        `RocketMQ did not store the offset of consumer group ${group} on ${queueName(queue)}`,
         { next: 'run the switch again' },
       );
   });
@@ -210,6 +234,6 @@ async function undo(migration: Migration, options: SwitchOptions): Promise<void>
   );
   if (topics.length === 0) return note('nothing to undo: no copied topic is read-only in RocketMQ');
   await askFirst(migration.source, options, `make ${several(topics.length, 'topic')} writable in RocketMQ`);
-  await setWritable(migration.source, topics, true);
+  await migration.source.setPermission(topics, permissions.write, true);
   return note(`writable in RocketMQ: ${topics.map(({ name }) => name).join(', ')}`);
 }

@@ -12,14 +12,14 @@ import {
 } from '../../model/message-import.ts';
 import { partOfQueue, topicQueuesMax } from '../../model/placement.ts';
 import { groupOfDeadLetters, groupOfRetries, retryKey } from '../../model/resource-key.ts';
-import { acceptedTypes } from '../../model/topics.ts';
+import { acceptedTypes, type TopicConfig } from '../../model/topics.ts';
 import { maxPropertiesBytes } from '../../proto/remoting/properties.ts';
 import { deadLetterReason } from '../../store/messages/dead-letter.ts';
 import { deadLetterOfRetry } from '../../store/messages/retry-copy.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { classicGroupKey } from '../classic/names.ts';
-import { uniqueKey } from '../classic/prepare.ts';
+import { handlingIn, uniqueKey } from '../classic/prepare.ts';
 import { spentProperties } from '../classic/retries.ts';
 import { classicGroups, partsOf } from '../classic/routes.ts';
 import { storeRetry } from '../operations/classic-queues.ts';
@@ -47,23 +47,26 @@ export async function importMessages(
   const parts = await partsOf(backend, topic, limits);
   if (parts.kind !== 'done') return parts;
   const [holder] = parts.value.filter((part) => part.group.topics.has(topic));
-  const groups = holder?.group.topics.get(topic)?.placement?.groups ?? [holder?.group.name];
+  const config = holder?.group.topics.get(topic);
+  const groups = config?.placement?.groups ?? [holder?.group.name];
   const brokerGroup = groups[partOfQueue(queueId)];
   if (brokerGroup === undefined) return refused('INVALID_ARGUMENT', `topic ${topic} has no queue ${queueId}`);
-  const records = Buffer.concat(
-    messages.map((message) =>
-      classicRecord(
-        contentOf(topic, message),
-        { type: 'NORMAL' },
-        mode === 'append' ? sourceKey(topic, message) : uniqueKey(),
-      ),
-    ),
-  );
+  const records = recordsOf(request, config);
   const place = { brokerGroup, topic, queue: queueId % topicQueuesMax };
   return backend.call(
     importToQueue,
     { ...place, mode, offset, previousId, records, count: messages.length },
     limits,
+  );
+}
+
+function recordsOf({ topic, mode, messages }: MessageImport, config: TopicConfig | undefined): Buffer {
+  return Buffer.concat(
+    messages.map((message) => {
+      const content = contentOf(topic, message);
+      const handling = handlingIn(config?.type ?? 'NORMAL', { content, handling: { type: 'NORMAL' } });
+      return classicRecord(content, handling, mode === 'append' ? sourceKey(topic, message) : uniqueKey());
+    }),
   );
 }
 
@@ -130,7 +133,8 @@ async function importFailed(
     for (const name of spentProperties) retry.properties.delete(name);
     const origin = topicInView(backend.view, retry.properties.get('RETRY_TOPIC') ?? '');
     const topic = origin?.name ?? retry.topic;
-    const [type = 'NORMAL'] = acceptedTypes(origin?.type ?? 'NORMAL');
+    const [plain = 'NORMAL'] = acceptedTypes(origin?.type ?? 'NORMAL');
+    const { type } = handlingIn(origin?.type ?? 'NORMAL', { content: retry, handling: { type: plain } });
     const facts = { group, attempts: retry.reconsumeTimes, reason: deadLetterReason.exhausted };
     const record = isDeadLetter
       ? deadLetterOfRetry(retry, { topic, type }, facts, sourceKey(into, message))

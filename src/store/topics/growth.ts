@@ -3,7 +3,7 @@ import type { Reader, Writer } from '../../bytes/bytes.ts';
 /**
  * The point in the log at which queues were added to a FIFO topic. Adding queues can move a message group to a different queue.
  * To preserve order, a consumer group must therefore consume all messages before this point before it receives any message after
- * this point.
+ * this point. Opening a closed MIXED_FIFO topic records such a point too, because imported messages keep their queues.
  */
 export interface Growth {
   /** The CommitLog position of the command that added the queues. All earlier messages have lower positions. */

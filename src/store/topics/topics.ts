@@ -3,7 +3,7 @@ import { readIndex, readTopic, writeIndex, writeTopic } from '../codecs/topics.t
 import type { QueueOffset } from '../commands/floor.ts';
 import { QueueBarriers } from './ordering-barriers.ts';
 import { TopicBytes } from './queue-bytes.ts';
-import { readGrowths, writeGrowths, type Growth } from './growth.ts';
+import { growthsMax, readGrowths, writeGrowths, type Growth } from './growth.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import { queueGroup } from '../../model/jms.ts';
 import { firstQueueOf, ownerOf, readPlacement, versionOf, writePlacement } from '../../model/placement.ts';
@@ -161,9 +161,11 @@ export class TopicState {
    * @param position the CommitLog position of the command that makes the change
    */
   change(change: TopicChange, position: number): void {
-    const { type, queues } = this.config;
+    const { type, queues, permission } = this.config;
     this.config = changedTopic(this.config, change);
-    if (isOrdered(type) && this.config.queues > queues)
+    // A closed topic may have imported its messages, whose queues another cluster has chosen.
+    const endsImport = type === 'MIXED_FIFO' && permission === 'NONE' && this.config.permission !== 'NONE';
+    if ((isOrdered(type) && this.config.queues > queues) || (endsImport && this.growths.length < growthsMax))
       this.growths.push({ position, ends: this.#max.slice(0, queues) });
     this.#extend();
   }

@@ -83,6 +83,7 @@ test('a migration keeps offsets, can be undone until the topic is open, and forw
   t.is(await peer.call(queryOffset(group, { topic, queueId: 0 })), base + 2);
   t.deepEqual(await stored(`%RETRY%${group}`), ['0 due']);
   t.like(await admin.redrive({ group }), { moved: 1, skipped: 0 });
+  t.like(await migrate(address, 'verify'), { code: 0 });
 });
 
 test('a hole, an empty body or a deleted message stops the copy unless placeholders are allowed', async (t) => {
@@ -116,12 +117,138 @@ test('a copy is refused for the wrong source or an existing topic, and a switch 
   t.is(a.perms.size, 0);
 });
 
-test('a second copy of a deleted topic reports the messages that it lacks', async (t) => {
+test('a topic that was deleted after a trial run is copied completely, at higher offsets', async (t) => {
   const { address, a } = await fakeRocketMq(t);
-  a.queues.set('deleted', { min: 0, bodies: ['x', 'y'] });
-  t.notRegex((await migrate(address, 'copy --once')).stderr, /lacks/);
-  await admin.deleteTopic('deleted');
-  t.regex((await migrate(address, 'copy --once')).stderr, /warning: .* lacks 2 messages from offset 0/);
+  a.queues.set('trial', { min: 0, bodies: ['x', 'y'] }).set('%DLQ%testers', { min: 0, bodies: ['dead'] });
+  a.offsets.set('trial@testers', 1).set('%DLQ%testers@flotilla-migrate', 1);
+  a.groups.set('testers', { groupName: 'testers', consumeEnable: false });
+  await admin.createTopic({ name: 'trial', queues: 1 });
+  for (const body of ['1', '2', '3']) await broker.flotilla.send('trial', body);
+  await admin.deleteTopic('trial');
+  t.regex((await migrate(address, 'copy --once --all')).stderr, /warning: .* higher than in RocketMQ/);
+  t.like(await migrate(address, 'switch --yes'), { code: 0 });
+  t.deepEqual(await stored('trial'), ['1000000000000 x', '1000000000001 y']);
+  t.is(await peer.call(queryOffset('testers', { topic: 'trial', queueId: 0 })), 1e12 + 1);
+  t.true((await admin.group('testers')).settings.paused);
+  t.like(JSON.parse((await migrate(address, 'verify --json')).stdout), [{ equal: 2 }, { equal: 1 }]);
+});
+
+test('the plan covers one cluster, and accounts for everything in it', async (t) => {
+  const { address, a, b } = await fakeRocketMq(t);
+  const heartbeat = (clientId: string, heartbeatType: string, ageMs: number): string =>
+    JSON.stringify({ group: 'shop', clientId, heartbeatType, lastUpdateTimestamp: Date.now() - ageMs });
+  const bodies = [
+    heartbeat('expired', 'REGISTER', 200_000),
+    heartbeat('left', 'REGISTER', 1),
+    heartbeat('left', 'UNREGISTER', 0),
+    heartbeat('proxied', 'REGISTER', 0),
+  ];
+  b.cluster = 'ledger';
+  b.queues.set('invoices', { min: 0, bodies: [] }).set('DefaultHeartBeatSyncerTopic', { min: 0, bodies });
+  for (const topic of [
+    'MY_REPLY_TOPIC',
+    'old_REPLY_TOPIC',
+    'old',
+    'SCHEDULE_TOPIC_XXXX',
+    'RMQ_SYS_TRANS_HALF_TOPIC',
+  ])
+    a.queues.set(topic, { min: 0, bodies: ['0', '1', '2', '3'] });
+  a.queues.set('RMQ_SYS_TRANS_OP_HALF_TOPIC', { min: 0, bodies: ['0,2,'] });
+  a.offsets.set('MY_REPLY_TOPIC@shop', 3).set('RMQ_SYS_TRANS_HALF_TOPIC@CID_RMQ_SYS_TRANS', 1);
+  a.runtime = { timerCongestNum: '100', scheduleMessageOffset_3: '5,25' };
+  a.broadcasting = 'caches';
+  t.regex(
+    (await migrate(address, 'switch --yes')).stderr,
+    /clusters: ledger, old; choose with --from-cluster/,
+  );
+  const { stdout, stderr } = await migrate(address, 'plan --json --from-cluster old');
+  t.like(JSON.parse(stdout), [
+    {
+      topic: 'MY_REPLY_TOPIC',
+      toCopy: 1,
+      consumed: 3,
+      groups: [{ group: 'caches', backlog: undefined }, { group: 'shop' }],
+    },
+    undefined,
+  ]);
+  t.regex(stdout, /"consumers": ?\[\s*"proxied"\s*\]/);
+  t.regex(stderr, /124 delayed messages and retries, 2 open transactions/);
+  t.regex(stderr, /not migrated: .*: ledger\n.*old_REPLY_TOPIC\n.*reserves: a, old \(4 messages\)/);
+});
+
+test('a switch reads all retries and dead letters before it stops the producers', async (t) => {
+  const { address, a } = await fakeRocketMq(t);
+  const retries = { min: 0, bodies: [''] };
+  a.queues.set('parcels', { min: 0, bodies: [] }).set('%RETRY%pop_parcels', retries);
+  a.queues.set('%DLQ%former', { min: 0, bodies: ['dead'] });
+  a.offsets.set('parcels@pop', 0);
+  a.perms.set('%DLQ%former', 2);
+  await migrate(address, 'copy --once');
+  t.regex((await migrate(address, 'switch --yes')).stderr, /error: cannot copy .*%RETRY%pop_parcels/);
+  t.deepEqual(
+    [a.perms.get('parcels'), (await admin.topic('parcels')).config.permission],
+    [undefined, 'NONE'],
+  );
+  retries.bodies[0] = 'retry';
+  t.like(await migrate(address, 'switch --yes'), { code: 0 });
+  t.deepEqual(await stored('%DLQ%former'), ['0 dead']);
+  await admin.redrive({ group: 'pop' });
+  t.deepEqual(await stored('parcels'), ['0 retry']);
+});
+
+test('verify fails for unfinished work, for each kind of difference and for a stopped broker', async (t) => {
+  const { address, a, b } = await fakeRocketMq(t);
+  const [first, second] = [
+    { min: 0, bodies: ['a0', 'a1', 'a2'] },
+    { min: 0, bodies: ['b0', 'b1'] },
+  ];
+  a.queues.set('checked', first);
+  b.queues.set('checked', second);
+  a.offsets.set('checked@checkers', 1);
+  await migrate(address, 'copy --once');
+  await migrate(address, 'switch --yes');
+  a.runtime = { timerCongestNum: '7' };
+  t.like(await migrate(address, 'follow --for 1ms'), { code: 3 });
+  first.bodies.push('late');
+  a.connectedGroups.add('checkers');
+  const early = await migrate(address, 'verify');
+  t.is(early.code, 3);
+  t.regex(early.stderr, /still move: checked \(1\)\n.* 7 delayed .*\n.*checkers \(old-1\)/);
+
+  first.bodies[1] = 'changed';
+  second.bodies.pop();
+  a.offsets.set('checked@flotilla-migrate', 4).set('checked@checkers', 2);
+  const differing = await migrate(address, 'verify --json');
+  t.is(differing.code, 4);
+  t.like(JSON.parse(differing.stdout), [
+    { rocketmq: 5, equal: 2, consumed: 1, missing: 1, altered: 1, extra: 1 },
+  ]);
+  t.regex(differing.stderr, /checkers .* is 2 in RocketMQ, but 1 in Flotilla/);
+
+  await admin.deleteTopic('checked');
+  await admin.createTopic({ name: 'checked', queues: 2 });
+  t.regex((await migrate(address, 'verify')).stderr, /but missing in Flotilla.*problem: 2 expired messages/s);
+  b.isRegistered = false;
+  t.regex((await migrate(address, 'verify')).stderr, /had 2 brokers at the switch/);
+});
+
+test('a topic that mixes FIFO and other messages keeps its message groups in order across the switch', async (t) => {
+  const { address, a, b } = await fakeRocketMq(t);
+  a.attributes = { 'message.type': 'MIXED' };
+  b.properties = { __SHARDINGKEY: 'a' };
+  a.queues.set('mixed', { min: 0, bodies: [] });
+  b.queues.set('mixed', { min: 0, bodies: ['old'] });
+  await migrate(address, 'copy --once');
+  t.like(await migrate(address, 'switch --yes'), { code: 0 });
+  await broker.flotilla.send('mixed', 'new', { messageGroup: 'a' });
+  await broker.flotilla.send('mixed', 'delayed', { delayMs: 3_600_000 });
+  t.deepEqual([await stored('mixed'), await stored('mixed', 1)], [['0 new'], ['0 old']]);
+  await using consumer = broker.flotilla.consumer('mixed', { group: 'in-order' });
+  for (const queueId of [1, 0]) {
+    const messages = await consumer.receive({ waitMs: 20_000 });
+    t.like(messages, [{ queueId, messageGroup: 'a' }, undefined]);
+    await messages[0]?.ack();
+  }
 });
 
 test('a topic of two RocketMQ brokers moves into two broker groups', async (t) => {
@@ -131,6 +258,9 @@ test('a topic of two RocketMQ brokers moves into two broker groups', async (t) =
   a.queues.set('wide', { min: 10, bodies: ['a'] });
   b.queues.set('wide', { min: 20, bodies: ['b', 'c'] });
   b.offsets.set('wide@readers', 21);
+  // The cluster places this topic in the order g1, g0.
+  a.queues.set('wider', { min: 0, bodies: ['a'] });
+  b.queues.set('wider', { min: 0, bodies: ['b'] });
   const clusters = ['--from', address, '--namesrv', cluster.namesrvAddresses.join(), '--timeout', '60s'];
   t.like(await flotilla(['migrate', 'copy', '--once', '--all', '--groups', 'g0,g1', ...clusters]), {
     code: 0,
@@ -146,6 +276,7 @@ test('a topic of two RocketMQ brokers moves into two broker groups', async (t) =
     },
     { group: 'readers', messages: 2, queues: [{ flotilla: 10 }, { flotilla: 21 }] },
   ]);
+  t.like(await flotilla(['migrate', 'verify', ...clusters]), { code: 0 });
 });
 
 test('queues keep their broker names if broker groups have them, and otherwise their order', (t) => {

@@ -1,4 +1,4 @@
-/** Starts a real RocketMQ NameServer and broker. */
+/** Starts a real RocketMQ NameServer, and two clusters of one broker each. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ClassicClient } from '../../../src/classic-client/client.ts';
-import { getRoute } from '../../../src/classic-client/requests/routes.ts';
+import { getClusterInfo } from '../../../src/classic-client/requests/routes.ts';
 import { freePort } from '../../support/free-port.ts';
 import { within } from '../../support/wait.ts';
 import { buildIfChanged } from '../classic/build.ts';
@@ -16,6 +16,7 @@ const output = fileURLToPath(new URL('../../../../.build/clients/migrate', impor
 const opens = ['java.nio', 'sun.nio.ch', 'jdk.internal.ref'].map(
   (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,
 );
+const clusters = { 'broker-a': 'Shop', 'broker-b': 'Ledger' };
 const startMs = 240_000;
 
 export async function startRocketMq(): Promise<{ namesrv: string } & AsyncDisposable> {
@@ -25,7 +26,7 @@ export async function startRocketMq(): Promise<{ namesrv: string } & AsyncDispos
   mkdirSync(join(dir, 'conf'));
   const children: ChildProcess[] = [];
   const launch = (main: string, settings: Record<string, string | number>): void => {
-    const file = join(dir, `${main}.conf`);
+    const file = join(dir, `${children.length}.conf`);
     const lines = Object.entries({ bindAddress: '127.0.0.1', ...settings }).map((pair) => pair.join('='));
     writeFileSync(file, lines.join('\n'));
     const flags = ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', `-Duser.home=${dir}`, ...opens];
@@ -38,21 +39,23 @@ export async function startRocketMq(): Promise<{ namesrv: string } & AsyncDispos
     for (const child of children) if (child.kill('SIGKILL')) await once(child, 'exit');
     rmSync(dir, { recursive: true, force: true });
   };
-  const [namesrvPort, listenPort, haListenPort] = [await freePort(), await freePort(), await freePort()];
+  const namesrvPort = await freePort();
   const namesrv = `127.0.0.1:${namesrvPort}`;
   launch('namesrv.NamesrvStartup', { listenPort: namesrvPort });
-  launch('broker.BrokerStartup', {
-    brokerName: 'broker-a',
-    listenPort,
-    haListenPort,
-    brokerIP1: '127.0.0.1',
-    namesrvAddr: namesrv,
-    storePathRootDir: join(dir, 'store'),
-    mappedFileSizeCommitLog: 64 * 1024 * 1024,
-  });
+  for (const [brokerName, brokerClusterName] of Object.entries(clusters))
+    launch('broker.BrokerStartup', {
+      brokerName,
+      brokerClusterName,
+      listenPort: await freePort(),
+      haListenPort: await freePort(),
+      brokerIP1: '127.0.0.1',
+      namesrvAddr: namesrv,
+      storePathRootDir: join(dir, brokerName),
+      mappedFileSizeCommitLog: 64 * 1024 * 1024,
+    });
   using client = new ClassicClient({ nameServers: [namesrv] });
   const isUp = async (): Promise<boolean> =>
-    (await client.callNameServer(getRoute('DefaultCluster')).catch(() => undefined)) !== undefined;
+    (await client.callNameServer(getClusterInfo()).catch(() => undefined))?.brokerAddrTable.size === 2;
   try {
     await within(startMs, isUp, 'RocketMQ has started');
   } catch (error) {

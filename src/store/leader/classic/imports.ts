@@ -79,7 +79,7 @@ export class ImportProcessor {
     const write: Work =
       request.count === 0
         ? this.#beginning(topic, request, end)
-        : new SendWork(this.#sends, request, { reply: end, share, kind: 'copy' });
+        : new SendWork(this.#sends, request, { reply: end, share, kind: 'imported' });
     return {
       bytes: write.bytes,
       share,
@@ -135,10 +135,10 @@ function problemOf(
   { queue, mode }: QueueImport,
 ): Outcome<never> | undefined {
   const { name, type, queues, permission } = config;
-  if (!accepts(type, 'NORMAL'))
+  if (type !== 'PRIORITY' && !accepts(type, 'NORMAL'))
     return refused(
       'TOPIC_TYPE_MISMATCH',
-      `topic ${name} has type ${type}; import into a NORMAL or MIXED topic`,
+      `topic ${name} has type ${type}; import into a NORMAL, MIXED, MIXED_FIFO or PRIORITY topic`,
     );
   if (queue >= queues) return refused('INVALID_ARGUMENT', `topic ${name} has no queue ${firstQueue + queue}`);
   return mode === 'begin' && permission !== 'NONE'

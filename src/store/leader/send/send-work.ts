@@ -71,9 +71,9 @@ export class SendWork implements Work {
   /**
    * Where the messages come from. Undefined means a producer. 'copy' means a copy of a stored message, such as a dead letter,
    * which enters a queue immediately. 'carried' means that the messages were migrated from another broker group, and they may
-   * remain delayed or uncommitted.
+   * remain delayed or uncommitted. 'imported' means that they come from another cluster, and keep the requested queue.
    */
-  readonly #kind: 'copy' | 'carried' | undefined;
+  readonly #kind: 'copy' | 'imported' | 'carried' | undefined;
   /**
    * The value of `RedirectedSends.count` when this send arrived. The leader uses the value to detect whether a retry of this send
    * was redirected to another broker group afterwards.
@@ -100,7 +100,7 @@ export class SendWork implements Work {
     how: {
       readonly reply: Reply<SendResult>;
       readonly share: Share;
-      readonly kind?: 'copy' | 'carried';
+      readonly kind?: 'copy' | 'imported' | 'carried';
       readonly redirectedBefore?: number;
     },
   ) {
@@ -210,7 +210,7 @@ export class SendWork implements Work {
         addPart(draft, records, runStart, at);
         runStart = end;
       } else if (this.#kind === 'copy' || !this.#holdBack(at, draft)) {
-        const required = queueOf(type, tail.queues, records, at);
+        const required = this.#kind === 'imported' ? undefined : queueOf(type, tail.queues, records, at);
         const queue = required ?? rotated;
         const queueId = tail.firstQueue + queue;
         if (required !== undefined && isOrdered(type)) (this.#orderedQueueIds ??= []).push(queueId);

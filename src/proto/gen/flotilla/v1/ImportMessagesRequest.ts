@@ -5,7 +5,8 @@ import type { Long } from '@grpc/proto-loader';
 
 export interface ImportMessagesRequest {
   /**
-   * A NORMAL or MIXED topic. With the mode append, it may also be the retry topic or the dead-letter topic of a consumer group.
+   * A NORMAL, MIXED, MIXED_FIFO or PRIORITY topic.
+   * With the mode append, it may also be the retry topic or the dead-letter topic of a consumer group.
    */
   'topic'?: (string);
   /**
@@ -35,7 +36,8 @@ export interface ImportMessagesRequest {
 
 export interface ImportMessagesRequest__Output {
   /**
-   * A NORMAL or MIXED topic. With the mode append, it may also be the retry topic or the dead-letter topic of a consumer group.
+   * A NORMAL, MIXED, MIXED_FIFO or PRIORITY topic.
+   * With the mode append, it may also be the retry topic or the dead-letter topic of a consumer group.
    */
   'topic': (string);
   /**
