@@ -5,7 +5,7 @@ import { pendingBytesMax, pendingMax } from '../../dist/src/fronts/mqtt/connecti
 import { clientIdBytesMax, willBytesMax } from '../../dist/src/fronts/mqtt/connection/login.js';
 import { deliveryLimits } from '../../dist/src/fronts/mqtt/delivery/limits.js';
 import { limits as mqtt } from '../../dist/src/fronts/mqtt/wire/limits.js';
-import { jsonBytesMax, jsonValuesMax } from '../../dist/src/fronts/remoting/call.js';
+import { adminMs, jsonBytesMax, jsonValuesMax } from '../../dist/src/fronts/remoting/call.js';
 import { connectionLimits } from '../../dist/src/fronts/remoting/connection.js';
 import { messagesMax, responseBytes } from '../../dist/src/fronts/remoting/consume/pull.js';
 import { batchMessagesMax, batchPropertiesMax } from '../../dist/src/fronts/remoting/produce/incoming.js';
@@ -77,6 +77,7 @@ export const protocolSections = [
           idleMs: 'Idle time after which the server closes a connection',
         },
       ],
+      [{ adminMs }, { adminMs: "Time that a leader may work on a tool's request" }],
       [classicLimits, { parkedPulls: 'Waiting pulls per broker group' }],
       [clientLimits, { connections: 'Connections per broker group' }],
     ],

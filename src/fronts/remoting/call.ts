@@ -50,7 +50,7 @@ export function callLimits(): CallLimits {
 }
 
 /** How long a leader may work on a tool's request. The default timeouts of RocketMQ's tools are shorter. */
-const adminMs = 30_000;
+export const adminMs = 30_000;
 
 /** Returns the limits for a tool's request, which may be slow but waits no longer for an election than any other. */
 export function adminLimits(): CallLimits {

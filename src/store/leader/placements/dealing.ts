@@ -106,3 +106,18 @@ function wantedOwners({ name, owners, goal }: Wish, situation: Situation): reado
   const others = situation.ready.filter((group) => !owners.includes(group));
   return [...kept, ...inOrderFor(name, others)].slice(0, count);
 }
+
+/**
+ * Whether a broker group has missed `placement`. `shown` is the topic configuration that the broker group reports, or undefined
+ * if it does not report the topic. A slice owner without the topic is still creating or deleting the topic, so it has missed
+ * nothing. Any other broker group without the topic has missed the placement, because it must be new and reuse a lost broker
+ * group's name.
+ */
+export function hasMissed(
+  brokerGroup: string,
+  shown: TopicConfig | undefined,
+  placement: Placement,
+): boolean {
+  if (shown === undefined) return !ownersOf(placement).includes(brokerGroup);
+  return shown.placement !== undefined && shown.placement.version < placement.version;
+}

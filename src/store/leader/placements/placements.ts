@@ -25,7 +25,7 @@ import type { SessionContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
 import { noFormat, noTopic, notLeader, pinnedTopic, cooldownRefusal } from '../refusals.ts';
 import type { SendProcessor } from '../send/sends.ts';
-import { nextPlacement, type Situation } from './dealing.ts';
+import { hasMissed, nextPlacement, type Situation } from './dealing.ts';
 import { PlaceWork } from './place-work.ts';
 import { topicProblem, type TopicProcessor } from '../topics.ts';
 import { fixedWork } from '../command-work.ts';
@@ -355,17 +355,6 @@ export class PlacementProcessor {
     const work = new PlaceWork(this.#sends, { config, ...when }, reply);
     this.#context.workQueue.submit(work);
   }
-}
-
-/**
- * Whether a broker group has missed `placement`. `shown` is the topic configuration that the broker group reports, or undefined
- * if it does not report the topic. A slice owner without the topic is still creating or deleting the topic, so it has missed
- * nothing. Any other broker group without the topic has missed the placement, because it must be new and reuse a lost broker
- * group's name.
- */
-function hasMissed(brokerGroup: string, shown: TopicConfig | undefined, placement: Placement): boolean {
-  if (shown === undefined) return !ownersOf(placement).includes(brokerGroup);
-  return shown.placement !== undefined && shown.placement.version < placement.version;
 }
 
 /** Returns the placement that the request asks for, or undefined if the current placement already satisfies it. */
