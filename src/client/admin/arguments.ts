@@ -233,6 +233,6 @@ export const ruleKey = shape<RuleKey>(keyRules);
 export const accessRule = shape<AccessRule>({ ...keyRules, actions: listOf(oneOf(...actions)) });
 
 /** Converts the `brokerGroups` option to the list that requests carry: broker group names, `['all']`, or a count such as `['2']`. */
-export function groupsOf(brokerGroups: SpreadTopic['brokerGroups']): readonly string[] {
-  return typeof brokerGroups === 'object' ? brokerGroups : [String(brokerGroups)];
+export function groupsOf(option: SpreadTopic['brokerGroups']): readonly string[] {
+  return typeof option === 'object' ? option : [String(option)];
 }
