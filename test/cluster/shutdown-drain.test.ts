@@ -2,6 +2,7 @@ import test from 'ava';
 import { ClassicClient } from '../../src/classic-client/client.ts';
 import { sendMessage } from '../../src/classic-client/requests/produce.ts';
 import { getRoute } from '../../src/classic-client/requests/routes.ts';
+import { assert } from '../../src/errors/flotilla-error.ts';
 import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { smallSegmentBytes } from '../../src/local-cluster/options.ts';
 import { within } from '../support/wait.ts';
@@ -15,7 +16,7 @@ test('after SIGTERM, a broker leaves the routes and serves its classic clients w
   await cluster.createTopic({ name: 'orders', queues: 1 });
   const leaderName = await cluster.leader();
   const leader = cluster.brokers.find(({ name }) => name === leaderName);
-  if (leader === undefined) return t.fail();
+  assert(leader !== undefined, 'the leader is a broker');
   using tool = new ClassicClient({ timeoutMs: waitMs });
   const isRouted = async (server: string): Promise<boolean> => {
     const { brokerDatas = [] } = (await tool.call(server, getRoute('orders'))) ?? {};
