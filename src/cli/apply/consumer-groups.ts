@@ -35,7 +35,7 @@ import type { GroupSpec } from './schema.ts';
 
 const kind = 'consumer group';
 
-export function groupSettings(settings: GroupSettings): Settings & Record<keyof GroupSpec, unknown> {
+export function groupSettings(settings: GroupSettings): Settings<keyof GroupSpec> {
   return {
     maxAttempts: settings.maxAttempts,
     retry: formatRetryPolicy(settings.retry),

@@ -7,7 +7,9 @@ import type { ClusterOptions } from '../shared/options.ts';
 import type { Declaration, Declarations } from './resource-file.ts';
 
 /** An object's settings in the syntax of a resource file. Equal settings have equal values, however the user spelled them. */
-export type Settings = Readonly<Record<string, string | number | boolean | undefined>>;
+export type Settings<Key extends string = string> = Readonly<
+  Record<Key, string | number | boolean | undefined>
+>;
 
 export interface SettingChange {
   readonly setting: string;

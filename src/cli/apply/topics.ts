@@ -29,7 +29,7 @@ import {
 import type { Declaration, Declarations } from './resource-file.ts';
 import type { TopicSpec } from './schema.ts';
 
-export function topicSettings(config: TopicConfig): Settings & Record<keyof TopicSpec, unknown> {
+export function topicSettings(config: TopicConfig): Settings<keyof TopicSpec> {
   return {
     type: config.type,
     queues: config.queues,
