@@ -1,5 +1,6 @@
 // Defines the Helm chart's values.schema.json. The `config` values accept exactly the configuration keys of the code.
 import { z } from 'zod';
+import { groupSchema, topicSchema, userSchema } from '../dist/src/cli/apply/schema.js';
 import { brokerKeys, namesrvKeys } from '../dist/src/config/keys.js';
 import { bytesPattern, durationPattern } from '../dist/src/config/units.js';
 import { optionalProtocols } from '../dist/src/net/optional-ports.js';
@@ -125,6 +126,13 @@ const certificate = {
   certManager: section({ enabled: flag, issuerRef: section({ name: text, kind: text, group: text }) }),
 };
 
+/** A section of a resource file. The schema checks the names of the settings, and `flotilla apply` checks their values. */
+const resources = (schema) =>
+  z.record(
+    text,
+    section(Object.fromEntries(Object.keys(schema.shape).map((name) => [name, z.unknown()]))).nullable(),
+  );
+
 const values = section({
   // Helm passes this value to a chart that is a dependency of another chart.
   global: z.looseObject({}),
@@ -187,9 +195,9 @@ const values = section({
     grafana: section({ enabled: flag, labels: textMap }),
   }),
   apply: section({
-    topics: z.looseObject({}),
-    consumerGroups: z.looseObject({}),
-    users: z.looseObject({}),
+    topics: resources(topicSchema),
+    consumerGroups: resources(groupSchema),
+    users: resources(userSchema),
     secrets: texts,
     prune: z.array(z.enum(['topics', 'consumerGroups', 'users'])),
     allowDataLoss: flag,

@@ -20,6 +20,11 @@ const values = {
   security: { auth: { secretName: 'keys' }, tls: certManager, peerTls: certManager },
   external: { enabled: true, hosts: ['mq.example.com'] },
   backup: { enabled: true, claimName: 'backup' },
+  apply: {
+    topics: { orders: { groups: 'all', queues: 2 } },
+    users: { alice: { secretFile: '/etc/flotilla-secrets/users/alice', allow: { 'topic:orders': ['pub'] } } },
+    secrets: ['users'],
+  },
 };
 
 const certificate = z.object({
@@ -90,6 +95,7 @@ async function backUpAndRestore(t: ExecutionContext): Promise<void> {
   const volumes = new Volumes(t);
   const key = (): string => `${randomBytes(32).toString('hex')}\n`;
   volumes.secrets.set('keys', { 'admin.key': `root:${key()}`, 'secrets.key': key() });
+  volumes.secrets.set('users', { alice: key() });
   const install = (release: string, overrides: object): Pods => {
     const manifests = renderText({ ...values, ...overrides }, release);
     const pods = new Pods(t, host, {
@@ -103,6 +109,7 @@ async function backUpAndRestore(t: ExecutionContext): Promise<void> {
 
   const original = install('flotilla', {});
   const processes = original.start();
+  t.regex((await original.complete('Job')).join(''), /alice/, 'the apply Job waits for the cluster');
   await original.waitForProbes(original.names);
   t.regex((await original.complete('Pod')).join(''), /hello/, 'helm test consumes its message');
   const anonymous = [
@@ -116,7 +123,6 @@ async function backUpAndRestore(t: ExecutionContext): Promise<void> {
   await t.throwsAsync(original.exec('flotilla-namesrv-0', anonymous), { message: /UNAUTHORIZED/ });
 
   const external = cli(original, 'flotilla', 'mq.example.com:10911');
-  await external('topic create orders --groups all --queues 2');
   await external('produce orders first --count 2');
   await original.complete('CronJob');
   await external('produce orders second --count 2');

@@ -257,6 +257,7 @@ const mistakes: readonly (readonly [values: object, message: RegExp])[] = [
   [{ serviceAccount: { annotations: { role: 'mq' } } }, /serviceAccount.create/],
   [{ apply: { prune: ['topics'], allowDataLoss: true } }, /would delete all topics/],
   [{ apply: { prune: ['topics'], topics: { orders: {} } } }, /allowDataLoss/],
+  [{ apply: { topics: { orders: { qeues: 4 } } } }, /qeues/],
   [{ backup: { enabled: true } }, /backup.claimName/],
   [{ restore: { enabled: true, claimName: 'backup', directory: 'old' } }, /g0.join=true/],
 ];

@@ -175,6 +175,7 @@ wait $!
 render --values "$here/values/extensions.yaml" | k apply --server-side --force-conflicts --dry-run=server --validate=strict --warnings-as-errors --filename - >/dev/null
 eventually "$(echo mq-g0-{0..2} mq-namesrv-{0,1})" names pods
 refused 'post-upgrade hooks failed' release --reuse-values --set apply.timeoutSeconds=1
+[[ $(k get configmap mq-apply-file --output 'jsonpath={.data}') == *events* ]] || fail 'Helm dropped a topic that has no settings'
 
 echo 'the released chart upgrades, with its own values or the new defaults, and rolls back'
 released=$cache/control-plane/released

@@ -48,6 +48,10 @@ peerTls:
 {{- range $protocol, $port := include "flotilla.protocolPorts" $root | fromYaml }}
   {{- $_ = set $config $protocol (dict "listen" (print "0.0.0.0:" $port)) }}
 {{- end }}
+{{- if eq ($root.Values.classicRoutes | default "service") "pods" }}
+  {{- /* Classic clients refresh their routes every 30 s. */}}
+  {{- $_ = set $config "drainTimeout" "35s" }}
+{{- end }}
 {{- $classic := list }}
 {{- range $name, $address := include "flotilla.classicAddresses" $root | fromYaml }}
   {{- $classic = append $classic (print $name "=" $address) }}

@@ -9,7 +9,7 @@ security:
   auth: { secretName: flotilla-keys }
 backup: { enabled: true, claimName: flotilla-backup }
 apply:
-  topics: { orders: { retention: 1w } }
+  topics: { orders: { retention: 1w }, events: null }
   users: { alice: { secretFile: /etc/flotilla-secrets/users/alice } }
   secrets: [users]
 broker: &pod
