@@ -33,6 +33,8 @@ export interface MovingTopic extends SourceTopic {
   readonly groups: readonly string[];
   /** Those of `groups` whose connected consumers broadcast. */
   readonly broadcasting: readonly string[];
+  /** The brokers of other clusters that also have the topic. */
+  readonly foreignBrokers: readonly string[];
   /** What prevents the copy. */
   readonly problems: readonly string[];
   /** What prevents only the switch. */
@@ -71,6 +73,7 @@ export async function survey(migration: Migration): Promise<Survey> {
     const state = stateOf(here, consumers);
     const groups = consumers.filter((group) => !ignored.has(group));
     const type = here?.type ?? (await typeFor(migration, topic));
+    const foreignBrokers = await foreignBrokersOf(source, name);
     const layout =
       here === undefined
         ? layoutIn(placementFor(topic, type, migration), topic.queues)
@@ -82,13 +85,14 @@ export async function survey(migration: Migration): Promise<Survey> {
       type,
       layout,
       groups,
+      foreignBrokers,
       broadcasting: groups.filter((group) => inventory.broadcasting.has(group)),
       problems: [...sourceProblems(topic, groups), ...targetProblems(topic, state, layout)],
       blockers: groups.flatMap((group) => sharedTopics(inventory, group, names)),
       warnings: [
         ...topicWarnings(topic, layout),
         ...typeWarnings(topic, type),
-        ...(await foreignQueues(source, name)),
+        ...foreignWarnings(foreignBrokers),
         ...groups.flatMap((group) => groupWarnings(inventory, group, name)),
       ],
     };
@@ -99,9 +103,12 @@ export async function survey(migration: Migration): Promise<Survey> {
   return { inventory, topics, failed };
 }
 
-async function foreignQueues(source: SourceCluster, topic: string): Promise<string[]> {
+async function foreignBrokersOf(source: SourceCluster, topic: string): Promise<string[]> {
   if (source.otherClusters.length === 0) return [];
-  const brokers = (await source.brokersOf(topic)).filter((broker) => !source.brokers.has(broker));
+  return (await source.brokersOf(topic)).filter((broker) => !source.brokers.has(broker));
+}
+
+function foreignWarnings(brokers: readonly string[]): string[] {
   if (brokers.length === 0) return [];
   return [
     `its queues on ${brokers.join(', ')} belong to another cluster, so they are not migrated and stay writable; to include them, add that cluster to --from-cluster before the first copy`,

@@ -81,7 +81,7 @@ async function cutOver(
   await createOwnGroups(source);
   await forgetTrialRun(migration, failed);
   const forwarder = new Forwarder(migration, meter);
-  await forwarder.prepare({ topics: [], failed });
+  await forwarder.prepare({ topics: [], failed: failed.filter(({ kind }) => kind === 'retries') });
   await forwarder.dryRun();
   await forwardFailed(
     migration,

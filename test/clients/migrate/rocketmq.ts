@@ -51,7 +51,9 @@ export async function startRocketMq(): Promise<{ namesrv: string } & AsyncDispos
       brokerIP1: '127.0.0.1',
       namesrvAddr: namesrv,
       storePathRootDir: join(dir, brokerName),
-      mappedFileSizeCommitLog: 64 * 1024 * 1024,
+      // After a check, a transaction stays open until its producer responds, which the tour's producer cannot do.
+transactionTimeOut: 600_000,
+mappedFileSizeCommitLog: 64 * 1024 * 1024,
     });
   using client = new ClassicClient({ nameServers: [namesrv] });
   const isUp = async (): Promise<boolean> =>
