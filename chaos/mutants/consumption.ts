@@ -154,4 +154,12 @@ export const consumptionMutants: readonly Mutant[] = [
     old: 'if (share?.picked.next !== offset || share.room < count) continue;',
     new: 'if (share === undefined || share.room < count) continue;',
   },
+  {
+    bug: '-',
+    name: 'migration stops the producers before it has read the retries',
+    rule: 'migrating-from-rocketmq.md',
+    file: 'src/cli/migrate/switch.ts',
+    old: 'await forwarder.dryRun();',
+    new: '',
+  },
 ];

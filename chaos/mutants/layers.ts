@@ -35,6 +35,7 @@ const unitSuites: readonly (readonly [module: string, suites: readonly string[]]
   ['src/gateway/forward/', ['test/gateway/forward']],
   ['src/gateway/operations/', ['test/gateway/forward']],
   ['src/broker/', ['test/broker']],
+  ['src/cli/migrate/', ['test/cli/migrate']],
   ['src/cli/apply/', ['test/cli/apply']],
 ];
 /** A mutant can cause a hang. A healthy run never reaches this timeout. */

@@ -58,9 +58,7 @@ export function plan(options: MigrateOptions): Promise<void> {
       ],
       name: ({ topic }) => topic,
     });
-    for (const { topic, type } of rows)
-      if (type !== 'MIXED') note(`topic ${topic} has the type ${type} in Flotilla`);
-    for (const { topic, groups } of rows) for (const group of groups) note(groupLine(topic, group));
+    for (const line of rows.flatMap(topicLines)) note(line);
     for (const topic of failed.filter(({ group }) => !consumers.has(group)))
       note(
         `${topic.name}, whose consumer group consumes no topic: ${several(await waitingIn(source, [topic]), 'message')} to copy`,
@@ -125,6 +123,11 @@ async function planTopic(
     warnings,
     problems: [...topic.problems, ...topic.blockers],
   };
+}
+
+function topicLines({ topic, type, groups }: TopicPlan): string[] {
+  const lines = groups.map((group) => groupLine(topic, group));
+  return type === 'MIXED' ? lines : [`topic ${topic} has the type ${type} in Flotilla`, ...lines];
 }
 
 function groupLine(topic: string, { group, backlog, retries, deadLetters, consumers }: GroupPlan): string {

@@ -20,7 +20,10 @@ export async function skippedBy(
   const others = [...inventory.topics.values()].filter(({ name }) => !moving.has(name));
   const byReason = new Map([
     ['clusters that --from-cluster does not select', source.otherClusters],
-    ['queues of the selected topics in other clusters', topics.flatMap(({ name, foreignBrokers }) => foreignBrokers.map((broker) => `${name} on ${broker}`))],
+    [
+      'queues of the selected topics in other clusters',
+      topics.flatMap(({ name, foreignBrokers }) => foreignBrokers.map((broker) => `${name} on ${broker}`)),
+    ],
     ['consumer groups that --ignore-group names', listed(options.ignoreGroup)],
   ]);
   await inParallel(others, async ({ name, queues }) => {

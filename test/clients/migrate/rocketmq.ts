@@ -52,8 +52,8 @@ export async function startRocketMq(): Promise<{ namesrv: string } & AsyncDispos
       namesrvAddr: namesrv,
       storePathRootDir: join(dir, brokerName),
       // After a check, a transaction stays open until its producer responds, which the tour's producer cannot do.
-transactionTimeOut: 600_000,
-mappedFileSizeCommitLog: 64 * 1024 * 1024,
+      transactionTimeOut: 600_000,
+      mappedFileSizeCommitLog: 64 * 1024 * 1024,
     });
   using client = new ClassicClient({ nameServers: [namesrv] });
   const isUp = async (): Promise<boolean> =>

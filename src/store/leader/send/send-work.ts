@@ -200,7 +200,6 @@ export class SendWork implements Work {
     const { records, count } = this.#request;
     const perRecord = count / this.#recordCount;
     const rotated = (this.#request.queue ?? tail.rotation) % tail.queues;
-    const { type } = topic.config;
     let runStart = 0;
     let at = 0;
     let placed = 0;
@@ -210,10 +209,8 @@ export class SendWork implements Work {
         addPart(draft, records, runStart, at);
         runStart = end;
       } else if (this.#kind === 'copy' || !this.#holdBack(at, draft)) {
-        const required = this.#kind === 'imported' ? undefined : queueOf(type, tail.queues, records, at);
-        const queue = required ?? rotated;
+        const queue = this.#requiredQueue(topic, tail, at) ?? rotated;
         const queueId = tail.firstQueue + queue;
-        if (required !== undefined && isOrdered(type)) (this.#orderedQueueIds ??= []).push(queueId);
         const queueOffset = tail.next[queue] ?? topic.startOffset;
         tail.next[queue] = queueOffset + perRecord;
         messageView.assign(records, at, { queueId, queueOffset, storeTimestampMs: draft.storeMs });
@@ -228,6 +225,15 @@ export class SendWork implements Work {
     // Delayed and transactional messages advance the round-robin counter later, when they enter a queue.
     if (placed > 0) tail.rotation += 1;
     draft.recordCount += this.#freshCount();
+  }
+
+  /** Returns the queue that the record's message group or priority selects, and records it for `#isElsewhere`. */
+  #requiredQueue(topic: TopicState, tail: Tail, at: number): number | undefined {
+    if (this.#kind === 'imported') return undefined;
+    const { type } = topic.config;
+    const queue = queueOf(type, tail.queues, this.#request.records, at);
+    if (queue !== undefined && isOrdered(type)) (this.#orderedQueueIds ??= []).push(tail.firstQueue + queue);
+    return queue;
   }
 
   /** Marks the record as a delayed or uncommitted message. Returns false if the message must enter a queue now. */
