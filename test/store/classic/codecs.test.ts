@@ -45,7 +45,7 @@ roundTrips(
 );
 roundTrips(
   queues.pull,
-  { brokerGroup, ...pullRequest({ queue: 3, offset: far, pollMs: 7 }) },
+  { brokerGroup, broadcastGroup: group, ...pullRequest({ queue: 3, offset: far, pollMs: 7 }) },
   { ...ends, status: 'moved', next: 5, records: [{ record, physicalOffset: far }] },
 );
 roundTrips(queues.commitOffsets, { brokerGroup, commits: [{ ...queue, offset: far }] }, ['', 'ignored']);
