@@ -10,6 +10,8 @@ import { jsonResponse, unwrap, type Response } from './response.ts';
 /** The topic whose route producers use for a topic that does not exist yet. */
 const templateTopic = 'TBW102';
 export const templateQueues = 8;
+/** How long after a route with aliases the same connection can look them up in the cluster list. */
+const aliasLookupMs = 5000;
 
 interface BrokerData {
   readonly brokerAddrs: Readonly<Record<number, string>>;
@@ -34,6 +36,7 @@ export async function getRoute(call: Call): Promise<Response> {
       };
     return routeResponse(call, [wholeGroup(group, templateQueues)], 'template');
   }
+  call.session.aliasedMs = -Infinity;
   if (splitKey(name).name === `${clusterName}_REPLY_TOPIC`)
     return routeResponse(
       call,
@@ -99,6 +102,7 @@ async function routeResponse(
         ),
       };
       if (!needsAliases || !isWritable || !hasAliases(call, group)) return [own];
+      if (kind === 'topic') call.session.aliasedMs = performance.now();
       // A producer derives the number of queues of a new topic from the template's read queues.
       const readQueues = kind === 'template' ? queues : 0;
       const aliases = aliasesOf(broker).map((alias) => ({
@@ -155,15 +159,20 @@ async function brokerData({ caller, front }: Call, group: BrokerGroupInfo): Prom
   return { brokerAddrs, brokerName: group.name, cluster: caller.view.clusterName };
 }
 
-/** Serves GET_BROKER_CLUSTER_INFO. It lists no aliases, and neither do later routes on the same connection. */
+/**
+ * Serves GET_BROKER_CLUSTER_INFO. Aliases are never members of the cluster, and later routes on the same connection have none.
+ * A tool that has just received aliases does get their addresses, because rocketmq-dashboard looks up every name of a route here.
+ */
 export async function getClusterInfo(call: Call): Promise<Response> {
   const { view } = call.caller;
   const groups = unwrap(await call.caller.classic.listBrokerGroups(callLimits())).filter(
     ({ brokers }) => brokers.length > 0,
   );
   const brokers = await Promise.all(groups.map((group) => brokerData(call, group)));
+  const knowsAliases = performance.now() - call.session.aliasedMs < aliasLookupMs;
+  const named = knowsAliases ? [...brokers, ...brokers.flatMap(aliasesOf)] : brokers;
   return jsonResponse({
-    brokerAddrTable: Object.fromEntries(brokers.map((broker) => [broker.brokerName, broker])),
+    brokerAddrTable: Object.fromEntries(named.map((broker) => [broker.brokerName, broker])),
     clusterAddrTable: { [view.clusterName]: groups.map(({ name }) => name) },
   });
 }

@@ -108,6 +108,17 @@ test('the cluster list, the routes of tools and the routes of FIFO topics have n
   t.deepEqual(await routeOf([group('g1', { ...orders, type: 'FIFO' })]), plain);
 });
 
+test('a tool finds the aliases of its first route in the cluster list, until it asks for another route', async (t) => {
+  await routesOf([[group('g1', orders)]], 'orders', [], async (client, address) => {
+    const listed = async (): Promise<string> =>
+      [...(await client.call(address, getClusterInfo())).brokerAddrTable.keys()].join();
+    await client.call(address, getRoute('orders'));
+    t.deepEqual(await Promise.all([listed(), listed()]), ['g1,g1~1,g1~2', 'g1,g1~1,g1~2']);
+    await client.call(address, getRoute('missing'));
+    t.is(await listed(), 'g1');
+  });
+});
+
 test('a route keeps its names when brokers are dead or drained, so that selectors keep their queues', async (t) => {
   const { brokers } = group('g1', orders);
   const without = (changes: object[]): Promise<string[]> =>
