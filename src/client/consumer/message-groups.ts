@@ -64,5 +64,5 @@ export class MessageGroups<Out> {
 }
 
 function keyOf({ prefetcher, messageGroup = '' }: HeldMessage): string {
-  return `${prefetcher.topic}\n${messageGroup}`;
+  return `${prefetcher.topic}\n${typeof messageGroup}\n${messageGroup}`;
 }

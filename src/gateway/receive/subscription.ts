@@ -3,7 +3,7 @@ import { mapDone, refused, done, type Outcome, type Refusal, type Checked } from
 import { clientKey } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
-import type { TopicConfig } from '../../model/topics.ts';
+import { isOrdered, type TopicConfig } from '../../model/topics.ts';
 import type {
   AckEntry,
   AckResult,
@@ -25,7 +25,7 @@ import { limits } from '../validate/limits.ts';
 import { checkAttemptId, checkClientId, checkInvisibleTime } from '../validate/receive-options.ts';
 import { Rejected, validated } from '../validate/rejected.ts';
 import { formatOf } from '../view/formats.ts';
-import { isReadable } from '../view/topics.ts';
+import { isReadable, topicInView } from '../view/topics.ts';
 import { firstPositions, pageOf, type BrowseOptions, type BrowsePage } from './browse.ts';
 import { Feed, type FeedHost, type FeedOptions } from './feed.ts';
 import { longPoll, withAttemptId, type PollCall, type Polled } from './long-poll.ts';
@@ -237,6 +237,12 @@ export class Subscription {
     return changeEach(run, async (handle) =>
       mapDone(await this.deadLetter({ handle, ...cause }, callLimits), () => ''),
     );
+  }
+
+  /** Whether the topic delivers its messages in order. */
+  get isOrdered(): boolean {
+    const config = topicInView(this.#state.backend.view, this.topic);
+    return config !== undefined && isOrdered(config.type);
   }
 
   /** Whether the broker group that issued the receipt handle supports giving a message back without counting an attempt. */

@@ -19,6 +19,8 @@ export interface DeliveredRun {
    * valid, and can give back an unprocessed message without using up an attempt. @default false
    */
   readonly canRelease?: boolean;
+  /** Whether the messages without a message group must be handled in queue order, as in a FIFO topic. @default false */
+  readonly isOrdered?: boolean;
   readonly queueId: number;
   /** The queue offset of the first delivered message. */
   readonly queueOffset: number;
@@ -90,6 +92,7 @@ const deliveryTag = {
   pack: 0x4a,
   maxAttempts: 0x50,
   canRelease: 0x58,
+  isOrdered: 0x60,
 } as const;
 const settledTag = {
   sequence: 0x08,
@@ -180,6 +183,7 @@ function writeRun(writer: Writer, run: DeliveredRun, shared: Buffer | undefined)
   writer.varint(deliveryTag.retryDelayMs).varint(run.retryDelayMs);
   writer.varint(deliveryTag.maxAttempts).varint(run.maxAttempts);
   if (run.canRelease === true) writer.varint(deliveryTag.canRelease).varint(1);
+  if (run.isOrdered === true) writer.varint(deliveryTag.isOrdered).varint(1);
   writer.varint(deliveryTag.queueId).varint(run.queueId);
   writer.varint(deliveryTag.queueOffset).varint(run.queueOffset);
   if (pack !== undefined) {
@@ -246,12 +250,14 @@ export function readRun(reader: Reader): DeliveredRun {
   let md5s: Buffer = Buffer.alloc(0);
   let pack: Buffer | undefined;
   let canRelease = false;
+  let isOrdered = false;
   while (reader.remaining > 0) {
     const tag = reader.varint();
     const name = runNumbers.get(tag);
     if (name !== undefined) run[name] = reader.varint();
     else if (tag === deliveryTag.handle) handle = reader.string();
     else if (tag === deliveryTag.canRelease) canRelease = reader.varint() !== 0;
+    else if (tag === deliveryTag.isOrdered) isOrdered = reader.varint() !== 0;
     else if (tag === deliveryTag.message) messages.push(reader.bytes());
     else if (tag === deliveryTag.storedMs) readPacked(reader, times);
     else if (tag === deliveryTag.bodyMd5s) md5s = reader.bytes();
@@ -264,6 +270,7 @@ export function readRun(reader: Reader): DeliveredRun {
     pack,
     ...run,
     ...(canRelease && { canRelease }),
+    ...(isOrdered && { isOrdered }),
   };
 }
 

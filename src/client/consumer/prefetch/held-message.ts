@@ -32,7 +32,8 @@ export class HeldMessage<Out = unknown> implements Leased {
   readonly deliveryBatch: DeliveryBatch;
   readonly index: number;
   readonly fields: MessageFields = noFields;
-  readonly messageGroup: string | undefined;
+  /** The message group. In a FIFO topic, a queue's messages without one form a message group, which the queue id identifies. */
+  readonly messageGroup: string | number | undefined;
   attempt: number;
   /**
    * The stage that the message has reached:
@@ -102,7 +103,8 @@ export class HeldMessage<Out = unknown> implements Leased {
     } catch (error) {
       this.fault = toError(error);
     }
-    this.messageGroup = this.fields.messageGroup;
+    const { isOrdered = false, queueId } = deliveryBatch.run;
+    this.messageGroup = this.fields.messageGroup ?? (isOrdered ? queueId : undefined);
   }
 
   get id(): string {

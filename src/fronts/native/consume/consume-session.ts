@@ -254,6 +254,7 @@ export class ConsumeSession {
     { number, deliveries }: Batch,
     giveBack: (lost: readonly Delivery[]) => void,
   ): number {
+    const { isOrdered } = subscription;
     let credit = 0;
     for (let start = 0, end = 0; start < deliveries.length; start = end) {
       let bytes = 0;
@@ -263,7 +264,7 @@ export class ConsumeSession {
       } while (end < deliveries.length && bytes + (deliveries[end]?.record.length ?? 0) <= responseBytes);
       const part = deliveries.slice(start, end);
       const runs = part.map((delivery) =>
-        runOf(delivery, this.#groupSettings, subscription.canRelease(delivery.handle)),
+        runOf(delivery, this.#groupSettings, subscription.canRelease(delivery.handle), isOrdered),
       );
       for (const run of runs) credit += creditBytes(run);
       const batch = end === deliveries.length ? number : 0;

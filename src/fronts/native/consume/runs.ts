@@ -12,6 +12,7 @@ export function runOf(
   { record, handle, attempt }: Delivery,
   settings: GroupSettings,
   canRelease: boolean,
+  isOrdered: boolean,
 ): DeliveredRun {
   const { retry, maxAttempts } = settings;
   return {
@@ -21,6 +22,7 @@ export function runOf(
     retryDelayMs: retryDelayMs(retry, attempt),
     maxAttempts,
     canRelease,
+    isOrdered,
   };
 }
 

@@ -48,6 +48,10 @@ export interface Delivery {
    * The broker group uses data format 6 or later, so it supports `untouched` and `checks`.
    */
   'canRelease'?: (boolean);
+  /**
+   * The topic is a FIFO topic, so the messages without a message group must be handled in the order of their queue.
+   */
+  'isOrdered'?: (boolean);
 }
 
 /**
@@ -95,4 +99,8 @@ export interface Delivery__Output {
    * The broker group uses data format 6 or later, so it supports `untouched` and `checks`.
    */
   'canRelease': (boolean);
+  /**
+   * The topic is a FIFO topic, so the messages without a message group must be handled in the order of their queue.
+   */
+  'isOrdered': (boolean);
 }
