@@ -28,6 +28,13 @@ export interface ConsumeWorld {
   readonly signal: AbortSignal;
 }
 
+interface Settlement {
+  readonly counts: ConsumeCounts;
+  readonly timeoutMs: number;
+  /** Whether to continue after an ack fails with a transient error. The broker redelivers the message. */
+  readonly outlastsOutage: boolean;
+}
+
 const batchMax = 32;
 const waitMs = 2000;
 const followWaitMs = 5000;
@@ -64,15 +71,15 @@ export async function consumeMessages(
   for (let left = max; left > 0 && !signal.aborted;) {
     const messages = await receive(left);
     if (messages?.length === 0 && !follow) return;
-    await deliver(messages ?? [], world, { counts, timeoutMs });
     left -= messages?.length ?? 0;
+    await deliver(messages ?? [], world, { counts, timeoutMs, outlastsOutage: follow && left > 0 });
   }
 }
 
 async function deliver(
   messages: readonly Delivery[],
   { write, signal }: ConsumeWorld,
-  { counts, timeoutMs }: { readonly counts: ConsumeCounts; readonly timeoutMs: number },
+  settlement: Settlement,
 ): Promise<void> {
   let written = 0;
   try {
@@ -81,7 +88,7 @@ async function deliver(
       written += 1;
     }
   } finally {
-    await settle(messages, written, { counts, timeoutMs });
+    await settle(messages, written, settlement);
   }
 }
 
@@ -89,7 +96,7 @@ async function deliver(
 async function settle(
   messages: readonly Delivery[],
   written: number,
-  { counts, timeoutMs }: { readonly counts: ConsumeCounts; readonly timeoutMs: number },
+  { counts, timeoutMs, outlastsOutage }: Settlement,
 ): Promise<void> {
   const unwritten = messages.slice(written);
   counts.returned += unwritten.length;
@@ -101,9 +108,9 @@ async function settle(
   const acknowledged = ends.filter(({ status }) => status === 'fulfilled').length;
   counts.acknowledged += acknowledged;
   counts.again -= acknowledged;
-  const failure = ends.find(
-    (end) => end.status === 'rejected' && !FlotillaError.is(end.reason, 'RECEIPT_INVALID'),
-  );
+  const isTolerated = (error: unknown): boolean =>
+    FlotillaError.is(error) && (error.code === 'RECEIPT_INVALID' || (outlastsOutage && error.isPassing));
+  const failure = ends.find((end) => end.status === 'rejected' && !isTolerated(end.reason));
   if (failure?.status === 'rejected') throw failure.reason;
 }
 

@@ -109,10 +109,21 @@ export function readReceived(frames: readonly Buffer[]): Outcome<readonly Delive
     }
   }
   if (runs.length > 0) return done(runs);
-  if (status === undefined) return unknown('the response has no status');
+  return status === undefined ? unknown('the response has no status') : emptyOutcomeOf(status);
+}
+
+/** Whether a receive response may mean that the consumer is not registered, which RocketMQ reports as an internal error. */
+export function suggestsRegistration(outcome: Outcome<unknown>): boolean {
+  return outcome.kind === 'unknown' && !outcome.message.startsWith('MESSAGE_NOT_FOUND');
+}
+
+/** Interprets the status of a ReceiveMessage response that has no messages. */
+function emptyOutcomeOf(status: Status): Outcome<readonly DeliveredRun[]> {
   const outcome = outcomeOf(status);
   // MESSAGE_NOT_FOUND normally means that no message is available. If the server could not read the queues, it returns the same
-  // status, with the real error code in the status text. Without such a code, `outcomeOf` yields INVALID_ARGUMENT.
+  // status, with the real error code in the status text. Without such a code, `outcomeOf` yields INVALID_ARGUMENT. If the text
+  // names only the status itself, the server has lost the leader's response.
+  if (outcome.kind === 'refused' && outcome.code === 'MESSAGE_NOT_FOUND') return unknown(status.message);
   const isEmpty =
     status.code === messageNotFound && outcome.kind === 'refused' && outcome.code === 'INVALID_ARGUMENT';
   return isEmpty || outcome.kind === 'done' ? done([]) : outcome;

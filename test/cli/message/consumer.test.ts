@@ -135,3 +135,25 @@ test('with --follow, it waits indefinitely for a cluster that has responded befo
     Promise.resolve(void deleted.failures.push(new FlotillaError('TOPIC_NOT_FOUND', 'gone')));
   await t.throwsAsync(deleted.run({ follow: true }), { code: 'TOPIC_NOT_FOUND' });
 });
+
+test('with --follow, it continues after an outage that outlasts an acknowledgement', async (t) => {
+  for (const code of ['OUTCOME_UNKNOWN', 'NO_LEADER', 'UNREACHABLE'] as const) {
+    const fake = new Fake(33);
+    fake.reader = (name) => {
+      fake.refusal = name === 'm32' ? undefined : new FlotillaError(code, 'outage');
+      return Promise.resolve();
+    };
+    await fake.run({ follow: true, max: 33 });
+    t.deepEqual(fake.counts, { acknowledged: 1, returned: 0, again: 32 });
+  }
+});
+
+test('with --follow, a failed acknowledgement is an error if it is permanent or the last one', async (t) => {
+  const forbidden = new Fake(33);
+  forbidden.refusal = new FlotillaError('FORBIDDEN', 'revoked');
+  await t.throwsAsync(forbidden.run({ follow: true, max: 33 }), { code: 'FORBIDDEN' });
+  t.is(forbidden.written.length, 32);
+  const last = new Fake(1);
+  last.refusal = unreachable;
+  await t.throwsAsync(last.run({ follow: true, max: 1 }), { code: 'UNREACHABLE' });
+});

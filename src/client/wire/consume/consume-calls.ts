@@ -10,6 +10,7 @@ import {
   readAcknowledged,
   readChanged,
   readReceived,
+  suggestsRegistration,
   receiveMax,
   receiveRequest,
   rejectRequest,
@@ -54,8 +55,7 @@ export async function receiveMessages(
   const { introduction } = receiving;
   const reply = await collectMessages(receiving, call, limits);
   const outcome = readResponse(reply, readReceived);
-  // A RocketMQ server returns an internal error if the consumer is not registered.
-  const isUnregistered = reply.kind === 'done' && outcome.kind === 'unknown' && !introduction.isMade;
+  const isUnregistered = reply.kind === 'done' && suggestsRegistration(outcome) && !introduction.isMade;
   if (!isUnregistered) return outcome;
   const failure = await introduction.make(limits);
   return failure ?? readResponse(await collectMessages(receiving, call, limits), readReceived);
