@@ -23,8 +23,8 @@ export const packMutants: readonly Mutant[] = [
     name: 'pack is stored before all members can read it',
     rule: 'file-formats.md',
     file: 'src/store/leader/send/sends.ts',
-    old: '&& this.context.format() < dataFormats.packs ?',
-    new: '&& this.context.format() < dataFormats.packs && sent.count === 0 ?',
+    old: 'this.context.format() >= dataFormats.packs &&',
+    new: 'this.context.format() >= Math.min(1, dataFormats.packs) &&',
   },
   {
     bug: '-',

@@ -21,7 +21,7 @@ function runTests(
 }
 
 test('the test command ends with its counts', (t) => {
-  t.like(runTests(['test/config/units.test.ts']), { status: 0, lastLine: '3 passed, 0 failed, 0 skipped' });
+  t.like(runBodies(t, ['t.pass()', 't.pass()']), { status: 0, lastLine: '2 passed, 0 failed, 0 skipped' });
 });
 
 test('the test command lists the slowest files', (t) => {
