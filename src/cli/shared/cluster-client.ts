@@ -134,7 +134,10 @@ export function readFile(path: string, source: string): Buffer {
   try {
     return readFileSync(expandHome(path));
   } catch (error) {
-    throw new FlotillaError('CONFIG_INVALID', `${source}: cannot read ${path}`, { cause: error });
+    throw new FlotillaError('CONFIG_INVALID', `${source}: cannot read ${path}`, {
+      cause: error,
+      next: 'check the path and the permissions of the file',
+    });
   }
 }
 
