@@ -8,7 +8,7 @@ import { plainDialer, signingDialer } from '../../../src/net/dialer.ts';
 import { flotilla as cli } from '../../cli/flotilla.ts';
 import { wordsOf } from '../../dashboard/support.ts';
 import { keys } from '../../gateway/access/support.ts';
-import { within } from '../../support/wait.ts';
+import { soon, within } from '../../support/wait.ts';
 import { root, startMqttBroker } from './support.ts';
 
 async function device(t: ExecutionContext, address: string, options: IClientOptions): Promise<MqttClient> {
@@ -144,8 +144,9 @@ test.serial('rules confine a device to its own names, and grant no administratio
     () => mqtt.deleteRetained('site/7/x/temp'),
   ])
     await t.throwsAsync(call, { code: 'FORBIDDEN' });
+  const reasonCode = new Promise((resolve) => own.once('disconnect', (packet) => resolve(packet.reasonCode)));
   await users.set({ name: 'fleet', enabled: false });
-  await t.throwsAsync(own.publishAsync('site/7/temp', '21', { qos: 1 }), { message: /Not authorized/ });
+  t.is(await soon(reasonCode, 60_000, 'the disconnect'), 0x87, 'Not authorized');
 });
 
 test.serial('the CLI lists, describes and deletes', async (t) => {
