@@ -117,7 +117,10 @@ test.serial('a pull never uses a filter that is older than its own subscription'
     ['a', 'b'],
     'the client has subscribed to other tags since',
   );
+  const go = peer({ language: 'GO' });
+  t.deepEqual(await bodies(go.call, {}), ['a', 'b'], 'the Go client compares tags itself');
   await subscribe("TAGS = 'b'", 'SQL92', 3);
+  t.deepEqual(await bodies(go.call, {}), ['b'], 'the Go client does not mark an SQL pull');
   t.deepEqual(await bodies(call, { ...sql, version: 3 }), ['b'], 'on a connection without a heartbeat');
   t.is((await raw(request({ ...sql, version: 4 }))).code, responseCodes.subscriptionNotLatest);
 });

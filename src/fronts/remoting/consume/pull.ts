@@ -86,13 +86,15 @@ function readPull(
   };
 }
 
-/** Returns the pull's filter, or undefined if it is an SQL filter that this connection's heartbeats do not contain. */
+/** Returns the pull's filter, or undefined if it may be an SQL filter that this connection's heartbeats do not contain. */
 function knownFilter(call: BrokerCall, { group, topic }: GroupQueue): FilterExpression | undefined {
   const { fields } = call.command;
   const kind = fields['expressionType'] === 'SQL92' ? 'sql' : 'tag';
   if (hasFlag(call, pullFlags.subscription)) return { kind, expression: fields['subscription'] ?? '' };
   const subscription = call.session.consumer(group)?.subscriptions.find((one) => one.topic === topic);
   if (subscription !== undefined && isCurrent(call, subscription)) return subscription.filter;
+  // The Go push consumer labels every pull as TAG, even if its filter is SQL.
+  if (call.command.language === 'GO') return undefined;
   // An outdated filter could skip messages. Clients compare tags themselves, so they can do without the server's filter.
   return kind === 'tag' ? everything : undefined;
 }
@@ -110,6 +112,9 @@ async function filterFromLeader(call: BrokerCall, { group, topic }: GroupQueue):
   const [current] = known
     .filter((one) => one.filter.kind === 'sql' && isCurrent(call, one))
     .toSorted((a, b) => a.version - b.version);
+  if (call.command.fields['expressionType'] !== 'SQL92')
+    // While any consumer filters by tag, the pull may be its own, and an SQL filter would skip its messages.
+    return known.some(({ filter }) => filter.kind === 'tag') ? everything : (current?.filter ?? everything);
   if (current !== undefined) return current.filter;
   const code = known.length === 0 ? responseCodes.subscriptionNotExist : responseCodes.subscriptionNotLatest;
   throw new ResponseError(
