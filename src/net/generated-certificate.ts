@@ -4,8 +4,8 @@ import { Worker } from 'node:worker_threads';
 let generated: Promise<SecureContextOptions> | undefined;
 
 /**
- * Returns this process's self-signed certificate and its key, which exist only in memory. The certificate authenticates nobody. It
- * serves clients that use TLS without verifying the server, as most RocketMQ 5 clients do by default.
+ * Returns this process's self-signed certificate and its key, which exist only in memory. The certificate does not authenticate
+ * the server. It serves clients that use TLS without verification, as most RocketMQ 5 clients do by default.
  *
  * The first call generates it in a worker thread, so that signing does not block the event loop and the library does not stay in
  * memory. After a failure, the next call tries again.

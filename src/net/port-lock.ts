@@ -43,7 +43,7 @@ export async function requestPort(address: HostPort): Promise<boolean> {
   const { host, port } = lockAddress(address);
   const socket = createSocket('udp4');
   try {
-    // A connected socket fails at once if nobody holds the lock.
+    // A connected socket fails immediately if no process holds the lock.
     socket.once('connect', () => socket.send(request)).connect(port, host);
     await once(socket, 'message', { signal: AbortSignal.timeout(responseTimeoutMs) });
     return true;

@@ -58,7 +58,7 @@ export function classicGroupKey(name: string): string {
 
 /**
  * Like `classicGroupKey`, but for a request that changes nothing. Tools ask about RocketMQ's system groups, which then appear as
- * consumer groups that nobody has used.
+ * unused consumer groups.
  * @throws Rejected
  */
 export function queriedGroupKey(name: string): string {
