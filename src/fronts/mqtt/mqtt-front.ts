@@ -25,6 +25,10 @@ export interface MqttOptions {
   /** The topic that stores all MQTT messages, sessions and retained messages. It is created when the first client connects. */
   readonly topic: string;
   readonly maxSessionExpiryMs: number;
+  /** @default no limit */
+  readonly maxKeepAliveSeconds?: number | undefined;
+  /** @default the default of `mqtt.maxSubscriptions` */
+  readonly maxSubscriptions?: number;
   readonly brokerName: string;
   readonly logger: GatewayLogger;
   readonly metrics: MqttMetrics;
@@ -98,6 +102,7 @@ function createContext(
     encoder: new SendEncoder(store),
     brokerName,
     maxSessionExpiryMs,
+    maxKeepAliveSeconds: options.maxKeepAliveSeconds,
     logger,
     warnRefused: throttledWarnings(logger, 'refused an MQTT publish'),
     metrics,
@@ -106,6 +111,7 @@ function createContext(
       createSubscribers(store, {
         wallMs: gateway.wallMs,
         shared,
+        maxSubscriptions: options.maxSubscriptions,
         onRefused: () => void (metrics.refused.subscribe += 1),
         onDelivered: (qos) => void (metrics.sent[qos] += 1),
         onDropped: (cause) => void (metrics.dropped[cause] += 1),

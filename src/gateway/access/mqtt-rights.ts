@@ -4,6 +4,14 @@ import { expandRule } from '../../model/mqtt/rule-names.ts';
 import type { Rights } from './rights.ts';
 
 const noRules: readonly AccessRule[] = [];
+/** Every user with an MQTT allow rule also has this one, because a Mosquitto bridge cannot connect without it (S59). */
+const bridgeStateRule: AccessRule = {
+  effect: 'allow',
+  resource: 'mqtt',
+  match: 'exact',
+  name: '$SYS/broker/connection/${clientId}/state',
+  actions: ['pub'],
+};
 
 /** What one MQTT client may do. Every check uses the user's current rules, so a change also affects open connections. */
 export class MqttRights {
@@ -47,7 +55,9 @@ export class MqttRights {
     if (rules !== this.#source) {
       const values = { clientId: this.#clientId, user };
       this.#source = rules;
-      this.#expanded = rules.flatMap((rule) => (rule.resource === 'mqtt' && expandRule(rule, values)) || []);
+      const mqttRules = rules.filter(({ resource }) => resource === 'mqtt');
+      if (mqttRules.some(({ effect }) => effect === 'allow')) mqttRules.push(bridgeStateRule);
+      this.#expanded = mqttRules.flatMap((rule) => expandRule(rule, values) ?? []);
     }
     return rulesAllow(this.#expanded, action, 'mqtt', name);
   }

@@ -10,9 +10,14 @@ const hash = 0x23;
 export function nameProblem(name: string): string | undefined {
   if (name.includes('+') || name.includes('#'))
     return 'the topic name contains "+" or "#"; wildcards are allowed only in topic filters';
-  if (isUnder(name, '$SYS') || isUnder(name, '$share'))
+  if ((isUnder(name, '$SYS') && !isBridgeState(name)) || isUnder(name, '$share'))
     return 'topic names under "$SYS" and "$share" are reserved; use another name';
   return textProblem(name, 'topic name');
+}
+
+/** Whether a Mosquitto bridge reports its state under this name. Clients can publish to no other name under `$SYS` (S59). */
+export function isBridgeState(name: string): boolean {
+  return name.startsWith('$') && /^\$SYS\/broker\/connection\/.+\/state$/.test(name);
 }
 
 /** Returns why a client cannot subscribe to this topic filter, or undefined if it can. The filter may be `$share/NAME/FILTER`. */
@@ -27,7 +32,6 @@ export function filterProblem(filter: string): string | undefined {
 
 /** Like `filterProblem`, but does not accept a shared subscription. */
 export function plainFilterProblem(filter: string): string | undefined {
-  if (isUnder(filter, '$SYS')) return 'Flotilla publishes nothing under "$SYS"; use its metrics instead';
   if (isUnder(filter, '$share')) return 'the topic filter must not start with "$share" here';
   if (/[^/][+#]|\+[^/]/.test(filter)) return 'a wildcard must occupy a whole level of the topic filter';
   if (/#./s.test(filter)) return '"#" must be the last character of the topic filter';

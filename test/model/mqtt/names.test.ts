@@ -55,7 +55,7 @@ test('topic names are validated', (t) => {
 test('topic filters are validated', (t) => {
   for (const filter of ['#', '+', '+/+', '/#', 'a/+/b/#', '$share/g/#', '$share/g//', '$shared/x'])
     t.is(filterProblem(filter), undefined, filter);
-  for (const filter of ['', 'a+', '+a', '++', 'a#', '#/', '#/a', '$SYS/#', 'a\n'])
+  for (const filter of ['', 'a+', '+a', '++', 'a#', '#/', '#/a', 'a\n'])
     t.not(filterProblem(filter), undefined, filter);
   for (const rest of ['', '/', '/g', '/g/', '//a', '/+/a', '/g/a#', '/g/$share/h/a'])
     t.not(filterProblem(`$share${rest}`), undefined, rest);

@@ -99,7 +99,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
       id: this.clientId,
       protocol: 'mqtt',
       library: 'MQTT',
-      version: this.link.version === 5 ? '5.0' : '3.1.1',
+      version: this.link.versionName,
       address: this.link.remoteAddress,
     });
     // Packets that followed CONNECT must wait until the subscriber exists.
@@ -108,6 +108,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
       isSessionPresent: isResumed,
       assignedClientId: this.#isIdAssigned ? this.clientId : undefined,
       sessionExpirySeconds: this.#isExpiryShortened ? Math.floor(session.expiryMs / 1000) : undefined,
+      maxKeepAliveSeconds: this.#context.maxKeepAliveSeconds,
     });
     this.#subscriber = subscribers.attach(this, session);
     this.#holdPackets(false);

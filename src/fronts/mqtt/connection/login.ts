@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { Refusal } from '../../../errors/outcome.ts';
 import { limits, type Caller, type MqttRights } from '../../../gateway/api.ts';
 import type { MqttMessage } from '../../../model/mqtt/message.ts';
-import { nameProblem } from '../../../model/mqtt/names.ts';
+import { isBridgeState, nameProblem } from '../../../model/mqtt/names.ts';
 import type { Will } from '../../../model/sessions/session.ts';
 import { logInWithPassword } from '../../transport/login.ts';
 import type { Link } from '../wire/link.ts';
@@ -51,11 +51,19 @@ export function logIn(context: FrontContext, link: Link, connect: Connect): Logi
 }
 
 /** Returns why a client may not publish this message, or undefined if it may. */
-export function messageProblem({ name, payload }: MqttMessage, rights: MqttRights): Problem | undefined {
+export function messageProblem(
+  { name, payload, properties }: MqttMessage,
+  rights: MqttRights,
+): Problem | undefined {
   const text = nameProblem(name);
   if (text !== undefined) return { code: reason.topicNameInvalid, text };
   if (payload.length > limits.bodyBytes)
     return { code: reason.quotaExceeded, text: `the payload is larger than ${limits.bodyBytes} bytes` };
+  if (isBridgeState(name) && (payload.length > 1 || properties.length > 0))
+    return {
+      code: reason.quotaExceeded,
+      text: "a bridge's state must have at most one byte and no properties",
+    };
   if (rights.mayPublish(name)) return undefined;
   return { code: reason.notAuthorized, text: `user ${rights.user} may not publish to ${name}` };
 }

@@ -58,6 +58,8 @@ export type DropCause = 'expired' | 'tooLarge' | 'notAuthorized';
 export interface SubscribersOptions {
   /** Returns the time by which messages expire. @default the system clock */
   readonly wallMs?: () => number;
+  /** @default the default of `mqtt.maxSubscriptions` */
+  readonly maxSubscriptions?: number | undefined;
   /** Without it, shared subscriptions are refused. */
   readonly shared?: SharedSubscriptions;
   /** Called for each PUBLISH packet that is sent. */

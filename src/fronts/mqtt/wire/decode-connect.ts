@@ -1,5 +1,5 @@
 import { readQos } from './decoder.ts';
-import { reason, type Connect, type Version } from './packets.ts';
+import { reason, type Connect, type Protocol, type Version } from './packets.ts';
 import { readProperties } from './properties.ts';
 import { malformed, PacketError, protocolError, type Reader } from './reader.ts';
 
@@ -7,6 +7,8 @@ import { malformed, PacketError, protocolError, type Reader } from './reader.ts'
 export const connectByte = 0x10;
 /** The number of bytes that hold the protocol name and level of any MQTT version. The longest name is MQIsdp, of MQTT 3.1. */
 export const versionBytes = 9;
+/** A Mosquitto bridge sets this bit in the protocol level. */
+const bridgeBit = 0x80;
 
 const flag = {
   reserved: 1,
@@ -19,35 +21,41 @@ const flag = {
 };
 
 /** What a client has declared about the packets that it accepts. */
-export interface Peer {
-  readonly version: Version;
+export interface Peer extends Protocol {
   readonly maximumPacketBytes: number;
   /** Whether acknowledgements may carry a reason string. CONNACK and DISCONNECT always may. */
   readonly wantsReasons: boolean;
 }
 
 /** Returns the defaults that apply to a client whose CONNECT has not been decoded. */
-export function defaultPeer(version: Version): Peer {
-  return { version, maximumPacketBytes: Infinity, wantsReasons: true };
+export function defaultPeer(protocol: Protocol): Peer {
+  return { maximumPacketBytes: Infinity, wantsReasons: true, ...protocol };
 }
 
 /** Reads the protocol name and level with which a CONNECT starts. */
-export function readVersion(reader: Reader): Version {
+export function readProtocol(reader: Reader): Protocol {
   const name = reader.string();
-  const level = reader.byte();
-  if (name === 'MQTT' && (level === 4 || level === 5)) return level;
+  const byte = reader.byte();
+  const level = byte & ~bridgeBit;
+  const isBridge = byte !== level;
+  if (name === 'MQIsdp' && level === 3) return { version: 4, versionName: '3.1', isBridge };
+  if (name === 'MQTT' && level === 4) return { version: 4, versionName: '3.1.1', isBridge };
+  // An MQTT 5 bridge sets the subscription options itself.
+  if (name === 'MQTT' && level === 5) return { version: 5, versionName: '5.0', isBridge: false };
   if (name !== 'MQTT' && name !== 'MQIsdp') malformed('the protocol name is not MQTT');
   throw new PacketError(
     reason.unsupportedProtocolVersion,
-    `MQTT protocol level ${level} is not supported; use MQTT 3.1.1 or 5.0`,
+    `${name} protocol level ${level} is not supported; use MQTT 3.1, 3.1.1 or 5.0`,
   );
 }
 
 /** Decodes the bytes of a CONNECT that follow its fixed header. */
 export function decodeConnect(reader: Reader): { connect: Connect; peer: Peer } {
-  const version = readVersion(reader);
+  const protocol = readProtocol(reader);
+  const { version } = protocol;
   const flags = reader.byte();
-  checkFlags(flags, version);
+  // MQTT 3.1 ignores the flags that do not apply.
+  if (protocol.versionName !== '3.1') checkFlags(flags, version);
   const keepAliveSeconds = reader.uint16();
   const { values } = readProperties(reader, version, 'CONNECT');
   const isClean = (flags & flag.clean) !== 0;
@@ -73,7 +81,7 @@ export function decodeConnect(reader: Reader): { connect: Connect; peer: Peer } 
   const maximumPacketBytes = values.maximumPacketSize ?? Infinity;
   return {
     connect,
-    peer: { version, maximumPacketBytes, wantsReasons: values.requestProblemInformation !== 0 },
+    peer: { maximumPacketBytes, wantsReasons: values.requestProblemInformation !== 0, ...protocol },
   };
 }
 

@@ -5,6 +5,7 @@ import {
   type Acknowledgement,
   type ClientPacket,
   type Disconnect,
+  type Protocol,
   type Publish,
   type Subscribe,
   type SubscriptionRequest,
@@ -51,10 +52,15 @@ export function checkSize(
 /** Decodes the packets that follow one connection's CONNECT, and keeps the connection's topic aliases. */
 export class Decoder {
   readonly #version: Version;
+  readonly #isBridge: boolean;
+  /** MQTT 3.1 also sets the DUP flag in a retransmitted PUBREL, SUBSCRIBE or UNSUBSCRIBE. */
+  readonly #ignoredFlags: number;
   #aliases: Map<number, string> | undefined;
 
-  constructor(version: Version) {
+  constructor({ version, versionName, isBridge }: Protocol) {
     this.#version = version;
+    this.#isBridge = isBridge;
+    this.#ignoredFlags = versionName === '3.1' ? publishFlag.duplicate : 0;
   }
 
   /** @throws PacketError */
@@ -65,7 +71,7 @@ export class Decoder {
   }
 
   #control(first: number, reader: Reader): ClientPacket | 'pingreq' {
-    switch (first) {
+    switch (first & ~this.#ignoredFlags) {
       case firstByte.puback:
         return this.#acknowledgement('puback', reader);
       case firstByte.pubrec:
@@ -150,10 +156,10 @@ export class Decoder {
     const retainHandling = options >> 4;
     if (retainHandling !== 0 && retainHandling !== 1 && retainHandling !== 2)
       protocolError('the retain handling option must be 0, 1 or 2');
-    const noLocal = (options & 4) !== 0;
-    if (noLocal && filter.startsWith('$share/'))
-      protocolError('a shared subscription must not have the No Local option');
-    const retainAsPublished = (options & 8) !== 0;
+    const isShared = filter.startsWith('$share/');
+    const noLocal = (options & 4) !== 0 || (this.#isBridge && !isShared);
+    if (noLocal && isShared) protocolError('a shared subscription must not have the No Local option');
+    const retainAsPublished = (options & 8) !== 0 || this.#isBridge;
     return { filter, qos: readQos(options), noLocal, retainAsPublished, retainHandling, identifier };
   }
 

@@ -61,13 +61,16 @@ function encode(peer: Peer, packet: Packet, text?: string): Buffer {
   return generate(packet, options);
 }
 
-export function encodeAcceptance(peer: Peer, acceptance: Acceptance): Buffer {
-  const { isSessionPresent: sessionPresent, assignedClientId, sessionExpirySeconds } = acceptance;
+export function encodeAcceptance(peer: Peer, acceptance: Acceptance, serverKeepAlive?: number): Buffer {
+  const { isSessionPresent, assignedClientId, sessionExpirySeconds } = acceptance;
+  // In MQTT 3.1, the byte that holds this flag is reserved.
+  const sessionPresent = isSessionPresent && peer.versionName !== '3.1';
   if (peer.version === 4) return encode(peer, { cmd: 'connack', sessionPresent, returnCode: 0 });
   const properties = {
     receiveMaximum: limits.receiveMaximum,
     maximumPacketSize: limits.publishBytes,
     topicAliasMaximum: limits.topicAliases,
+    ...(serverKeepAlive !== undefined && { serverKeepAlive }),
     ...(assignedClientId !== undefined && { assignedClientIdentifier: assignedClientId }),
     ...(sessionExpirySeconds !== undefined && { sessionExpiryInterval: sessionExpirySeconds }),
   };

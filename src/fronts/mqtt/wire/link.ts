@@ -1,5 +1,5 @@
 import type { Qos, StoredMqttMessage } from '../../../model/mqtt/message.ts';
-import type { Acknowledgement, ClientPacket, Connect, Problem, Version } from './packets.ts';
+import type { Acknowledgement, ClientPacket, Connect, Problem, Protocol, Version } from './packets.ts';
 
 export interface Acceptance {
   readonly isSessionPresent: boolean;
@@ -7,6 +7,8 @@ export interface Acceptance {
   readonly assignedClientId: string | undefined;
   /** Set if the server shortened the requested expiry. */
   readonly sessionExpirySeconds: number | undefined;
+  /** The longest keep-alive interval of an MQTT 5 client. MQTT 3 cannot announce one. @default no limit */
+  readonly maxKeepAliveSeconds?: number | undefined;
 }
 
 /** How one client receives a message. */
@@ -28,6 +30,7 @@ export interface DeliveryOptions {
  */
 export interface Link {
   readonly version: Version;
+  readonly versionName: Protocol['versionName'];
   readonly remoteAddress: string;
   readonly transport: 'tcp' | 'tls' | 'ws' | 'wss';
   /** Whether the client has too many unread bytes, or waits for memory. The listener's `onDrain` follows when that ends. */

@@ -1,7 +1,15 @@
 import type { MqttMessage, Qos } from '../../../model/mqtt/message.ts';
 
-/** The protocol level: 4 is MQTT 3.1.1, and 5 is MQTT 5.0. */
+/** The packet format: 4 is that of MQTT 3.1 and 3.1.1, and 5 is that of MQTT 5.0. */
 export type Version = 4 | 5;
+
+/** What the protocol name and level in a CONNECT declare. */
+export interface Protocol {
+  readonly version: Version;
+  readonly versionName: '3.1' | '3.1.1' | '5.0';
+  /** Whether the client is an MQTT 3 bridge, whose subscriptions have the options No Local and Retain As Published. */
+  readonly isBridge: boolean;
+}
 
 /** The reason codes of MQTT 5. A `Link` translates them for MQTT 3.1.1. */
 export const reason = {

@@ -2,7 +2,7 @@ import type { Refusal } from '../../../errors/outcome.ts';
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { tickMs } from '../../transport/connection-set.ts';
 import type { Wire, WireListener } from '../../transport/wire.ts';
-import { connectByte, decodeConnect, defaultPeer, readVersion, versionBytes } from './decode-connect.ts';
+import { connectByte, decodeConnect, defaultPeer, readProtocol, versionBytes } from './decode-connect.ts';
 import { checkSize, Decoder, firstByte } from './decoder.ts';
 import { writePublish } from './encode-publish.ts';
 import {
@@ -21,7 +21,9 @@ import { nextTurn } from '../../../runtime/map-in-turns.ts';
 
 const pingResponse = Buffer.of(firstByte.pingresp, 0);
 const acknowledgementBytes = 4;
-const unknownPeer = defaultPeer(4);
+const unknownPeer = defaultPeer({ version: 4, versionName: '3.1.1', isBridge: false });
+/** A client times out after 1.5 keep-alive intervals. */
+const timeoutMsPerSecond = 1500;
 
 /** Implements `Link` on a wire. */
 export class StreamLink implements Link, WireListener {
@@ -63,6 +65,10 @@ export class StreamLink implements Link, WireListener {
     return this.#peer.version;
   }
 
+  get versionName(): Link['versionName'] {
+    return this.#peer.versionName;
+  }
+
   get isFull(): boolean {
     return this.#wire.isFull || this.#wire.awaitsMemory;
   }
@@ -81,7 +87,8 @@ export class StreamLink implements Link, WireListener {
 
   accept(acceptance: Acceptance): void {
     if (this.#state !== 'connecting') return;
-    if (!this.#respond(encodeAcceptance(this.#peer, acceptance))) return;
+    const serverKeepAlive = this.#limitKeepAlive(acceptance.maxKeepAliveSeconds);
+    if (!this.#respond(encodeAcceptance(this.#peer, acceptance, serverKeepAlive))) return;
     this.#state = 'open';
     this.#wire.accept();
     this.#processSoon();
@@ -175,6 +182,15 @@ export class StreamLink implements Link, WireListener {
 
   onShutdown(): void {
     this.close({ code: reason.serverShuttingDown, text: 'the broker is shutting down' });
+  }
+
+  /** Returns the interval that replaces the client's, if the client has requested a longer one or none. */
+  #limitKeepAlive(maxSeconds: number | undefined): number | undefined {
+    if (maxSeconds === undefined || this.version === 4) return undefined;
+    const maxMs = maxSeconds * timeoutMsPerSecond;
+    if (this.#wire.timeoutMs > 0 && this.#wire.timeoutMs <= maxMs) return undefined;
+    this.#wire.timeoutMs = maxMs;
+    return maxSeconds;
   }
 
   /**
@@ -290,15 +306,15 @@ export class StreamLink implements Link, WireListener {
     // The version determines the format of a refusal, so read it before anything else can fail.
     const head = this.#framer.peek(versionBytes);
     if (head === undefined) return false;
-    this.#peer = defaultPeer(readVersion(head));
+    this.#peer = defaultPeer(readProtocol(head));
     checkSize(first, packetBytes, limits.connectBytes);
     const reader = this.#framer.take();
     if (reader === undefined) return false;
     const { connect, peer } = decodeConnect(reader);
     this.#peer = peer;
-    this.#decoder = new Decoder(peer.version);
+    this.#decoder = new Decoder(peer);
     this.#state = 'connecting';
-    this.#wire.timeoutMs = connect.keepAliveSeconds * 1500;
+    this.#wire.timeoutMs = connect.keepAliveSeconds * timeoutMsPerSecond;
     this.#wire.endHandshake();
     this.#listener = this.#onConnect(this, connect);
     return true;

@@ -48,6 +48,7 @@ class Calls<Request, Result> {
 
 /** Records what the connection sends, as text such as `puback 1` or `close 0x97`. */
 export class RecordingLink implements Link {
+  readonly versionName = '5.0';
   readonly remoteAddress = '127.0.0.1:1';
   readonly transport = 'tcp';
   readonly isFull = false;

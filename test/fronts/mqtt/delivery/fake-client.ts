@@ -191,6 +191,7 @@ export class FakeClient {
     };
     return {
       version: 5,
+      versionName: '5.0',
       remoteAddress: '',
       transport: 'tcp',
       hasPendingDisconnect: false,

@@ -51,7 +51,7 @@ for (const [what, bytes, reasonCode] of violations)
 const refusals: readonly (readonly [what: string, bytes: Buffer, response: RegExp])[] = [
   [
     'MQTT 3.1',
-    generate({ cmd: 'connect', protocolId: 'MQIsdp', protocolVersion: 3, clientId: 'c' }),
+    generate({ cmd: 'connect', protocolId: 'MQTT', protocolVersion: 3, clientId: 'c' }),
     /^20020001$/,
   ],
   ['an unknown level', hex('10 0d 0004 4d515454 06 02 0000 0001 63'), /^20020001$/],
