@@ -205,6 +205,7 @@ export const protocolSections = [
         destinationLimits,
         {
           envelopeBytes: "Stored size of a message's other headers and properties",
+          destinationChars: 'Destination name',
           nameChars: 'Client id or subscription name',
           temporariesPerConnection: 'Temporary destinations per connection',
           pendingSendBytes: 'Sends in flight per connection, at which the sender waits',

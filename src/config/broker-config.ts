@@ -158,6 +158,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     amqpListen: values['amqp.listen'],
     stompListen: values['stomp.listen'],
     createTopicsOnUse: values.createTopicsOnUse,
+    separateQueuesAndTopics: values.separateQueuesAndTopics,
     maxDelayMs: values['messages.maxDelay'],
     memoryBudgetBytes: values['memory.budgetBytes'],
     avoid: values['sends.avoid'],

@@ -318,6 +318,12 @@ export const brokerKeys = {
   ...mqttKeys,
   'amqp.listen': optionalPort('amqp', 'AMQP 1.0 and JMS clients over TCP and TLS'),
   'stomp.listen': optionalPort('stomp', 'STOMP clients over TCP, TLS and WebSocket'),
+  separateQueuesAndTopics: key(flag, {
+    type: 'true|false',
+    about:
+      'If false, what an AMQP or STOMP client sends to a queue also reaches the topic with the same name, and vice versa.',
+    fallback: 'true',
+  }),
   createTopicsOnUse: key(flag, {
     type: 'true|false',
     about:

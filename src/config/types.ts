@@ -213,6 +213,8 @@ export interface BrokerConfig {
   readonly stompListen?: string | undefined;
   /** Whether AMQP and STOMP clients create the topics that they use. @default false */
   readonly createTopicsOnUse?: boolean;
+  /** Whether a JMS queue and a JMS topic with the same name have separate messages. @default true */
+  readonly separateQueuesAndTopics?: boolean;
   /** The addresses of load balancers whose clients can reach the brokers directly. @default none */
   readonly internalAddresses?: readonly string[];
   /** Maximum delay of a delayed message. @default 40 days */

@@ -2,17 +2,20 @@ import { isSubscriptionGroup } from './generated-groups.ts';
 import type { MessageFields } from './message/decode-message.ts';
 import { groupOfDeadLetters, resourceKey, splitKey } from './resource-key.ts';
 
-export const queuePrefix = 'queue-';
-
-/** Returns the name by which clients address a topic. */
-export function destinationName(topic: string): string {
-  return topic.replaceAll('|', '.');
-}
+const queuePrefix = 'queue-';
 
 /** Returns the consumer group of a queue. On a dead-letter topic, it is the group whose progress records the handled dead letters. */
 export function queueGroup(topic: string): string {
   const { namespace, name } = splitKey(topic);
   return groupOfDeadLetters(topic) ?? resourceKey({ namespace, name: queuePrefix + name });
+}
+
+/** Returns the topic of the queue that owns a dead-letter topic, or undefined for any other topic. */
+export function queueOfDeadLetters(topic: string): string | undefined {
+  const { namespace, name } = splitKey(groupOfDeadLetters(topic) ?? '');
+  return name.startsWith(queuePrefix)
+    ? resourceKey({ namespace, name: name.slice(queuePrefix.length) })
+    : undefined;
 }
 
 /** Whether the consumer group belongs to a JMS queue or subscription, whose consumers skip expired messages. */

@@ -106,6 +106,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     'amqp.listen=h:6',
     'stomp.listen=h:7',
     'createTopicsOnUse=true',
+    'separateQueuesAndTopics=false',
   ];
   const { settings, ...config } = broker({ sets });
   t.deepEqual(
@@ -121,6 +122,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     stompListen: 'h:7',
     idleExpiryMs: 3_600_000,
     createTopicsOnUse: true,
+    separateQueuesAndTopics: false,
     clusterName: 'demo',
     group: 'g0',
     name: 'broker-0',

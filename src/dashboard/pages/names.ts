@@ -1,5 +1,6 @@
 import { isSubscriptionGroup } from '../../model/generated-groups.ts';
-import { destinationName, queueGroup } from '../../model/jms.ts';
+import { destinationName } from '../../model/destination-names.ts';
+import { queueGroup } from '../../model/jms.ts';
 import { isSharedGroup } from '../../model/mqtt/shared-groups.ts';
 import { countsAsLag, splitKey } from '../../model/resource-key.ts';
 import { markup, type Markup } from './markup.ts';

@@ -1,7 +1,8 @@
 import { formatPeriod } from '../../config/units.ts';
 import type { TopicRetention } from '../../model/topics.ts';
 import { bytes, count, several } from '../../model/figures.ts';
-import { destinationName, isJmsGroup } from '../../model/jms.ts';
+import { destinationName } from '../../model/destination-names.ts';
+import { isJmsGroup } from '../../model/jms.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
 import type { QueuePicture, TopicDetails, TopicList, TopicPicture } from '../model.ts';

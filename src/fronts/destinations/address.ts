@@ -1,16 +1,51 @@
+import { shorten } from '../../gateway/api.ts';
+import { hasControlCharacter } from '../../model/message/user-property.ts';
 import type { Destination } from './contracts.ts';
+import { destinationLimits } from './limits.ts';
 
-/** The start of a temporary destination's name. No topic name contains `$`. */
+/** The start of a temporary destination's name. */
 export const temporaryPrefix = '$temp.';
 
-const kinds = ['queue', 'topic'] as const;
+const prefixes = [
+  ['/queue/', 'queue'],
+  ['/topic/', 'topic'],
+  ['queue://', 'queue'],
+  ['topic://', 'topic'],
+  ['/amq/queue/', 'queue'],
+] as const;
 
-/** Parses `/queue/NAME`, `/topic/NAME` or a bare name. The name is validated when the destination is used. */
-export function parseAddress(address: string, defaultKind: Destination['kind'] = 'queue'): Destination {
-  const kind = address.startsWith('/') ? kinds.find((one) => address.startsWith(`/${one}/`)) : undefined;
-  return kind === undefined
-    ? { kind: defaultKind, name: address }
-    : { kind, name: address.slice(kind.length + 2) };
+/** The syntax to which other brokers give a meaning. Treating it as an ordinary name would misroute messages. */
+const unsupported = [
+  [/\*|(?:^|[./])[#>](?:$|[./])/, 'wildcard addresses', 'use one topic and a selector'],
+  [/::/, 'fully qualified queue names', 'use a queue, or a shared subscription to the topic'],
+  [/,(?! )/, 'composite destinations', 'use one producer or consumer for each destination'],
+  [/\?[\w.]+=/, 'destination options', 'remove the part from the question mark on'],
+  [
+    /^\/(?:exchanges?|queues|temp-queue|temp-topic)\/|^temp-(?:queue|topic):\/\//,
+    'prefixes',
+    'use /queue/NAME or /topic/NAME',
+  ],
+  [/^(?:[$/]management|\$cbs)$/, 'management addresses', 'use the flotilla command'],
+] as const;
+
+/**
+ * Parses a name with or without a prefix. The name is validated when the destination is used.
+ * @param kind the kind that the client has specified apart from the address, which a prefix overrides
+ */
+export function parseAddress(address: string, kind?: Destination['kind']): Destination {
+  for (const [prefix, named] of prefixes)
+    if (address.startsWith(prefix)) return { kind: named, name: address.slice(prefix.length) };
+  return kind === undefined ? { kind: 'queue', name: address, isBare: true } : { kind, name: address };
+}
+
+/** Returns why a permanent destination cannot have this name, or undefined if it can. */
+export function nameProblem(name: string): string | undefined {
+  const { destinationChars } = destinationLimits;
+  if (name.trim() === '' || name.length > destinationChars || hasControlCharacter(name))
+    return `the destination name ${shorten(name)} is invalid; use 1 to ${destinationChars} characters, without control characters`;
+  for (const [pattern, what, advice] of unsupported)
+    if (pattern.test(name)) return `${what} such as ${shorten(name)} are not supported; ${advice}`;
+  return undefined;
 }
 
 export function formatAddress({ kind, name }: Destination): string {

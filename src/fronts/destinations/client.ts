@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import {
   done,
   mapDone,
@@ -70,6 +70,7 @@ export class ConnectedClient implements Client {
     { context, claims, reads, tagReads, clients }: ClientHost,
     { caller, identity, clientId }: ClientOptions,
   ) {
+    const clientHash = hash('sha256', clientKey(caller.user, clientId), 'base64url').slice(0, 10);
     this.#scope = {
       ...context,
       claims,
@@ -77,7 +78,8 @@ export class ConnectedClient implements Client {
       tagReads,
       clientId,
       caller: context.allowSends(caller),
-      connectionId: randomBytes(9).toString('base64url'),
+      clientHash,
+      connectionId: clientHash + randomBytes(6).toString('base64url'),
       tracked: caller.track(identity),
       fail: (failure) => this.fail(failure),
       onInternalError: (error) => {

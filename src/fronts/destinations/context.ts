@@ -14,6 +14,7 @@ export interface BrokerContext {
   /** Lets a user send to temporary destinations, whose messages are stored in the front's own topic. */
   readonly allowSends: (caller: Caller) => Caller;
   readonly createTopicsOnUse: boolean;
+  readonly separateQueuesAndTopics: boolean;
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
   readonly wallMs: () => number;
@@ -33,7 +34,9 @@ export interface BrokerContext {
 export interface ClientContext extends BrokerContext {
   readonly caller: Caller;
   readonly clientId: string;
-  /** A random id that marks the connection's messages to topics, for `noLocal`. */
+  /** A hash of the user and the client id. */
+  readonly clientHash: string;
+  /** Marks the connection's messages to topics, for `noLocal`. It is `clientHash` followed by a random id. */
   readonly connectionId: string;
   readonly tracked: TrackedClient;
 }

@@ -11,6 +11,8 @@ export interface Destination {
   readonly name: string;
   /** Set if the client has declared a queue, as JMS clients do, instead of naming only an address. */
   readonly isDeclared?: true;
+  /** Set if the client has not specified a kind. Such a queue exchanges messages with the topic of the same name too. */
+  readonly isBare?: true;
 }
 
 /** A message, independent of its protocol. */
@@ -22,6 +24,8 @@ export interface Message {
    * key, tag and priority are derived from them.
    */
   readonly properties: Readonly<Record<string, string>>;
+  /** If the protocol has property types, the names of the application's numbers and booleans. Only a send uses them. */
+  readonly nonStrings?: readonly string[];
   /** What only AMQP can express. Any producer can forge these bytes, so the AMQP front must validate them before a delivery. */
   readonly amqp: Buffer | undefined;
   readonly messageGroup: string | undefined;
@@ -57,7 +61,7 @@ export interface NamedSubscription extends SubscriptionName {
 export interface ConsumerOptions {
   readonly destination: Destination;
   readonly selector?: string | undefined;
-  /** Omits the messages that this connection sent to a topic. @default false */
+  /** Omits the messages that this connection, or for a durable subscription its client id, sent to a topic. @default false */
   readonly noLocal?: boolean;
   /** Reads a queue's messages without consuming them. @default false */
   readonly isBrowser?: boolean;

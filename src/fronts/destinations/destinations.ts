@@ -19,6 +19,8 @@ export interface DestinationsOptions {
   readonly brokerName: string;
   /** Whether a missing topic is created when a user with the right `admin` on it first uses it. */
   readonly createTopicsOnUse: boolean;
+  /** Whether a queue and a topic with the same name have separate messages. @default true */
+  readonly separateQueuesAndTopics?: boolean | undefined;
   readonly logger: GatewayLogger;
 }
 
@@ -95,7 +97,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
 
 function createContext(
   gateway: Gateway,
-  { createTopicsOnUse, logger }: DestinationsOptions,
+  { createTopicsOnUse, separateQueuesAndTopics = true, logger }: DestinationsOptions,
   signal: AbortSignal,
 ): BrokerContext {
   const trusted = gateway.trusted(claimsTopic);
@@ -103,6 +105,7 @@ function createContext(
     store: trusted.destinations,
     allowSends: (caller) => trusted.allowSends(caller),
     createTopicsOnUse,
+    separateQueuesAndTopics,
     logger,
     dropped: { expired: 0, undeliverable: 0 },
 

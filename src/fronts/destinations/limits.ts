@@ -1,4 +1,5 @@
 import { commitLimits } from '../../model/commit-limits.ts';
+import { envelopeBytesMax } from '../../model/message/jms-envelope.ts';
 
 const MiB = 1024 * 1024;
 
@@ -6,8 +7,9 @@ const MiB = 1024 * 1024;
 export const destinationLimits = {
   /** The length of a client id or a subscription name. */
   nameChars: 256,
+  destinationChars: 1024,
   /** The size of a message's envelope: its AMQP sections apart from the body, and the properties that filters cannot see. */
-  envelopeBytes: 256 * 1024,
+  envelopeBytes: envelopeBytesMax,
   /** The size of a connection's unconfirmed sends at which the protocol stops accepting more. */
   pendingSendBytes: 8 * MiB,
   temporariesPerConnection: 1024,

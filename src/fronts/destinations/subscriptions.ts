@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { done, mapDone, refused, type Checked, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { groupKey, shorten, validated, writtenName } from '../../gateway/api.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { destinationName } from '../../model/destination-names.ts';
 import { subscriptionGroup } from '../../model/generated-groups.ts';
-import { destinationName } from '../../model/jms.ts';
 import type { StoredSubscription } from '../../model/sessions/claims.ts';
 import type { HeldClaim } from './claims.ts';
 import type { ConsumerOptions, NamedSubscription, SubscriptionName } from './contracts.ts';
@@ -13,13 +14,22 @@ import type { ClientScope } from './scope.ts';
 export async function joinSubscription(
   scope: ClientScope,
   named: NamedSubscription,
-  { topic, selector }: Pick<StoredSubscription, 'topic' | 'selector'>,
+  definition: Pick<StoredSubscription, 'topic' | 'selector' | 'noLocal'>,
 ): Promise<Outcome<HeldClaim>> {
   const { isDurable, isShared } = named;
+  const { topic, noLocal = false } = definition;
+  if (
+    noLocal &&
+    ![topic, scope.store.topic].every((one) => scope.store.hasFormat(one, dataFormats.retention))
+  )
+    return refused(
+      'UNSUPPORTED',
+      `noLocal on a durable subscription needs data format ${dataFormats.retention}; run flotilla cluster finalize-upgrade`,
+    );
   const group = subscriptionGroup(topic, named.name, randomBytes(6).toString('hex'));
   const valid = validated(() => groupKey(writtenName(group), ''));
   if (valid.kind === 'refused') return valid;
-  const subscription = { topic, group, selector, isDurable, isShared };
+  const subscription = { group, isDurable, isShared, ...definition };
   const name = authorize(scope, subscription) ?? claimName(scope, named, isDurable);
   if (name.kind === 'refused') return name;
   const title = `subscription ${shorten(named.name)}`;
@@ -57,6 +67,7 @@ export async function findSubscription(
     done({
       destination: { kind: 'topic', name: destinationName(stored.topic) },
       selector: stored.selector === '' ? undefined : stored.selector,
+      ...(stored.noLocal === true && { noLocal: true }),
       subscription: {
         name: named.name,
         isGlobal: named.isGlobal,

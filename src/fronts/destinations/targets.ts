@@ -8,10 +8,13 @@ import {
   writtenName,
   type CallLimits,
 } from '../../gateway/api.ts';
-import { queueGroup, queuePrefix } from '../../model/jms.ts';
-import { groupOfDeadLetters, isPerBrokerGroup, resourceKey, splitKey } from '../../model/resource-key.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { topicOfDestination } from '../../model/destination-names.ts';
+import { queueGroup, queueOfDeadLetters } from '../../model/jms.ts';
+import { destinationHash } from '../../model/message/jms-envelope.ts';
+import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { TopicConfig, TopicType } from '../../model/topics.ts';
-import { isTemporary } from './address.ts';
+import { isTemporary, nameProblem } from './address.ts';
 import type { ClientContext } from './context.ts';
 import type { Destination } from './contracts.ts';
 import { destinationLimits } from './limits.ts';
@@ -22,6 +25,10 @@ export interface Target {
   readonly type: TopicType;
   /** The name of a temporary destination, which is the tag of its messages. */
   readonly tag?: string;
+  /** The value of `Envelope.sentTo`. */
+  readonly sentTo: number;
+  /** Whether the topic's data format can store the types of properties. */
+  readonly storesTypes: boolean;
 }
 
 const neededPermission = { pub: 'WRITE', sub: 'READ' } as const;
@@ -37,12 +44,26 @@ export function noTemporary(name: string): Refusal {
 export async function findTarget(context: ClientContext, destination: Destination): Promise<Outcome<Target>> {
   const { caller, store, retry } = context;
   if (!isTemporary(destination))
-    return mapDone(await openTopic(context, destination, 'pub'), ({ name, type }) => ({ topic: name, type }));
+    return mapDone(await openTopic(context, destination, 'pub'), (topic) =>
+      targetOf(context, destination, topic),
+    );
   const { name } = destination;
   if (name.length > destinationLimits.nameChars) return noTemporary(name);
   const claim = caller.authorizeMessaging() ?? (await retry((limits) => store.findClaim(name, limits)));
   if (claim.kind !== 'done') return claim;
-  return claim.value === null ? noTemporary(name) : done({ topic: store.topic, type: 'MIXED', tag: name });
+  return claim.value === null
+    ? noTemporary(name)
+    : done({ tag: name, ...targetOf(context, destination, { name: store.topic, type: 'MIXED' }) });
+}
+
+function targetOf(
+  { store, separateQueuesAndTopics }: ClientContext,
+  { kind, isBare }: Destination,
+  { name: topic, type }: Pick<TopicConfig, 'name' | 'type'>,
+): Target {
+  const hasFormat = store.hasFormat(topic, dataFormats.retention);
+  const isSeparate = hasFormat && separateQueuesAndTopics && isBare !== true;
+  return { topic, type, sentTo: isSeparate ? destinationHash(kind, topic) : 0, storesTypes: hasFormat };
 }
 
 /** Authorizes the action on a permanent destination's topic, and creates the topic if it is missing and that is allowed. */
@@ -66,17 +87,13 @@ export async function openTopic(
   );
 }
 
-/** Topic names cannot contain dots, which are common in JMS, so each dot becomes `|`. */
 function topicOf({ kind, name }: Destination, reserved: string): Checked<string> {
-  if (/[*#>]/.test(name))
-    return new Rejected(
-      'topicName',
-      `wildcard addresses such as ${shorten(name)} are not supported; use one topic and a selector`,
-    );
+  const problem = nameProblem(name);
+  if (problem !== undefined) return new Rejected('topicName', problem);
   if (name === reserved)
     return new Rejected('topicName', `the name ${reserved} is reserved for the broker; choose another name`);
   return validated(() => {
-    const topic = topicKey(writtenName(name.replaceAll('.', '|')), '');
+    const topic = topicKey(writtenName(topicOfDestination(kind, name)), '');
     if (kind === 'queue') groupKey(writtenName(queueGroup(topic)), '');
     return topic;
   });
@@ -88,11 +105,8 @@ async function create(
   kind: Destination['kind'],
 ): Promise<Outcome<TopicConfig>> {
   const { caller, retry, createTopicsOnUse } = context;
-  const owner = splitKey(groupOfDeadLetters(topic) ?? '');
-  if (owner.name.startsWith(queuePrefix)) {
-    const queue = resourceKey({ ...owner, name: owner.name.slice(queuePrefix.length) });
-    return retry((limits) => caller.jms.createDeadLetterTopic(topic, queue, limits));
-  }
+  const queue = queueOfDeadLetters(topic);
+  if (queue !== undefined) return retry((limits) => caller.jms.createDeadLetterTopic(topic, queue, limits));
   if (isPerBrokerGroup(topic))
     return refused(
       'TOPIC_NOT_FOUND',

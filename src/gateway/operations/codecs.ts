@@ -78,7 +78,7 @@ export const idHash = validated(bytes, ({ length }) => {
 export const queuePositions = listOf<QueuePosition>(struct({ queueId: varint, queueOffset: varint }));
 
 export const filterCodec = struct<FilterExpression>({
-  kind: enumOf(['tag', 'sql', 'mqtt', 'jms']),
+  kind: enumOf(['tag', 'sql', 'mqtt', 'jms', 'destination']),
   expression: text,
 });
 
@@ -87,6 +87,7 @@ export function formatOfFilter(request: {
   readonly filter: FilterExpression;
   readonly isSelective?: boolean;
 }): number {
+  if (request.filter.kind === 'destination') return dataFormats.retention;
   return request.filter.kind === 'jms' || request.isSelective === true
     ? dataFormats.selectors
     : dataFormats.first;

@@ -100,7 +100,7 @@ const recoveryMs = 2000;
  */
 export class Feed {
   readonly #backend: ClusterBackend;
-  readonly #subscription: FeedRequest;
+  #subscription: FeedRequest;
   readonly #host: AuthorizingHost;
   readonly #closed = new AbortController();
   readonly #admission = new Admission(() => this.pump());
@@ -131,6 +131,11 @@ export class Feed {
     this.#waiting = new WaitingCalls(backend, subscription, this.#closed.signal);
     this.#batches = new BatchNumbers(subscription.resume);
     this.#resumedAtMs = this.#batches.isResumed ? performance.now() : -Infinity;
+  }
+
+  /** Replaces the filter for the following receive calls. */
+  setFilter(filter: FilterExpression): void {
+    this.#subscription = { ...this.#subscription, filter };
   }
 
   grant({ messages, bytes }: Credit): void {

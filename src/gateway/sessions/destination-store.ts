@@ -10,6 +10,7 @@ import type { GatewayState } from '../gateway-state.ts';
 import { changeClaim, findClaim, sweepClaims } from '../operations/claims.ts';
 import { changeGroup } from '../operations/consumer-groups.ts';
 import { readMessages } from '../operations/read.ts';
+import { topicHasFormat } from '../view/formats.ts';
 import { groupsWith, topicInView } from '../view/topics.ts';
 import type { SessionStore } from './session-store.ts';
 import { TopicSessions } from './topic-sessions.ts';
@@ -46,6 +47,11 @@ export class DestinationStore {
   /** Returns the first broker group that hosts a topic, once the cluster view has the topic. */
   hostOf(topic: string): string | undefined {
     return groupsWith(topic, this.#state.backend.view.groups)[0]?.name;
+  }
+
+  /** Whether the topic's broker groups use at least this data format. */
+  hasFormat(topic: string, format: number): boolean {
+    return topicHasFormat(this.#state.backend.view, topic, format);
   }
 
   /** Reads any topic for all of its non-durable subscribers. */

@@ -18,7 +18,7 @@ import type { FeedOptions } from '../receive/feed.ts';
 import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
 import type { SettledSubscription } from '../receive/settlements.ts';
 import type { Subscription } from '../receive/subscription.ts';
-import { formatOf } from '../view/formats.ts';
+import { topicHasFormat } from '../view/formats.ts';
 import { groupsWith } from '../view/topics.ts';
 import { byUser } from '../../model/quotas.ts';
 
@@ -105,9 +105,7 @@ export class JmsCaller {
   /** Makes a declared queue, or one that has no consumer group, keep its messages. Requires the right `pub` on the topic. */
   async keepQueue(topic: string, isDeclared: boolean, limits: CallLimits): Promise<Outcome<null>> {
     // An older data format would start an ordinary consumer group, even beside others.
-    const hosts = groupsWith(topic, this.#backend.view.groups);
-    const groups = hosts.length > 0 ? hosts : this.#backend.view.groups;
-    if (groups.some((group) => formatOf(group) < dataFormats.retention)) return done(null);
+    if (!topicHasFormat(this.#backend.view, topic, dataFormats.retention)) return done(null);
     const refusal = authorize(this.#rights, 'pub', 'topic', topic);
     if (isDeclared)
       return refusal ?? this.#backend.call(declareQueue, byUser(this.#rights, { topic }), limits);

@@ -1,9 +1,16 @@
 import type { BrokerGroupInfo, ClusterView } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import { groupsWith } from './topics.ts';
 
 /** Returns the data format that a broker group has reported, or the first data format if it has reported none. */
 export function formatOf({ format = dataFormats.first }: Pick<BrokerGroupInfo, 'format'>): number {
   return format;
+}
+
+/** Whether a topic's broker groups use at least the data format. If the view lacks the topic, all broker groups must. */
+export function topicHasFormat({ groups }: ClusterView, topic: string, format: number): boolean {
+  const hosts = groupsWith(topic, groups);
+  return (hosts.length > 0 ? hosts : groups).every((group) => formatOf(group) >= format);
 }
 
 /**

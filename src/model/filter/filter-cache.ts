@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { DestinationFilter, parseDestinationFilter } from './destination-filter.ts';
 import { MqttFilter } from './mqtt-filter.ts';
 import { SqlFilter } from './sql-filter.ts';
 import { parseSql } from './sql/parser.ts';
@@ -18,6 +19,11 @@ export interface CompiledFilter {
 
 /** Parses a filter expression and compiles it. @throws FilterSyntaxError */
 export function compileFilter({ kind, expression }: FilterExpression): CompiledFilter {
+  if (kind === 'destination') {
+    const { omitted, selector } = parseDestinationFilter(expression);
+    const { canonical, matcher } = compileFilter(selector);
+    return { canonical, matcher: new DestinationFilter(omitted, matcher) };
+  }
   if (kind === 'mqtt')
     return {
       canonical: abbreviated(`mqtt ${expression.replaceAll('\n', ' ')}`),
@@ -26,7 +32,7 @@ export function compileFilter({ kind, expression }: FilterExpression): CompiledF
   if (kind === 'sql' || kind === 'jms')
     return {
       canonical: abbreviated(`${kind} ${expression.trim()}`),
-      matcher: new SqlFilter(parseSql(expression, kind)),
+      matcher: new SqlFilter(parseSql(expression, kind), kind),
     };
   const tags = parseTags(expression);
   if (tags === undefined) return { canonical: 'tag *', matcher: undefined };

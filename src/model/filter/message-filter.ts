@@ -1,6 +1,9 @@
-/** A subscription's filter: tags (`a || b`, `*`), an SQL92 condition on user properties, a JMS selector, or MQTT topic filters, one per line. */
+/**
+ * A subscription's filter: tags (`a || b`, `*`), an SQL92 condition on user properties, a JMS selector, MQTT topic filters (one per
+ * line), or the result of `destinationFilter`.
+ */
 export interface FilterExpression {
-  readonly kind: 'tag' | 'sql' | 'mqtt' | 'jms';
+  readonly kind: 'tag' | 'sql' | 'mqtt' | 'jms' | 'destination';
   readonly expression: string;
 }
 
@@ -15,4 +18,6 @@ export interface MessageFilter {
   mayMatch(tagHash: Buffer | undefined): boolean;
   /** Returns whether the message matches the filter. This test is exact, so it needs the message's whole stored record. */
   matches(record: Buffer): boolean;
+  /** Returns whether the message is not meant for the consumer group, so that a selective receive must not leave it to others. */
+  omits?(record: Buffer): boolean;
 }

@@ -1,6 +1,9 @@
 import type { PropertySource } from './sql/compile.ts';
 import { tagName } from './sql/implied-values.ts';
-import { keysName } from './sql/lexer.ts';
+import { keysName, type Dialect } from './sql/lexer.ts';
+import type { ValueType } from './sql/type-check.ts';
+import { propertyType } from './selector.ts';
+import { decodeEnvelope } from '../message/jms-envelope.ts';
 import { messageView } from '../message/message-record.ts';
 import { messageTag, propertyTag } from '../message/fields.ts';
 import { keysOf } from '../message/record-fields.ts';
@@ -12,13 +15,17 @@ import { FieldCursor } from '../../bytes/field-cursor.ts';
  */
 export class PropertyReader implements PropertySource {
   readonly #names: readonly Buffer[];
+  /** The names as text if the reader provides types, and otherwise undefined. */
+  readonly #typedNames: readonly string[] | undefined;
   readonly #texts: (string | undefined)[];
   readonly #tagSlot: number;
   readonly #keysSlot: number;
   readonly #fields = new FieldCursor();
   readonly #entry = new FieldCursor();
+  #nonStrings: readonly string[] | undefined;
 
-  constructor(names: readonly string[]) {
+  constructor(names: readonly string[], dialect: Dialect = 'sql') {
+    this.#typedNames = dialect === 'jms' ? names : undefined;
     this.#names = names.map((name) => Buffer.from(name));
     this.#texts = names.map(() => undefined);
     this.#tagSlot = names.indexOf(tagName);
@@ -29,12 +36,19 @@ export class PropertyReader implements PropertySource {
     return this.#texts[slot];
   }
 
+  type(slot: number): ValueType | undefined {
+    return propertyType(this.#typedNames?.[slot] ?? '', this.#texts[slot], this.#nonStrings);
+  }
+
   /** Reads the properties of a stored record, without keeping a reference to the record. */
   load(record: Buffer): void {
     this.#texts.fill(undefined);
+    this.#nonStrings = undefined;
     const message = messageView.message(record, 0);
     for (const field = this.#fields.reset(message, 0, message.length); field.next();)
       if (field.tag === messageTag.userProperties) this.#property(message, field);
+      else if (field.tag === messageTag.jms && this.#typedNames !== undefined)
+        this.#nonStrings = decodeEnvelope(message.subarray(field.start, field.end))?.nonStrings;
     // Expose the message's tag as the property `TAGS`. The name is reserved, so no user property is overwritten.
     if (this.#tagSlot >= 0) this.#texts[this.#tagSlot] = messageView.tag(record, 0);
     if (this.#keysSlot >= 0) this.#texts[this.#keysSlot] = keysOf(record, 0).join(' ') || undefined;

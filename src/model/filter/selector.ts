@@ -1,20 +1,37 @@
 import { compileSql } from './sql/compile.ts';
 import { parseSql } from './sql/parser.ts';
 import { TRUE } from './sql/truth.ts';
+import type { ValueType } from './sql/type-check.ts';
 
 /** The user properties that the leader interprets in selective receives. The expiration is in ms since 1970, and 0 means never. */
 export const jmsProperty = { correlationId: 'JMSCorrelationID', expiration: 'JMSExpiration' } as const;
 
+/** The numeric properties that the broker derives, and that `Envelope.nonStrings` therefore omits. */
+const numericHeaders = new Set(['JMSPriority', 'JMSTimestamp', 'JMSExpiration', 'JMSXGroupSeq']);
+
+/** Returns a property's type, or undefined if it has none. @param nonStrings from the message's envelope */
+export function propertyType(
+  name: string,
+  text: string | undefined,
+  nonStrings: readonly string[] | undefined,
+): ValueType | undefined {
+  if (text === undefined || nonStrings === undefined || name.startsWith('DLQ_')) return undefined;
+  if (!numericHeaders.has(name) && !nonStrings.includes(name)) return 'string';
+  return text === 'true' || text === 'false' ? 'boolean' : 'number';
+}
+
 /** Compiles a JMS selector to a test of a message's properties. @throws FilterSyntaxError */
 export function compileSelector(
   expression: string,
-): (properties: Readonly<Record<string, string>>) => boolean {
-  const { names, evaluate } = compileSql(parseSql(expression, 'jms'));
-  return (properties) => {
+): (properties: Readonly<Record<string, string>>, nonStrings?: readonly string[]) => boolean {
+  const { names, evaluate } = compileSql(parseSql(expression, 'jms'), 'jms');
+  return (properties, nonStrings) => {
     const text = (slot: number): string | undefined => {
       const name = names[slot] ?? '';
       return Object.hasOwn(properties, name) ? properties[name] : undefined;
     };
-    return evaluate({ text }) === TRUE;
+    return (
+      evaluate({ text, type: (slot) => propertyType(names[slot] ?? '', text(slot), nonStrings) }) === TRUE
+    );
   };
 }

@@ -3,6 +3,7 @@ import { PropertyReader } from './properties.ts';
 import { jmsProperty } from './selector.ts';
 import type { Condition } from './sql/ast.ts';
 import { compileSql, type CompiledSql } from './sql/compile.ts';
+import type { Dialect } from './sql/lexer.ts';
 import { TRUE } from './sql/truth.ts';
 import { impliedValues, tagName } from './sql/implied-values.ts';
 import { TagHashes } from './tag-hashes.ts';
@@ -14,9 +15,9 @@ export class SqlFilter implements MessageFilter {
   readonly #evaluate: CompiledSql['evaluate'];
   readonly #hashes: TagHashes | undefined;
 
-  constructor(condition: Condition) {
-    const { names, evaluate } = compileSql(condition);
-    this.#properties = new PropertyReader(names);
+  constructor(condition: Condition, dialect: Dialect) {
+    const { names, evaluate } = compileSql(condition, dialect);
+    this.#properties = new PropertyReader(names, dialect);
     this.#evaluate = evaluate;
     const tags = impliedValues(condition, tagName);
     this.#hashes = tags && new TagHashes(tags);

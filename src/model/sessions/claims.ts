@@ -22,6 +22,8 @@ export interface StoredSubscription {
   readonly selector: string;
   readonly isDurable: boolean;
   readonly isShared: boolean;
+  /** Set if an unshared subscription omits the messages of its own client id. It needs data format 7. */
+  readonly noLocal?: true;
 }
 
 export interface Claim {
@@ -57,15 +59,31 @@ export interface ClaimResult extends Claim {
   readonly ended: readonly string[];
 }
 
+/** The last byte of a stored subscription has this value for `noLocal`, and is otherwise 1 if it is shared. */
+const noLocalMode = 2;
+
 export function writeSubscription(writer: Writer, subscription: StoredSubscription | null): Writer {
   if (subscription === null) return writer.string('');
-  const { topic, group, selector, isDurable, isShared } = subscription;
-  return writer.string(topic).string(group).string(selector).u8(Number(isDurable)).u8(Number(isShared));
+  const { topic, group, selector, isDurable, isShared, noLocal } = subscription;
+  return writer
+    .string(topic)
+    .string(group)
+    .string(selector)
+    .u8(Number(isDurable))
+    .u8(noLocal === true ? noLocalMode : Number(isShared));
 }
 
 export function readSubscription(reader: Reader): StoredSubscription | null {
   const topic = reader.string();
   if (topic === '') return null;
   const [group, selector] = [reader.string(), reader.string()];
-  return { topic, group, selector, isDurable: reader.u8() === 1, isShared: reader.u8() === 1 };
+  const [isDurable, mode] = [reader.u8() === 1, reader.u8()];
+  return {
+    topic,
+    group,
+    selector,
+    isDurable,
+    isShared: mode === 1,
+    ...(mode === noLocalMode && { noLocal: true }),
+  };
 }

@@ -155,7 +155,9 @@ export class Attachment implements LinkHost {
 
   async #resolve(terminus: Described): Promise<Destination | undefined> {
     if (!isDynamic(terminus)) return destinationOf(terminus);
-    this.#temporary = valueOf(await this.channel.connection.client.createTemporary(kindOf(terminus)));
+    this.#temporary = valueOf(
+      await this.channel.connection.client.createTemporary(kindOf(terminus) ?? 'queue'),
+    );
     return this.#temporary;
   }
 

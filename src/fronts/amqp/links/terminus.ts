@@ -28,11 +28,13 @@ export function isDynamic(terminus: Described): boolean {
   return terminus.flag(fields.dynamic);
 }
 
-export function kindOf(terminus: Described): Destination['kind'] {
+/** Returns undefined if no capability specifies the kind. */
+export function kindOf(terminus: Described): Destination['kind'] | undefined {
   const capabilities = terminus.symbols(
     terminus.code === descriptors.source ? fields.sourceCapabilities : fields.targetCapabilities,
   );
-  return capabilities.includes('topic') || capabilities.includes('temporary-topic') ? 'topic' : 'queue';
+  if (capabilities.includes('topic') || capabilities.includes('temporary-topic')) return 'topic';
+  return capabilities.includes('queue') ? 'queue' : undefined;
 }
 
 /** Returns undefined if the terminus has no address. */
@@ -87,20 +89,31 @@ function filtersOf(source: Described): Pick<ConsumerOptions, 'selector' | 'noLoc
 }
 
 /** Encodes the source of a temporary destination that the link created, or else of a durable subscription. */
-export function encodeSource({ destination, selector, subscription }: ConsumerOptions): Buffer {
+export function encodeSource(options: ConsumerOptions): Buffer {
+  const { destination, subscription } = options;
   const isCreated = subscription === undefined;
   const capabilities = [isCreated ? `temporary-${destination.kind}` : destination.kind];
   if (subscription?.isShared === true) capabilities.push('shared');
   if (subscription?.isGlobal === true) capabilities.push('global');
-  const filter = encode.described(descriptors.selectorFilter, encode.string(selector));
   return encode.composite(descriptors.source, [
     ...commonFields(destination, isCreated),
     encode.symbol(destination.kind === 'topic' ? 'copy' : 'move'),
-    selector === undefined ? encode.none : encode.map([[encode.symbol('jms-selector'), filter]]),
+    encodeFilters(options),
     encode.none, // default-outcome
     encode.none, // outcomes
     encode.symbols(capabilities),
   ]);
+}
+
+function encodeFilters({ selector, noLocal = false }: ConsumerOptions): Buffer {
+  const filters: [Buffer, Buffer][] = [];
+  if (selector !== undefined)
+    filters.push([
+      encode.symbol('jms-selector'),
+      encode.described(descriptors.selectorFilter, encode.string(selector)),
+    ]);
+  if (noLocal) filters.push([encode.symbol('no-local'), encode.composite(descriptors.noLocalFilter, [])]);
+  return filters.length === 0 ? encode.none : encode.map(filters);
 }
 
 export function encodeTemporaryTarget(destination: Destination): Buffer {

@@ -16,6 +16,7 @@ export function fromAmqp(sections: Sections, nowMs: number): Message {
   return {
     body: sections.bytes.subarray(sections.bodyStart, sections.bodyEnd),
     properties: textProperties(sections),
+    nonStrings: nonStringsOf(sections),
     amqp: envelopeOf(sections),
     messageGroup: properties.groupId,
     deliverAtMs,
@@ -50,8 +51,16 @@ function timeAnnotation({ annotations }: Sections, name: string): number | undef
 }
 
 /** The JMS mapping numbers a queue 0, a topic 1, a temporary queue 2 and a temporary topic 3. */
-function kindOf(type: Value | undefined): Destination['kind'] {
+function kindOf(type: Value | undefined): Destination['kind'] | undefined {
+  if (type === undefined) return undefined;
   return type === 1 || type === 3 ? 'topic' : 'queue';
+}
+
+function nonStringsOf({ applicationProperties }: Sections): string[] {
+  const names: string[] = [];
+  for (const [name, value] of applicationProperties)
+    if (typeof name === 'string' && typeof value !== 'string' && typeof value !== 'object') names.push(name);
+  return names;
 }
 
 function textProperties({

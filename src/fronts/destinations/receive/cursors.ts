@@ -1,6 +1,5 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../../errors/outcome.ts';
 import type { Subscription } from '../../../gateway/api.ts';
-import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { versionOf } from '../../../model/placement.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import type { Admission } from '../../../net/memory/admission.ts';
@@ -8,6 +7,7 @@ import type { QueuePosition } from '../../../proto/read-wire.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import type { BrokerContext, ClientContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
+import type { Selection } from './selection.ts';
 import { pageLimits, type Histories, type Page, type SharedReads } from './shared-reads.ts';
 import type { TagReads, TagWait } from './tag-reads.ts';
 
@@ -24,7 +24,7 @@ export interface Cursor {
   interrupt?(): void;
 }
 
-interface Selection {
+interface TopicSource {
   readonly topic: string;
   /** Set for a temporary destination, which waits for the messages with its tag. */
   readonly tagged?: { readonly tag: string; readonly reads: TagReads };
@@ -36,7 +36,7 @@ interface Selection {
 export class TopicCursor implements Cursor {
   readonly #context: ClientContext;
   readonly #reads: SharedReads;
-  readonly #selection: Selection;
+  readonly #source: TopicSource;
   /** The next offset by queue id, in the order in which the queues are read. */
   readonly #offsets = new Map<number, number>();
   readonly #histories = new Map<number, number>();
@@ -45,17 +45,17 @@ export class TopicCursor implements Cursor {
   #marked: readonly QueuePosition[] = [];
   #wait: TagWait | undefined;
 
-  constructor(context: ClientContext, reads: SharedReads, selection: Selection) {
+  constructor(context: ClientContext, reads: SharedReads, source: TopicSource) {
     this.#context = context;
     this.#reads = reads;
-    this.#selection = selection;
+    this.#source = source;
   }
 
   async start(): Promise<Outcome<Cursor>> {
     const ends = await this.#findEnds();
     if (ends.kind !== 'done') return ends;
     this.#advance(ends.value);
-    const histories = await this.#reads.histories(this.#selection.topic, ends.value);
+    const histories = await this.#reads.histories(this.#source.topic, ends.value);
     return histories.kind === 'done' ? (this.#verify(histories.value) ?? done(this)) : histories;
   }
 
@@ -63,7 +63,7 @@ export class TopicCursor implements Cursor {
     take: (messages: readonly StoredMessage[]) => void,
     admission: Admission,
   ): Promise<Outcome<void>> {
-    const { topic, accepts, authorize } = this.#selection;
+    const { topic, accepts, authorize } = this.#source;
     const config = this.#context.store.knownTopic(topic);
     const refreshed =
       config === undefined || layoutOf(config) === this.#layout ? done(null) : await this.#findEnds();
@@ -97,12 +97,12 @@ export class TopicCursor implements Cursor {
   }
 
   interrupt(): void {
-    if (this.#wait !== undefined) this.#selection.tagged?.reads.end(this.#wait);
+    if (this.#wait !== undefined) this.#source.tagged?.reads.end(this.#wait);
   }
 
   /** Up to a marked end, the cursor needs every page, because a drain waits for its position. */
   #read(from: readonly QueuePosition[]): Promise<Outcome<Page>> {
-    const { topic, tagged } = this.#selection;
+    const { topic, tagged } = this.#source;
     if (tagged === undefined || !this.#hasPassed(this.#marked)) return this.#reads.read(topic, from);
     return new Promise((resolve) => (this.#wait = tagged.reads.wait(tagged.tag, from, resolve)));
   }
@@ -115,7 +115,7 @@ export class TopicCursor implements Cursor {
   async #findEnds(): Promise<Outcome<QueuePosition[]>> {
     const { caller, retry } = this.#context;
     return mapDone(
-      await retry((limits) => caller.topics.describe(this.#selection.topic, false, limits)),
+      await retry((limits) => caller.topics.describe(this.#source.topic, false, limits)),
       ({ value: { config, queues } }) => {
         this.#layout = layoutOf(config);
         for (const { queueId, minOffset } of queues)
@@ -131,7 +131,7 @@ export class TopicCursor implements Cursor {
       if (history !== (this.#histories.get(queueId) ?? history))
         return refused(
           'POSITION_INVALID',
-          `topic ${this.#selection.topic} was restored or recovered; subscribe again`,
+          `topic ${this.#source.topic} was restored or recovered; subscribe again`,
         );
       this.#histories.set(queueId, history);
     }
@@ -157,7 +157,7 @@ const browseIntervalMs = 500;
 export class BrowseCursor implements Cursor {
   readonly #context: BrokerContext;
   readonly #subscription: Subscription;
-  readonly #filter: FilterExpression;
+  readonly #selection: Selection;
   #positions: readonly QueuePosition[] | undefined;
   #reads = 0;
   /** The number of the last read that reached the end, and of the last read before the newest `markEnd`. */
@@ -165,10 +165,10 @@ export class BrowseCursor implements Cursor {
   #markedRead = -1;
   #pause: AbortController | undefined;
 
-  constructor(context: BrokerContext, subscription: Subscription, filter: FilterExpression) {
+  constructor(context: BrokerContext, subscription: Subscription, selection: Selection) {
     this.#context = context;
     this.#subscription = subscription;
-    this.#filter = filter;
+    this.#selection = selection;
   }
 
   async next(take: (messages: readonly StoredMessage[]) => void): Promise<Outcome<void>> {
@@ -177,12 +177,16 @@ export class BrowseCursor implements Cursor {
       await delay(systemClock, browseIntervalMs, this.#pause.signal);
     }
     this.#reads += 1;
-    const request = { filter: this.#filter, positions: this.#positions, ...pageLimits };
+    const request = { filter: this.#selection.filter, positions: this.#positions, ...pageLimits };
     const page = await this.#context.retry((limits) => this.#subscription.browse(request, limits));
     return mapDone(page, ({ records, positions, isEnd }) => {
       this.#positions = positions;
       if (isEnd) this.#endedRead = this.#reads;
-      take(records.flatMap(readStored).filter((message) => !message.isExpired(this.#context.wallMs())));
+      take(
+        records
+          .flatMap(readStored)
+          .filter((message) => !this.#selection.omits(message) && !message.isExpired(this.#context.wallMs())),
+      );
     });
   }
 

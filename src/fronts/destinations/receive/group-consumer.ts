@@ -12,11 +12,13 @@ import type { ClientContext } from '../context.ts';
 import type { Consumer, ConsumerListener, Delivery, Settlement, Transaction } from '../contracts.ts';
 import { readStored } from '../stored/decode.ts';
 import { Ledger } from './ledger.ts';
+import type { Selection } from './selection.ts';
 
 /** Consumes a queue, or a durable or shared subscription, as a member of its consumer group. */
 export class GroupConsumer implements Consumer {
   readonly #context: ClientContext;
   readonly #subscription: Subscription;
+  readonly #selection: Selection;
   readonly #listener: ConsumerListener;
   readonly #hosted: HostedConsumer;
   readonly #ledger: Ledger<Lease>;
@@ -26,14 +28,15 @@ export class GroupConsumer implements Consumer {
   constructor(
     context: ClientContext,
     subscription: Subscription,
-    selection: Pick<FeedOptions, 'filter' | 'isSelective'>,
+    { selection, ...feed }: { readonly selection: Selection } & Pick<FeedOptions, 'isSelective'>,
     listener: ConsumerListener,
   ) {
     this.#context = context;
     this.#subscription = subscription;
+    this.#selection = selection;
     this.#listener = listener;
     this.#hosted = context.caller.jms.hostConsumer(
-      { name: context.clientId, subscription, ...selection },
+      { name: context.clientId, subscription, filter: selection.filter, ...feed },
       {
         isFull: () => this.#hosted.settlements.isGivingBack || listener.isFull(),
         deliver: (deliveries) => this.#deliver(deliveries),
@@ -103,7 +106,11 @@ export class GroupConsumer implements Consumer {
     let isBlocked = false;
     for (const { record, handle, attempt } of deliveries)
       for (const [index, stored] of readStored(record).entries()) {
-        if (isBlocked || stored.isExpired(nowMs)) {
+        if (this.#selection.omits(stored)) {
+          this.#hosted.settlements.settle({ handle, index }, 'accepted');
+          this.#hosted.feed?.setFilter(this.#selection.exactFilter);
+          unused += 1;
+        } else if (isBlocked || stored.isExpired(nowMs)) {
           this.#hosted.settlements.settle({ handle, index }, isBlocked ? 'released' : 'accepted');
           if (!isBlocked) this.#context.dropped.expired += 1;
           unused += 1;

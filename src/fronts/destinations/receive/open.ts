@@ -1,13 +1,11 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../../errors/outcome.ts';
 import { writtenName } from '../../../gateway/api.ts';
-import type { FilterExpression } from '../../../model/filter/message-filter.ts';
-import { compileSelector } from '../../../model/filter/selector.ts';
+import { selectorFilter } from '../../../model/filter/destination-filter.ts';
 import { queueGroup } from '../../../model/jms.ts';
 import { isOrdered, type TopicConfig } from '../../../model/topics.ts';
 import { isTemporary } from '../address.ts';
 import type { ConsumerListener, ConsumerOptions, NamedSubscription } from '../contracts.ts';
 import type { ClientScope, OpenedConsumer } from '../scope.ts';
-import type { StoredMessage } from '../stored/decode.ts';
 import { joinSubscription } from '../subscriptions.ts';
 import { openTopic } from '../targets.ts';
 import type { Temporaries } from '../temporaries.ts';
@@ -15,15 +13,13 @@ import { BrowseCursor, TopicCursor } from './cursors.ts';
 import { GroupConsumer } from './group-consumer.ts';
 import { LocalConsumer } from './local-consumer.ts';
 import { LocalQueue } from './local-queue.ts';
-import { allMessages } from './shared-reads.ts';
+import { Selection } from './selection.ts';
 
 interface Request {
   readonly scope: ClientScope;
   readonly options: ConsumerOptions;
   readonly listener: ConsumerListener;
-  /** '' selects all messages. */
-  readonly selector: string;
-  readonly filter: FilterExpression;
+  readonly selection: Selection;
 }
 type Opened = Promise<Outcome<OpenedConsumer>>;
 
@@ -36,14 +32,17 @@ export async function openConsumer(
 ): Opened {
   const { destination, subscription } = options;
   const selector = options.selector?.trim() ?? '';
-  const filter =
-    unsupported(options) ??
-    scope.caller.checkFilter(selector === '' ? allMessages : { kind: 'jms', expression: selector });
+  const filter = unsupported(options) ?? scope.caller.checkFilter(selectorFilter(selector));
   if (filter.kind !== 'done') return filter;
-  const request = { scope, options, listener, selector, filter: filter.value };
-  if (isTemporary(destination)) return temporaries.openConsumer(options, localFilter(request), listener);
+  if (isTemporary(destination))
+    return temporaries.openConsumer(
+      options,
+      new Selection(scope, options, scope.store.topic).compile(),
+      listener,
+    );
   const topic = await openTopic(scope, destination, 'sub');
   if (topic.kind !== 'done') return topic;
+  const request = { scope, options, listener, selection: new Selection(scope, options, topic.value.name) };
   if (destination.kind === 'queue') return openQueue(request, topic.value);
   return subscription === undefined
     ? openSubscriber(request, topic.value.name)
@@ -59,22 +58,16 @@ function unsupported({ destination, subscription, noLocal = false }: ConsumerOpt
     );
   if (!subscription.isDurable && !subscription.isShared)
     return refused('INVALID_ARGUMENT', 'a named subscription must be durable or shared');
-  return noLocal
+  return noLocal && subscription.isShared
     ? refused(
         'UNSUPPORTED',
-        'durable and shared subscriptions do not support noLocal; mark the messages with a property and use a selector',
+        'shared subscriptions do not support noLocal; mark the messages with a property and use a selector',
       )
     : undefined;
 }
 
-function localFilter({ scope, options, selector }: Request): (message: StoredMessage) => boolean {
-  const matches = selector === '' ? undefined : compileSelector(selector);
-  const omitted = options.noLocal === true ? scope.connectionId : undefined;
-  return ({ sender, fields }) => sender !== omitted && matches?.(fields.properties) !== false;
-}
-
 async function openQueue(
-  { scope, options, listener, selector, filter }: Request,
+  { scope, options, listener, selection }: Request,
   { name, type }: TopicConfig,
 ): Opened {
   const subscribed = scope.caller.subscribe(writtenName(name), writtenName(queueGroup(name)), '');
@@ -83,32 +76,32 @@ async function openQueue(
   const refusal = subscription.authorize();
   if (refusal !== undefined) return refusal;
   if (options.isBrowser === true) {
-    const queue = new LocalQueue(scope, new BrowseCursor(scope, subscription, filter));
+    const queue = new LocalQueue(scope, new BrowseCursor(scope, subscription, selection));
     return done({
       consumer: new LocalConsumer(scope, queue, { ownsQueue: true, isBrowser: true }, listener),
     });
   }
-  const isSelective = selector !== '';
+  const isSelective = selection.selector !== '';
   if (isSelective && isOrdered(type))
     return refused(
       'UNSUPPORTED',
       `a queue consumer of the FIFO topic ${name} cannot have a selector; use a temporary queue for replies`,
     );
   return mapDone(
-    new GroupConsumer(scope, subscription, { filter, isSelective }, listener).start(),
+    new GroupConsumer(scope, subscription, { selection, isSelective }, listener).start(),
     (consumer) => ({ consumer }),
   );
 }
 
 async function openSubscriber(request: Request, topic: string): Opened {
   const { scope, listener } = request;
-  const selection = {
+  const source = {
     topic,
-    accepts: localFilter(request),
+    accepts: request.selection.compile(),
     authorize: () => scope.caller.authorize('sub', 'topic', topic),
   };
   scope.tracked.consumes(topic, '');
-  return mapDone(await new TopicCursor(scope, scope.reads, selection).start(), (cursor) => ({
+  return mapDone(await new TopicCursor(scope, scope.reads, source).start(), (cursor) => ({
     consumer: new LocalConsumer(
       scope,
       new LocalQueue(scope, cursor),
@@ -119,11 +112,15 @@ async function openSubscriber(request: Request, topic: string): Opened {
 }
 
 async function openSubscription(
-  { scope, listener, selector, filter }: Request,
+  { scope, options, listener, selection }: Request,
   topic: string,
   named: NamedSubscription,
 ): Opened {
-  const joined = await joinSubscription(scope, named, { topic, selector });
+  const joined = await joinSubscription(scope, named, {
+    topic,
+    selector: selection.selector,
+    ...(options.noLocal === true && { noLocal: true }),
+  });
   if (joined.kind !== 'done') return joined;
   const claim = joined.value;
   const group = claim.subscription?.group ?? '';
@@ -132,7 +129,7 @@ async function openSubscription(
     begun.kind === 'done' ? scope.caller.subscribe(writtenName(topic), writtenName(group), '') : begun;
   const started =
     subscribed.kind === 'done'
-      ? new GroupConsumer(scope, subscribed.value, { filter }, listener).start()
+      ? new GroupConsumer(scope, subscribed.value, { selection }, listener).start()
       : subscribed;
   if (started.kind !== 'done') await claim.release();
   return mapDone(started, (consumer) => ({ consumer, release: () => claim.release() }));

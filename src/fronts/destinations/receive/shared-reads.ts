@@ -5,7 +5,7 @@ import type { BrokerContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
 
 export const pageLimits = { maxMessages: 1024, maxBytes: 256 * 1024 } as const;
-export const allMessages = { kind: 'tag', expression: '*' } as const;
+const allMessages = { kind: 'tag', expression: '*' } as const;
 const pollMs = 1500;
 
 export type Histories = ReadonlyMap<number, number>;

@@ -6,6 +6,7 @@ import { destinationLimits } from '../limits.ts';
 import { sizeOf, toStorable } from '../stored/encode.ts';
 import { findTarget, type Target } from '../targets.ts';
 import type { OpenTransaction } from '../transaction.ts';
+import { DestinationMap } from './destination-map.ts';
 import { QueueKeeper } from './queue-keeper.ts';
 import { TopicWriter } from './topic-writer.ts';
 
@@ -22,8 +23,8 @@ export class Producer {
   readonly #context: ClientContext;
   readonly #queues: QueueKeeper;
   readonly #onReady: () => void;
-  /** The recently used destinations, by name. */
-  readonly #targets = new Map<string, Checked<Target>>();
+  /** The recently used destinations. */
+  readonly #targets = new DestinationMap<Checked<Target>>();
   readonly #writers = new Map<string, TopicWriter>();
   /** The sends that wait for the lookup of their own destination or of an earlier send's. */
   #unrouted: Send[] = [];
@@ -62,7 +63,7 @@ export class Producer {
       this.#finished(bytes);
     };
     const send = { destination, message, bytes, callback, transaction };
-    const target = this.#routing === undefined ? this.#targets.get(destination.name) : undefined;
+    const target = this.#routing === undefined ? this.#targets.get(destination) : undefined;
     if (target !== undefined) return this.#route(send, target);
     this.#unrouted.push(send);
     this.#routing ??= Promise.resolve()
@@ -93,7 +94,7 @@ export class Producer {
     // No message has been sent, so the send is refused even if it is unknown whether the topic was created.
     if (target.kind === 'unknown') return refused('NO_LEADER', target.message);
     if (target.kind === 'refused') return target;
-    this.#targets.set(destination.name, target);
+    this.#targets.set(destination, target);
     if (destination.kind === 'queue' && target.value.tag === undefined)
       this.#queues.keep(target.value.topic, destination.isDeclared);
     this.#context.tracked.produces(target.value.topic);
@@ -105,11 +106,12 @@ export class Producer {
       const sends = this.#unrouted;
       this.#unrouted = [];
       // Unlike the cache, this map includes refusals, so a missing destination is looked up only once for these sends.
-      const found = new Map<string, Checked<Target>>();
+      const found = new DestinationMap<Checked<Target>>();
       for (const send of sends) {
-        const { name } = send.destination;
-        const target = found.get(name) ?? this.#targets.get(name) ?? (await this.#lookUp(send.destination));
-        found.set(name, target);
+        const { destination } = send;
+        const target =
+          found.get(destination) ?? this.#targets.get(destination) ?? (await this.#lookUp(destination));
+        found.set(destination, target);
         this.#route(send, target);
       }
     }

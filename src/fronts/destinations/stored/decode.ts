@@ -1,11 +1,10 @@
 import { jmsExpiryOf } from '../../../model/jms.ts';
 import { MessageFields } from '../../../model/message/decode-message.ts';
+import { decodeEnvelope, type Envelope } from '../../../model/message/jms-envelope.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 import { PackReader } from '../../../model/message/pack/pack-reader.ts';
 import type { Message } from '../contracts.ts';
-import { destinationLimits } from '../limits.ts';
-import { decodeEnvelope, type Envelope } from './envelope.ts';
 
 /** A message that was read from the log. It may come from a client of any protocol. */
 export class StoredMessage {
@@ -14,7 +13,7 @@ export class StoredMessage {
   /** Its user properties are the ones that selectors see. */
   readonly fields: MessageFields;
   readonly encoded: Buffer;
-  readonly #envelope: Envelope | undefined;
+  readonly envelope: Envelope | undefined;
   readonly #expiresAtMs: number | undefined;
 
   /** @param bornMs required for a message in a pack, whose encoding omits the time */
@@ -24,17 +23,12 @@ export class StoredMessage {
     this.bornMs = bornMs ?? this.fields.bornMs;
     this.encoded = encoded;
     const { jms } = this.fields;
-    this.#envelope =
-      jms === undefined || jms.length > destinationLimits.envelopeBytes ? undefined : decodeEnvelope(jms);
+    this.envelope = jms === undefined ? undefined : decodeEnvelope(jms);
     this.#expiresAtMs = jmsExpiryOf(this.fields);
   }
 
   get bytes(): number {
     return this.encoded.length;
-  }
-
-  get sender(): string {
-    return this.#envelope?.sender ?? '';
   }
 
   isExpired(nowMs: number): boolean {
@@ -52,9 +46,9 @@ export class StoredMessage {
     return {
       body: fields.readableBody().body,
       properties: this.#properties(),
-      amqp: this.#envelope?.amqp,
+      amqp: this.envelope?.amqp,
       messageGroup: fields.messageGroup,
-      deliverAtMs: this.#envelope?.deliverAtMs,
+      deliverAtMs: this.envelope?.deliverAtMs,
       expiresAtMs: this.#expiresAtMs,
     };
   }
@@ -62,7 +56,7 @@ export class StoredMessage {
   /** The tag and the first key of another protocol's message become the headers from which a send derives them. */
   #properties(): Message['properties'] {
     const { properties, tag, keys } = this.fields;
-    const overflow = this.#envelope?.overflow;
+    const overflow = this.envelope?.overflow;
     if (overflow !== undefined)
       return overflow.length === 0 ? properties : { ...Object.fromEntries(overflow), ...properties };
     const headers: Record<string, string> = {};

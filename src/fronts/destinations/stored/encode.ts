@@ -1,12 +1,12 @@
 import { done, refused, type Checked, type Refusal } from '../../../errors/outcome.ts';
 import { limits, Rejected } from '../../../gateway/api.ts';
+import { encodeEnvelope, type Envelope } from '../../../model/message/jms-envelope.ts';
 import type { MessageContent } from '../../../model/message/record-encoder.ts';
 import { hasControlCharacter, PropertyBudget } from '../../../model/message/user-property.ts';
 import { accepts } from '../../../model/topics.ts';
 import type { Message } from '../contracts.ts';
 import { destinationLimits } from '../limits.ts';
 import type { Target } from '../targets.ts';
-import { encodeEnvelope, type Envelope } from './envelope.ts';
 
 /** A message in the form that `RecordEncoder` takes. */
 export interface Storable {
@@ -43,7 +43,8 @@ export function toStorable(
   const key = labelOf(message.properties['JMSCorrelationID']);
   const tag = target.tag ?? tagOf(message);
   const { properties, overflow } = splitProperties(withExpiration(message), (key ?? '') + (tag ?? ''));
-  const envelope = encodeEnvelope({ sender, deliverAtMs, overflow, amqp });
+  const nonStrings = target.storesTypes ? message.nonStrings : undefined;
+  const envelope = encodeEnvelope({ sender, deliverAtMs, overflow, amqp, sentTo: target.sentTo, nonStrings });
   const priority = target.type === 'PRIORITY' ? priorityOf(message) : undefined;
   const keys = key === undefined ? undefined : [key];
   const content = { body, tag, keys, properties, messageGroup, priority, deliverAtMs: delayedUntilMs };

@@ -1,11 +1,13 @@
 import { isCondition, isNumeric, type Condition, type Operand, type Ordering } from './ast.ts';
 import { calculate } from './arithmetic.ts';
+import type { Dialect } from './lexer.ts';
 import { compileLike } from './like.ts';
 import { FALSE, not, toTruth, TRUE, UNKNOWN, type Truth } from './truth.ts';
+import { mismatchChecks, type TypeSource } from './type-check.ts';
 import { booleanOf, equalNumbers, numberOf, type NumericValue } from './values.ts';
 
 /** Provides a message's properties to a compiled condition. */
-export interface PropertySource {
+export interface PropertySource extends TypeSource {
   /** Returns the message's value for the property `CompiledSql.names[slot]`, or undefined if the message lacks that property. */
   text(slot: number): string | undefined;
 }
@@ -21,8 +23,8 @@ export interface CompiledSql {
   readonly evaluate: Evaluate<Truth>;
 }
 
-export function compileSql(condition: Condition): CompiledSql {
-  const compiler = new Compiler();
+export function compileSql(condition: Condition, dialect: Dialect = 'sql'): CompiledSql {
+  const compiler = new Compiler(dialect);
   return { evaluate: compiler.condition(condition), names: compiler.names };
 }
 
@@ -32,8 +34,23 @@ export function compileSql(condition: Condition): CompiledSql {
  */
 class Compiler {
   readonly names: string[] = [];
+  readonly #dialect: Dialect;
+
+  constructor(dialect: Dialect) {
+    this.#dialect = dialect;
+  }
 
   condition(node: Condition): Evaluate<Truth> {
+    const evaluate = this.#untyped(node);
+    const checks = this.#dialect === 'jms' ? mismatchChecks(node, (name) => this.#slot(name)) : [];
+    if (checks.length === 0) return evaluate;
+    return (source) => {
+      for (const isMismatch of checks) if (isMismatch(source)) return FALSE;
+      return evaluate(source);
+    };
+  }
+
+  #untyped(node: Condition): Evaluate<Truth> {
     switch (node.kind) {
       case 'constant':
         return constant(node.value === 'NULL' ? UNKNOWN : toTruth(node.value === 'TRUE'));

@@ -204,6 +204,7 @@ function isSame(stored: StoredSubscription, wanted: StoredSubscription | null): 
   return (
     stored.topic === wanted?.topic &&
     stored.selector === wanted.selector &&
+    stored.noLocal === wanted.noLocal &&
     stored.isShared === wanted.isShared
   );
 }

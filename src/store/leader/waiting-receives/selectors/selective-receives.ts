@@ -18,7 +18,8 @@ import { none, pending, QueueSelector, type Finding, type Wanted } from './queue
  * - The command that leases a match gives each earlier new message an expired lease with attempt 0. Any receive can then lease
  *   such a skipped message, and that is its first attempt.
  * - A receive never overtakes an available message that it matches. An ordinary receive takes all skipped messages first.
- * - A skipped message is finished without a delivery only if its `JMSExpiration` has passed.
+ * - A skipped message is finished without a delivery only if its `JMSExpiration` has passed, or if it was sent to the JMS topic
+ *   with the same name (S66).
  */
 
 interface Parts {

@@ -143,7 +143,7 @@ export class SelectorIndex {
       offsets = offsets.filter((offset) => (this.#summaries.get(offset)?.correlationHash ?? hash) === hash);
     }
     await this.#reader.each(this.#window, offsets, (offset, record) => {
-      if (!this.#summaries.has(offset)) this.#summarize(offset, record);
+      if (!this.#summaries.has(offset)) this.#summarize(offset, record, selector);
       if (selector.matches(record)) search.matches.push(offset);
       search.next = offset + 1;
       this.#remainingBytes -= Math.max(messageBytesMin, record.length);
@@ -152,9 +152,10 @@ export class SelectorIndex {
     if (this.#remainingBytes > 0) search.next = Math.max(search.next, end);
   }
 
-  #summarize(offset: number, record: Buffer): void {
+  /** An omitted message counts as expired, so that it is discarded instead of filling the window. */
+  #summarize(offset: number, record: Buffer, selector: MessageFilter): void {
     this.#properties.load(record);
-    const expiration = Number(this.#properties.text(1));
+    const expiration = selector.omits?.(record) === true ? 1 : Number(this.#properties.text(1));
     // A dead letter keeps its original properties, but must stay until it is consumed or redriven.
     const expires = expiration > 0 && groupOfDeadLetters(this.#window.topic.config.name) === undefined;
     const expiresAtMs = expires ? expiration : Infinity;

@@ -1,0 +1,63 @@
+import { dataFormats } from '../../../model/data-formats.ts';
+import {
+  destinationFilter,
+  isOmitted,
+  selectorFilter,
+  type Omitted,
+} from '../../../model/filter/destination-filter.ts';
+import type { FilterExpression } from '../../../model/filter/message-filter.ts';
+import { compileSelector } from '../../../model/filter/selector.ts';
+import { destinationHash } from '../../../model/message/jms-envelope.ts';
+import { isTemporary } from '../address.ts';
+import type { ClientContext } from '../context.ts';
+import type { ConsumerOptions } from '../contracts.ts';
+import type { StoredMessage } from '../stored/decode.ts';
+
+/** Determines which of a topic's messages a consumer receives, from its selector, its kind of destination and `noLocal` (S66). */
+export class Selection {
+  /** '' selects all messages. */
+  readonly selector: string;
+  /**
+   * The filter for the leader, after which the front must still apply `omits`. Without a selector it matches everything, because
+   * the leader then delivers whole packs without reading their messages.
+   */
+  readonly filter: FilterExpression;
+  /** Makes the leader skip the omitted messages too. A consumer switches to it when it receives the first such message. */
+  readonly exactFilter: FilterExpression;
+  readonly #omitted: Omitted;
+
+  constructor(context: ClientContext, options: ConsumerOptions, topic: string) {
+    const { destination, selector = '' } = options;
+    const otherKind = destination.kind === 'queue' ? 'topic' : 'queue';
+    const takesBoth = destination.isBare === true || isTemporary(destination);
+    this.#omitted = {
+      sentTo: takesBoth ? 0 : destinationHash(otherKind, topic),
+      sender: omittedSender(context, options),
+    };
+    this.selector = selector.trim();
+    const plain = selectorFilter(this.selector);
+    this.exactFilter = context.store.hasFormat(topic, dataFormats.retention)
+      ? destinationFilter(this.#omitted, this.selector)
+      : plain;
+    this.filter = this.selector === '' ? plain : this.exactFilter;
+  }
+
+  omits({ envelope }: StoredMessage): boolean {
+    return isOmitted(envelope, this.#omitted);
+  }
+
+  /** Returns the complete test, for a consumer whose messages the leader does not filter. */
+  compile(): (message: StoredMessage) => boolean {
+    const matches = this.selector === '' ? undefined : compileSelector(this.selector);
+    return (message) =>
+      !this.omits(message) && matches?.(message.fields.properties, message.envelope?.nonStrings) !== false;
+  }
+}
+
+function omittedSender(
+  { connectionId, clientHash }: ClientContext,
+  { destination, noLocal, subscription }: ConsumerOptions,
+): string {
+  if (noLocal !== true || destination.kind === 'queue') return '';
+  return subscription === undefined ? connectionId : clientHash;
+}
