@@ -2,6 +2,7 @@ import { sessionTimes } from '../../src/model/sessions/session.ts';
 import { faultNeeds } from '../host/catalog.ts';
 import { noRedirects, type Profile } from './profile.ts';
 import type { Round } from './round.ts';
+import { decommissionHost } from './rounds/decommission-host.ts';
 import { drainAndKill, drainGroup } from './rounds/drain-group.ts';
 import { faultRound, overlapping, type FaultRoundOptions } from './rounds/fault-round.ts';
 import { joinAndLeave } from './rounds/join-and-leave.ts';
@@ -45,6 +46,7 @@ const sessionRounds = [
   transferLeader,
   rollingRestart,
   overlapping('kill', 'isolate'),
+  decommissionHost,
 ];
 
 /** Limits for the time without a leader. They allow for an election and for process starts on a busy machine. */
@@ -114,6 +116,7 @@ export const profiles: readonly Profile[] = [
   ),
   profile('mqtt', 'MQTT clients under every fault that this host supports', sessionRounds, {
     workload: 'mqtt',
+    groups: 2,
     proofs: [
       { sabotage: 'mark-ahead', check: 'C30', profile: 'kill-leader' },
       { sabotage: 'release-early', check: 'C31', profile: 'kill-leader' },
@@ -127,6 +130,7 @@ export const profiles: readonly Profile[] = [
   }),
   profile('amqp', 'AMQP clients and transactions under every fault that this host supports', sessionRounds, {
     workload: 'amqp',
+    groups: 2,
     proofs: [
       {
         sabotage: 'unchecked-leases',

@@ -6,12 +6,15 @@ import type { RunRandom } from '../history/random.ts';
 import type { HistoryProcess, HistoryRecorder } from '../history/recorder.ts';
 import type { FaultTargets, Deployment } from './deployment/deployment.ts';
 import type { FailoverMeter } from './watch/failover.ts';
+import type { GroupWatch } from './watch/group-watch.ts';
 import type { Probe } from './watch/probe.ts';
 import type { Workload } from './workloads/workload.ts';
 
 /** The context in which a round runs. */
 export interface RoundContext {
   readonly deployment: Deployment;
+  /** All running broker groups. `probe` and `meter` belong to the one that the round targets. */
+  readonly groups: readonly GroupWatch[];
   readonly probe: Pick<Probe, 'names' | 'status' | 'transferLeader'>;
   readonly random: RunRandom;
   readonly load: Pick<Workload, 'burst'>;
@@ -36,6 +39,8 @@ export interface Round {
   readonly movesEveryTopic?: boolean;
   /** Whether the round needs topics that are already spread across broker groups. @default false */
   readonly needsSharedTopics?: boolean;
+  /** Whether the round removes the broker group of a colocated workload. It runs once, after a third of the duration. @default false */
+  readonly removesHost?: boolean;
   /** The round's frequency relative to other rounds. @default 1 */
   readonly weight?: number;
   run(context: RoundContext): Promise<void>;

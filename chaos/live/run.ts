@@ -160,7 +160,8 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   using _stalls = new StallWatch(recorder);
   for (const { probe } of groups) await waitForLeader(probe, { timeoutMs: settleMs });
   const topics = options.workload.topics(run);
-  for (const topic of topics) await deployment.createTopic(topic);
+  const host = options.workload.isColocated === true && groups.length > 1 ? groups.at(-1)?.name : undefined;
+  for (const topic of topics) await deployment.createTopic(topic, host);
   await findQueues(groups, topics, { timeoutMs: settleMs });
   const names = topics.map(({ name }) => name).join(', ');
   options.log(`${brokers.length} brokers are running; ${rate} messages/s to ${names}`);
@@ -198,7 +199,7 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   mark(recorder, 'drain');
   let drained = 0;
   await attempt(stage, async () => {
-    drained = await drain(stage, { deployment, recorder, groups });
+    drained = await drain(stage, { deployment, recorder, groups: runningGroups(groups, deployment) });
   });
   mark(recorder, 'end');
   return {
@@ -228,6 +229,10 @@ interface Parts {
   readonly deployment: Deployment;
   readonly recorder: HistoryRecorder;
   readonly groups: readonly GroupWatch[];
+}
+
+function runningGroups(groups: readonly GroupWatch[], { brokers }: Deployment): readonly GroupWatch[] {
+  return groups.filter(({ name }) => brokers.some(({ group }) => group === name));
 }
 
 /** Reads every replica through its API, and also from its files if they are accessible. */
@@ -272,7 +277,7 @@ async function faults(
   const topics = options.workload.topics(options.run);
   const random = new RunRandom(options.seed);
   const startedAt = performance.now();
-  const context: Omit<RoundContext, 'probe' | 'meter'> = {
+  const context: Omit<RoundContext, 'groups' | 'probe' | 'meter'> = {
     deployment,
     random,
     load: workload,
@@ -282,11 +287,15 @@ async function faults(
       options.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${line}`);
     },
   };
-  const schedule = new Schedule(roundsOf(options, deployment), { random, faults: faultLog, minFaults });
+  const rounds = roundsOf(options, deployment);
+  let removal = rounds.find(({ removesHost = false }) => removesHost);
+  const repeated = rounds.filter((round) => round !== removal);
+  const schedule = new Schedule(repeated, { random, faults: faultLog, minFaults });
   const [least, more] = profile.pauseMs;
+  let endsAt = startedAt + options.durationMs;
   try {
     while (!signal.aborted) {
-      const isOvertime = performance.now() - startedAt >= options.durationMs;
+      const isOvertime = performance.now() >= endsAt && removal === undefined;
       if (isOvertime) {
         // The owner of an existing cluster has agreed to faults for the duration only.
         const reason = deployment.isShared ? undefined : schedule.overtimeReason;
@@ -297,10 +306,19 @@ async function faults(
       if (isInterrupted) return;
       // No fault is active, so every broker must be ready.
       await deployment.ready({ timeoutMs: settleMs });
-      await findQueues(groups, topics, { timeoutMs: settleMs });
+      const running = runningGroups(groups, deployment);
+      await findQueues(running, topics, { timeoutMs: settleMs });
       // Each round targets one broker group. The other groups must be unaffected.
-      const { probe, meter } = random.pick(groups);
-      await schedule.runNext(isOvertime, async (round) => round.run({ ...context, probe, meter }));
+      const { probe, meter } = random.pick(running);
+      const run = async (round: Round): Promise<void> =>
+        round.run({ ...context, groups: running, probe, meter });
+      const beganAt = performance.now();
+      if (removal !== undefined && beganAt - startedAt >= options.durationMs / 3) {
+        await run(removal);
+        removal = undefined;
+        // A decommission takes over a minute, which would leave a short run no time for its other faults.
+        endsAt += performance.now() - beganAt;
+      } else await schedule.runNext(isOvertime, run);
     }
   } finally {
     for (const { meter } of groups) failovers.push(...meter.samples);
@@ -321,8 +339,14 @@ async function enoughSends({ ledger, options: { signal } }: Stage): Promise<void
 function roundsOf({ profile, workload, run, log }: RunOptions, deployment: Deployment): readonly Round[] {
   const hasSharedTopics =
     deployment.sharesTopics === true && workload.topics(run).some(({ ofAllGroups = false }) => ofAllGroups);
-  const isPossible = ({ movesEveryTopic = false, needsSharedTopics = false }: Round): boolean =>
-    !(movesEveryTopic && workload.hidesQueues === true) && (hasSharedTopics || !needsSharedTopics);
+  const isPossible = ({
+    movesEveryTopic = false,
+    needsSharedTopics = false,
+    removesHost = false,
+  }: Round): boolean =>
+    (workload.isColocated === true || !removesHost) &&
+    !(movesEveryTopic && workload.hidesQueues === true) &&
+    (hasSharedTopics || !needsSharedTopics);
   const omitted = profile.rounds.filter((round) => !isPossible(round)).map(({ name }) => name);
   if (omitted.length > 0) log(`skipped, because the topics of this run cannot move: ${omitted.join(', ')}`);
   return profile.rounds.filter(isPossible);

@@ -64,7 +64,10 @@ export interface Deployment extends AsyncDisposable {
   readonly growth?: Growth | undefined;
   /** The supported faults, by name. */
   readonly faults: ReadonlyMap<string, FaultBuilder>;
-  createTopic(topic: NewTopic): Promise<void>;
+  /** @param host the broker group of the topic. By default, the cluster chooses. */
+  createTopic(topic: NewTopic, host?: string): Promise<void>;
+  /** Stops a decommissioned broker group, and removes it from `brokers`. Undefined if the cluster outlives the run. */
+  stopGroup?(name: string): Promise<void>;
   /** Restarts stopped brokers and resumes paused ones. Does not wait until they are ready. */
   restore(): Promise<void>;
   /**

@@ -63,6 +63,7 @@ export class LocalDeployment implements Deployment {
   readonly #cluster: LocalCluster;
   readonly #resources: ResourceStack;
   readonly #initialBrokers: ReadonlySet<string>;
+  readonly #stoppedGroups = new Set<string>();
   readonly #canGrow: boolean;
 
   private constructor(
@@ -142,7 +143,9 @@ export class LocalDeployment implements Deployment {
   }
 
   get brokers(): readonly DeployedBroker[] {
-    return this.#cluster.brokers.filter(({ name }) => this.#initialBrokers.has(name));
+    return this.#cluster.brokers.filter(
+      ({ name, group }) => this.#initialBrokers.has(name) && !this.#stoppedGroups.has(group),
+    );
   }
 
   get nameServers(): readonly string[] {
@@ -155,14 +158,21 @@ export class LocalDeployment implements Deployment {
     return { brokers, join: async () => this.#join() };
   }
 
-  async createTopic({ name, type, queues, ofAllGroups = false }: NewTopic): Promise<void> {
-    await this.#cluster.createTopic({ name, type, queues }, ofAllGroups && this.sharesTopics ? ['all'] : []);
+  async createTopic({ name, type, queues, ofAllGroups = false }: NewTopic, host?: string): Promise<void> {
+    const where = ofAllGroups && this.sharesTopics ? 'all' : host;
+    await this.#cluster.createTopic({ name, type, queues }, where === undefined ? [] : [where]);
+  }
+
+  async stopGroup(name: string): Promise<void> {
+    this.#stoppedGroups.add(name);
+    for (const broker of this.#cluster.brokers)
+      if (broker.group === name) await this.#cluster.kill(broker.name, 'SIGKILL');
   }
 
   async restore(): Promise<void> {
-    for (const { name, running } of this.#cluster.brokers) {
+    for (const { name, group, running } of this.#cluster.brokers) {
       if (running) await this.#cluster.kill(name, 'SIGCONT');
-      else this.#cluster.restart(name);
+      else if (!this.#stoppedGroups.has(group)) this.#cluster.restart(name);
     }
   }
 

@@ -40,14 +40,19 @@ export const drainAndKill: Round = {
   run: async (context) => drain(context, drainAndKill, async (change) => underKills(context, change)),
 };
 
-/** Kills leaders until the change completes, and at least once. */
-export async function underKills(context: RoundContext, change: Promise<unknown>): Promise<void> {
+/** Kills the leaders of randomly chosen `groups` until the change completes, and at least once. */
+export async function underKills(
+  context: RoundContext,
+  change: Promise<unknown>,
+  groups: readonly Pick<RoundContext, 'probe' | 'meter'>[] = [context],
+): Promise<void> {
   const over = new AbortController();
   const { signal } = over;
   const changed = change.finally(() => over.abort());
   const kill = async (): Promise<void> => {
     do {
-      await killOneLeader.run(context);
+      const { probe, meter } = context.random.pick(groups);
+      await killOneLeader.run({ ...context, probe, meter });
       await sleep(calmMs, undefined, { signal }).catch(() => undefined);
     } while (!signal.aborted);
   };
@@ -88,8 +93,18 @@ async function empty(admin: AdminClient, name: string): Promise<void> {
   );
 }
 
+/** Decommissions the broker group and resolves when it has left the cluster. */
+export async function leave(admin: AdminClient, group: string): Promise<void> {
+  await setMode(admin, group, 'leaving');
+  await waitFor(
+    `broker group ${group} to leave the cluster`,
+    async () => (await admin.clusterStatus()).groups.every(({ name }) => name !== group),
+    { timeoutMs: moveMs, everyMs: 200 },
+  );
+}
+
 /** Retries the command until the cluster status shows the new mode, because a leader may die before it responds. */
-export async function setMode(admin: AdminClient, name: string, mode: BrokerGroupMode): Promise<void> {
+async function setMode(admin: AdminClient, name: string, mode: BrokerGroupMode): Promise<void> {
   let refusal = 'the status does not show the mode yet';
   await waitFor(
     () => `broker group ${name} to be ${mode} (${refusal})`,

@@ -8,7 +8,7 @@ import { waitFor } from '../../host/wait.ts';
 import { seconds } from '../../report/format.ts';
 import { adminOf, beginFault, recoveryMs, settleMs, type Round } from '../round.ts';
 import { waitForLeader } from '../watch/leadership.ts';
-import { moveMs, setMode, underKills } from './drain-group.ts';
+import { leave, moveMs, underKills } from './drain-group.ts';
 import { movableSharedTopics } from './spread-topic.ts';
 import { awaitRecovery } from './inject-and-heal.ts';
 
@@ -54,15 +54,6 @@ export const joinAndLeave: Round = {
     log(`join-and-leave: ${evidence}; ${await awaitRecovery(context)}`);
   },
 };
-
-async function leave(admin: AdminClient, group: string): Promise<void> {
-  await setMode(admin, group, 'leaving');
-  await waitFor(
-    `broker group ${group} to leave the cluster`,
-    async () => (await admin.clusterStatus()).groups.every(({ name }) => name !== group),
-    { timeoutMs: moveMs, everyMs: 200 },
-  );
-}
 
 /**
  * Spreads some shared topics to the new broker group. After a drain every topic is in its 60-second cooldown, so this waits until

@@ -58,6 +58,8 @@ export interface WorkloadKind {
   readonly rate: number;
   /** Whether the clients hide a message's queue, so that each topic must stay in its broker group. @default false */
   readonly hidesQueues?: boolean;
+  /** Whether all topics must be in one broker group. They start in the last one. @default false */
+  readonly isColocated?: boolean;
   /** How long a lost consumer can keep messages from the rest of its group. @default the lifetime of an unrenewed lease */
   readonly redeliveryMs?: number;
   /** The optional protocols that the brokers must serve. @default none */

@@ -63,6 +63,10 @@ test('a profile gets as many broker groups as it needs, and mix leaves out what 
   const roundsOfMix = (...more: string[]): string[] => roundsOf(of('mix', ...more).profile);
   t.false(roundsOfMix().includes('lose-group'));
   t.true(roundsOfMix('--groups', '2').includes('lose-group'));
+  for (const name of ['mqtt', 'amqp']) {
+    t.true(roundsOf(of(name).profile).includes('decommission'));
+    t.false(roundsOf(of(name, '--groups', '1').profile).includes('decommission'));
+  }
   t.true(roundsOfMix('--groups', '2').includes('groups-apart'));
   t.true(roundsOfMix('--groups', '2').includes('drain-and-kill'));
   t.throws(() => profileOn(flags('--profile', 'lose-group'), { offered: ['kill'], brokers: 3 }), {

@@ -82,6 +82,7 @@ export async function fakeRoundContext(
     load: { burst: () => undefined },
     meter: new FailoverMeter(new RunLedger()),
     recorder,
+    groups: [],
     readyTimes: [],
     log: (line) => logged.push(line),
     logged,

@@ -48,14 +48,10 @@ export const amqp: WorkloadKind = {
     Object.values(topics).map((name, firstQueue) => ({ name, type: 'NORMAL', queues: 1, firstQueue })),
   rate: 30,
   hidesQueues: true,
+  isColocated: true,
   fronts: { amqp: true },
   async create(deps) {
     const endpoints = deps.brokers.map(endpointOf);
-    if (new Set(deps.brokers.map(({ group }) => group)).size > 1)
-      throw new FlotillaError(
-        'USAGE',
-        "the amqp workload's transactions cannot span broker groups; omit --groups",
-      );
     const { default: rhea } = await loadLibrary('rhea@3', import('rhea'));
     await configureProcessors(deps.brokers);
     return new AmqpWorkload(deps, { ...deps, endpoints, rhea: rhea.create_container() });

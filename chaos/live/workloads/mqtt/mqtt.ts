@@ -64,6 +64,7 @@ export const mqtt: WorkloadKind = {
   topics: () => [{ name: 'mqtt', type: 'NORMAL', queues: 1, firstQueue: 0 }],
   rate: 100,
   hidesQueues: true,
+  isColocated: true,
   fronts: { mqtt: true },
   async create(deps) {
     const endpoints = deps.brokers.flatMap(endpointsOf);
