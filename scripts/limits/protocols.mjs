@@ -84,7 +84,7 @@ export const protocolSections = [
   },
   {
     title: 'MQTT',
-    note: 'The [MQTT page](../mqtt.md) lists the reason codes. A persistent session uses less than half of its Receive Maximum for QoS 2 deliveries, but at least 1.',
+    note: 'The [MQTT page](../mqtt.md) lists the reason codes and the [configurable limits](../mqtt.md#limits). A persistent session uses less than half of its Receive Maximum for QoS 2 deliveries, but at least 1.',
     parts: [
       [limits, { bodyBytes: 'Payload' }],
       [{ propertiesMax }, { propertiesMax: 'Properties per packet' }],
@@ -96,7 +96,7 @@ export const protocolSections = [
       [
         mqtt,
         {
-          publishBytes: 'PUBLISH packet or WebSocket message',
+          publishBytes: 'PUBLISH, SUBSCRIBE or UNSUBSCRIBE packet, or WebSocket message',
           connectBytes: 'CONNECT packet',
           otherPacketBytes: 'Any other packet',
           filtersPerPacket: 'Topic filters per SUBSCRIBE or UNSUBSCRIBE',
@@ -118,7 +118,6 @@ export const protocolSections = [
         {
           inFlight: "Unacknowledged deliveries per connection, unless the client's Receive Maximum is lower",
           pendingChanges: 'SUBSCRIBE and UNSUBSCRIBE packets per connection that await a response',
-          subscriptions: 'Subscriptions per session',
         },
       ],
       [sharedLimits, { subscriptions: 'Different shared subscriptions' }],
@@ -127,7 +126,7 @@ export const protocolSections = [
         {
           sessionBytes: 'Size of a session',
           sessionTableBytes: 'All sessions of a broker group together',
-          retainedBytes: 'Size of a retained message',
+          retainedBytes: 'Size of a retained message with its name and properties',
           retainedTableBytes: 'All retained messages of a broker group together',
           saved: 'Messages saved for sessions, per broker group',
           savedTableBytes: 'All saved messages of a broker group together',
@@ -233,6 +232,7 @@ export const protocolSections = [
       [
         sessionLimits,
         {
+          claimBytes: 'Size of a client id, subscription or temporary destination',
           sessionTableBytes:
             'All client ids, subscriptions and temporary destinations of a broker group together',
         },

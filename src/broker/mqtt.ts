@@ -27,9 +27,8 @@ export async function serveMqtt(
   counters.observe(metrics);
   observeTables(metrics, store, mqtt.topic);
   return startMqtt(gateway, {
+    ...mqtt,
     listen: { address: mqtt.listen, tls, logger },
-    topic: mqtt.topic,
-    maxSessionExpiryMs: mqtt.maxSessionExpiryMs,
     brokerName: name,
     sabotage,
     logger,

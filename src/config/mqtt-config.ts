@@ -1,12 +1,17 @@
 import { z } from 'zod';
+import { subscriptionsPerSession } from '../model/mqtt/subscriptions.ts';
 import { key } from './key.ts';
-import { duration } from './quantity.ts';
-import { formatDuration } from './units.ts';
+import { bytes, duration } from './quantity.ts';
+import { formatBytes, formatDuration } from './units.ts';
 
 export interface MqttSettings {
   readonly listen: string;
   readonly topic: string;
   readonly maxSessionExpiryMs: number;
+  readonly maxSubscriptions: number;
+  readonly maxRetainedBytes: number;
+  /** Undefined if there is no limit. */
+  readonly maxKeepAliveSeconds: number | undefined;
 }
 
 const topicName = z.string().regex(/^[\w-]{1,127}$/, 'expected 1..127 letters, digits, "_" or "-"');
@@ -25,6 +30,24 @@ export const mqttKeys = {
     fallback: '72h',
     show: formatDuration,
   }),
+  'mqtt.maxSubscriptions': key(z.coerce.number().int().min(1).max(subscriptionsPerSession.max), {
+    type: 'integer',
+    about: `Maximum number of subscriptions of one MQTT session, up to ${subscriptionsPerSession.max}. A session that already has more keeps them.`,
+    fallback: String(subscriptionsPerSession.byDefault),
+  }),
+  'mqtt.maxRetainedBytes': key(bytes('16KiB', '4MiB', '1MiB'), {
+    type: 'size',
+    about: 'Maximum payload size of a retained MQTT message.',
+    fallback: '4MiB',
+    show: formatBytes,
+  }),
+  'mqtt.maxKeepAlive': key(duration('0s', '65535s', '5m'), {
+    type: 'duration',
+    about:
+      'Server Keep Alive for MQTT 5 clients that request a longer keep-alive interval or none, rounded up to seconds. Older clients keep their own interval. 0s means no limit.',
+    fallback: '0s',
+    show: formatDuration,
+  }),
   'mqtt.maxOfflineMessages': key(z.coerce.number().int().min(0).max(1_000_000), {
     type: 'number',
     about:
@@ -37,10 +60,21 @@ interface MqttValues {
   readonly 'mqtt.listen': string | undefined;
   readonly 'mqtt.topic': string;
   readonly 'mqtt.maxSessionExpiry': number;
+  readonly 'mqtt.maxSubscriptions': number;
+  readonly 'mqtt.maxRetainedBytes': number;
+  readonly 'mqtt.maxKeepAlive': number;
 }
 
 /** Returns undefined if MQTT is off. */
 export function readMqtt(values: MqttValues): MqttSettings | undefined {
-  const { 'mqtt.listen': listen, 'mqtt.topic': topic, 'mqtt.maxSessionExpiry': maxSessionExpiryMs } = values;
-  return listen === undefined ? undefined : { listen, topic, maxSessionExpiryMs };
+  const { 'mqtt.listen': listen, 'mqtt.maxKeepAlive': maxKeepAliveMs } = values;
+  if (listen === undefined) return undefined;
+  return {
+    listen,
+    topic: values['mqtt.topic'],
+    maxSessionExpiryMs: values['mqtt.maxSessionExpiry'],
+    maxSubscriptions: values['mqtt.maxSubscriptions'],
+    maxRetainedBytes: values['mqtt.maxRetainedBytes'],
+    maxKeepAliveSeconds: maxKeepAliveMs === 0 ? undefined : Math.ceil(maxKeepAliveMs / 1000),
+  };
 }

@@ -11,7 +11,14 @@ function mqttOf(...sets: string[]): MqttSettings | undefined {
 test('MQTT is off until mqtt.listen is set', (t) => {
   const listen = '0.0.0.0:1883';
   t.is(mqttOf(), undefined);
-  t.deepEqual(mqttOf(`mqtt.listen=${listen}`), { listen, topic: 'mqtt', maxSessionExpiryMs: 72 * 3_600_000 });
+  t.deepEqual(mqttOf(`mqtt.listen=${listen}`), {
+    listen,
+    topic: 'mqtt',
+    maxSessionExpiryMs: 72 * 3_600_000,
+    maxSubscriptions: 20_000,
+    maxRetainedBytes: 4 << 20,
+    maxKeepAliveSeconds: undefined,
+  });
 });
 
 test('an invalid MQTT setting is refused by name', (t) => {
@@ -20,6 +27,9 @@ test('an invalid MQTT setting is refused by name', (t) => {
     'mqtt.topic=site/#',
     'mqtt.maxSessionExpiry=3600',
     'mqtt.maxOfflineMessages=-1',
+    'mqtt.maxSubscriptions=0',
+    'mqtt.maxRetainedBytes=5MiB',
+    'mqtt.maxKeepAlive=1d',
   ])
     t.throws(() => mqttOf(set), { message: new RegExp(set.slice(0, set.indexOf('='))) });
 });

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import type { MqttSettings } from '../../config/mqtt-config.ts';
 import type { Sabotage } from '../../config/types.ts';
 import type { Gateway, GatewayLogger } from '../../gateway/api.ts';
 import type { MqttMetrics } from '../../metrics/mqtt.ts';
@@ -20,15 +21,8 @@ import type { Link, LinkListener } from './wire/link.ts';
 import { listenMqtt } from './wire/listen.ts';
 import type { Connect } from './wire/packets.ts';
 
-export interface MqttOptions {
+export interface MqttOptions extends Omit<MqttSettings, 'listen'> {
   readonly listen: ListenOptions;
-  /** The topic that stores all MQTT messages, sessions and retained messages. It is created when the first client connects. */
-  readonly topic: string;
-  readonly maxSessionExpiryMs: number;
-  /** @default no limit */
-  readonly maxKeepAliveSeconds?: number | undefined;
-  /** @default the default of `mqtt.maxSubscriptions` */
-  readonly maxSubscriptions?: number;
   readonly brokerName: string;
   readonly logger: GatewayLogger;
   readonly metrics: MqttMetrics;
@@ -102,6 +96,7 @@ function createContext(
     encoder: new SendEncoder(store),
     brokerName,
     maxSessionExpiryMs,
+    maxRetainedBytes: options.maxRetainedBytes,
     maxKeepAliveSeconds: options.maxKeepAliveSeconds,
     logger,
     warnRefused: throttledWarnings(logger, 'refused an MQTT publish'),

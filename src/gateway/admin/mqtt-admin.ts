@@ -10,7 +10,7 @@ import {
 } from '../../model/mqtt/inspection.ts';
 import { nameProblem, plainFilterProblem } from '../../model/mqtt/names.ts';
 import { readMqttMessages } from '../../model/mqtt/records.ts';
-import { decodeSubscriptions } from '../../model/mqtt/subscriptions.ts';
+import { subscriptionsOf } from '../../model/mqtt/subscriptions.ts';
 import type {
   DeleteResult,
   ListRetainedRequest,
@@ -98,7 +98,7 @@ function detailsOf(session: SessionDescription): MqttSessionDetails {
   const { fields, will } = session;
   return {
     ...sessionOf(session),
-    subscriptions: decodeSubscriptions(fields[0]).map(({ filter, qos }) => ({ filter, qos })),
+    subscriptions: subscriptionsOf(fields).map(({ filter, qos }) => ({ filter, qos })),
     will: will && { name: readMqttMessages(will.record)[0]?.name ?? '', delayMs: will.delayMs },
   };
 }

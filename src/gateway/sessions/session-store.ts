@@ -29,6 +29,8 @@ export interface SessionStore {
   readonly topic: string;
   /** Creates the topic if it is missing. Refuses if the topic or its broker group's data format cannot hold sessions. */
   ensureTopic(limits: CallLimits): Promise<Outcome<null>>;
+  /** Returns why the topic's broker group cannot use this data format yet, or undefined if it can. */
+  formatGap(format: number): string | undefined;
   /** Like `Sender.prepareEncoded`, for a pack that combines the messages of many clients. It allows empty bodies. */
   prepare(encoded: EncodedMessages): Checked<PreparedMessages>;
   open(request: Omit<OpenSessionsRequest, 'topic'>, limits: CallLimits): Promise<Outcome<OpenSessionsResult>>;

@@ -80,11 +80,15 @@ export class TopicSessions implements SessionStore {
     );
 
   /** Checks the topic's broker group. While the topic is missing, it checks all of them, because any may receive the topic. */
-  #checkFormat(): Outcome<null> {
+  formatGap(format: number): string | undefined {
     const { view } = this.#state.backend;
     const hosts = groupsWith(this.topic, view.groups);
     const names = (hosts.length > 0 ? hosts : view.groups).map(({ name }) => name);
-    const gap = formatGap(view, names, dataFormats.sessions);
+    return formatGap(view, names, format);
+  }
+
+  #checkFormat(): Outcome<null> {
+    const gap = this.formatGap(dataFormats.sessions);
     return gap === undefined ? done(null) : refused('CHANGE_PENDING', `sessions are not available: ${gap}`);
   }
 }

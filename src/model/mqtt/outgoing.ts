@@ -20,8 +20,10 @@ export interface Outgoing {
   readonly next: number;
   /** In the order in which they were first sent. */
   readonly deliveries: readonly StoredDelivery[];
-  /** In the order of the session's subscriptions, or empty if no retained messages are owed. */
+  /** In the order of the first page of subscriptions, or empty if no retained messages are owed. */
   readonly replayed: readonly ReplayProgress[];
+  /** The progress of the subscriptions in the other pages (data format 7). */
+  readonly moreReplayed: readonly (readonly [filter: string, progress: ReplayProgress])[];
   /**
    * The packet id that was assigned last. The next connection continues after it, because libmosquitto 2.0 keeps a second copy of a
    * retransmitted QoS 2 message, and passes that copy to the application instead of the next message with the same id.
@@ -31,25 +33,28 @@ export interface Outgoing {
 
 type Row = readonly [id: number, offset: number, flags: number];
 
-const storedForm = z.tuple([
-  z.number(),
-  z.array(z.tuple([z.number(), z.number(), z.number()])),
-  z.array(z.union([z.string(), z.literal(true)])),
-  z.number(),
-]);
+const replayProgress = z.union([z.string(), z.literal(true)]);
+const storedForm = z
+  .tuple([
+    z.number(),
+    z.array(z.tuple([z.number(), z.number(), z.number()])),
+    z.array(replayProgress),
+    z.number(),
+  ])
+  .rest(z.tuple([z.string(), replayProgress]));
 
 const qos2Flag = 1;
 const replayedFlag = 2;
 const receivedFlag = 4;
 
-/** Encodes the field as the JSON array `[next, rows, replayed, lastId]`. */
-export function encodeOutgoing({ next, deliveries, replayed, lastId }: Outgoing): Buffer {
+/** Encodes the field as the JSON array `[next, rows, replayed, lastId, ...moreReplayed]`. */
+export function encodeOutgoing({ next, deliveries, replayed, lastId, moreReplayed }: Outgoing): Buffer {
   const rows = deliveries.map(({ id, offset, qos, isReplayed, isReceived }): Row => [
     id,
     offset,
     (qos === 2 ? qos2Flag : 0) | (isReplayed ? replayedFlag : 0) | (isReceived ? receivedFlag : 0),
   ]);
-  return Buffer.from(JSON.stringify([next, rows, replayed, lastId]));
+  return Buffer.from(JSON.stringify([next, rows, replayed, lastId, ...moreReplayed]));
 }
 
 /**
@@ -58,8 +63,8 @@ export function encodeOutgoing({ next, deliveries, replayed, lastId }: Outgoing)
  */
 export function decodeOutgoing(field: Buffer | undefined, position = 0): Outgoing {
   if (field === undefined || field.length === 0)
-    return { next: position, deliveries: [], replayed: [], lastId: 0 };
-  const [next, rows, replayed, lastId] = storedForm.parse(JSON.parse(field.toString()));
+    return { next: position, deliveries: [], replayed: [], moreReplayed: [], lastId: 0 };
+  const [next, rows, replayed, lastId, ...moreReplayed] = storedForm.parse(JSON.parse(field.toString()));
   const deliveries = rows.map(([id, offset, flags]): StoredDelivery => {
     const isReplayed = (flags & replayedFlag) !== 0;
     const isReceived = (flags & receivedFlag) !== 0 || (!isReplayed && offset < position);
@@ -68,6 +73,7 @@ export function decodeOutgoing(field: Buffer | undefined, position = 0): Outgoin
   return {
     next: Math.max(next, position),
     replayed,
+    moreReplayed,
     lastId,
     deliveries: deliveries.filter(({ qos, isReceived }) => qos === 2 || !isReceived),
   };

@@ -1,4 +1,8 @@
 import type { Qos } from './message.ts';
+import { sessionField } from './session-fields.ts';
+
+/** The default and the maximum of `mqtt.maxSubscriptions`. */
+export const subscriptionsPerSession = { byDefault: 20_000, max: 50_000 } as const;
 
 /** A subscription as its session stores it. */
 export interface StoredSubscription {
@@ -43,7 +47,25 @@ function isRow(value: unknown): value is Row {
   );
 }
 
-/** Decodes the first field of an MQTT session. */
+/** The first page is larger, because data format 6 stores all subscriptions in it. */
+export function pageCapacity(page: number): number {
+  return page === 0 ? 256 : 64;
+}
+
+export function fieldOfPage(page: number): number {
+  return page === 0 ? sessionField.subscriptions : sessionField.moreSubscriptions + page - 1;
+}
+
+/** Returns those of a session's fields that are pages of subscriptions. */
+export function subscriptionPages<Field>(fields: readonly Field[]): Field[] {
+  return fields.filter((_, at) => at === sessionField.subscriptions || at >= sessionField.moreSubscriptions);
+}
+
+export function subscriptionsOf(fields: readonly Buffer[]): StoredSubscription[] {
+  return subscriptionPages(fields).flatMap(decodeSubscriptions);
+}
+
+/** Decodes one page. */
 export function decodeSubscriptions(field: Buffer | undefined): StoredSubscription[] {
   if (field === undefined || field.length === 0) return [];
   const rows: unknown = JSON.parse(field.toString());

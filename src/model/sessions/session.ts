@@ -1,8 +1,10 @@
 /** The sizes of one broker group's sessions and retained messages. `QuotaLimits` bounds their number. The leader evicts nothing. */
 export const sessionLimits = {
-  sessionBytes: 64 * 1024,
+  sessionBytes: 4 * 1024 * 1024,
+  claimBytes: 64 * 1024,
   sessionTableBytes: 80 * 1024 * 1024,
-  retainedBytes: 256 * 1024,
+  /** The largest payload, and room for its name and properties. */
+  retainedBytes: (4096 + 256) * 1024,
   retainedTableBytes: 80 * 1024 * 1024,
   /** The copies of messages that wait for sessions. Beyond these bounds, a session holds the topic instead. */
   saved: 100_000,
@@ -51,8 +53,8 @@ export interface Session {
   /** The queue offset below which the session needs no messages, or undefined if it needs none. It holds back retention. */
   readonly position: number | undefined;
   /**
-   * Binary values, which are separate so that a front can replace one without sending the others. The leader decodes field 0 as
-   * MQTT subscriptions, and uses fields 1 and 2 in the row of a claim.
+   * Binary values, which are separate so that a front can replace one without sending the others. The leader decodes an MQTT
+   * session's subscriptions and deliveries, and uses fields 1 and 2 in the row of a claim.
    */
   readonly fields: readonly Buffer[];
 }

@@ -1,6 +1,11 @@
 import { parseShared } from '../../model/mqtt/names.ts';
 import { decodeOutgoing } from '../../model/mqtt/outgoing.ts';
-import { decodeSubscriptions, type StoredSubscription } from '../../model/mqtt/subscriptions.ts';
+import { sessionField } from '../../model/mqtt/session-fields.ts';
+import {
+  decodeSubscriptions,
+  subscriptionPages,
+  type StoredSubscription,
+} from '../../model/mqtt/subscriptions.ts';
 import type { SessionRow } from '../codecs/session-rows.ts';
 
 /** What an MQTT session will read from its topic's queue. */
@@ -17,19 +22,19 @@ const decoded = new WeakMap<SessionRow, SessionNeeds>();
 
 /** Returns undefined if the fields are not those of an MQTT session. Such a session needs every message from its position on. */
 export function needsOf(row: SessionRow): SessionNeeds | undefined {
-  const needs = decoded.get(row) ?? decode(row);
+  const needs = decoded.get(row) ?? decode(subscriptionPages(row.fields), row.fields[sessionField.outgoing]);
   if (needs !== undefined) decoded.set(row, needs);
   return needs;
 }
 
-function decode({ fields: [subscriptions, outgoing] }: SessionRow): SessionNeeds | undefined {
-  if (subscriptions === undefined || subscriptions.length === 0) return undefined;
+function decode(pages: readonly Buffer[], outgoing?: Buffer): SessionNeeds | undefined {
+  if (pages.every(({ length }) => length === 0)) return undefined;
   try {
     const { next, deliveries } = decodeOutgoing(outgoing);
     return {
-      subscriptions: decodeSubscriptions(subscriptions).filter(
-        ({ filter }) => parseShared(filter) === undefined,
-      ),
+      subscriptions: pages
+        .flatMap(decodeSubscriptions)
+        .filter(({ filter }) => parseShared(filter) === undefined),
       next,
       unacknowledged: deliveries
         .filter((each) => !each.isReplayed && !each.isReceived)
@@ -45,8 +50,14 @@ export function newlyNeededFrom(old: SessionRow, row: SessionRow): number {
   const { position } = row;
   if (position === undefined) return Infinity;
   if (position < (old.position ?? Infinity)) return position;
-  if (row.fields[0] === old.fields[0]) return Infinity;
-  const known = new Map(needsOf(old)?.subscriptions.map(({ filter, from }) => [filter, from]));
-  const added = needsOf(row)?.subscriptions.filter(({ filter, from }) => known.get(filter) !== from);
+  const [before, after] = [subscriptionPages(old.fields), subscriptionPages(row.fields)];
+  const isChanged = (_: Buffer, page: number): boolean => before[page] !== after[page];
+  if (!after.some(isChanged)) return Infinity;
+  const known = new Map(
+    decode(before.filter(isChanged))?.subscriptions.map(({ filter, from }) => [filter, from]),
+  );
+  const added = decode(after.filter(isChanged))?.subscriptions.filter(
+    ({ filter, from }) => known.get(filter) !== from,
+  );
   return added === undefined ? position : Math.min(...added.map(({ from }) => from));
 }

@@ -185,7 +185,7 @@ test('an unacknowledged delivery is saved although its subscription has ended', 
   const session = await connect(s, 'meter');
   await publish(s, 'data', 10);
   const deliveries = [{ id: 1, offset: 3, qos: 1, isReplayed: false, isReceived: false }] as const;
-  const outgoing = encodeOutgoing({ next: 5, deliveries, replayed: [], lastId: 1 });
+  const outgoing = encodeOutgoing({ next: 5, deliveries, replayed: [], moreReplayed: [], lastId: 1 });
   await s.change(session, { position: 3, fields: [undefined, outgoing], close: 'discardWill' });
   await sweep(s);
   t.deepEqual([holder(s)?.position, saved(s)], [10, [3]]);

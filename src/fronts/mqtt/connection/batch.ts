@@ -58,7 +58,7 @@ export class Batch {
     }
     for (const { send, index } of oversizedRetained) {
       const before = step.sends.slice(0, send).reduce((sum, { count }) => sum + count, 0);
-      this.#refuse(before + index, problems.retainedTooLarge);
+      this.#refuse(before + index, problems.retainedFull);
     }
     return true;
   }

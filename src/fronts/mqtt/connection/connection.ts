@@ -215,7 +215,9 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   }
 
   #publish(packet: Publish): void {
-    const problem = messageProblem(packet, this.#login.rights);
+    const isTooLarge = packet.retain && packet.payload.length > this.#context.maxRetainedBytes;
+    const problem =
+      messageProblem(packet, this.#login.rights) ?? (isTooLarge ? problems.retainedTooLarge : undefined);
     this.#submit(problem === undefined ? packet : { type: 'refused', packet, problem });
   }
 

@@ -13,6 +13,7 @@ export interface FrontContext {
   readonly brokerName: string;
   readonly maxSessionExpiryMs: number;
   readonly maxKeepAliveSeconds?: number | undefined;
+  readonly maxRetainedBytes: number;
   readonly logger: GatewayLogger;
   /** Logs a refused publish, because MQTT 3.1.1 cannot report the reason to the client. */
   readonly warnRefused: Warn;

@@ -1,6 +1,5 @@
 import type { ErrorCode } from '../../../errors/codes.ts';
 import type { Refusal } from '../../../errors/outcome.ts';
-import { sessionLimits } from '../../../model/sessions/session.ts';
 import { reason, type Problem } from '../wire/packets.ts';
 
 export const problems = {
@@ -30,7 +29,11 @@ export const problems = {
   },
   retainedTooLarge: {
     code: reason.quotaExceeded,
-    text: `the message was not stored, because a retained message may have at most ${sessionLimits.retainedBytes} bytes or a quota is full (limits.retained, limits.retainedPerUser)`,
+    text: 'the payload is too large to be retained; send less, or raise mqtt.maxRetainedBytes',
+  },
+  retainedFull: {
+    code: reason.quotaExceeded,
+    text: 'the quota of retained messages is full; delete some, or raise limits.retained or limits.retainedPerUser',
   },
 } as const satisfies Record<string, Problem>;
 

@@ -14,6 +14,7 @@ const maxCachedPages = 64;
 export class CatchUp {
   readonly #source: DeliverySource;
   readonly #tail: Page;
+  readonly #allRoutes: FilterTrie<Route>;
   readonly #maxCachedBytes: number;
   readonly #signal: AbortSignal;
   readonly #waiting = new Set<Cursor>();
@@ -22,7 +23,13 @@ export class CatchUp {
   #reads = 0;
   #isScheduled = false;
 
-  constructor(source: DeliverySource, tail: Page, maxCachedBytes: number, signal: AbortSignal) {
+  constructor(
+    source: DeliverySource,
+    { tail, routes }: { tail: Page; routes: FilterTrie<Route> },
+    maxCachedBytes: number,
+    signal: AbortSignal,
+  ) {
+    this.#allRoutes = routes;
     this.#source = source;
     this.#tail = tail;
     this.#maxCachedBytes = maxCachedBytes;
@@ -32,8 +39,8 @@ export class CatchUp {
   /** Makes a cursor live if it has reached the end of the tail, and otherwise schedules it. */
   add(cursor: Cursor): void {
     this.#waiting.delete(cursor);
-    if (!cursor.hasResends && (cursor.routes.length === 0 || cursor.next >= this.#tail.next)) {
-      cursor.state = cursor.routes.length === 0 ? 'stopped' : 'live';
+    if (!cursor.hasResends && (cursor.routes.size === 0 || cursor.next >= this.#tail.next)) {
+      cursor.state = cursor.routes.size === 0 ? 'stopped' : 'live';
       return;
     }
     cursor.state = 'behind';
@@ -80,7 +87,7 @@ export class CatchUp {
   #serve(page: Page, cursors: readonly Cursor[]): void {
     for (const cursor of cursors) if (isBehind(cursor) && cursor.hasResends) cursor.resend(page);
     const members = cursors.filter((cursor) => isBehind(cursor) && !cursor.hasResends && cursor.canUse(page));
-    const reached = scan(page, members);
+    const reached = scan(page, new Pass(members, this.#allRoutes));
     for (const cursor of members) if (isBehind(cursor)) cursor.next = Math.max(cursor.next, reached);
     for (const cursor of cursors) if (isBehind(cursor)) this.add(cursor);
   }
@@ -133,19 +140,23 @@ function isBehind(cursor: Cursor): boolean {
   return cursor.state === 'behind';
 }
 
+function hasManyRoutes({ routes }: Cursor): boolean {
+  return routes.size > deliveryLimits.filtersPerRead;
+}
+
 /** Returns the filters that let the leader use its index, unless the cursors are better served by all messages. */
 function filtersOf(cursors: readonly Cursor[]): { readonly filters?: string[] } {
   const filters = new Set<string>();
   for (const cursor of cursors) {
-    for (const { filter } of cursor.routes) filters.add(filter);
+    if (hasManyRoutes(cursor)) return {};
+    for (const filter of cursor.routes.keys()) filters.add(filter);
     if (cursor.hasResends || filters.size > deliveryLimits.filtersPerRead) return {};
   }
   return { filters: [...filters] };
 }
 
 /** Offers the page to the cursors in one pass, which each cursor joins at its own offset. Returns the offset that the pass reached. */
-function scan(page: Page, cursors: readonly Cursor[]): number {
-  const pass = new Pass(cursors);
+function scan(page: Page, pass: Pass): number {
   let work = 0;
   for (let index = 0; ; index += 1) {
     if (pass.isIdle()) index = indexAt(page, pass.nextJoin);
@@ -162,8 +173,12 @@ class Pass {
   readonly #ahead: Cursor[];
   readonly #joined: Cursor[] = [];
   readonly #trie = new FilterTrie<Route>();
+  /** These cursors use the feed's trie, because copying their routes for every pass would cost more than the scan. */
+  readonly #large = new Set<Cursor>();
+  readonly #allRoutes: FilterTrie<Route>;
 
-  constructor(cursors: readonly Cursor[]) {
+  constructor(cursors: readonly Cursor[], allRoutes: FilterTrie<Route>) {
+    this.#allRoutes = allRoutes;
     this.#ahead = cursors.toSorted((a, b) => b.next - a.next);
   }
 
@@ -184,8 +199,10 @@ class Pass {
     for (let last = ahead.at(-1); last !== undefined && last.next <= message.offset; last = ahead.at(-1)) {
       ahead.pop();
       this.#joined.push(last);
-      for (const route of last.routes) this.#trie.add(route);
+      if (hasManyRoutes(last)) this.#large.add(last);
+      else for (const route of last.routes.values()) this.#trie.add(route);
     }
-    return dispatch(this.#trie, message, 'behind');
+    const work = dispatch(this.#trie, message, 'behind');
+    return this.#large.size === 0 ? work : work + dispatch(this.#allRoutes, message, 'behind', this.#large);
   }
 }

@@ -59,7 +59,9 @@ export interface SubscribersOptions {
   /** Returns the time by which messages expire. @default the system clock */
   readonly wallMs?: () => number;
   /** @default the default of `mqtt.maxSubscriptions` */
-  readonly maxSubscriptions?: number | undefined;
+  readonly maxSubscriptions?: number;
+  /** The size of the `SubscriptionBudget`. @default a quarter of the heap limit */
+  readonly subscriptionBytes?: number;
   /** Without it, shared subscriptions are refused. */
   readonly shared?: SharedSubscriptions;
   /** Called for each PUBLISH packet that is sent. */

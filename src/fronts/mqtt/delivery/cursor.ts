@@ -36,7 +36,8 @@ export class Cursor {
   next: number;
   /** The end of the queue when the client connected. Messages below it are not delivered at QoS 0. */
   connectedAt = 0;
-  routes: readonly Route[] = [];
+  /** By topic filter. */
+  readonly routes = new Map<string, Route>();
   /** The QoS of the message that the cursor stopped at. */
   blockedQos: Qos = 0;
   #isMatched = false;
@@ -59,9 +60,9 @@ export class Cursor {
 
   canUse({ from, next, filters }: Page, needs = this.needs): boolean {
     if (needs < from || needs >= next) return false;
-    return (
-      filters === undefined || (!this.hasResends && this.routes.every(({ filter }) => filters.has(filter)))
-    );
+    if (filters === undefined) return true;
+    for (const filter of this.routes.keys()) if (!filters.has(filter)) return false;
+    return !this.hasResends;
   }
 
   /** Repeats the page's deliveries that an earlier connection left unacknowledged, even if their subscription has ended. */
@@ -73,7 +74,7 @@ export class Cursor {
       const message = page.messages[indexAt(page, each.offset)];
       if (message?.offset === each.offset) {
         if (!window.admit(message)) return this.#block(each.qos);
-        for (const { filter, subscription } of this.routes)
+        for (const { filter, subscription } of this.routes.values())
           if (matchesFilter(filter, message.name)) this.match(subscription, message);
         window.resend(each, message, this.#match);
         this.#clear();
@@ -136,11 +137,20 @@ export function idsOf({ identifier }: StoredSubscription): readonly number[] {
 
 const matched: Route[] = [];
 
-/** Offers a message to the trie's cursors that are in the given state, and returns a measure of the work done. */
-export function dispatch(trie: FilterTrie<Route>, message: StoredMqttMessage, state: CursorState): number {
+/**
+ * Offers a message to the trie's cursors that are in the given state, and returns a measure of the work done.
+ * @param only restricts the offer to these cursors
+ */
+export function dispatch(
+  trie: FilterTrie<Route>,
+  message: StoredMqttMessage,
+  state: CursorState,
+  only?: ReadonlySet<Cursor>,
+): number {
   trie.match(message.name, matched);
   for (const { cursor, subscription } of matched)
-    if (cursor.state === state && cursor.next <= message.offset) cursor.match(subscription, message);
+    if (cursor.state === state && cursor.next <= message.offset && only?.has(cursor) !== false)
+      cursor.match(subscription, message);
   for (const { cursor } of matched) cursor.deliver(message);
   const work = 1 + matched.length;
   matched.length = 0;

@@ -27,7 +27,7 @@ export class TailFeed {
     this.#signal = signal;
     signal.addEventListener('abort', () => this.#reader?.abort());
     this.#tail = new Tail(tailBytes);
-    this.#catchUp = new CatchUp(source, this.#tail, tailBytes, signal);
+    this.#catchUp = new CatchUp(source, { tail: this.#tail, routes: this.#trie }, tailBytes, signal);
   }
 
   /** The offset that live cursors have reached, or undefined while the feed does not read. */
@@ -39,18 +39,21 @@ export class TailFeed {
     return cursor.state === 'live' ? Math.max(cursor.next, this.#tail.next) : cursor.next;
   }
 
-  /** Stops the cursor and replaces its subscriptions. */
-  route(cursor: Cursor, subscriptions: readonly StoredSubscription[]): void {
+  /** Stops the cursor and changes its subscriptions. An undefined subscription removes the filter. */
+  route(cursor: Cursor, changes: Iterable<readonly [string, StoredSubscription | undefined]>): void {
     this.stop(cursor);
-    for (const route of cursor.routes) this.#trie.delete(route);
-    cursor.routes = subscriptions.map((subscription) => ({
-      filter: subscription.filter,
-      subscription,
-      cursor,
-    }));
-    for (const route of cursor.routes) this.#trie.add(route);
-    if (subscriptions.length > 0) {
-      cursor.next = Math.max(cursor.next, Math.min(...subscriptions.map(({ from }) => from)));
+    for (const [filter, subscription] of changes) {
+      const old = cursor.routes.get(filter);
+      if (old !== undefined) this.#trie.delete(old);
+      if (subscription === undefined) cursor.routes.delete(filter);
+      else {
+        const route = { filter, subscription, cursor };
+        cursor.routes.set(filter, route);
+        this.#trie.add(route);
+      }
+    }
+    if (cursor.routes.size > 0) {
+      cursor.next = firstNeeded(cursor);
       this.#cursors.add(cursor);
     } else this.#cursors.delete(cursor);
     if (this.#trie.isEmpty) this.#stopReading();
@@ -59,7 +62,7 @@ export class TailFeed {
   /** Starts a stopped cursor. */
   run(cursor: Cursor): void {
     if (this.#signal.aborted) return;
-    if (this.#reader === undefined && cursor.routes.length > 0) {
+    if (this.#reader === undefined && cursor.routes.size > 0) {
       this.#reader = new AbortController();
       this.#tail.reset(Math.max(cursor.next, cursor.connectedAt));
       void this.#follow(this.#reader.signal);
@@ -119,4 +122,14 @@ export class TailFeed {
     this.#tail.reset(offset);
     for (const cursor of live) this.#catchUp.add(cursor);
   }
+}
+
+/** Returns the first offset from the cursor's position on that one of its subscriptions can receive. */
+function firstNeeded({ routes, next }: Cursor): number {
+  let first = Infinity;
+  for (const { subscription } of routes.values()) {
+    if (subscription.from <= next) return next;
+    first = Math.min(first, subscription.from);
+  }
+  return first;
 }

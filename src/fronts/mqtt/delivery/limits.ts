@@ -1,6 +1,8 @@
 export const deliveryLimits = {
-  /** The subscriptions of one session. */
-  subscriptions: 256,
+  /** The subscriptions that one change of a session adds, or whose retained messages it records as delivered. */
+  filtersPerChange: 256,
+  /** Once a connection holds this many bytes of retained messages, it reads those of further subscriptions when their turn comes. */
+  retainedPrefetchBytes: 2 * 1024 * 1024,
   /** The SUBSCRIBE and UNSUBSCRIBE packets of one connection that may await a response. */
   pendingChanges: 256,
   /** The unacknowledged deliveries of one connection, unless its Receive Maximum is lower. */

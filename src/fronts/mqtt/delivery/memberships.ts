@@ -3,13 +3,14 @@ import type { StoredSubscription } from '../../../model/mqtt/subscriptions.ts';
 import { type Problem, reason } from '../wire/packets.ts';
 import type { Membership, Recipient, SharedMember, SubscribersOptions } from './contracts.ts';
 import { idsOf, lowerQos } from './cursor.ts';
+import type { SubscriptionTable } from './subscription-table.ts';
 import type { Window } from './window.ts';
 
 export interface MembershipsOwner {
   readonly options: SubscribersOptions;
   readonly recipient: Pick<Recipient, 'maySubscribe'>;
   readonly window: Window;
-  readonly subscriptions: readonly StoredSubscription[];
+  readonly subscriptions: SubscriptionTable;
   /** Whether the connection accepts messages from shared subscriptions now, if its window has room. */
   readonly acceptsShared: boolean;
 }
@@ -61,7 +62,7 @@ export class Memberships {
   }
 
   #subscription(filter: string): StoredSubscription | undefined {
-    return this.#owner.subscriptions.find((each) => each.filter === filter);
+    return this.#owner.subscriptions.get(filter);
   }
 
   #member(filter: string): SharedMember {

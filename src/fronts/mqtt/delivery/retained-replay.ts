@@ -1,12 +1,18 @@
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import type { StoredSubscription } from '../../../model/mqtt/subscriptions.ts';
 import { type Cursor, idsOf, lowerQos } from './cursor.ts';
-import type { ReplayProgress } from '../../../model/mqtt/outgoing.ts';
+import type { Outgoing, ReplayProgress } from '../../../model/mqtt/outgoing.ts';
+import { deliveryLimits } from './limits.ts';
 import type { RetainedMessages, RetainedReads } from './retained-reads.ts';
+import { messageOverheadBytes } from './source.ts';
+import type { SubscriptionTable } from './subscription-table.ts';
+
+type StoredProgress = Pick<Outgoing, 'replayed' | 'moreReplayed'>;
 
 interface Owed {
   page: RetainedMessages;
   index: number;
+  readonly prefetchedBytes: number;
 }
 
 const unread: RetainedMessages = { messages: [], next: '' };
@@ -20,6 +26,9 @@ export class RetainedReplay {
   readonly #owed = new Map<string, Owed>();
   /** By topic filter. The session stores it, so that the next connection does not repeat what the client has acknowledged. */
   readonly progress = new Map<string, ReplayProgress>();
+  /** The topic filters whose messages have all been sent, but may be unacknowledged. */
+  readonly #sent = new Set<string>();
+  #prefetchedBytes = 0;
   #isReading = false;
 
   constructor(cursor: Cursor, reads: RetainedReads, onRead: () => void) {
@@ -28,34 +37,91 @@ export class RetainedReplay {
     this.#onRead = onRead;
   }
 
-  add(filter: string, page = unread): void {
-    this.#owed.set(filter, { page, index: 0 });
+  add(filter: string, firstPage = unread): void {
+    this.delete(filter);
+    const page = this.#prefetchedBytes < deliveryLimits.retainedPrefetchBytes ? firstPage : unread;
+    const prefetchedBytes = page.messages.reduce(
+      (sum, { payload, properties }) => sum + messageOverheadBytes + payload.length + properties.length,
+      0,
+    );
+    this.#prefetchedBytes += prefetchedBytes;
+    this.#owed.set(filter, { page, index: 0, prefetchedBytes });
+  }
+
+  /** Continues the replay of an earlier connection. */
+  restore(subscriptions: SubscriptionTable, { replayed, moreReplayed }: StoredProgress): void {
+    const stored = new Map(moreReplayed);
+    for (const [index, { filter }] of subscriptions.page(0).entries())
+      stored.set(filter, replayed[index] ?? '');
+    for (const { filter, retainedBelow } of subscriptions.all()) {
+      if (retainedBelow === 0) continue;
+      this.add(filter);
+      const progress = stored.get(filter);
+      if (progress !== undefined) this.progress.set(filter, progress);
+    }
+  }
+
+  stored(subscriptions: SubscriptionTable): StoredProgress {
+    const firstPage = new Set(subscriptions.page(0).map(({ filter }) => filter));
+    return {
+      replayed: Array.from(firstPage, (filter) => this.progress.get(filter) ?? ''),
+      moreReplayed: [...this.progress].filter(
+        ([filter]) => !firstPage.has(filter) && subscriptions.get(filter) !== undefined,
+      ),
+    };
   }
 
   delete(filter: string): void {
     this.progress.delete(filter);
-    this.#owed.delete(filter);
+    this.#sent.delete(filter);
+    this.#removeOwed(filter);
+  }
+
+  /** Removes and returns a batch of topic filters whose messages the client has all acknowledged, if there is one. */
+  takeDelivered(): string[] {
+    if ((this.#owed.size > 0 && !this.#isBatchFull) || this.#cursor.owner.window.hasRetained) return [];
+    const filters = [...this.#sent];
+    for (const filter of filters) this.delete(filter);
+    return filters;
   }
 
   /** Sends what fits the window, and returns whether everything has been sent. */
   advance(): boolean {
     for (const [filter, owed] of this.#owed) {
-      const route = this.#cursor.routes.find((each) => each.filter === filter);
+      if (this.#isBatchFull) return false;
+      const route = this.#cursor.routes.get(filter);
       if (route !== undefined) {
         if (!this.#sendPage(route.subscription, owed)) return false;
         if (owed.page.next !== undefined) {
-          if (!this.#isReading) void this.#read(filter, owed, owed.page.next);
+          if (!this.#isReading) void this.#read();
           return false;
         }
         this.progress.set(filter, true);
+        this.#sent.add(filter);
       }
-      this.#owed.delete(filter);
+      this.#removeOwed(filter);
     }
     // What remains from an earlier connection has since been replaced or removed.
     const { window } = this.#cursor.owner;
     for (let each = window.restored('retained'); each !== undefined; each = window.restored('retained'))
       window.abandon(each);
     return true;
+  }
+
+  /**
+   * The replay waits for the acknowledgements of a full batch, which bounds the progress that every save includes. It cannot wait
+   * for a delivery of an earlier connection, because a later filter may have to repeat that one first.
+   */
+  get #isBatchFull(): boolean {
+    return (
+      this.#sent.size >= deliveryLimits.filtersPerChange &&
+      this.#cursor.owner.window.restored('retained') === undefined
+    );
+  }
+
+  #removeOwed(filter: string): void {
+    this.#prefetchedBytes -= this.#owed.get(filter)?.prefetchedBytes ?? 0;
+    this.#owed.delete(filter);
   }
 
   /** Returns whether the whole page has been sent. */
@@ -92,13 +158,23 @@ export class RetainedReplay {
     return true;
   }
 
-  async #read(filter: string, owed: Owed, after: string): Promise<void> {
+  /** Reads the next page of the first filter. If that is its first page, the same read serves the unread filters that follow. */
+  async #read(): Promise<void> {
+    const batch: (readonly [string, Owed])[] = [];
+    for (const [filter, owed] of this.#owed) {
+      if (batch.length === 0 || owed.page === unread) batch.push([filter, owed]);
+      if (owed.page !== unread || batch.length === deliveryLimits.retainedQueries) break;
+    }
     this.#isReading = true;
-    const page = (await this.#reads.read([{ filter, after }]))?.pages[0];
-    if (page === undefined) return this.#cursor.owner.fail('unreadable');
+    const read = await this.#reads.read(
+      batch.map(([filter, { page }]) => ({ filter, after: page.next ?? '' })),
+    );
+    if (read === undefined) return this.#cursor.owner.fail('unreadable');
     this.#isReading = false;
-    owed.page = page;
-    owed.index = 0;
+    for (const [at, [, owed]] of batch.entries()) {
+      owed.page = read.pages[at] ?? unread;
+      owed.index = 0;
+    }
     this.#onRead();
   }
 }

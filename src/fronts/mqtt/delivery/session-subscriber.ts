@@ -1,8 +1,3 @@
-import {
-  decodeSubscriptions,
-  encodeSubscriptions,
-  type StoredSubscription,
-} from '../../../model/mqtt/subscriptions.ts';
 import type { Session } from '../../../model/sessions/session.ts';
 import {
   type Acknowledgement,
@@ -26,12 +21,19 @@ import { decodeOutgoing, encodeOutgoing } from '../../../model/mqtt/outgoing.ts'
 import type { FirstPages, RetainedReads } from './retained-reads.ts';
 import { RetainedReplay } from './retained-replay.ts';
 import { unreadable } from './source.ts';
-import { decide, type Grant, isGrant, isShared, withGrants } from './subscribe-plan.ts';
+import {
+  changesOf,
+  decide,
+  type Grant,
+  isGrant,
+  isShared,
+  type SubscriptionLimits,
+} from './subscribe-plan.ts';
+import { type SubscriptionChanges, SubscriptionTable } from './subscription-table.ts';
 import { Window, type WindowOwner } from './window.ts';
 
 /** What the subscribers of one broker share. */
-export interface DeliveryContext {
-  readonly options: SubscribersOptions;
+export interface DeliveryContext extends SubscriptionLimits {
   readonly feed: TailFeed;
   readonly retained: RetainedReads;
   readonly attached: Set<SessionSubscriber>;
@@ -60,7 +62,7 @@ const problems = {
 export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, MembershipsOwner {
   readonly recipient: Recipient;
   readonly window: Window;
-  subscriptions: readonly StoredSubscription[] = [];
+  readonly subscriptions: SubscriptionTable;
   readonly #context: DeliveryContext;
   readonly #cursor: Cursor;
   /** Exists until the client has acknowledged all retained messages. */
@@ -78,19 +80,15 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     this.recipient = recipient;
     this.#savedPosition = session.position ?? null;
     const outgoing = decodeOutgoing(session.fields[sessionField.outgoing], session.position);
-    const { next, deliveries, replayed } = outgoing;
+    const { next, deliveries } = outgoing;
+    this.subscriptions = new SubscriptionTable(session.fields, context.budget);
     this.window = new Window(this, outgoing, session.fields[sessionField.staleIds]);
     this.#cursor = new Cursor(this, next);
-    const subscriptions = decodeSubscriptions(session.fields[sessionField.subscriptions]);
+    const subscriptions = this.subscriptions.all();
     if (subscriptions.length === 0 && deliveries.length === 0) return;
-    this.#setSubscriptions(subscriptions);
-    if (this.window.hasRetained) this.#startReplay();
-    for (const [index, { filter, retainedBelow }] of subscriptions.entries()) {
-      if (retainedBelow === 0) continue;
-      const replay = this.#startReplay();
-      replay.add(filter);
-      replay.progress.set(filter, replayed[index] ?? '');
-    }
+    this.#route(new Map(subscriptions.map((each) => [each.filter, each])));
+    if (this.window.hasRetained || subscriptions.some(({ retainedBelow }) => retainedBelow > 0))
+      this.#startReplay().restore(this.subscriptions, outgoing);
     this.#change(() => this.#resume());
   }
 
@@ -105,7 +103,7 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
   /** Shared subscriptions leave half of the window to the session's other subscriptions, so that they cannot starve them. */
   get acceptsShared(): boolean {
     if (this.#changeCount > 0 || this.#cursor.hasResends) return false;
-    return this.#cursor.routes.length === 0 || !this.window.isHalfShared;
+    return this.#cursor.routes.size === 0 || !this.window.isHalfShared;
   }
 
   subscribe(packet: Subscribe, then?: () => void): void {
@@ -131,7 +129,11 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     const progress = this.#progress();
     this.#isDetached = true;
     this.#context.attached.delete(this);
-    this.#context.feed.route(this.#cursor, []);
+    this.#context.feed.route(
+      this.#cursor,
+      Array.from(this.#cursor.routes.keys(), (filter) => [filter, undefined] as const),
+    );
+    this.subscriptions.close();
     this.#memberships?.close();
     this.window.close();
     if (!this.recipient.isPersistent) return {};
@@ -185,13 +187,15 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
 
   /** Returns whether all retained messages have been sent. */
   #advanceReplay(replay: RetainedReplay): boolean {
-    if (!replay.advance()) return false;
-    if (!this.window.hasRetained && !this.#isDetached) {
-      this.#replay = undefined;
-      this.#setSubscriptions(this.subscriptions.map((each) => ({ ...each, retainedBelow: 0 })));
-      void this.#saveSubscriptions();
-    }
-    return true;
+    const isSent = replay.advance();
+    if (this.#isDetached) return false;
+    if (isSent && !this.window.hasRetained) this.#replay = undefined;
+    const delivered = replay.takeDelivered().flatMap((filter) => this.subscriptions.get(filter) ?? []);
+    if (delivered.length === 0 && this.#replay !== undefined) return isSent;
+    void this.#savePages(
+      this.#apply(new Map(delivered.map((each) => [each.filter, { ...each, retainedBelow: 0 }]))),
+    );
+    return isSent || this.#advanceReplay(replay);
   }
 
   /** Runs the changes of the subscriptions one after the other. */
@@ -220,64 +224,87 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     const end = feed.end ?? (await retained.read([]))?.end;
     if (end === undefined) return this.fail('unreadable');
     this.#cursor.connectedAt = end;
-    for (const { filter } of this.subscriptions) {
+    for (const { filter } of this.subscriptions.all()) {
       const problem = isShared(filter) ? await this.#join(filter) : undefined;
       if (problem !== undefined) return this.recipient.link.close(problem);
     }
   }
 
-  async #subscribe({ id, subscriptions: requests }: Subscribe): Promise<void> {
-    const decisions = decide(requests, this.subscriptions, this.recipient);
+  async #subscribe({ id, subscriptions }: Subscribe): Promise<void> {
+    const results: (number | Problem)[] = [];
+    while (results.length < subscriptions.length) {
+      const requests = subscriptions.slice(results.length, results.length + deliveryLimits.filtersPerChange);
+      const batch = await this.#subscribeBatch(requests);
+      if (this.#isDetached) return;
+      if (batch === undefined) return this.fail('unreadable');
+      results.push(...batch);
+    }
+    this.recipient.link.respond('suback', id, results);
+  }
+
+  /** Returns the result of each request, or undefined if the leader cannot be read. */
+  async #subscribeBatch(requests: Subscribe['subscriptions']): Promise<(number | Problem)[] | undefined> {
+    const decisions = decide(requests, this.subscriptions, this.recipient, this.#context);
     for (const [index, each] of decisions.entries())
       if (isGrant(each) && isShared(each.filter)) decisions[index] = (await this.#join(each.filter)) ?? each;
     const grants = decisions.filter(isGrant);
     const filters = grants.filter((each) => each.sendsRetained).map(({ filter }) => filter);
     const read = await this.#context.retained.firstPages(filters);
-    if (read === undefined) return this.fail('unreadable');
+    if (read === undefined) return undefined;
     const isStored = grants.length === 0 || (await this.#grant(grants, read));
     const results = decisions.map((each) => (isGrant(each) ? (isStored ? each.qos : problems.full) : each));
     for (const result of results) if (typeof result !== 'number') this.options.onRefused?.();
-    this.recipient.link.respond('suback', id, results);
+    return results;
   }
 
   /** Stores the subscriptions, and then queues their retained messages. Returns false if the session would be too large. */
   async #grant(grants: readonly Grant[], { end, pages }: FirstPages): Promise<boolean> {
     for (const filter of pages.keys()) this.#replay?.progress.delete(filter);
     const owing = grants.map((grant) => ({ ...grant, sendsRetained: pages.has(grant.filter) }));
-    const isStored = await this.#commit(withGrants(this.subscriptions, owing, end));
+    const isStored = await this.#commit(changesOf(this.subscriptions, owing, end));
     if (isStored) for (const [filter, page] of pages) this.#startReplay().add(filter, page);
     return isStored;
   }
 
   async #unsubscribe({ id, filters }: Unsubscribe): Promise<void> {
-    const remaining = new Map(this.subscriptions.map((each) => [each.filter, each]));
-    const results = filters.map((filter) =>
-      remaining.delete(filter) ? reason.success : reason.noSubscriptionExisted,
-    );
-    const isStored =
-      remaining.size === this.subscriptions.length || (await this.#commit([...remaining.values()]));
-    // MQTT 3.1.1 cannot report a failed UNSUBSCRIBE.
-    if (!isStored) return this.recipient.link.close(problems.full);
+    const removed = new Map<string, undefined>();
+    const results = filters.map((filter) => {
+      if (removed.has(filter) || this.subscriptions.get(filter) === undefined)
+        return reason.noSubscriptionExisted;
+      removed.set(filter, undefined);
+      return reason.success;
+    });
+    const isStored = removed.size === 0 || (await this.#commit(removed));
+    if (!isStored) {
+      // The progress is stored by position, and restoring the subscriptions has changed their order.
+      this.#replay?.progress.clear();
+      // MQTT 3.1.1 cannot report a failed UNSUBSCRIBE.
+      return this.recipient.link.close(problems.full);
+    }
     for (const filter of filters) this.#replay?.delete(filter);
     this.recipient.link.respond('unsuback', id, results);
   }
 
-  /** Replaces and stores the subscriptions. If the session would be too large, it keeps the old ones and returns false. */
-  async #commit(subscriptions: readonly StoredSubscription[]): Promise<boolean> {
+  /** Changes and stores the subscriptions. If the session would be too large, it keeps the old ones and returns false. */
+  async #commit(changes: SubscriptionChanges): Promise<boolean> {
     if (this.#isDetached) return false;
-    const old = this.subscriptions;
-    this.#setSubscriptions(subscriptions);
-    const isStored = await this.#saveSubscriptions();
-    if (!isStored) this.#setSubscriptions(old);
+    const old = new Map(Array.from(changes.keys(), (filter) => [filter, this.subscriptions.get(filter)]));
+    const isStored = await this.#savePages(this.#apply(changes));
+    if (!isStored && !this.#isDetached) this.#apply(old);
     this.#memberships?.prune();
     return isStored;
   }
 
-  #setSubscriptions(subscriptions: readonly StoredSubscription[]): void {
-    this.subscriptions = subscriptions;
+  /** Returns the pages of subscriptions that have changed. */
+  #apply(changes: SubscriptionChanges): ReadonlySet<number> {
+    this.#route(changes);
+    return this.subscriptions.apply(changes);
+  }
+
+  #route(changes: SubscriptionChanges): void {
     this.#context.feed.route(
       this.#cursor,
-      subscriptions.filter(({ filter }) => !isShared(filter)),
+      [...changes].filter(([filter]) => !isShared(filter)),
     );
   }
 
@@ -291,30 +318,26 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
   }
 
   #position(): number | null {
-    const next = this.#cursor.routes.length > 0 ? this.#context.feed.nextOf(this.#cursor) : Infinity;
+    const next = this.#cursor.routes.size > 0 ? this.#context.feed.nextOf(this.#cursor) : Infinity;
     const position = Math.min(next, this.window.lowestOffset);
     return position === Infinity ? null : position;
   }
 
-  #progress(subscriptions?: Buffer): Progress {
-    const progress = this.#replay?.progress;
-    const outgoing = encodeOutgoing({
+  #progress(pages: Iterable<number> = []): Progress {
+    const fields = this.subscriptions.encode(pages);
+    fields[sessionField.outgoing] = encodeOutgoing({
       next: this.#context.feed.nextOf(this.#cursor),
       deliveries: this.window.stored(),
       lastId: this.window.lastId,
-      replayed:
-        progress === undefined ? [] : this.subscriptions.map(({ filter }) => progress.get(filter) ?? ''),
+      ...(this.#replay?.stored(this.subscriptions) ?? { replayed: [], moreReplayed: [] }),
     });
-    const fields = [subscriptions, outgoing];
-    if (this.window.staleIds !== undefined) fields.push(undefined, this.window.staleIds.field);
-    return { position: this.#position(), fields };
+    if (this.window.staleIds !== undefined) fields[sessionField.staleIds] = this.window.staleIds.field;
+    return { position: this.#position(), fields: Array.from(fields) };
   }
 
-  #saveSubscriptions(): Promise<boolean> {
+  #savePages(pages: Iterable<number>): Promise<boolean> {
     if (!this.recipient.isPersistent) return Promise.resolve(true);
-    return new Promise((resolve) =>
-      this.#save(this.#progress(encodeSubscriptions(this.subscriptions)), resolve),
-    );
+    return new Promise((resolve) => this.#save(this.#progress(pages), resolve));
   }
 
   #save(progress: Progress, then: (isStored: boolean) => void): void {

@@ -8,7 +8,7 @@ import { delay, systemClock } from '../../../runtime/clock.ts';
 import { retry } from '../../retry.ts';
 import { type Problem, reason } from '../wire/packets.ts';
 
-export type DeliveryStore = Pick<SessionStore, 'read' | 'readRetained'>;
+export type DeliveryStore = Pick<SessionStore, 'read' | 'readRetained' | 'formatGap'>;
 
 /** The messages from the offset `from` up to, but not including, the offset `next`. */
 export interface Page {
@@ -34,7 +34,7 @@ export const unreadable: Problem = {
 const aborted = refused('CLOSED', 'the read was aborted');
 const attemptMs = 5000;
 const emptyPagePauseMs = 100;
-const messageOverheadBytes = 400;
+export const messageOverheadBytes = 400;
 
 /** Reads from the store. A read is retried through an election, and returns undefined if it keeps failing or is aborted. */
 export class DeliverySource {

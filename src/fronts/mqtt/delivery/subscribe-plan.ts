@@ -1,9 +1,22 @@
+import { dataFormats } from '../../../model/data-formats.ts';
 import { filterProblem, parseShared } from '../../../model/mqtt/names.ts';
-import type { StoredSubscription } from '../../../model/mqtt/subscriptions.ts';
+import {
+  pageCapacity,
+  subscriptionsPerSession,
+  type StoredSubscription,
+} from '../../../model/mqtt/subscriptions.ts';
 import { type Problem, reason, type SubscriptionRequest } from '../wire/packets.ts';
-import type { Recipient } from './contracts.ts';
+import type { Recipient, SubscribersOptions } from './contracts.ts';
 import { lowerQos } from './cursor.ts';
-import { deliveryLimits } from './limits.ts';
+import type { DeliveryStore } from './source.ts';
+import type { SubscriptionBudget, SubscriptionChanges, SubscriptionTable } from './subscription-table.ts';
+
+/** What limits the number of a session's subscriptions. */
+export interface SubscriptionLimits {
+  readonly options: SubscribersOptions;
+  readonly store: Pick<DeliveryStore, 'formatGap'>;
+  readonly budget: SubscriptionBudget;
+}
 
 /** A request of a SUBSCRIBE packet that the server accepts, with the QoS that it grants. */
 export interface Grant extends SubscriptionRequest {
@@ -21,10 +34,11 @@ export function isGrant(decision: Grant | Problem): decision is Grant {
 /** Accepts or refuses each request of a SUBSCRIBE packet, as if it had arrived in a packet of its own. */
 export function decide(
   requests: readonly SubscriptionRequest[],
-  existing: readonly StoredSubscription[],
+  existing: SubscriptionTable,
   recipient: Recipient,
+  limits: SubscriptionLimits,
 ): (Grant | Problem)[] {
-  const filters = new Set(existing.map(({ filter }) => filter));
+  const added = new Set<string>();
   return requests.map((request) => {
     const { filter, qos, retainHandling } = request;
     const text = filterProblem(filter);
@@ -34,30 +48,45 @@ export function decide(
         code: reason.notAuthorized,
         text: `no access rule allows this user to subscribe to "${filter}"`,
       };
-    const isNew = !filters.has(filter);
-    if (isNew && filters.size >= deliveryLimits.subscriptions)
-      return {
-        code: reason.quotaExceeded,
-        text: `a session can have at most ${deliveryLimits.subscriptions} subscriptions; use wildcards or unsubscribe first`,
-      };
-    filters.add(filter);
+    const isNew = existing.get(filter) === undefined && !added.has(filter);
+    if (isNew) {
+      const excess = limitProblem(existing.size + added.size, recipient, limits);
+      if (excess !== undefined) return { code: reason.quotaExceeded, text: excess };
+      added.add(filter);
+    }
     if (isShared(filter)) return { ...request, qos: lowerQos(qos, 1), sendsRetained: false };
     return { ...request, sendsRetained: retainHandling === 0 || (retainHandling === 1 && isNew) };
   });
 }
 
+/** Returns why a session that has `count` subscriptions cannot have another, or undefined if it can. */
+function limitProblem(
+  count: number,
+  { isPersistent }: Recipient,
+  { options, store, budget }: SubscriptionLimits,
+): string | undefined {
+  const max = options.maxSubscriptions ?? subscriptionsPerSession.byDefault;
+  if (count >= max)
+    return `a session can have at most ${max} subscriptions; use wildcards, or raise mqtt.maxSubscriptions`;
+  if (count < pageCapacity(0)) return undefined;
+  if (budget.freeBytes <= 0)
+    return 'this broker has no memory for more subscriptions; use wildcards, or connect to another broker';
+  const gap = isPersistent ? store.formatGap(dataFormats.retention) : undefined;
+  return gap && `a persistent session can have at most ${pageCapacity(0)} subscriptions, because ${gap}`;
+}
+
 /**
- * Returns the subscriptions after the grants. A new subscription starts at `end`. One that replaces another keeps its start, so
+ * Returns the subscriptions that the grants create. A new subscription starts at `end`. One that replaces another keeps its start, so
  * that no message is lost.
  */
-export function withGrants(
-  existing: readonly StoredSubscription[],
+export function changesOf(
+  existing: SubscriptionTable,
   grants: readonly Grant[],
   end: number,
-): StoredSubscription[] {
-  const result = new Map(existing.map((each) => [each.filter, each]));
+): SubscriptionChanges {
+  const result = new Map<string, StoredSubscription>();
   for (const { filter, qos, noLocal, retainAsPublished, identifier, sendsRetained } of grants) {
-    const old = result.get(filter);
+    const old = result.get(filter) ?? existing.get(filter);
     const retainedBelow = sendsRetained ? end : (old?.retainedBelow ?? 0);
     result.set(filter, {
       filter,
@@ -69,5 +98,5 @@ export function withGrants(
       retainedBelow,
     });
   }
-  return [...result.values()];
+  return result;
 }

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { getHeapStatistics } from 'node:v8';
 import type { Subscribers, SubscribersOptions } from './contracts.ts';
 import { TailFeed } from './feed.ts';
 import { deliveryLimits } from './limits.ts';
@@ -13,6 +14,8 @@ export function createSubscribers(store: DeliveryStore, options: SubscribersOpti
   const source = new DeliverySource(store, options.onWarning);
   const context: DeliveryContext = {
     options,
+    store,
+    budget: { freeBytes: options.subscriptionBytes ?? getHeapStatistics().heap_size_limit / 4 },
     feed: new TailFeed(source, options.tailBytes ?? deliveryLimits.tailBytes, closing.signal),
     retained: new RetainedReads(source, closing.signal),
     attached: new Set(),

@@ -30,7 +30,7 @@ export interface Delivery extends DeliveryOptions {
 export interface WindowOwner {
   readonly recipient: Recipient;
   readonly options: SubscribersOptions;
-  readonly subscriptions: readonly { readonly qos: Qos }[];
+  readonly subscriptions: { readonly hasQos2: boolean };
   /** Stores the session's progress, including `Window.stored()`, and calls `then` once it is committed. */
   saveProgress(then: () => void): void;
   /** Called when the window may have room again. */
@@ -310,7 +310,7 @@ export class Window {
   /** Returns whether the next packet id can be assigned. */
   #releaseStaleIds(staleIds: StaleIds): boolean {
     const { recipient, subscriptions } = this.#owner;
-    if (staleIds.needsBatch && subscriptions.some(({ qos }) => qos === 2))
+    if (staleIds.needsBatch && subscriptions.hasQos2)
       for (const id of staleIds.nextBatch(this.#lastId, (last) => this.#freeIdAfter(last)))
         recipient.link.acknowledge('pubrel', id);
     return !staleIds.awaitsPubcomp;

@@ -32,6 +32,8 @@ export const firstByte = {
 export const publishFlag = { retain: 1, duplicate: 8 } as const;
 
 const isPublish = (first: number): boolean => (first & 0xf0) === firstByte.publish;
+const mayBeLarge = (first: number): boolean =>
+  isPublish(first) || first === firstByte.subscribe || first === firstByte.unsubscribe;
 
 /** Returns the QoS in the two lowest bits. */
 export function readQos(bits: number): Qos {
@@ -43,7 +45,7 @@ export function readQos(bits: number): Qos {
 export function checkSize(
   first: number,
   bytes: number,
-  limit: number = isPublish(first) ? limits.publishBytes : limits.otherPacketBytes,
+  limit: number = mayBeLarge(first) ? limits.publishBytes : limits.otherPacketBytes,
 ): void {
   if (bytes > limit)
     throw new PacketError(reason.packetTooLarge, `the packet has ${bytes} bytes, but the limit is ${limit}`);

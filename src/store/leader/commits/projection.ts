@@ -19,7 +19,7 @@ export interface Effect {
 interface Bounds<Row> {
   readonly quotas: Quotas;
   readonly quotaOf: (row: Row) => QuotaTable;
-  readonly rowBytes: number;
+  readonly maxBytesOf: (row: Row) => number;
 }
 
 /** A table as it will be once the log entries in flight have been applied. */
@@ -41,7 +41,8 @@ class ProjectedTable<Row extends ByUser<RowKey>> {
 
   /** Returns a refusal if storing the row would exceed a bound. A row that does not grow always fits. */
   refusal(row: Row): Refusal | undefined {
-    const { quotas, quotaOf, rowBytes } = this.#bounds;
+    const { quotas, quotaOf, maxBytesOf } = this.#bounds;
+    const rowBytes = maxBytesOf(row);
     const old = this.get(row);
     const bytes = this.#sizeOf(row);
     const growth = bytes - this.#sizeOf(old);
@@ -95,12 +96,13 @@ export class Projection {
     this.sessions = new ProjectedTable(sessions, {
       quotas,
       quotaOf: quotaOfSession,
-      rowBytes: sessionLimits.sessionBytes,
+      maxBytesOf: (row) =>
+        quotaOfSession(row) === 'claims' ? sessionLimits.claimBytes : sessionLimits.sessionBytes,
     });
     this.retained = new ProjectedTable(retained, {
       quotas,
       quotaOf: () => 'retained',
-      rowBytes: sessionLimits.retainedBytes,
+      maxBytesOf: () => sessionLimits.retainedBytes,
     });
     this.lastEpoch = sessions.lastEpoch;
   }

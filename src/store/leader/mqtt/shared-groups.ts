@@ -8,7 +8,7 @@ import {
   sharedLimits,
   type ShareChange,
 } from '../../../model/mqtt/shared-groups.ts';
-import { decodeSubscriptions } from '../../../model/mqtt/subscriptions.ts';
+import { decodeSubscriptions, subscriptionPages } from '../../../model/mqtt/subscriptions.ts';
 import type { PeekRequest, Reply } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { ConsumerGroupProcessor } from '../consumer-groups.ts';
@@ -177,9 +177,8 @@ export class SharedGroupProcessor {
     const seen = new Set<string>();
     for (const { fields } of this.#context.state.sessions.of(name).values()) {
       if (remaining.size === 0) break;
-      const [subscriptions] = fields;
-      if (subscriptions?.includes(sharePrefix) !== true) continue;
-      for (const { filter } of decodeSubscriptions(subscriptions)) {
+      const pages = subscriptionPages(fields).filter((page) => page.includes(sharePrefix));
+      for (const { filter } of pages.flatMap(decodeSubscriptions)) {
         const shared = seen.has(filter) ? undefined : parseShared(filter);
         if (shared === undefined) continue;
         seen.add(filter);

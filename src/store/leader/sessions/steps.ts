@@ -31,6 +31,9 @@ export class StepProcessor {
     const { topic } = request;
     const ownBytes = bytesOf(request);
     const bytesMax = context.limits.maxEntryBytes - copyRoomBytes;
+    // The front cannot split such a step, and a refusal would close all its connections.
+    if (ownBytes > bytesMax && request.sends.length === 0 && request.changes.length === 1)
+      return reply(done({ ...stored, oversizedChanges: [0] }));
     const problem = requestProblem(request) ?? sizeProblem(ownBytes, bytesMax);
     if (problem !== undefined) return reply(problem);
     const closing = request.changes.filter(({ close }) => close !== undefined);

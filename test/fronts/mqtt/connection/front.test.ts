@@ -117,7 +117,7 @@ test('an invalid client id or will is refused, and an empty client id is replace
 });
 
 test('a refused publish gets a reason code in order, or closes the connection if it cannot get one', async (t) => {
-  const { mqttAddress } = await startMqttBroker(t);
+  const { mqttAddress } = await startMqttBroker(t, { sets: ['mqtt.maxRetainedBytes=256KiB'] });
   const tooLarge = publish('big', { retain: true, payload: Buffer.alloc(300_000), messageId: 2 });
   const [v5, v4] = [new RawClient(t, mqttAddress), new RawClient(t, mqttAddress, 4)];
   for (const client of [v5, v4]) {

@@ -111,6 +111,7 @@ export class ScriptedFront implements Disposable {
       watch: this.watches.call,
       readRetained: unused,
       read: unused,
+      formatGap: unused,
     };
     const subscribers: Subscribers = {
       attach: () => ({
@@ -130,6 +131,7 @@ export class ScriptedFront implements Disposable {
       metrics: new MqttMetrics(),
       brokerName: 'a',
       maxSessionExpiryMs: 60_000,
+      maxRetainedBytes: Infinity,
       logger: { warn: ignore, error: ignore },
       warnRefused: (_kind, fields) => void this.warnings.push(fields),
       signal: this.#stopped.signal,

@@ -24,6 +24,7 @@ export class FakeStore implements DeliveryStore {
   first = 0;
   pageSize = 20;
   failures = 0;
+  formatGap: DeliveryStore['formatGap'] = () => undefined;
   latency = (): number => 1;
   readonly #records = new MqttRecords('mqtt');
   readonly #polls = new Set<() => void>();

@@ -310,7 +310,7 @@ test('expired, oversized and forbidden messages are counted and do not occupy th
 
 test('a SUBACK refuses each invalid, forbidden or excess filter, and a subscription that cannot be stored', async (t) => {
   let refusals = 0;
-  const { store, connect } = setUp(t, { onRefused: () => void (refusals += 1) });
+  const { store, connect } = setUp(t, { maxSubscriptions: 256, onRefused: () => void (refusals += 1) });
   const client = connect('c');
   await client.subscribe(['a#', 'secret', 'a']);
   t.deepEqual(codes(client), [reason.topicFilterInvalid, reason.notAuthorized, 1]);

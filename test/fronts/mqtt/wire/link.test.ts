@@ -10,7 +10,8 @@ const denied = { code: reason.notAuthorized, text: 'denied' };
 
 const violations: readonly (readonly [what: string, bytes: string, code: number])[] = [
   ['a PUBLISH that announces 256 MiB', '30 ffffff7f', reason.packetTooLarge],
-  ['a SUBSCRIBE that announces 2 MiB', '82 ffff7f', reason.packetTooLarge],
+  ['a SUBSCRIBE that announces 8 MiB', '82 ffffff03', reason.packetTooLarge],
+  ['a PUBACK that announces 2 MiB', '40 ffff7f', reason.packetTooLarge],
   ['a length of 5 bytes', '30 80808080', reason.malformedPacket],
   ['a padded property length', '30 05 0001 61 8000', reason.malformedPacket],
   ['QoS 3', '36 06 0001 61 0001 00', reason.malformedPacket],
@@ -33,7 +34,7 @@ const violations: readonly (readonly [what: string, bytes: string, code: number]
   ['a reserved subscription option', '82 07 0001 00 0001 61 40', reason.malformedPacket],
   ['retain handling 3', '82 07 0001 00 0001 61 30', reason.protocolError],
   ['No Local on a shared subscription', '82 10 0001 00 000a 2473686172652f672f61 04', reason.protocolError],
-  ['1025 filters', `a2 8618 0001 00 ${'000161'.repeat(1025)}`, reason.quotaExceeded],
+  ['50,001 filters', `a2 f69309 0001 00 ${'000161'.repeat(50_001)}`, reason.quotaExceeded],
   ['a PINGREQ with a body', 'c0 01 00', reason.malformedPacket],
   ['a second CONNECT', connectPacket(5).toString('hex'), reason.protocolError],
   ['AUTH', 'f0 00', reason.protocolError],
@@ -50,7 +51,7 @@ for (const [what, bytes, reasonCode] of violations)
 
 const refusals: readonly (readonly [what: string, bytes: Buffer, response: RegExp])[] = [
   [
-    'MQTT 3.1',
+    'level 3 under the protocol name of MQTT 3.1.1',
     generate({ cmd: 'connect', protocolId: 'MQTT', protocolVersion: 3, clientId: 'c' }),
     /^20020001$/,
   ],
