@@ -153,6 +153,7 @@ export const protocolSections = [
           links: 'Links per connection',
           handles: 'Links per connection, including refused ones that the client has not detached',
           transactions: 'Open transactions per connection',
+          releasedMessages: 'Released messages that a link remembers in order to detect a second release',
           credit: 'Sends in flight per link, at which the sender waits',
           partialBytes: 'Incomplete messages per connection',
           responseBytes: 'Responses behind a full socket, at which the broker stops reading',
@@ -210,7 +211,6 @@ export const protocolSections = [
           pendingSendBytes: 'Sends in flight per connection, at which the sender waits',
           transactionMessages: 'Sends, and separately acknowledgements, per transaction',
           transactionBytes: 'All messages of a transaction together',
-          transactionMs: 'Duration of a transaction, from its first operation',
           bufferedMessages:
             'Unacknowledged messages per topic subscriber or temporary queue, at which delivery pauses',
           bufferedBytes: 'Size of those messages, at which delivery pauses',

@@ -26,11 +26,17 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
     return address === undefined ? [] : [{ address, metrics: new ProtocolMetrics(), ...front }];
   });
   if (enabled.length === 0) return;
-  const { name: brokerName, createTopicsOnUse = false, separateQueuesAndTopics } = config;
+  const { name: brokerName, ackTimeoutMs, createTopicsOnUse = false, separateQueuesAndTopics } = config;
   const { gateway, tls, logger } = deps;
   const { createDestinations } = await import('../fronts/destinations/destinations.ts');
   const destinations = stack.use(
-    createDestinations(gateway, { brokerName, createTopicsOnUse, separateQueuesAndTopics, logger }),
+    createDestinations(gateway, {
+      brokerName,
+      ackTimeoutMs,
+      createTopicsOnUse,
+      separateQueuesAndTopics,
+      logger,
+    }),
   );
   deps.metrics.observe('flotilla_protocol_messages_dropped_total', () =>
     Object.entries(destinations.dropped).map(([reason, count]) => [{ reason }, count]),

@@ -161,6 +161,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     separateQueuesAndTopics: values.separateQueuesAndTopics,
     maxDelayMs: values['messages.maxDelay'],
     memoryBudgetBytes: values['memory.budgetBytes'],
+    ackTimeoutMs: values['consumerGroups.ackTimeout'],
     avoid: values['sends.avoid'],
     ...(values['consumerGroups.idleExpiry'] !== neverMs && {
       idleExpiryMs: values['consumerGroups.idleExpiry'],

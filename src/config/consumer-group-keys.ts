@@ -5,10 +5,13 @@ import { formatDuration, parseDuration } from './units.ts';
 /** The value of `never`. It is finite, so that it survives serialization as JSON. */
 export const neverMs = Number.MAX_SAFE_INTEGER;
 
+export const defaultAckTimeoutMs = 24 * 3_600_000;
+
 const expiry = quantity(
   (text) => (text === 'never' ? neverMs : parseDuration(text)),
   ['1s', 'never', '30d or never'],
 );
+const show = (value: number): string => (value === neverMs ? 'never' : formatDuration(value));
 
 export const consumerGroupKeys = {
   'consumerGroups.idleExpiry': key(expiry, {
@@ -16,6 +19,13 @@ export const consumerGroupKeys = {
     about:
       'How long a consumer group or durable subscription may have no consumer on a topic before it loses its offsets and its backlog there. `flotilla group set --idle-expiry` overrides it. Does not apply to JMS queues or MQTT sessions. Must be the same on all brokers.',
     fallback: 'never',
-    show: (value) => (value === neverMs ? 'never' : formatDuration(value)),
+    show,
+  }),
+  'consumerGroups.ackTimeout': key(expiry, {
+    type: 'duration|never',
+    about:
+      'How long a connected AMQP or STOMP consumer may take to acknowledge its oldest message, and how long a transaction of these protocols may stay open. The broker then redelivers the messages and rolls the transaction back.',
+    fallback: show(defaultAckTimeoutMs),
+    show,
   }),
 };

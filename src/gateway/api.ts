@@ -42,7 +42,7 @@ export { messageHandles } from './message-handle.ts';
 export type { Batch, Feed, FeedHost, FeedOptions } from './receive/feed.ts';
 export type { ConsumerHost, HostedConsumer } from './receive/hosted-consumer.ts';
 export type { PollCall } from './receive/long-poll.ts';
-export type { Lease, Settlement, Settlements } from './receive/settlements.ts';
+export { isRejection, type Lease, type Settlement, type Settlements } from './receive/settlements.ts';
 export type { Subscription } from './receive/subscription.ts';
 export type { Commit } from './send/commit.ts';
 export { forRetry, type Sender } from './send/sender.ts';

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { periodFault } from './periods.ts';
 import { groupOfRetries } from './resource-key.ts';
 
@@ -163,6 +164,10 @@ export const defaultGroupSettings: GroupSettings = {
   retry: { kind: 'list', delaysMs: seconds.map((delay) => delay * 1000) },
   consumeFrom: 'earliest',
 };
+
+export function isDefaultRetry(retry: RetryPolicy): boolean {
+  return isDeepStrictEqual(retry, defaultGroupSettings.retry);
+}
 
 export function changedSettings(settings: GroupSettings, change: GroupSettingsChange): GroupSettings {
   const deadLetterRetentionMs = change.deadLetterRetentionMs ?? settings.deadLetterRetentionMs ?? 0;

@@ -1,4 +1,5 @@
 import { isSubscriptionGroup } from './generated-groups.ts';
+import { isDefaultRetry, type RetryPolicy } from './groups.ts';
 import type { MessageFields } from './message/decode-message.ts';
 import { groupOfDeadLetters, resourceKey, splitKey } from './resource-key.ts';
 
@@ -21,6 +22,18 @@ export function queueOfDeadLetters(topic: string): string | undefined {
 /** Whether the consumer group belongs to a JMS queue or subscription, whose consumers skip expired messages. */
 export function isJmsGroup(topic: string, group: string): boolean {
   return group === queueGroup(topic) || isSubscriptionGroup(topic, group);
+}
+
+/** Whether the consumer group's retry delays apply only to repeatedly released messages, and not after a rollback or failure. */
+export function retriesImmediately(
+  group: string,
+  retry: RetryPolicy,
+  queues: readonly { readonly topic: string }[],
+): boolean {
+  return (
+    isDefaultRetry(retry) &&
+    queues.some(({ topic }) => groupOfDeadLetters(topic) === undefined && isJmsGroup(topic, group))
+  );
 }
 
 /** Returns when a message's time to live ends, in ms since 1970. Dead letters have none, so that they can still be inspected. */

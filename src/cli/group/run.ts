@@ -17,6 +17,7 @@ import {
   type GroupSettings,
   type GroupSummary,
 } from '../../model/groups.ts';
+import { retriesImmediately } from '../../model/jms.ts';
 import { countsAsLag } from '../../model/resource-key.ts';
 import { noteLiteralStar, prune, type PruneOptions } from '../shared/prune.ts';
 
@@ -84,6 +85,18 @@ function shown(settings: GroupSettings): Readonly<Record<string, unknown>> {
   };
 }
 
+function printDeliverySettings(
+  { maxAttempts, retry, consumeFrom }: GroupSettings,
+  isImmediate: boolean,
+): void {
+  const delays = `after ${formatRetryPolicy(retry)}`;
+  const retries = isImmediate ? 'immediately after a rollback or failure' : delays;
+  print(
+    `max attempts ${maxAttempts}, starts at the ${consumeFrom} message of a new topic, retries ${retries}`,
+  );
+  if (isImmediate) print(`a message that an AMQP consumer keeps releasing is retried ${delays}`);
+}
+
 function printOptionalSettings(
   group: string,
   { deadLetterRetentionMs, idleExpiryMs, paused }: GroupSettings,
@@ -138,13 +151,10 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     return missing.demandNone();
   }
   if (format === 'table') {
-    const { maxAttempts, retry, consumeFrom } = settings;
     const [left, inHand] = [lag, leased].map((sum) => missing.atLeast(count(sum)));
     print(`${group}  lag ${left}, received but not acknowledged ${inHand}`);
     printDeadLetters(deadLetters);
-    print(
-      `max attempts ${maxAttempts}, starts at the ${consumeFrom} message of a new topic, retries after ${formatRetryPolicy(retry)}`,
-    );
+    printDeliverySettings(settings, retriesImmediately(group, settings.retry, queues));
     printOptionalSettings(group, settings);
     const notice = classicNotice(subscriptions);
     if (notice !== undefined) print(notice);

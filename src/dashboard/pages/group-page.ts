@@ -6,6 +6,7 @@ import {
   type GroupSettings,
   type Subscription,
 } from '../../model/groups.ts';
+import { retriesImmediately } from '../../model/jms.ts';
 import { countsAsLag, isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
 import type { DiagnosedGroup } from '../read/group.ts';
@@ -56,7 +57,7 @@ export function groupPage(details: DiagnosedGroup, mayChange: boolean, history: 
     main: markup`<p class="path"><a href="/groups">Consumer groups</a></p>${headingOf(group, topics)}
 ${status === undefined ? silence(details) : statusOf(details, status, mayChange, history.charts)}
 ${status !== undefined && markup`<p><a href="/clients?group=${encodeURIComponent(group)}">Connected consumers</a></p>`}
-${earlier && earlierSection(earlier)}
+${earlier && earlierSection(group, earlier)}
 ${status === undefined && history.charts}
 ${mayChange && queues.length > 0 && resetSection(group, topics)}`,
   };
@@ -108,7 +109,7 @@ ${figureOf({ silent, queues })}
 ${mayChange && actionsOf(group, settings)}
 ${diagnosis && diagnosisOf(diagnosis, { group, mayChange, isWhole: silent.length === 0 })}
 ${charts}
-<section id="settings"><h2>Settings</h2>${settingsOf(settings)}${change}</section>
+<section id="settings"><h2>Settings</h2>${settingsOf(group, settings, queues)}${change}</section>
 <section><h2>Connected clients</h2>${notice !== undefined && markup`<p>${notice}</p>`}${clientsOf(subscriptions, silent)}</section>
 <section><h2>Progress</h2>${progressOf(queues, silent)}</section>`;
 }
@@ -148,10 +149,10 @@ function progressOf(queues: readonly GroupQueuePicture[], silent: readonly strin
  * Renders the consumer group's last known state. The text uses the past tense, so that visitors do not mistake it for the current
  * state.
  */
-function earlierSection({ ageMs, lag, settings, queues }: EarlierGroup): Markup {
+function earlierSection(group: string, { ageMs, lag, settings, queues }: EarlierGroup): Markup {
   return markup`<section><h2>Last known state, ${span(ageMs)} ago</h2>
 <p class="figure">The lag was <strong>${count(lag)}</strong> ${lag === 1 ? 'message' : 'messages'}</p>
-${settings && settingsOf(settings)}
+${settings && settingsOf(group, settings, queues)}
 ${queues.length > 0 && table(queues, { id: (queue) => `earlier ${idOf(queue)}`, columns: [...placeColumns, ...offsetColumns] })}</section>`;
 }
 
@@ -160,7 +161,7 @@ function resetSection(group: string, topics: readonly string[]): Markup {
   return markup`<section id="reset"><h2>Reset offsets</h2>${resetForm(group, choice)}</section>`;
 }
 
-function settingsOf(settings: GroupSettings): Markup {
+function settingsOf(group: string, settings: GroupSettings, queues: readonly Queue[]): Markup {
   const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs, idleExpiryMs } = settings;
   const retries =
     retry.kind === 'list'
@@ -168,7 +169,12 @@ function settingsOf(settings: GroupSettings): Markup {
       : `${formatDuration(retry.initialMs)}, multiplied by ${retry.multiplier} for each retry, up to ${formatDuration(retry.maxMs)}`;
   return factList([
     ['Delivery attempts', `up to ${count(maxAttempts)}, then dead-lettered`],
-    ['Retry delays', retries],
+    [
+      'Retry delays',
+      retriesImmediately(group, retry, queues)
+        ? `none after a rollback or failure; ${retries} if an AMQP consumer keeps releasing a message`
+        : retries,
+    ],
     ['Start position on a new topic', `the ${consumeFrom} message`],
     ['Dead-letter retention', formatPeriod(deadLetterRetentionMs ?? defaultDeadLetterRetentionMs)],
     ['Idle expiry', formatPeriod(idleExpiryMs, 'never')],

@@ -14,6 +14,7 @@ export type Condition =
   | 'amqp:not-allowed'
   | 'amqp:not-found'
   | 'amqp:not-implemented'
+  | 'amqp:precondition-failed'
   | 'amqp:resource-limit-exceeded'
   | 'amqp:resource-locked'
   | 'amqp:session:handle-in-use'

@@ -22,6 +22,8 @@ export const limits = {
   handles: 2048,
   /** The number of delivery ids that one transaction remembers. It only bounds memory, because a commit's own limit is lower. */
   transactionDeliveries: 16_384,
+  /** The number of released messages that a link remembers. At this limit it forgets them, which allows each one more immediate redelivery. */
+  releasedMessages: 20_000,
   /** The number of messages that a client may send on one link before their outcomes are known. */
   credit: 2048,
   /** The size of the responses that may queue behind a full socket before the broker stops reading requests. */

@@ -15,6 +15,8 @@ export interface BrokerContext {
   readonly allowSends: (caller: Caller) => Caller;
   readonly createTopicsOnUse: boolean;
   readonly separateQueuesAndTopics: boolean;
+  /** How long a client may hold its oldest message, or keep a transaction open. */
+  readonly ackTimeoutMs: number;
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
   readonly wallMs: () => number;

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { defaultAckTimeoutMs } from '../../config/consumer-group-keys.ts';
 import { refused, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { isOverQuota, isTransient } from '../../errors/retry-policy.ts';
 import { detachedLimits, type Gateway, type GatewayLogger } from '../../gateway/api.ts';
@@ -21,6 +22,8 @@ export interface DestinationsOptions {
   readonly createTopicsOnUse: boolean;
   /** Whether a queue and a topic with the same name have separate messages. @default true */
   readonly separateQueuesAndTopics?: boolean | undefined;
+  /** How long a client may hold its oldest message, or keep a transaction open. @default 24 h */
+  readonly ackTimeoutMs?: number | undefined;
   readonly logger: GatewayLogger;
 }
 
@@ -97,7 +100,12 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
 
 function createContext(
   gateway: Gateway,
-  { createTopicsOnUse, separateQueuesAndTopics = true, logger }: DestinationsOptions,
+  {
+    createTopicsOnUse,
+    separateQueuesAndTopics = true,
+    ackTimeoutMs = defaultAckTimeoutMs,
+    logger,
+  }: DestinationsOptions,
   signal: AbortSignal,
 ): BrokerContext {
   const trusted = gateway.trusted(claimsTopic);
@@ -106,6 +114,7 @@ function createContext(
     allowSends: (caller) => trusted.allowSends(caller),
     createTopicsOnUse,
     separateQueuesAndTopics,
+    ackTimeoutMs,
     logger,
     dropped: { expired: 0, undeliverable: 0 },
 

@@ -20,6 +20,4 @@ export const destinationLimits = {
   /** The number of sends, and separately the number of settlements, in one transaction. */
   transactionMessages: commitLimits.messages,
   transactionBytes: commitLimits.bytes,
-  /** How long a transaction may stay open after its first send or settlement. */
-  transactionMs: 5 * 60_000,
 } as const;

@@ -20,7 +20,7 @@ export interface Participant {
 /** `committed` means that a transaction has stored the acknowledgement. */
 export type FinalSettlement = Settlement | 'committed';
 
-const { transactionMessages, transactionBytes, transactionMs } = destinationLimits;
+const { transactionMessages, transactionBytes } = destinationLimits;
 const tooLarge = refused(
   'LIMIT_EXCEEDED',
   `a transaction holds at most ${transactionMessages} sends with ${transactionBytes} bytes, and ${transactionMessages} acknowledgements; commit more often`,
@@ -31,7 +31,7 @@ const brokerFull = refused(
 );
 const timedOut = refused(
   'TRANSACTION_INVALID',
-  `the transaction was rolled back because it was open for more than ${transactionMs / 1000} s`,
+  'the transaction was rolled back because it was open for longer than consumerGroups.ackTimeout; commit sooner, or raise that setting',
 );
 const hasEnded = refused('TRANSACTION_INVALID', 'the transaction has already ended; begin a new one');
 
@@ -101,7 +101,7 @@ export class OpenTransaction implements Transaction {
   /** Enforces the time limit. `nowMs` is on the monotonic clock. */
   tick(nowMs: number): void {
     if (this.#committed !== undefined || this.#encoders.size + this.#participants.size === 0) return;
-    this.#deadlineMs = Math.min(this.#deadlineMs, nowMs + transactionMs);
+    this.#deadlineMs = Math.min(this.#deadlineMs, nowMs + this.#context.ackTimeoutMs);
     if (nowMs < this.#deadlineMs) return;
     this.#deadlineMs = Infinity;
     this.abort(timedOut);

@@ -235,6 +235,24 @@ export const checkLeases: Operation<AckRequest, AckResult> = {
   run: ({ leaseChecks }, request, reply) => leaseChecks.check(request, reply),
 };
 
+/** Reports that a front still holds these messages. */
+export const confirmLeases: Operation<AckRequest, null> = {
+  name: 'confirmLeases',
+  code: 222,
+  since: dataFormats.retention,
+  route: {
+    to: 'handle',
+    topic: ({ topic }) => topic,
+    handles: ({ entries }) => entries.map(({ handle }) => handle),
+    join: () => done(null),
+  },
+  changes: false,
+  request: ack.request,
+  result: nothing,
+  extraBytes: ({ entries }) => entries.reduce((sum, { handle }) => sum + handle.length, 0),
+  run: ({ leaseChecks }, request, reply) => leaseChecks.confirm(request, reply),
+};
+
 const ofHandle = {
   to: 'handle',
   topic: ({ topic }: { readonly topic: string }) => topic,

@@ -2,6 +2,7 @@ import { done, type Checked, type Outcome, type Refusal } from '../../errors/out
 import type { Credit } from '../../proto/consume/requests.ts';
 import type { Delivery } from '../../store/api.ts';
 import type { Feed, FeedOptions } from './feed.ts';
+import { HeldLeases, type LeaseHolder } from './held-leases.ts';
 import { Settlements, type SettledSubscription, type SettlementPolicy } from './settlements.ts';
 import type { Subscription } from './subscription.ts';
 
@@ -16,7 +17,7 @@ export interface ConsumerRegistration {
 }
 
 /** The front's side of a hosted consumer. */
-export interface ConsumerHost extends SettlementPolicy {
+export interface ConsumerHost extends SettlementPolicy, LeaseHolder {
   /** The consumer leases no messages while this is true. Call `resume` once it is false again. */
   readonly isFull: () => boolean;
   readonly deliver: (deliveries: readonly Delivery[]) => void;
@@ -32,6 +33,7 @@ export class HostedConsumer {
   readonly settlements: Settlements;
   readonly #registration: ConsumerRegistration;
   readonly #host: ConsumerHost;
+  readonly #held: HeldLeases;
   readonly #stopped = new AbortController();
   #keepingAlive: Promise<Outcome<null>> | undefined;
   #feedClosed = Promise.resolve();
@@ -41,6 +43,7 @@ export class HostedConsumer {
   constructor(registration: ConsumerRegistration, host: ConsumerHost) {
     this.#registration = registration;
     this.#host = host;
+    this.#held = new HeldLeases(registration.subscription, host);
     this.settlements = new Settlements(registration.settler ?? registration.subscription, host, () =>
       this.resume(),
     );
@@ -93,6 +96,7 @@ export class HostedConsumer {
 
   /** Renews the leases. Concurrent calls share one request. */
   keepAlive(): Promise<Outcome<null>> {
+    this.#held.tick(performance.now()).catch(this.#host.onInternalError);
     return (this.#keepingAlive ??= this.#registration.keepAlive(this.#stopped.signal).then((outcome) => {
       this.#keepingAlive = undefined;
       if (outcome.kind === 'done' && this.#isPaused) {

@@ -1,12 +1,29 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { done, refused, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
+import { errorCharsMax } from '../../proto/consume/requests.ts';
 import type { AckEntry, AckRequest } from '../../store/api.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { Subscription } from './subscription.ts';
 
-/** `failed` and `released` both make the message available again, but only `failed` counts as an attempt and can have a retry delay. */
-export type Settlement = 'accepted' | 'failed' | 'released' | 'rejected';
+export type Settlement =
+  | 'accepted'
+  /** Redelivers the message immediately, without counting an attempt. */
+  | 'released'
+  /** Counts an attempt. For AMQP and STOMP, the consumer group's retry delays apply only if they differ from the default. */
+  | 'failed'
+  /** Counts an attempt, and always applies the retry delays. */
+  | 'delayed'
+  /** Moves the message to the dead-letter topic. */
+  | 'rejected'
+  /** Like `rejected`, with the consumer's own error for the dead letter. */
+  | { readonly error: string };
+
+export function isRejection(
+  settlement: Settlement | 'committed',
+): settlement is 'rejected' | { readonly error: string } {
+  return settlement === 'rejected' || typeof settlement === 'object';
+}
 
 export interface SettlementPolicy {
   /** The error that the leader records for a `failed` message. */
@@ -42,6 +59,12 @@ interface Run extends Lease {
 /** How many runs one round of requests settles. */
 const roundMax = 1024;
 const requeuePauseMs = 250;
+/** The leader replaces any delay above 0 with the retry policy's. */
+const delayedTerms = {
+  invisibleMs: 1,
+  isByPolicy: true,
+  error: 'the consumer released the message repeatedly',
+};
 const leaseLost = refused(
   'RECEIPT_INVALID',
   'the lease of an acknowledged message had ended, so the message is redelivered',
@@ -85,9 +108,7 @@ export class Settlements {
 
   acksOf(leases: readonly Lease[]): readonly AckRequest[] {
     const { topic, group } = this.#subscription;
-    const runs: Run[] = [];
-    for (const lease of leases) append(runs, lease, 'accepted');
-    return [{ topic, group, entries: runs.map(entryOf) }];
+    return [{ topic, group, entries: entriesOf(leases) }];
   }
 
   settled(): Promise<void> {
@@ -157,13 +178,7 @@ export class Settlements {
 
   async #giveBack(run: Run, limits: CallLimits): Promise<Outcome<unknown>> {
     const { handle, count } = entryOf(run);
-    const cause =
-      run.settlement === 'released'
-        ? { isUntouched: true }
-        : { isByPolicy: true, error: this.#policy.failedText };
-    let outcome = await (run.settlement === 'rejected'
-      ? this.#subscription.deadLetterRun({ handle, count }, 'the consumer rejected the message', limits)
-      : this.#subscription.giveBack({ handle, count, invisibleMs: 0, ...cause }, limits));
+    let outcome = await this.#request({ handle, count }, run.settlement, limits);
     // A full disk has no room for a dead letter, but the consumer must continue, because only consuming frees space.
     if (outcome.kind === 'refused' && outcome.code === 'DISK_FULL' && run.settlement !== 'released')
       outcome = await this.#subscription.giveBack(
@@ -173,10 +188,36 @@ export class Settlements {
     // A message whose lease has ended is already available again.
     return outcome.kind === 'refused' && outcome.code === 'RECEIPT_INVALID' ? done(null) : outcome;
   }
+
+  #request(
+    { handle, count }: { readonly handle: string; readonly count: number },
+    settlement: Settlement,
+    limits: CallLimits,
+  ): Promise<Outcome<unknown>> {
+    if (isRejection(settlement)) {
+      const error = settlement === 'rejected' ? 'the consumer rejected the message' : settlement.error;
+      return this.#subscription.deadLetterRun({ handle, count }, error.slice(0, errorCharsMax), limits);
+    }
+    if (settlement === 'delayed')
+      return this.#subscription.giveBack({ handle, count, ...delayedTerms }, limits);
+    const cause =
+      settlement === 'released'
+        ? { isUntouched: true }
+        : { isByPolicy: true, error: this.#policy.failedText };
+    return this.#subscription.giveBack({ handle, count, invisibleMs: 0, ...cause }, limits);
+  }
+}
+
+/** Combines consecutive leases into one entry each. */
+export function entriesOf(leases: readonly Lease[]): AckEntry[] {
+  const runs: Run[] = [];
+  for (const lease of leases) append(runs, lease, 'accepted');
+  return runs.map(entryOf);
 }
 
 function append(runs: Run[], { handle, index }: Lease, settlement: Settlement): void {
-  const last = runs.at(-1);
+  // After the last attempt, the leader dead-letters only a single message immediately. A run would wait for one more retry delay.
+  const last = settlement === 'delayed' ? undefined : runs.at(-1);
   if (last?.handle === handle && last.settlement === settlement && last.index + last.count === index)
     last.count += 1;
   else runs.push({ handle, index, settlement, count: 1 });

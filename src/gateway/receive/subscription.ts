@@ -18,7 +18,14 @@ import { detachedLimits, operationLimits, type CallLimits } from '../call-limits
 import { findTopic, type GatewayState } from '../gateway-state.ts';
 import { changeEach, giveBackRun } from '../operations/give-back-run.ts';
 import type { Operation } from '../operations/operation.ts';
-import { ack, changeInvisible, checkLeases, deadLetter, releaseLeases } from '../operations/receive.ts';
+import {
+  ack,
+  changeInvisible,
+  checkLeases,
+  confirmLeases,
+  deadLetter,
+  releaseLeases,
+} from '../operations/receive.ts';
 import { MessageReader } from '../read/message-reader.ts';
 import { checkFilter } from '../validate/filter.ts';
 import { limits } from '../validate/limits.ts';
@@ -182,6 +189,11 @@ export class Subscription {
   /** Reports which leases are still valid, without changing them. */
   checkLeases(entries: readonly AckEntry[], callLimits: CallLimits): Promise<Outcome<AckResult>> {
     return this.#call(checkLeases, { ...this.#keys(), entries }, callLimits);
+  }
+
+  /** Makes the leader keep renewing a hosted consumer's leases. */
+  confirmLeases(entries: readonly AckEntry[], callLimits: CallLimits): Promise<Outcome<null>> {
+    return this.#call(confirmLeases, { ...this.#keys(), entries }, callLimits);
   }
 
   /** Changes a message's lease to end `invisibleMs` from now, and returns the message's new receipt handle. */

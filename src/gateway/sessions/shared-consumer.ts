@@ -8,6 +8,7 @@ import { sharedGroupName, type ShareChange } from '../../model/mqtt/shared-group
 import { sessionTimes } from '../../model/sessions/session.ts';
 import type { Delivery } from '../../store/api.ts';
 import { formatHandle, parseHandle } from '../../store/consumers/handle.ts';
+import { mqttConsumerPrefix } from '../../store/consumers/lease-limits.ts';
 import { allRights } from '../access/rights.ts';
 import { detachedLimits, type CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
@@ -31,7 +32,7 @@ const leaveMs = 1000;
  */
 export function shareRegistration(state: GatewayState, topic: string, filter: string): ConsumerRegistration {
   // The id must not start with `hostedPrefix`, or the leader would redeliver an undeliverable message without a delay.
-  const clientId = `mqtt-${randomUUID()}`;
+  const clientId = mqttConsumerPrefix + randomUUID();
   const change = (action: ShareChange['action'], limits: CallLimits): Promise<Outcome<null>> =>
     state.backend.call(changeShare, { topic, filter, consumer: clientId, action }, limits);
   return {

@@ -7,8 +7,12 @@ export const leaseLimits = {
   clientAliveMs: 60_000,
   /** Replaces `clientAliveMs` for a client id with `hostedPrefix`, because its broker reports it every second. */
   hostedAliveMs: 10_000,
-  /** The maximum duration of an auto-renewed lease, even if its client stays connected. */
+  /** The maximum duration of an auto-renewed lease, even if its client stays connected, unless a front confirms it. */
   autoRenewMaxMs: 3 * 3_600_000,
+  /** How often a hosted consumer confirms the leases that it holds. */
+  confirmIntervalMs: 5000,
+  /** How long a confirmation is valid, and how long a new leader waits for the first one. */
+  confirmedMs: 30_000,
   /**
    * The period before a leader or gateway failure in which responses to receive requests may have been lost. The period exceeds
    * the 25 s that it can take to detect an unresponsive gateway. Leases granted in this period are not renewed, because a message
@@ -35,6 +39,14 @@ export const leaseLimits = {
 
 /** The start of the client id of a hosted consumer that serves an AMQP or STOMP client. Those for MQTT do not use it. */
 export const hostedPrefix = '$hosted/';
+
+/** The start of the client id of a hosted consumer that serves an MQTT shared subscription. */
+export const mqttConsumerPrefix = 'mqtt-';
+
+/** Whether a new leader should wait for the client to confirm its leases. */
+export function confirmsLeases(clientId: string): boolean {
+  return isHosted(clientId) || clientId.startsWith(mqttConsumerPrefix);
+}
 
 /** Whether the client's auto-renewed leases end as soon as it no longer counts as connected, even before their deadline. */
 export function isHosted(clientId: string): boolean {

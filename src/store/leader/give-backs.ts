@@ -1,9 +1,8 @@
-import { isDeepStrictEqual } from 'node:util';
 import { done, mapDone } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { GiveBackRequest, Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
-import { defaultGroupSettings, retryDelayMs, type RetryPolicy } from '../../model/groups.ts';
+import { isDefaultRetry, retryDelayMs, type RetryPolicy } from '../../model/groups.ts';
 import { parseHandle, type ReceiptHandle } from '../consumers/handle.ts';
 import { isHosted } from '../consumers/lease-limits.ts';
 import { addNumber } from '../../model/number-ranges.ts';
@@ -83,7 +82,7 @@ export class GiveBackProcessor {
     // text.
     const isLast = count === 1 && error !== '' && attempts >= maxAttemptsOf(state, topic, group);
     const invisibleMs = isByPolicy
-      ? policyDelayMs(state.groups.settings(group).retry, attempts, lease)
+      ? policyDelayMs(state.groups.settings(group).retry, attempts, lease, request)
       : request.invisibleMs;
     const refund = isUntouched && format() >= dataFormats.releases ? 1 : 0;
     if (!isLast) return this.#log(run, { invisibleMs, refund }, reply);
@@ -120,10 +119,14 @@ export class GiveBackProcessor {
   }
 }
 
-/** JMS applications expect a rollback to redeliver at once, so their consumers follow only a policy that differs from the default. */
-function policyDelayMs(policy: RetryPolicy, attempts: number, lease: Lease | undefined): number {
-  const isImmediate =
-    isHosted(lease?.clientId ?? '') && isDeepStrictEqual(policy, defaultGroupSettings.retry);
+/** JMS applications expect a rollback to redeliver at once, so the default policy applies to their consumers only if they request a delay. */
+function policyDelayMs(
+  policy: RetryPolicy,
+  attempts: number,
+  lease: Lease | undefined,
+  { invisibleMs }: GiveBackRequest,
+): number {
+  const isImmediate = isHosted(lease?.clientId ?? '') && invisibleMs === 0 && isDefaultRetry(policy);
   return isImmediate ? 0 : retryDelayMs(policy, attempts);
 }
 

@@ -19,7 +19,7 @@ export const jmsClients: Readonly<Record<string, JmsClient>> = {
     title: 'qpid-jms-client 2.10.0',
     ...java,
     cases: words(`
-      heartbeat short-connections selector delay queue competing no-wait browser queue-selector request temporary bodies headers
+      heartbeat throwing-listener short-connections selector delay queue competing no-wait browser queue-selector request temporary bodies headers
       large expiry fifo ack-modes redelivery dead-letters commit rollback topic topic-rollback bad-selector durable shared
       shared-durable client-id oversized message-group wildcard large-transaction selector-types durable-no-local
       selector-headers browser-headers closed-consumer rollback-order crossing acl wrong-secret tls missing-topic

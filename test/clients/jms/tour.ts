@@ -15,7 +15,9 @@ type Stage = keyof typeof stages;
 function stagesOf(name: string): readonly Stage[] {
   if (name.startsWith('failover')) return ['failover'];
   if (['acl', 'wrong-secret', 'tls', 'missing-topic'].includes(name)) return ['secured'];
-  return ['crossing', 'rollback-order'].includes(name) ? ['plain'] : ['plain', 'artemis'];
+  return ['crossing', 'rollback-order', 'throwing-listener'].includes(name)
+    ? ['plain']
+    : ['plain', 'artemis'];
 }
 
 /** Returns whether all of the stage's cases passed. The logs are kept only after a failure. */

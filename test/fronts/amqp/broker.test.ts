@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import test from 'ava';
 import { connectAsync } from 'mqtt';
-import rhea, { type Connection } from 'rhea';
+import rhea, { type Connection, type EventContext } from 'rhea';
 import { SimpleConsumer } from 'rocketmq-client-nodejs';
 import { ClassicClient } from '../../../src/classic-client/client.ts';
 import { pullMessages } from '../../../src/classic-client/requests/consume.ts';
@@ -47,13 +47,37 @@ test('only a failed delivery counts as an attempt, and a rejected one becomes a 
   (await inbox.next())?.delivery?.modified({ delivery_failed: true });
   const last = await inbox.next();
   t.is(last?.message?.delivery_count, 1);
-  last?.delivery?.reject();
+  last?.delivery?.reject({ condition: 'app:invalid', description: `no total\n${'€'.repeat(9000)}` });
   const deadLetter = await (await Inbox.open(connection, '%DLQ%queue-retries')).next();
   t.like(deadLetter?.message, {
     body: { n: 1 },
     ttl: undefined,
-    application_properties: { DLQ_GROUP: 'queue-retries' },
+    application_properties: {
+      DLQ_GROUP: 'queue-retries',
+      DLQ_ERROR: 'app:invalid: no total\n'.padEnd(500, '€'),
+    },
   });
+});
+
+test('messages that a consumer keeps releasing become dead letters after their last attempt', async (t) => {
+  const { amqpAddress, flotilla } = await broker();
+  const connection = open(t, amqpAddress);
+  const retry = { kind: 'list', delaysMs: [10, 10, 3_600_000] } as const;
+  await flotilla.admin.updateGroup({ name: 'queue-released', maxAttempts: 3, retry });
+  await send(connection, 'released', { body: 'a' }, { body: 'b' });
+  const counts: number[] = [];
+  connection
+    .open_receiver({ source: 'released', autoaccept: false })
+    .on('message', ({ message, delivery }: EventContext) => {
+      if (message?.body === 'a') counts.push(message.delivery_count ?? 0);
+      delivery?.release();
+    });
+  const deadLetters = await Inbox.open(connection, '%DLQ%queue-released');
+  for (const letter of [await deadLetters.next(), await deadLetters.next()])
+    t.like(letter?.message?.application_properties, {
+      DLQ_ERROR: 'the consumer released the message repeatedly',
+    });
+  t.deepEqual(counts, [0, 0, 1, 2]);
 });
 
 test('a durable subscription keeps its selection across a detach, and a close deletes it', async (t) => {

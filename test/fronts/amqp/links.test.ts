@@ -161,6 +161,29 @@ test('outcomes map to settlements, and a range may span all ids', async (t) => {
   );
 });
 
+test('a second release is delayed, unless it follows a rollback or a drain (S65)', async (t) => {
+  const front = await transacting();
+  Object.assign(front, { messageId: 'm', backlog: bodies(6) });
+  const release = (id: number): Buffer => disposition(id, id, type('released'));
+  await front.send(flow(2, 6, { count: 1 }), release(1), release(2));
+  front.commit = Promise.resolve(refused('RECEIPT_INVALID', 'the lease was lost'));
+  await front.send(transfer(1, 1, discharge(1)), transfer(1, 2, declare));
+  await front.send(release(3), frame('detach', uint(1), yes));
+  await front.send(release(4), release(5), flow(2, 1, { count: 7, drain: true }), release(6));
+  t.is(
+    front.calls.join(', '),
+    'released m, delayed m, commit, released m, rollBack, released m, delayed m, released m',
+  );
+});
+
+test('a refused commit reaches Qpid JMS with a condition that it reports as a rollback', async (t) => {
+  const front = new Scripted();
+  front.commit = Promise.resolve(refused('RECEIPT_INVALID', 'the lease was lost'));
+  await front.send(opening({ product: 'QpidJMS' }), sender(1, type('coordinator')), transfer(1, 0, declare));
+  await front.send(transfer(1, 1, discharge(1)));
+  t.is(await front.peer.outcome(1), 'amqp:precondition-failed');
+});
+
 test('a presettled link acknowledges each message as it is written', async (t) => {
   const front = new Scripted();
   front.backlog = bodies(2);

@@ -6,6 +6,7 @@ import {
   boolean,
   composite,
   described,
+  map,
   none,
   string,
   symbol,
@@ -37,8 +38,10 @@ export const discharge = (id: number, fail = false): Buffer =>
   value(type('discharge', transactionId(id), boolean(fail)));
 
 /** Opens a connection and a session on channel 0. */
-export function opening({ frameBytes = 65_536, window = 1_000_000, idleMs = 0 } = {}): Buffer {
-  const open = frame('open', string('peer'), none, uint(frameBytes), none, uint(idleMs));
+export function opening({ frameBytes = 65_536, window = 1_000_000, idleMs = 0, product = '' } = {}): Buffer {
+  const properties =
+    product === '' ? [] : [none, none, none, none, map([[symbol('product'), string(product)]])];
+  const open = frame('open', string('peer'), none, uint(frameBytes), none, uint(idleMs), ...properties);
   return Buffer.concat([amqpHeader, open, frame('begin', none, uint(0), uint(window), uint(0))]);
 }
 

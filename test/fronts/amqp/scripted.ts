@@ -32,6 +32,8 @@ export class Scripted {
   readonly metrics = new ProtocolMetrics();
   /** The bodies that consumers will receive. */
   backlog: Buffer[] = [];
+  /** Makes all deliveries redeliveries of one message. */
+  messageId: string | undefined;
   onSend = (then: SendCallback): void => then(done(null));
   nowMs = 0;
   commit: Promise<Outcome<null>> = ok;
@@ -121,7 +123,7 @@ export class Scripted {
         credit -= bodies.length;
         listener.deliver(
           bodies.map((body) => ({
-            id: String(nextId++),
+            id: this.messageId ?? String(nextId++),
             bornMs: 1,
             attempt: 1,
             message: { body, properties: {}, ...absent },
@@ -140,7 +142,8 @@ export class Scripted {
           credit = 0;
           then();
         }),
-      settle: ({ id }, settlement) => void this.calls.push(`${settlement} ${id}`),
+      settle: ({ id }, settlement) =>
+        void this.calls.push(`${typeof settlement === 'string' ? settlement : settlement.error} ${id}`),
       flush: () => ok,
       close: (leftovers) => this.#record(`leftovers ${leftovers}`),
     };

@@ -10,7 +10,8 @@ import type { ClusterView } from '../../../src/model/cluster.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { MemberMode } from '../../../src/model/members.ts';
 import { BrokerGroups } from '../../gateway/forward/broker-groups.ts';
-import { Front } from './support.ts';
+import { soon } from '../../support/wait.ts';
+import { Front, waitMs } from './support.ts';
 
 interface Faults {
   isCutOff: boolean;
@@ -41,6 +42,19 @@ export async function startGroups(t: ExecutionContext, ...names: string[]): Prom
   const timer = setInterval(tick, tickMs);
   t.teardown(() => clearInterval(timer));
   return groups;
+}
+
+/** Returns the number of messages in the next lease confirmation that the leader of g0 receives. */
+export function countConfirmed(groups: BrokerGroups): Promise<number> {
+  const { leaseChecks } = groups.world('g0').session;
+  const confirm = leaseChecks.confirm.bind(leaseChecks);
+  const confirmed = new Promise<number>((resolve) => {
+    leaseChecks.confirm = (request, reply) => {
+      resolve(request.entries.reduce((sum, { count = 1 }) => sum + count, 0));
+      confirm(request, reply);
+    };
+  });
+  return soon(confirmed, waitMs, 'a confirmation');
 }
 
 function viewOf(groups: BrokerGroups): ClusterView {

@@ -5,13 +5,14 @@ import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { MqttRecords } from '../../../src/model/mqtt/records.ts';
 import { within } from '../../support/wait.ts';
-import { startFront, startGroups } from '../destinations/cluster.ts';
+import { countConfirmed, startFront, startGroups } from '../destinations/cluster.ts';
 import { valueOf, waitMs } from '../destinations/support.ts';
 import { stored } from './wire/memory-link.ts';
 
 /** Starts a shared subscription with one member and two messages. The operations in `failures` fail until they are deleted from it. */
 async function startShare(t: ExecutionContext, failures: ReadonlyMap<string, Failure>) {
-  const { backend, gateway } = startFront(t, await startGroups(t, 'g0'));
+  const groups = await startGroups(t, 'g0');
+  const { backend, gateway } = startFront(t, groups);
   const calls: string[] = [];
   const call = backend.call.bind(backend);
   backend.call = async (operation, request, limits) => {
@@ -40,6 +41,7 @@ async function startShare(t: ExecutionContext, failures: ReadonlyMap<string, Fai
   for (const encoded of records.take())
     valueOf(await call(send, valueOf(trusted.sessions.prepare(encoded)), detachedLimits(waitMs)));
   return {
+    groups,
     shares,
     calls,
     warnings,
@@ -104,4 +106,12 @@ test('a share pauses after a failed receive, and its next periodic join resumes 
       .includes('changeShare done'),
   );
   t.is(warnings[0], 'cannot receive messages for $share/workers/jobs; retrying: write-only');
+});
+
+test('a share confirms its unacknowledged messages to a new leader (S64)', async (t) => {
+  const { groups, offers, offered } = await startShare(t, new Map());
+  await offered(2);
+  offers[0]?.(true);
+  groups.world('g0').elect();
+  t.is(await countConfirmed(groups), 1);
 });

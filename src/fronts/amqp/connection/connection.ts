@@ -203,6 +203,7 @@ export class Connection implements WireListener {
     }
     this.#sessions = new Sessions({
       client,
+      library,
       metrics,
       writer: this.#writer,
       fail: (error) => this.#fail(error),

@@ -6,6 +6,8 @@ import { Transactions } from './transactions.ts';
 
 export interface ConnectionServices {
   readonly client: Client;
+  /** The product name in the client's `open`. */
+  readonly library: string;
   readonly writer: FrameWriter;
   readonly metrics: ProtocolMetrics;
   /** Closes the connection. */
@@ -20,7 +22,7 @@ interface BlockedSender {
 }
 
 /** What the links of one connection share. */
-export class ConnectionState implements ConnectionServices {
+export class ConnectionState {
   readonly client: Client;
   readonly writer: FrameWriter;
   readonly metrics: ProtocolMetrics;
@@ -33,13 +35,13 @@ export class ConnectionState implements ConnectionServices {
   /** The memory used by messages whose last frame has not arrived. */
   partialBytes = 0;
 
-  constructor({ client, writer, metrics, fail, warn }: ConnectionServices) {
+  constructor({ client, library, writer, metrics, fail, warn }: ConnectionServices) {
     this.client = client;
     this.writer = writer;
     this.metrics = metrics;
     this.fail = fail;
     this.warn = warn;
-    this.transactions = new Transactions(client, metrics);
+    this.transactions = new Transactions(client, metrics, library);
   }
 
   /** A link that blocks again moves to the end of the set, so a busy link cannot starve the others. */

@@ -13,6 +13,7 @@ import { AmqpError, errorOf, recoverable, valueOf } from '../errors.ts';
 import { toAmqp } from '../message/to-amqp.ts';
 import type { Channel, Sender } from './channel.ts';
 import type { Leftovers, Link, LinkHost } from './link.ts';
+import { Releases } from './releases.ts';
 import { defaultSettlement } from './terminus.ts';
 
 interface Encoded {
@@ -31,6 +32,7 @@ export class ConsumerLink implements Link, Sender, ConsumerListener {
   readonly #messageBytes: number;
   /** The deliveries that wait for the socket, the session window or credit. The consumer pauses while there are any. */
   readonly #queue: Encoded[] = [];
+  readonly #releases = new Releases();
   #consumer: Consumer | undefined;
   #deliveryCount = 0;
   #credit = 0;
@@ -104,7 +106,14 @@ export class ConsumerLink implements Link, Sender, ConsumerListener {
   }
 
   settle(delivery: Delivery, settlement: Settlement | undefined, transaction?: Transaction): void {
-    this.#consumer?.settle(delivery, settlement ?? this.#defaultSettlement, transaction);
+    const outcome = settlement ?? this.#defaultSettlement;
+    if (outcome === 'accepted') this.#releases.delete(delivery.id);
+    // A client that has drained the link is returning its prefetch.
+    const isLooping =
+      outcome === 'released' &&
+      !this.#wantsDrain &&
+      this.#releases.add(delivery.id, this.#channel.connection.transactions.rollbacks);
+    this.#consumer?.settle(delivery, isLooping ? 'delayed' : outcome, transaction);
   }
 
   stop(): Promise<void> {

@@ -20,7 +20,7 @@ export function settlementOf(state: Described | undefined): Settlement | undefin
     case descriptors.accepted:
       return 'accepted';
     case descriptors.rejected:
-      return 'rejected';
+      return rejectionOf(state.described(0));
     case descriptors.released:
       return 'released';
     case descriptors.modified: {
@@ -33,4 +33,9 @@ export function settlementOf(state: Described | undefined): Settlement | undefin
     default:
       return undefined;
   }
+}
+
+function rejectionOf(error: Described | undefined): Settlement {
+  const parts = [error?.text(0) ?? '', error?.text(1) ?? ''].filter((part) => part !== '');
+  return parts.length === 0 ? 'rejected' : { error: parts.join(': ') };
 }

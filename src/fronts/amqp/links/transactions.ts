@@ -28,12 +28,20 @@ export class Transactions {
   readonly #client: Client;
   readonly #counts: ProtocolMetrics['transactions'];
   readonly #open = new Map<string, OpenTransaction>();
+  readonly #library: string;
+  #rollbacks = 0;
   #discharging = 0;
   #nextId = 1;
 
-  constructor(client: Client, metrics: ProtocolMetrics) {
+  constructor(client: Client, metrics: ProtocolMetrics, library: string) {
     this.#client = client;
     this.#counts = metrics.transactions;
+    this.#library = library;
+  }
+
+  /** The number of transactions that have been rolled back, including refused commits. */
+  get rollbacks(): number {
+    return this.#rollbacks;
   }
 
   /** Returns the id of a new transaction. */
@@ -62,7 +70,7 @@ export class Transactions {
     return id === undefined ? undefined : this.#open.get(id.toString());
   }
 
-  /** @throws AmqpError `amqp:transaction:rollback` if a commit had no effect, or a fatal error if its outcome is unknown */
+  /** @throws AmqpError if a commit had no effect, or a fatal one if its outcome is unknown */
   async discharge(id: Buffer, action: 'commit' | 'rollBack'): Promise<void> {
     const transaction = this.find(id);
     if (transaction === undefined) throw unknownTransaction();
@@ -84,10 +92,7 @@ export class Transactions {
   async #commit(transaction: OpenTransaction): Promise<void> {
     if (transaction.failure !== undefined) {
       await this.#rollBack(transaction);
-      throw new AmqpError(
-        'amqp:transaction:rollback',
-        `the transaction was rolled back: ${transaction.failure}`,
-      );
+      throw this.#rollbackError(`the transaction was rolled back: ${transaction.failure}`);
     }
     const outcome = await transaction.work.commit();
     if (outcome.kind === 'done') {
@@ -95,11 +100,22 @@ export class Transactions {
       return;
     }
     this.#counts[outcome.kind === 'refused' ? 'rolledBack' : 'unknown'] += 1;
-    throw errorOf(outcome, 'amqp:transaction:rollback');
+    if (outcome.kind === 'unknown') throw errorOf(outcome);
+    this.#rollbacks += 1;
+    throw this.#rollbackError(errorOf(outcome).message);
+  }
+
+  /** Qpid JMS 2.10 reports the standard condition as a commit in doubt, and any other condition as a rollback. */
+  #rollbackError(reason: string): AmqpError {
+    const condition = 'amqp:transaction:rollback';
+    return this.#library === 'QpidJMS'
+      ? new AmqpError('amqp:precondition-failed', `${condition}: ${reason}`)
+      : new AmqpError(condition, reason);
   }
 
   async #rollBack({ work }: OpenTransaction): Promise<void> {
     this.#counts.rolledBack += 1;
+    this.#rollbacks += 1;
     const outcome = await work.rollBack();
     // A rollback must not be rejected. Closing the connection frees the messages that could not be returned.
     if (outcome.kind !== 'done') throw errorOf(outcome, 'amqp:connection:forced');

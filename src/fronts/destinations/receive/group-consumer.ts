@@ -40,10 +40,13 @@ export class GroupConsumer implements Consumer {
       {
         isFull: () => this.#hosted.settlements.isGivingBack || listener.isFull(),
         deliver: (deliveries) => this.#deliver(deliveries),
+        held: () => this.#ledger.held,
+        ackTimeoutMs: context.ackTimeoutMs,
+        onAckTimeout: (leases) => this.#onAckTimeout(leases),
         onPaused: (failure) => {
           if (!isUnavailable(failure.code)) this.#fail(failure);
         },
-        failedText: 'the consumer rolled back, reported a failure or lost its connection',
+        failedText: 'the consumer rolled back, reported a failure, timed out or lost its connection',
         run: context.retry,
         afterFailure: () => 'stop',
         onSettlementsStopped: (failure) => this.#fail(failure),
@@ -122,6 +125,16 @@ export class GroupConsumer implements Consumer {
       }
     if (unused > 0) this.#hosted.feed?.grant({ messages: unused, bytes: 0 });
     this.#ledger.deliver();
+  }
+
+  /** The deliveries stay in the ledger, so that a late acknowledgement or commit reports the lost lease. */
+  #onAckTimeout(leases: readonly Lease[]): void {
+    const { topic, group } = this.#subscription;
+    this.#context.logger.warn(
+      { clientId: this.#context.clientId, topic, group, messages: leases.length },
+      'redelivering messages that a consumer did not acknowledge within consumerGroups.ackTimeout',
+    );
+    for (const lease of leases) this.#hosted.settlements.settle(lease, 'failed');
   }
 
   #fail(failure: Failure): void {

@@ -42,6 +42,12 @@ export class Ledger<Receipt> implements Participant {
     return this.#enlisted.size > 0;
   }
 
+  /** The receipts of the unsettled deliveries, oldest first, followed by those in open transactions. */
+  get held(): Receipt[] {
+    const enlisted = [...this.#enlisted.values()].flatMap((deliveries) => [...deliveries.values()]);
+    return [...this.#unsettled.values(), ...enlisted.map(([receipt]) => receipt)];
+  }
+
   /** Adds a message to the next `deliver`. A compressed message is delivered at once, because it may expand a thousandfold. */
   add(stored: StoredMessage, attempt: number, receipt: Receipt): void {
     const delivery = { message: stored.toMessage(), id: stored.id, bornMs: stored.bornMs, attempt };

@@ -1,5 +1,6 @@
 import { refused, type Failure } from '../../../errors/outcome.ts';
-import { defaultGroupSettings } from '../../../model/groups.ts';
+import { isRejection } from '../../../gateway/api.ts';
+import { defaultGroupSettings, retryDelayMs } from '../../../model/groups.ts';
 import { Account, evictionText } from '../../../net/memory/account.ts';
 import { Admission } from '../../../net/memory/admission.ts';
 import { deliveryMemory, deliveryMemoryLimits } from '../../../net/memory/delivery-memory.ts';
@@ -42,6 +43,8 @@ export class LocalQueue {
   readonly #context: ClientScope;
   readonly #memory = new Account(() => this.#context.fail(refused('OVERLOADED', evictionText)));
   readonly #admission = new Admission(() => this.wake());
+  /** The messages that wait for a retry, and the monotonic time at which each is due. */
+  readonly #delayed = new Map<Entry, number>();
   #waiting: Entry[] = [];
   #isSorted = true;
   #sequence = 0;
@@ -60,14 +63,16 @@ export class LocalQueue {
 
   settle(entry: Entry, settlement: FinalSettlement): void {
     if (this.#isClosed) return;
-    if (settlement === 'failed') entry.attempt += 1;
-    const isDropped = settlement === 'rejected' || entry.attempt > defaultGroupSettings.maxAttempts;
+    if (settlement === 'failed' || settlement === 'delayed') entry.attempt += 1;
+    const isDropped = isRejection(settlement) || entry.attempt > defaultGroupSettings.maxAttempts;
     if (isDropped) this.#context.dropped.undeliverable += 1;
     if (isDropped || settlement === 'accepted' || settlement === 'committed') this.#account(entry, -1);
-    else {
-      this.#waiting.push(entry);
-      this.#isSorted = false;
-    }
+    else if (settlement === 'delayed')
+      this.#delayed.set(
+        entry,
+        performance.now() + retryDelayMs(defaultGroupSettings.retry, entry.attempt - 1),
+      );
+    else this.#requeue(entry);
     this.wake();
   }
 
@@ -80,8 +85,15 @@ export class LocalQueue {
       .catch(this.#context.onInternalError);
   }
 
-  /** Other clients may have freed some of the memory budget. */
   tick(): void {
+    const nowMs = performance.now();
+    for (const [entry, dueMs] of this.#delayed) {
+      if (nowMs < dueMs) continue;
+      this.#delayed.delete(entry);
+      this.#requeue(entry);
+      this.wake();
+    }
+    // Other clients may have freed some of the memory budget.
     if (!this.#isReading && this.#count > 0) this.wake();
   }
 
@@ -90,9 +102,15 @@ export class LocalQueue {
     this.cursor.interrupt?.();
     this.#isClosed = true;
     this.#waiting = [];
+    this.#delayed.clear();
     this.#memory.close();
     this.#admission.close();
     this.#context.tickers.delete(this);
+  }
+
+  #requeue(entry: Entry): void {
+    this.#waiting.push(entry);
+    this.#isSorted = false;
   }
 
   async #dispatch(): Promise<void> {

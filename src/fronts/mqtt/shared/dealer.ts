@@ -7,8 +7,8 @@ export class Dealer {
   readonly #members = new Set<SharedMember>();
   readonly #settlements: Pick<Settlements, 'settle'>;
   readonly #onSettled: () => void;
+  readonly #inFlight = new Set<LeasedMessage>();
   #waiting: LeasedMessage[] = [];
-  #inFlight = 0;
   #hasProgressed = false;
 
   constructor(settlements: Pick<Settlements, 'settle'>, onSettled: () => void) {
@@ -24,7 +24,12 @@ export class Dealer {
 
   /** The number of messages that members have received and not yet acknowledged. */
   get inFlight(): number {
-    return this.#inFlight;
+    return this.#inFlight.size;
+  }
+
+  /** The messages that are in flight or waiting for a member, oldest first. */
+  get held(): LeasedMessage[] {
+    return [...this.#inFlight, ...this.#waiting];
   }
 
   ready(member: SharedMember): void {
@@ -82,9 +87,9 @@ export class Dealer {
 
   #offer(member: SharedMember, leased: LeasedMessage): 'accepted' | 'rejected' | 'full' {
     const offer = { isOpen: true, isRejected: false };
-    this.#inFlight += 1;
+    this.#inFlight.add(leased);
     const isTaken = member.offer(leased.message, (isConsumed) => {
-      this.#inFlight -= 1;
+      this.#inFlight.delete(leased);
       if (isConsumed) this.#settlements.settle(leased, 'accepted');
       else if (offer.isOpen) offer.isRejected = true;
       else this.#settlements.settle(leased, 'released');
@@ -92,7 +97,7 @@ export class Dealer {
     });
     offer.isOpen = false;
     if (isTaken) return offer.isRejected ? 'rejected' : 'accepted';
-    this.#inFlight -= 1;
+    this.#inFlight.delete(leased);
     return 'full';
   }
 }

@@ -4,6 +4,7 @@ import { isRetryable } from '../../../errors/retry-policy.ts';
 import {
   detachedLimits,
   leasedMessages,
+  limits,
   type ConsumerHost,
   type HostedConsumer,
 } from '../../../gateway/api.ts';
@@ -42,8 +43,14 @@ export class Share {
         this.#dealer.add(messages);
         this.#consumer.feed?.grant({ messages: messages.length, bytes: 0 });
       },
+      held: () => this.#dealer.held,
+      ackTimeoutMs: limits.autoRenewMaxMs,
+      onAckTimeout: (leases) => {
+        for (const lease of leases) this.#consumer.settlements.settle(lease, 'failed');
+      },
       onPaused: ({ message }) => host.onWarning(message),
-      failedText: 'the MQTT subscribers may not receive the message, or it exceeds their Maximum Packet Size',
+      failedText:
+        'the MQTT subscribers may not receive the message or did not acknowledge it, or it exceeds their Maximum Packet Size',
       run: (request) => request(detachedLimits(settleMs)),
       // Settlements are retried until the share closes, because the leader would otherwise keep renewing their leases.
       afterFailure: (failure) => {

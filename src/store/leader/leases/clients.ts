@@ -1,10 +1,17 @@
 import { userShare } from '../../../config/quotas.ts';
 import { userOf } from '../../../model/client-key.ts';
 import { Usage } from '../../../model/quotas.ts';
-import { isHosted, leaseLimits } from '../../consumers/lease-limits.ts';
+import { confirmsLeases, isHosted, leaseLimits } from '../../consumers/lease-limits.ts';
 import type { Lease } from '../../consumers/progress.ts';
 
-const { clientAliveMs, hostedAliveMs, autoRenewMaxMs, afterGoodbyeMs, clients: maxClients } = leaseLimits;
+const {
+  clientAliveMs,
+  hostedAliveMs,
+  autoRenewMaxMs,
+  afterGoodbyeMs,
+  confirmedMs,
+  clients: maxClients,
+} = leaseLimits;
 /** How late a report that a client is alive may arrive, because gateways send these reports in batches. */
 const lateReportMs = 5000;
 
@@ -22,18 +29,20 @@ interface Client {
 export class ClientLiveness {
   readonly #clients = new Map<string, Client>();
   readonly #usage = new Usage();
-  /** All clients count as connected until this time. The grace period gives them a chance to contact a new leader. */
-  #graceEndMs: number;
+  /** When a front last confirmed each lease. */
+  readonly #confirmedAtMs = new WeakMap<Lease, number>();
+  /** All clients count as active at this time. The grace period gives them a chance to contact a new leader. */
+  #graceStartMs: number;
   /** The total time by which the leader's clock has jumped forward, and when the latest jump happened. */
   #jumped = { byMs: 0, atMs: 0 };
 
   constructor(nowMs: number) {
-    this.#graceEndMs = nowMs + clientAliveMs;
+    this.#graceStartMs = nowMs;
   }
 
   /** This class cannot use the steady clock, because it compares its times with the replicated times of leases. */
   clockJumped(nowMs: number, byMs: number): void {
-    this.#graceEndMs = nowMs + clientAliveMs;
+    this.#graceStartMs = nowMs;
     this.#jumped = { byMs: this.#jumped.byMs + byMs, atMs: nowMs };
   }
 
@@ -46,6 +55,11 @@ export class ClientLiveness {
   reportedAlive(clientId: string, nowMs: number): void {
     const { untilMs, goodbyeMs } = this.#clients.get(clientId) ?? unknownClient;
     if (untilMs > 0 || nowMs >= goodbyeMs + lateReportMs) this.recordActivity(clientId, nowMs);
+  }
+
+  /** Records that a front holds the lease's message, so that the lease is renewed even if it is doubtful or old (S64). */
+  confirm(lease: Lease, nowMs: number): void {
+    this.#confirmedAtMs.set(lease, nowMs);
   }
 
   gone(clientId: string, nowMs: number): void {
@@ -85,11 +99,16 @@ export class ClientLiveness {
     const isOver = lease.leasedAtMs <= goodbyeMs || (untilMs === 0 && Number.isFinite(goodbyeMs));
     if (isOver) return Math.min(lease.deadlineMs, goodbyeMs + afterGoodbyeMs);
     const renewed = isHosted(lease.clientId)
-      ? Math.max(lease.leasedAtMs + hostedAliveMs, untilMs, this.#graceEndMs - clientAliveMs + hostedAliveMs)
-      : Math.max(lease.deadlineMs, untilMs, this.#graceEndMs);
-    if (lease.doubtful) return Math.min(lease.deadlineMs, renewed);
+      ? Math.max(lease.leasedAtMs + hostedAliveMs, untilMs, this.#graceStartMs + hostedAliveMs)
+      : Math.max(lease.deadlineMs, untilMs, this.#graceStartMs + clientAliveMs);
     const jumpedMs = lease.leasedAtMs < this.#jumped.atMs ? this.#jumped.byMs : 0;
-    return Math.min(renewed, lease.leasedAtMs + autoRenewMaxMs + jumpedMs);
+    const limitMs = lease.doubtful ? lease.deadlineMs : lease.leasedAtMs + autoRenewMaxMs + jumpedMs;
+    return renewed <= limitMs ? renewed : Math.min(renewed, Math.max(limitMs, this.#confirmedUntil(lease)));
+  }
+
+  #confirmedUntil(lease: Lease): number {
+    if (!confirmsLeases(lease.clientId)) return 0;
+    return Math.max(this.#confirmedAtMs.get(lease) ?? 0, this.#graceStartMs) + confirmedMs;
   }
 }
 

@@ -14,7 +14,8 @@ const entriesMax = 1000;
 /**
  * Stops renewing leases that the client may not know about. When a leader, gateway or connection fails, the response to a receive
  * can be lost while the client stays alive. Automatic renewal would then hide the leased messages for hours. The leader records
- * the affected leases in the Raft log, so that later leaders do not renew them either.
+ * the affected leases in the Raft log, so that later leaders do not renew them either. A hosted consumer keeps the leases
+ * that it did receive by confirming them (S64).
  */
 export class DoubtfulLeases {
   readonly #context: SessionContext;

@@ -28,7 +28,7 @@ import { isOrdered } from '../../../model/topics.ts';
  *   stays in the state until it is replaced or acknowledged.
  * - Renewal is not written to the Raft log either. An auto-renewed lease lasts while its client is connected, up to
  *   `autoRenewMaxMs`. If the client may have missed the receive response, the leader commits a command that marks the lease as
- *   doubtful, and stops renewing it.
+ *   doubtful, and stops renewing it. Neither limit applies while a front confirms the lease (S64).
  * - In a FIFO topic, a message is delivered only together with, or after the ack of, every earlier message of its message group.
  * - A message that has used all its attempts is not redelivered. Its dead letter and its ack share one log entry, so it is
  *   neither lost nor left in both places.

@@ -2,6 +2,7 @@ import static jakarta.jms.JMSContext.*;
 
 import jakarta.jms.*;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Acknowledgement modes, redelivery, dead letters and transactions. */
 final class Acknowledgements extends Jms {
@@ -15,6 +16,7 @@ final class Acknowledgements extends Jms {
     cases.add("ack-modes", Acknowledgements::modes);
     cases.add("redelivery", Acknowledgements::redelivery);
     cases.add("dead-letters", Acknowledgements::deadLetters);
+    cases.add("throwing-listener", Acknowledgements::throwingListener);
     cases.add("short-connections", Acknowledgements::shortConnections);
     cases.add("closed-consumer", Acknowledgements::closedConsumer);
     cases.add("commit", Acknowledgements::commit);
@@ -83,6 +85,30 @@ final class Acknowledgements extends Jms {
         equal("the dead letter", body, text(message));
         equal("its typed property", 0, message.getObjectProperty("n"));
       }
+    }
+  }
+
+  /** Qpid JMS releases the message of a listener that throws. The first release is free, and later ones count as attempts. */
+  static void throwingListener(String name) throws Exception {
+    for (int prefetch : List.of(1000, 1, 0)) {
+      send(queue(name), "poison", "a", "b");
+      var counts = new CopyOnWriteArrayList<Integer>();
+      long startMs = System.currentTimeMillis();
+      try (var context = open("jms.prefetchPolicy.all=" + prefetch)) {
+        context.createConsumer(queue(name)).setMessageListener(message -> {
+          if (!text(message).equals("poison")) return;
+          try {
+            counts.add(message.getIntProperty("JMSXDeliveryCount"));
+          } catch (JMSException error) {
+            throw new AssertionError(error);
+          }
+          if (counts.size() < 3) throw new RuntimeException("the listener failed");
+        });
+        await(() -> "three deliveries", WAIT_SECONDS, () -> counts.size() == 3);
+      }
+      equal("the delivery counts with the prefetch " + prefetch, List.of(1, 1, 2), counts);
+      check(System.currentTimeMillis() - startMs >= 1000, "the retry was not delayed");
+      holds(name);
     }
   }
 
@@ -178,7 +204,12 @@ final class Acknowledgements extends Jms {
   static void largeTransaction(String name) throws Exception {
     try (var context = open(SESSION_TRANSACTED)) {
       for (String body : numbered("m", 1025)) context.createProducer().send(queue(name), body);
-      fails("a transaction of 1,025 messages", "TransactionRolledBack", context::commit);
+      try {
+        context.commit();
+        throw new AssertionError("a transaction of 1,025 messages was accepted");
+      } catch (TransactionRolledBackRuntimeException error) {
+        check(error.getMessage().contains("amqp:transaction:rollback"), describe(error));
+      }
       context.createProducer().send(queue(name), "after");
       context.commit();
     }

@@ -1,0 +1,71 @@
+import test from 'ava';
+import { OpenTransaction } from '../../../src/fronts/destinations/transaction.ts';
+import { flotilla } from '../../cli/flotilla.ts';
+import { sharedBroker } from '../broker.ts';
+import { StompClient } from '../stomp/client.ts';
+import { countConfirmed, startFront, startGroups } from './cluster.ts';
+import { codeOf, valueOf, waitMs } from './support.ts';
+
+const broker = sharedBroker({
+  stomp: true,
+  sets: ['consumerGroups.ackTimeout=1s', 'createTopicsOnUse=true'],
+});
+const hourMs = 3_600_000;
+
+test('a front confirms unsettled messages and those in a transaction to a new leader (S64)', async (t) => {
+  const groups = await startGroups(t, 'g0');
+  const app = await startFront(t, groups).front.connect();
+  await app.send('jobs', 'unsettled', 'enlisted', 'accepted');
+  const receiver = await app.open('jobs');
+  const transaction = valueOf(app.client.begin());
+  await receiver.take(2);
+  receiver.settle(1, 'accepted', transaction);
+  await receiver.take(1);
+  receiver.settle(1, 'accepted');
+  groups.world('g0').elect();
+  t.is(await countConfirmed(groups), 2);
+  t.is(codeOf(await transaction.commit()), 'done');
+});
+
+test('by default, a transaction may stay open for a day', async (t) => {
+  const app = await startFront(t, await startGroups(t, 'g0')).front.connect();
+  const commitAfter = async (hours: number): Promise<string> => {
+    const transaction = valueOf(app.client.begin());
+    await app.trySend('out', [`${hours} h`], transaction);
+    for (const ms of [0, hours * hourMs]) OpenTransaction.of(transaction)?.tick(performance.now() + ms);
+    return codeOf(await transaction.commit());
+  };
+  t.deepEqual([await commitAfter(23), await commitAfter(24)], ['done', 'TRANSACTION_INVALID']);
+  t.deepEqual(await app.browse('out'), ['23 h']);
+});
+
+test('consumerGroups.ackTimeout redelivers the message of a connected consumer', async (t) => {
+  t.timeout(2 * waitMs);
+  const { stompAddress } = await broker();
+  const client = await StompClient.connect(t, stompAddress);
+  client.send('SEND', { destination: 'ready' }, 'job');
+  await client.request('SUBSCRIBE', { destination: 'ready', id: 1, ack: 'client-individual' });
+  t.deepEqual(await client.bodies(2), ['job', 'job']);
+});
+
+test('group describe shows which retry delays apply to a queue', async (t) => {
+  const { stompAddress, clientAddress, flotilla: sdk } = await broker();
+  await (await StompClient.connect(t, stompAddress)).request('SEND', { destination: 'described' });
+  const describe = async (): Promise<string> =>
+    (await flotilla(['group', 'describe', 'queue-described', '--namesrv', clientAddress])).stdout;
+  t.regex(await describe(), /retries immediately after a rollback or failure\n.* keeps releasing .* 1s,5s/);
+  await sdk.admin.updateGroup({ name: 'queue-described', retry: { kind: 'list', delaysMs: [2000] } });
+  t.regex(await describe(), /retries after 2s\n/);
+});
+
+for (const address of ['/queue/jobs', '/topic/jobs'])
+  test(`a delayed settlement on ${address} counts an attempt and waits for the default retry delay`, async (t) => {
+    const app = await startFront(t, await startGroups(t, 'g0')).front.connect();
+    const receiver = await app.open(address);
+    await app.send(address, 'a');
+    await receiver.take(1);
+    const startMs = performance.now();
+    receiver.settle(1, 'delayed');
+    t.deepEqual(await receiver.take(1), ['a#2']);
+    t.true(performance.now() - startMs >= 900);
+  });
