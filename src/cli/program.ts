@@ -21,6 +21,7 @@ import { addMqttCommands } from './mqtt/commands.ts';
 import { addNamesrvCommands } from './namesrv/commands.ts';
 import { exitCodeRows } from './shared/exit-codes.ts';
 import { CliCommand, helpStyle } from './shared/command.ts';
+import { resolveDestinations } from './shared/destinations.ts';
 import { writeNow } from './shared/stdout.ts';
 import { readVersion } from '../runtime/version.ts';
 import { addTopicCommands } from './topic/commands.ts';
@@ -38,6 +39,7 @@ export function buildProgram(): CliCommand {
       'after',
       `\nExit codes:\n${exitCodeRows.map(([code, text]) => `  ${String(code).padStart(3)}  ${text}`).join('\n')}\n`,
     )
+    .hook('preAction', (_, command) => resolveDestinations(command))
     .configureHelp(helpStyle)
     // Make Commander throw errors instead of printing them and exiting.
     .exitOverride()

@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
+import { resolveDestination } from '../shared/destinations.ts';
 import { note, print, printList, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { requireUser } from './users.ts';
@@ -43,7 +44,8 @@ export function parseResource(text: string): Omit<RuleKey, 'effect'> {
       'USAGE',
       `${text}: expected topic:NAME, group:NAME or mqtt:NAME, with * at the end for a prefix`,
     );
-  return { resource, ...parsePattern(pattern) };
+  const { match, name } = parsePattern(pattern);
+  return { resource, match, name: resolveDestination(name, resource, match) };
 }
 
 export function parseActions(texts: readonly string[]): readonly Action[] {

@@ -58,12 +58,12 @@ export function decodeEnvelope(bytes: Buffer): Envelope | undefined {
     const timeMs = reader.varint();
     const overflow: [string, string][] = [];
     for (let left = reader.count(2); left > 0; left -= 1) overflow.push([reader.string(), reader.string()]);
-    const amqp = reader.remaining > 0 ? reader.bytes() : noBytes;
+    const amqp = reader.remaining > 0 ? reader.bytes() : undefined;
     return {
       sender,
       deliverAtMs: timeMs === 0 ? undefined : timeMs,
       overflow,
-      amqp: amqp.length === 0 ? undefined : amqp,
+      amqp: amqp?.length === 0 && reader.remaining > 0 ? undefined : amqp,
       sentTo: reader.remaining > 0 ? reader.u32() : 0,
       nonStrings: reader.remaining > 0 ? readNames(reader) : undefined,
     };

@@ -64,6 +64,12 @@ export function virtualEnv(name: string, folder: string, file: string): Pick<Cla
   };
 }
 
+/** A Go program in a folder that has a go.mod. */
+export function goProgram(name: string, folder: string): Pick<ClassicClient, 'build' | 'run'> {
+  const output = `${built}/${name}`;
+  return { build: [{ output, inputs: [folder], script: `go build -C "${folder}" -o "$OUTPUT/tour" .` }], run: [`${output}/tour`] };
+}
+
 const folders = (...own: string[]): string[] => [...own, 'jvm'].map((folder) => `${source}/${folder}`);
 
 // RocketMQ ignores a clustering group's start time while the topic is young, and supports the `unsupported` command.
@@ -89,14 +95,7 @@ export const classicClients: Readonly<Record<string, ClassicClient>> = {
   },
   'classic-go': {
     title: 'rocketmq-client-go 2.1.2',
-    build: [
-      {
-        output: `${built}/classic-go`,
-        inputs: [`${source}/go`],
-        script: `go build -C "${source}/go" -o "$OUTPUT/tour" .`,
-      },
-    ],
-    run: [`${built}/classic-go/tour`],
+    ...goProgram('classic-go', `${source}/go`),
     cases: words(`
       transaction retry delay sync async oneway batch orderly request zlib namespace tag sql broadcast pull
       acl wrong-secret failover`),

@@ -1,6 +1,6 @@
 /** The AMQP and STOMP clients: how to build and run each program, and which cases it implements. */
 import { fileURLToPath } from 'node:url';
-import { jvm, virtualEnv, words, type ClassicClient } from '../classic/catalog.ts';
+import { goProgram, jvm, virtualEnv, words, type ClassicClient } from '../classic/catalog.ts';
 
 export type JmsClient = Omit<ClassicClient, 'flotillaOnly'>;
 
@@ -32,6 +32,16 @@ export const jmsClients: Readonly<Record<string, JmsClient>> = {
       template send-and-receive receive-selected listener listener-shared listener-rollback transaction-manager
       failover-listener failover-template`),
   },
+  camel: {
+    title: 'camel-amqp 4.22.3',
+    ...jvm('jms-camel', [`${source}/camel`, `${source}/../classic/jvm/Cases.java`]),
+    cases: words('queue topic request same-name'),
+  },
+  'go-amqp': {
+    title: 'go-amqp 1.7.0',
+    ...goProgram('jms-go', `${source}/go`),
+    cases: words('queue topic selector redelivery request'),
+  },
   proton: {
     title: 'python-qpid-proton 0.40.0',
     ...python('proton_tour.py'),
@@ -54,8 +64,6 @@ export const artemisFailures: Readonly<Record<string, string>> = {
   'message-group': 'JMSXGroupID on a NORMAL topic was accepted',
   wildcard: 'a wildcard address was accepted',
   'large-transaction': 'a transaction of 1,025 messages was accepted',
-  'durable-no-local': 'noLocal on a durable subscription was accepted',
-  'selector-types': 'expected text, got number',
   'selector-headers': 'expected wanted, got last',
   'aborted-ack': "expected ['m'], got ['next']",
   nack: "expected ['m'], got ['next']",

@@ -301,3 +301,22 @@ test('messages cross between AMQP and MQTT', async (t) => {
   await send(connection, '/topic/mqtt', { correlation_id: 'door/7', body: 'open' });
   t.deepEqual(await command, ['door/7', 'open']);
 });
+
+test('selectors respect the types of AMQP properties, and SQL filters do not', async (t) => {
+  const { amqpAddress, flotilla } = await broker();
+  const connection = open(t, amqpAddress);
+  const filter = rhea.filter.selector('n BETWEEN 5 AND 10');
+  const inboxes = [];
+  for (const address of ['/queue/typed', '/topic/typed']) inboxes.push(await Inbox.open(connection, { source: { address, filter } }));
+  await send(connection, 'typed', ...['7', 7].map((n) => ({ body: typeof n, application_properties: { n } })));
+  for (const inbox of inboxes) t.deepEqual(await inbox.bodies(1), ['number']);
+  await using consumer = flotilla.consumer({ topic: 'typed', group: 'typed-sql', filter: { sql: 'n > 5' } });
+  for await (const { body } of consumer) return void t.is(Buffer.from(body).toString(), 'string');
+});
+
+test('the capability of a terminus separates a queue from the topic with the same name', async (t) => {
+  const connection = open(t, (await broker()).amqpAddress);
+  const inbox = await Inbox.open(connection, { source: { address: 'kinds', capabilities: ['queue'] } });
+  for (const kind of ['topic', 'queue']) await send(connection, `${kind}://kinds`, { body: kind });
+  t.deepEqual(await inbox.bodies(1), ['queue']);
+});

@@ -164,11 +164,12 @@ export class Front {
   readonly destinations: Destinations;
   readonly #gateway: Gateway;
 
-  constructor(t: ExecutionContext, gateway: Gateway, createTopicsOnUse = true) {
+  constructor(t: ExecutionContext, gateway: Gateway, createTopicsOnUse = true, separateQueuesAndTopics = true) {
     this.#gateway = gateway;
     this.destinations = createDestinations(gateway, {
       brokerName: 'a',
       createTopicsOnUse,
+      separateQueuesAndTopics,
       logger: { warn() {}, error() {} },
     });
     t.timeout(2 * waitMs);

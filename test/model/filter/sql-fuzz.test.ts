@@ -17,7 +17,7 @@ test.before((t) => t.log(`seed ${seed}`));
 
 function evaluate(condition: Condition, properties: Readonly<Record<string, string>>): Truth {
   const { names, evaluate: run } = compileSql(condition);
-  return run({ text: (slot) => properties[names[slot] ?? ''] });
+  return run({ type: () => undefined, text: (slot) => properties[names[slot] ?? ''] });
 }
 
 /** The result of the naive interpreter. */

@@ -10,7 +10,7 @@ const shown: Readonly<Record<Truth, string>> = { [FALSE]: 'F', [UNKNOWN]: 'U', [
 function evaluate(expression: string, properties: Readonly<Record<string, string>>): string {
   const { names, evaluate: run } = compileSql(parseSql(expression));
   const known = new Map(Object.entries(properties));
-  return shown[run({ text: (slot) => known.get(names[slot] ?? '') })];
+  return shown[run({ type: () => undefined, text: (slot) => known.get(names[slot] ?? '') })];
 }
 
 function faultOf(expression: string): FilterSyntaxError | undefined {

@@ -83,7 +83,7 @@ final class Topics extends Jms {
     try (var context = open()) {
       var consumer = context.createConsumer(topic(name), "n = 5");
       context.createProducer().setProperty("n", "5").send(topic(name), "text").setProperty("n", 5).send(topic(name), "number");
-      receives(consumer, "text", "number");
+      receives(consumer, "number");
     }
   }
 
@@ -149,9 +149,17 @@ final class Topics extends Jms {
     resume(name, "n = 1");
   }
 
-  static void durableNoLocal(String name) {
+  static void durableNoLocal(String name) throws Exception {
     try (var context = open("jms.clientID=" + name)) {
-      fails("noLocal on a durable subscription", "noLocal", () -> context.createDurableConsumer(topic(name), "s", null, true));
+      context.createDurableConsumer(topic(name), "s", null, true).close();
+      context.createProducer().send(topic(name), "own");
+    }
+    send(topic(name), "other");
+    try (var context = open("jms.clientID=" + name)) {
+      try (var consumer = context.createDurableConsumer(topic(name), "s", null, true)) {
+        receives(consumer, "other");
+      }
+      context.unsubscribe("s");
     }
   }
 
