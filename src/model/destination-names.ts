@@ -42,6 +42,7 @@ function fits(kind: DestinationKind, topic: string): boolean {
   const longest = kind === 'queue' ? deadLetterKey(queueGroup(topic)) : topic;
   return (
     name !== '' &&
+    (kind === 'topic' || splitKey(queueGroup(topic)).name !== '') &&
     name.length <= charsMax[kind] &&
     namespace.length <= charsMax.topic &&
     encodeURIComponent(longest).length <= folderBytesMax

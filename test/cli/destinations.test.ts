@@ -21,7 +21,10 @@ function parsed(line: string): { args: unknown[]; options: object } | undefined 
 test('commands accept a JMS destination in place of its topic or consumer group', (t) => {
   t.like(parsed('topic create queue://a/b'), { args: ['a_x2F_b'] });
   t.like(parsed('produce topic://a.b queue://body'), { args: ['a|b', 'queue://body'] });
-  t.like(parsed('group purge queue://a.b --topic queue://a.b'), { args: ['queue-a|b'], options: { topic: 'a|b' } });
+  t.like(parsed('group purge queue://a.b --topic queue://a.b'), {
+    args: ['queue-a|b'],
+    options: { topic: 'a|b' },
+  });
   t.like(parsed('dlq redrive queue://a --to queue://b'), { args: ['queue-a'], options: { to: 'b' } });
   t.like(parsed('dev --topic queue://a.b --topic c'), { options: { topic: ['a|b', 'c'] } });
   t.throws(() => parsed('group describe topic://a'), { code: 'USAGE' });

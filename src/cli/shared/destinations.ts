@@ -10,7 +10,10 @@ export function resolveDestination(text: string, resource: string, match: Match 
   const kind = (['queue', 'topic'] as const).find((one) => text.startsWith(`${one}://`));
   if (kind === undefined || (resource !== 'topic' && resource !== 'group')) return text;
   if (kind === 'topic' && resource === 'group')
-    throw new FlotillaError('USAGE', `${text} has one consumer group for each subscription; list them with flotilla group ls`);
+    throw new FlotillaError(
+      'USAGE',
+      `${text} has one consumer group for each subscription; list them with flotilla group ls`,
+    );
   const name = text.slice(`${kind}://`.length);
   if (name === '' && match === 'exact') throw new FlotillaError('USAGE', `${text}: expected ${text}NAME`);
   const topic = match === 'exact' ? topicOfDestination(kind, name) : escapePrefix(name);
@@ -20,7 +23,10 @@ export function resolveDestination(text: string, resource: string, match: Match 
 function escapePrefix(prefix: string): string {
   const escaped = escapeName(prefix);
   if (keptPart(escaped) === escaped) return escaped;
-  throw new FlotillaError('USAGE', `the prefix ${prefix} would not match long names, because they are shortened; use a shorter prefix`);
+  throw new FlotillaError(
+    'USAGE',
+    `the prefix ${prefix} would not match long names, because they are shortened; use a shorter prefix`,
+  );
 }
 
 /** Resolves the arguments and options of a command that is about to run. */
@@ -33,7 +39,11 @@ export function resolveDestinations(command: Command): void {
     const key = option.attributeName();
     const value: unknown = command.getOptionValue(key);
     if (command.getOptionValueSource(key) === 'cli')
-      command.setOptionValueWithSource(key, resolveValue(value, option.flags.endsWith('<topic>') ? 'topic' : key), 'cli');
+      command.setOptionValueWithSource(
+        key,
+        resolveValue(value, option.flags.endsWith('<topic>') ? 'topic' : key),
+        'cli',
+      );
   }
 }
 

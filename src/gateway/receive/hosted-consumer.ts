@@ -50,7 +50,7 @@ export class HostedConsumer {
   }
 
   /** Controls the credit. It is undefined before `start`, after `stop`, and after a receive call has thrown. */
-  get feed(): Pick<Feed, 'grant' | 'setCredit' | 'drain'> | undefined {
+  get feed(): Pick<Feed, 'grant' | 'setCredit' | 'setFilter' | 'drain'> | undefined {
     return this.#feed;
   }
 

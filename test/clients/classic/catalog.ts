@@ -67,7 +67,10 @@ export function virtualEnv(name: string, folder: string, file: string): Pick<Cla
 /** A Go program in a folder that has a go.mod. */
 export function goProgram(name: string, folder: string): Pick<ClassicClient, 'build' | 'run'> {
   const output = `${built}/${name}`;
-  return { build: [{ output, inputs: [folder], script: `go build -C "${folder}" -o "$OUTPUT/tour" .` }], run: [`${output}/tour`] };
+  return {
+    build: [{ output, inputs: [folder], script: `go build -C "${folder}" -o "$OUTPUT/tour" .` }],
+    run: [`${output}/tour`],
+  };
 }
 
 const folders = (...own: string[]): string[] => [...own, 'jvm'].map((folder) => `${source}/${folder}`);

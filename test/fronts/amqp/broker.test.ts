@@ -307,11 +307,16 @@ test('selectors respect the types of AMQP properties, and SQL filters do not', a
   const connection = open(t, amqpAddress);
   const filter = rhea.filter.selector('n BETWEEN 5 AND 10');
   const inboxes = [];
-  for (const address of ['/queue/typed', '/topic/typed']) inboxes.push(await Inbox.open(connection, { source: { address, filter } }));
-  await send(connection, 'typed', ...['7', 7].map((n) => ({ body: typeof n, application_properties: { n } })));
+  for (const address of ['/queue/typed', '/topic/typed'])
+    inboxes.push(await Inbox.open(connection, { source: { address, filter } }));
+  await send(
+    connection,
+    'typed',
+    ...['7', 7].map((n) => ({ body: typeof n, application_properties: { n } })),
+  );
   for (const inbox of inboxes) t.deepEqual(await inbox.bodies(1), ['number']);
-  await using consumer = flotilla.consumer({ topic: 'typed', group: 'typed-sql', filter: { sql: 'n > 5' } });
-  for await (const { body } of consumer) return void t.is(Buffer.from(body).toString(), 'string');
+  await using consumer = flotilla.consumer('typed', { group: 'typed-sql', filter: { sql: 'n > 5' } });
+  t.like((await consumer.receive())[0], { body: Buffer.from('string') });
 });
 
 test('the capability of a terminus separates a queue from the topic with the same name', async (t) => {

@@ -23,7 +23,11 @@ test.serial('a queue and a topic with the same name share only the messages with
     await app.open('topic://alerts', named('all', 'durable')),
     await app.open('topic://alerts', { selector: "text <> ''", ...named('some', 'shared') }),
   ];
-  await Promise.all([app.send('queue://alerts', 'queue'), app.send('topic://alerts', 'topic'), app.send('alerts', 'bare')]);
+  await Promise.all([
+    app.send('queue://alerts', 'queue'),
+    app.send('topic://alerts', 'topic'),
+    app.send('alerts', 'bare'),
+  ]);
   await (await new Front(t, gateway, true, false).connect()).send('topic://alerts', 'shared');
   for (const subscriber of subscribers) t.deepEqual(await subscriber.drain(), ['topic', 'bare', 'shared']);
   t.deepEqual(await app.browse('alerts'), ['queue', 'topic', 'bare', 'shared']);
@@ -31,17 +35,27 @@ test.serial('a queue and a topic with the same name share only the messages with
   const queue = await app.open('queue://alerts');
   t.deepEqual(await queue.drain(), ['queue', 'bare', 'shared']);
   queue.settle(3, 'accepted');
-  await within(waitMs, async () => (await flotilla.admin.group('queue-alerts')).queues[0]?.lag === 0, 'the queue is empty');
+  await within(
+    waitMs,
+    async () => (await flotilla.admin.group('queue-alerts')).queues[0]?.lag === 0,
+    'the queue is empty',
+  );
 });
 
-test.serial("a queue consumer finds its message behind more of the topic's messages than a selector searches", async (t) => {
-  const { app } = await setUp(t);
-  for (const [name, selector] of [['busy', ''], ['selected', "text = 'wanted'"]]) {
-    await app.send(`topic://${name}`, ...numbered(10_500));
-    await app.send(`queue://${name}`, 'wanted');
-    t.deepEqual(await (await app.open(`queue://${name}`, { selector })).drain(1), ['wanted']);
-  }
-});
+test.serial(
+  "a queue consumer finds its message behind more of the topic's messages than a selector searches",
+  async (t) => {
+    const { app } = await setUp(t);
+    for (const [name, selector] of [
+      ['busy', ''],
+      ['selected', "text = 'wanted'"],
+    ]) {
+      await app.send(`topic://${name}`, ...numbered(10_500));
+      await app.send(`queue://${name}`, 'wanted');
+      t.deepEqual(await (await app.open(`queue://${name}`, { selector })).drain(1), ['wanted']);
+    }
+  },
+);
 
 test.serial("a subscription's dead letter can be read as a queue", async (t) => {
   const { app, flotilla } = await setUp(t);
@@ -54,21 +68,27 @@ test.serial("a subscription's dead letter can be read as a queue", async (t) => 
   t.deepEqual(await (await app.open(`queue://%DLQ%${found?.group}`)).take(1), ['m']);
 });
 
-test.serial('noLocal omits what any connection with the client id sent, and changing it replaces the subscription', async (t) => {
-  const { app, front } = await setUp(t);
-  const [address, durable] = ['topic://chat/room 1', named('chat', 'durable')];
-  const first = await front.connect('ann');
-  await first.open(address, { noLocal: true, ...durable });
-  await first.send(address, 'own');
-  await first.client.close('released');
-  await app.send(address, 'other');
-  const second = await front.connect('ann');
-  await second.send(address, 'own again');
-  t.like(valueOf(await second.client.findSubscription(durable.subscription)), { destination: { name: 'chat/room 1' }, noLocal: true });
-  const resumed = await second.open(address, { noLocal: true, ...durable });
-  t.deepEqual(await resumed.drain(), ['other']);
-  await resumed.consumer.close('released');
-  const replaced = await second.open(address, durable);
-  await second.send(address, 'new');
-  t.deepEqual(await replaced.drain(), ['new']);
-});
+test.serial(
+  'noLocal omits what any connection with the client id sent, and changing it replaces the subscription',
+  async (t) => {
+    const { app, front } = await setUp(t);
+    const [address, durable] = ['topic://chat/room 1', named('chat', 'durable')];
+    const first = await front.connect('ann');
+    await first.open(address, { noLocal: true, ...durable });
+    await first.send(address, 'own');
+    await first.client.close('released');
+    await app.send(address, 'other');
+    const second = await front.connect('ann');
+    await second.send(address, 'own again');
+    t.like(valueOf(await second.client.findSubscription(durable.subscription)), {
+      destination: { name: 'chat/room 1' },
+      noLocal: true,
+    });
+    const resumed = await second.open(address, { noLocal: true, ...durable });
+    t.deepEqual(await resumed.drain(), ['other']);
+    await resumed.consumer.close('released');
+    const replaced = await second.open(address, durable);
+    await second.send(address, 'new');
+    t.deepEqual(await replaced.drain(), ['new']);
+  },
+);

@@ -71,7 +71,21 @@ test.serial('an invalid message is refused without affecting its neighbors', asy
 
 test.serial('invalid addresses and missing topics are refused', async (t) => {
   const { app, gateway } = await setUp(t);
-  for (const address of ['', 'a.*', 'a.>', 'a/#', 'a\n', 'a::b', 'a,b', 'a?consumer.exclusive=true', '/exchange/a', '$management', 'amqp', '/topic/amqp', 'x'.repeat(1025)]) {
+  for (const address of [
+    '',
+    'a.*',
+    'a.>',
+    'a/#',
+    'a\n',
+    'a::b',
+    'a,b',
+    'a?consumer.exclusive=true',
+    '/exchange/a',
+    '$management',
+    'amqp',
+    '/topic/amqp',
+    'x'.repeat(1025),
+  ]) {
     t.deepEqual(await app.trySend(address, ['m']), ['INVALID_ARGUMENT'], address);
     t.is(codeOf(await app.tryOpen(address)), 'INVALID_ARGUMENT');
   }

@@ -164,7 +164,12 @@ export class Front {
   readonly destinations: Destinations;
   readonly #gateway: Gateway;
 
-  constructor(t: ExecutionContext, gateway: Gateway, createTopicsOnUse = true, separateQueuesAndTopics = true) {
+  constructor(
+    t: ExecutionContext,
+    gateway: Gateway,
+    createTopicsOnUse = true,
+    separateQueuesAndTopics = true,
+  ) {
     this.#gateway = gateway;
     this.destinations = createDestinations(gateway, {
       brokerName: 'a',

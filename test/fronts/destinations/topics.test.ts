@@ -97,7 +97,10 @@ test.serial('a durable subscription keeps its backlog until it is changed or uns
     destination: { kind: 'topic', name: 'a.b' },
     ...options,
   });
-  t.is(codeOf(await second.tryOpen('/topic/a.b', { ...named('other', 'both'), noLocal: true })), 'UNSUPPORTED');
+  t.is(
+    codeOf(await second.tryOpen('/topic/a.b', { ...named('other', 'both'), noLocal: true })),
+    'UNSUPPORTED',
+  );
   t.is(
     codeOf(
       await second.tryOpen('/topic/a.b', { subscription: { ...name, isDurable: true, isShared: true } }),

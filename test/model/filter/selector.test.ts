@@ -98,12 +98,25 @@ test('a comparison of unlike types is false, unless the properties are untyped',
   const values = { s: '7', n: '7', yes: 'true', word: 'true', JMSPriority: '4', DLQ_ATTEMPTS: '2' };
   const nonStrings = ['n', 'yes'];
   for (const expression of [
-    's BETWEEN 5 AND 10', 's NOT BETWEEN 1 AND 2', 's = 7', '8 <> s', '-s < 0', 'n + s = 14', 's = n', "n = '7'",
-    "n LIKE '_'", "n NOT IN ('a')", 'word', 'word = TRUE', "yes = 'true'", "JMSPriority = '4'",
+    's BETWEEN 5 AND 10',
+    's NOT BETWEEN 1 AND 2',
+    's = 7',
+    '8 <> s',
+    '-s < 0',
+    'n + s = 14',
+    's = n',
+    "n = '7'",
+    "n LIKE '_'",
+    "n NOT IN ('a')",
+    'word',
+    'word = TRUE',
+    "yes = 'true'",
+    "JMSPriority = '4'",
   ]) {
     t.true(compileSelector(expression)(values), expression);
     t.true(compileSelector(`NOT (${expression})`)(values, nonStrings), expression);
   }
-  const alike = "s = '7' AND s <> word AND n * 2 > JMSPriority AND yes AND yes <> FALSE AND DLQ_ATTEMPTS > 1 AND (none = 1) IS NULL";
+  const alike =
+    "s = '7' AND s <> word AND n * 2 > JMSPriority AND yes AND yes <> FALSE AND DLQ_ATTEMPTS > 1 AND (none = 1) IS NULL";
   t.true(compileSelector(alike)(values, nonStrings));
 });

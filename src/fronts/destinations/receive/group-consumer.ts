@@ -10,7 +10,7 @@ import type {
 } from '../../../gateway/api.ts';
 import type { ClientContext } from '../context.ts';
 import type { Consumer, ConsumerListener, Delivery, Settlement, Transaction } from '../contracts.ts';
-import { readStored } from '../stored/decode.ts';
+import { readStored, type StoredMessage } from '../stored/decode.ts';
 import { Ledger } from './ledger.ts';
 import type { Selection } from './selection.ts';
 
@@ -109,13 +109,8 @@ export class GroupConsumer implements Consumer {
     let isBlocked = false;
     for (const { record, handle, attempt } of deliveries)
       for (const [index, stored] of readStored(record).entries()) {
-        if (this.#selection.omits(stored)) {
-          this.#hosted.settlements.settle({ handle, index }, 'accepted');
-          this.#hosted.feed?.setFilter(this.#selection.exactFilter);
-          unused += 1;
-        } else if (isBlocked || stored.isExpired(nowMs)) {
+        if (isBlocked || this.#skip(stored, nowMs)) {
           this.#hosted.settlements.settle({ handle, index }, isBlocked ? 'released' : 'accepted');
-          if (!isBlocked) this.#context.dropped.expired += 1;
           unused += 1;
         } else {
           this.#ledger.add(stored, attempt, { handle, index });
@@ -125,6 +120,14 @@ export class GroupConsumer implements Consumer {
       }
     if (unused > 0) this.#hosted.feed?.grant({ messages: unused, bytes: 0 });
     this.#ledger.deliver();
+  }
+
+  /** Returns true if the message is omitted or expired, and must be acknowledged without a delivery. */
+  #skip(stored: StoredMessage, nowMs: number): boolean {
+    if (this.#selection.omits(stored)) this.#hosted.feed?.setFilter(this.#selection.exactFilter);
+    else if (stored.isExpired(nowMs)) this.#context.dropped.expired += 1;
+    else return false;
+    return true;
   }
 
   /** The deliveries stay in the ledger, so that a late acknowledgement or commit reports the lost lease. */
