@@ -10,6 +10,7 @@ import { userCharsMax } from '../../dist/src/model/access.js';
 import { auditPageMax } from '../../dist/src/model/audit.js';
 import { commitLimits } from '../../dist/src/model/commit-limits.js';
 import { deadLetterLimits } from '../../dist/src/model/dead-letters.js';
+import { deviceLimits } from '../../dist/src/model/devices.js';
 import { groupLimits } from '../../dist/src/model/groups.js';
 import { searchLimits } from '../../dist/src/model/message-search.js';
 import { traceLimits } from '../../dist/src/model/message-trace.js';
@@ -94,6 +95,7 @@ export const generalSections = [
           userCharsMax: 'User name',
         },
       ],
+      [deviceLimits, { nameBytes: 'Name of an MQTT device', passwordBytes: 'Password of an MQTT device' }],
       [limits, { clientIdChars: 'Client id', attemptIdChars: 'Receive attempt id' }],
     ],
   },
@@ -105,6 +107,7 @@ export const generalSections = [
         store,
         {
           maxUsers: 'Users',
+          maxDevices: '[MQTT devices](../mqtt-devices.md)',
           maxRulesPerUser: 'Access rules per user',
           maxConfiguredGroups: 'Consumer groups with their own settings',
           maxPendingDelays: 'Pending delayed messages per broker group',

@@ -21,7 +21,7 @@ import { Gateway, type GatewayStats } from '../gateway/gateway.ts';
 import { observeGateway, type QueueDepths } from '../gateway/observe.ts';
 import { ClientPort } from '../fronts/client-port.ts';
 import { channelOptions } from '../net/channel.ts';
-import { dataFormats } from '../model/data-formats.ts';
+import { DeviceAuthenticator } from '../gateway/access/device-authenticator.ts';
 import type { MemberMode } from '../model/members.ts';
 import { GrpcServer } from '../net/grpc-server.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
@@ -37,7 +37,7 @@ import { storageError } from '../runtime/disk-error.ts';
 import { systemDisk } from '../runtime/disk.ts';
 import { openFiles } from '../runtime/open-files.ts';
 import { systemRandom } from '../runtime/random.ts';
-import type { User } from '../store/settings/access-codec.ts';
+import { accountsOf } from './accounts.ts';
 import type { BrokerGroupLeader, LeaderSession } from '../store/leader/session.ts';
 import { openLevelDb } from '../store/checkpoint/state-db.ts';
 import { ExpiryConfirmer } from './expiry-confirmer.ts';
@@ -220,14 +220,15 @@ export class Broker {
     replica.start();
     reconcilers.push(stack.use(followOwnGroup({ config, directory, replica, clock: systemClock })));
     stack.use(reportIdleness(replica, logger, systemClock));
-    const users = (): ReadonlyMap<string, User> | undefined => usersOf(config.group, { replica, directory });
-    const authenticator = security.authenticator(users);
+    const accounts = accountsOf(config.group, replica, directory);
+    const authenticator = security.authenticator(accounts.users);
     const busyClients = new BusyClientTable();
     const mode = (): MemberMode =>
       replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
     const gateway = new Gateway({
       backend: router,
       authenticator,
+      devices: security.secrets && new DeviceAuthenticator(accounts, security.secrets, logger),
       logger,
       audit: auditOutput(config.name, auditLogger),
       refusals,
@@ -258,7 +259,7 @@ export class Broker {
     const hasOthers = (): boolean =>
       directory.view.groups.some((other) => other.name !== config.group && hasLeader(other));
     if (security.secrets !== undefined && replica.membership !== 'none')
-      await usersKnown(() => users() !== undefined || !hasOthers());
+      await usersKnown(() => accounts.users() !== undefined || !hasOthers());
     const tls = security.clientPort;
     const isReady = (): boolean => readiness.failure() === undefined;
     const host = {
@@ -359,23 +360,6 @@ function machine(config: BrokerConfig, security: Security, clock: Clock): Replic
       return new GrpcTransport({ self, addresses: peerAddresses(config), credentials, connections });
     },
   };
-}
-
-/**
- * Returns the user accounts by name. Returns undefined if they are not available yet, because this broker has applied no log
- * entry or because its broker group is new and has not fetched them from the other broker groups.
- */
-function usersOf(
-  group: string,
-  { replica: { store, session, log }, directory }: { replica: Replica; directory: ClusterDirectory },
-): ReadonlyMap<string, User> | undefined {
-  const { access, brokerGroups } = store.state;
-  // This broker group does not sync settings if it is the only one, or if its data format is too old for settings sync.
-  const isAlone = log.identity.format < dataFormats.spread || directory.view.groups.length <= 1;
-  // A broker group adds itself to `brokerGroups` only after it has synced the settings from the other broker groups.
-  const isNew = !isAlone && !brokerGroups.has(group);
-  const isOpen = isNew || session?.settingsSync.isComparing === true;
-  return store.appliedIndex === 0 || (access.users.size === 0 && isOpen) ? undefined : access.users;
 }
 
 /**

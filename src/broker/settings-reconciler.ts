@@ -6,6 +6,12 @@ import type { Clock, Scheduled } from '../runtime/clock.ts';
 import { unversioned } from '../store/settings/version.ts';
 import type { RecordResponse, RecordQuery } from '../store/leader/settings-sync.ts';
 import type { LeaderSession } from '../store/leader/session.ts';
+import { compareDevices } from '../gateway/operations/devices.ts';
+import { formatOf } from '../gateway/view/formats.ts';
+import type { BrokerGroupInfo } from '../model/cluster.ts';
+import { dataFormats } from '../model/data-formats.ts';
+import { deviceBatches } from '../model/devices.ts';
+import type { DeviceComparison } from '../store/leader/devices.ts';
 
 interface SettingsReconcilerDeps {
   readonly clock: Clock;
@@ -23,7 +29,7 @@ const responseMs = 1000;
 const never = new AbortController().signal;
 
 /**
- * Keeps the cluster-wide settings (users, consumer groups and the list of broker groups) in sync across all broker groups. Every
+ * Keeps the cluster-wide settings (users, devices, consumer groups and the list of broker groups) in sync across all broker groups. Every
  * second, each leader fetches the changes that it lacks from the other leaders. A broker group that missed a change therefore
  * catches up, and a new broker group receives all settings.
  */
@@ -59,10 +65,15 @@ export class SettingsReconciler implements Disposable {
 
   async #catchUp(session: LeaderSession): Promise<void> {
     if (session.settingsSync.isOff) return;
+    session.devices.deleteOrphans();
     const { group, backend } = this.#deps;
     const others = backend.view.groups.filter((other) => other.name !== group && catchesUp(other));
     const led = others.filter(hasLeader);
-    const synced = await Promise.all(led.map(({ name }) => this.#takeFrom(name, session)));
+    const synced = await Promise.all(
+      led.map(
+        async (other) => (await this.#takeFrom(other.name, session)) && this.#takeDevices(other, session),
+      ),
+    );
     await Promise.all(others.map(({ name }) => noteGroup(name, session)));
     // Add this broker group to the cluster's list of broker groups only after a successful sync with another broker group. Being
     // listed then proves that this broker group has the shared settings. A cluster with one broker group needs no list entry.
@@ -85,6 +96,27 @@ export class SettingsReconciler implements Disposable {
       const outcome = await backend.call(compareRecords, query, limits);
       if (outcome.kind !== 'done') return false;
       await take(session, outcome.value);
+      part = outcome.value.nextPart;
+    }
+    return true;
+  }
+
+  /** Like `#takeFrom`, for the devices. It applies them in batches, so that a large fleet does not delay other requests. */
+  async #takeDevices(other: BrokerGroupInfo, session: LeaderSession): Promise<boolean> {
+    if (!session.settingsSync.hasPeriods || formatOf(other) < dataFormats.retention) return true;
+    const { backend, clock } = this.#deps;
+    const { devices } = session;
+    for (let part: number | undefined = 0; part !== undefined && session === this.#session;) {
+      const query: Placed<DeviceComparison> = { brokerGroup: other.name, sums: devices.sums, part };
+      const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
+      const outcome = await backend.call(compareDevices, query, limits);
+      if (outcome.kind !== 'done') return false;
+      for (const batch of deviceBatches(outcome.value.records)) {
+        const isStored = await new Promise<boolean>((resolve) =>
+          devices.change(batch, ({ kind }) => resolve(kind === 'done')),
+        );
+        if (!isStored) return false;
+      }
       part = outcome.value.nextPart;
     }
     return true;

@@ -73,6 +73,7 @@ export type {
 } from '../model/clients.ts';
 export type { BrokerSettings, Setting, SettingDifference } from '../model/settings.ts';
 export type { AccessRule, RuleKey, UserInfo } from '../model/access.ts';
+export type { DeviceCounts, DeviceCredentials, DeviceInfo } from '../model/devices.ts';
 export type { AuditOutcome, AuditPage, AuditRecord } from '../model/audit.ts';
 export type { DiskUsage, TopicHolding } from '../model/disk-usage.ts';
 export type { BrokerStatus } from '../model/brokers.ts';

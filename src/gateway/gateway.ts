@@ -3,7 +3,14 @@ import { done, type Checked, type Refusal } from '../errors/outcome.ts';
 import { Refusals } from '../metrics/refusals.ts';
 import { FilterCache } from '../model/filter/filter-cache.ts';
 import type { MemberMode } from '../model/members.ts';
-import { noAuthentication, type Authenticator, type Credentials } from './access/authenticator.ts';
+import {
+  noAuthentication,
+  passwordCredentials,
+  type Authenticator,
+  type Credentials,
+} from './access/authenticator.ts';
+import type { DeviceAuthenticator } from './access/device-authenticator.ts';
+import type { Rights } from './access/rights.ts';
 import { RightsWatcher } from './access/rights-watcher.ts';
 import { AuditLog, type AuditOutput } from './audit/audit-log.ts';
 import type { Origin } from './audit/records.ts';
@@ -23,6 +30,8 @@ export interface GatewayOptions extends ClientLimits {
   readonly backend: ClusterBackend;
   /** Verifies the credentials of clients. @default authentication is disabled */
   readonly authenticator?: Authenticator;
+  /** Verifies the passwords of MQTT devices. @default only users can log in */
+  readonly devices?: DeviceAuthenticator | undefined;
   readonly logger?: GatewayLogger;
   /** @default audit records are stored in the broker groups, but not logged */
   readonly audit?: AuditOutput;
@@ -56,6 +65,7 @@ export class Gateway {
   /** The access key in `auth.adminFile`, or undefined if authentication is disabled. */
   readonly fileAdministrator: string | undefined;
   readonly #authenticator: Authenticator;
+  readonly #devices: DeviceAuthenticator | undefined;
   readonly #logger: GatewayLogger | undefined;
   readonly #state: GatewayState;
 
@@ -65,6 +75,7 @@ export class Gateway {
     this.requiresCredentials = authenticator.requiresCredentials;
     this.fileAdministrator = authenticator.fileAdministrator;
     this.#authenticator = authenticator;
+    this.#devices = options.devices;
     this.#logger = options.logger;
     this.#state = {
       backend,
@@ -89,17 +100,35 @@ export class Gateway {
 
   /** Verifies a client's credentials. A failed login is recorded in the audit log. */
   authenticate(credentials: Credentials | undefined, origin: Origin): Checked<Caller> {
-    const rights = this.#authenticator.authenticate(credentials);
+    return this.#admit(this.#authenticator.authenticate(credentials), credentials?.accessKey ?? '', origin);
+  }
+
+  /** Like `authenticate` with a password, but also accepts a device, which has only MQTT rights. A user is accepted synchronously. */
+  authenticateUserOrDevice(
+    name: string,
+    password: Buffer,
+    origin: Origin,
+  ): Checked<Caller> | Promise<Checked<Caller>> {
+    const user = this.#authenticator.authenticate(
+      passwordCredentials({ accessKey: name, secretKey: password }),
+    );
+    if (user.kind === 'done' || user.code !== 'UNAUTHORIZED' || this.#devices === undefined)
+      return this.#admit(user, name, origin);
+    return this.#devices.authenticate(name, password).then((device) => this.#admit(device, name, origin));
+  }
+
+  #admit(rights: Checked<Rights>, accessKey: string, origin: Origin): Checked<Caller> {
     if (rights.kind === 'done') return done(new Caller(this.#state, rights.value, origin));
-    return rights.code === 'UNAUTHORIZED'
-      ? this.refuseLogin(credentials?.accessKey ?? '', origin, rights)
-      : rights;
+    return rights.code === 'UNAUTHORIZED' ? this.refuseLogin(accessKey, origin, rights) : rights;
   }
 
   /** Records a failed login and returns the refusal. Fronts call this method for credentials that they cannot even parse. */
   refuseLogin(accessKey: string, origin: Origin, refusal: Refusal): Refusal {
     // An access key that belongs to no user is not recorded, because it may be a secret that was entered in the wrong field.
-    const user = this.#authenticator.isUser?.(accessKey) === true ? accessKey : '';
+    const user =
+      this.#authenticator.isUser?.(accessKey) === true
+        ? accessKey
+        : (this.#devices?.identify(accessKey) ?? '');
     this.#state.audit.loginFailed({ user, origin }, refusal);
     return refusal;
   }

@@ -13,7 +13,7 @@ export interface RuleKey {
   readonly match: Match;
   /**
    * A topic or consumer group name (`name` or `namespace%name`), an MQTT topic name, or a prefix of such a name. The empty prefix
-   * matches all names. An MQTT topic name may contain the variables `${clientId}` and `${user}`.
+   * matches all names. An MQTT topic name may contain the variables `${clientId}` and `${user}`, and the wildcards `+` and `#`.
    */
   readonly name: string;
 }
@@ -56,7 +56,32 @@ export function rulesAllow(
 
 function concerns(rule: AccessRule, resource: ResourceKind, name: string): boolean {
   if (rule.resource !== resource) return false;
+  if (hasWildcard(rule)) return wildcardsCover(rule, name);
   return rule.match === 'prefix' ? name.startsWith(rule.name) : name === rule.name;
+}
+
+/** Whether the rule has an MQTT wildcard, which requires data format 7. */
+export function hasWildcard({ resource, name }: RuleKey): boolean {
+  return resource === 'mqtt' && (name.endsWith('#') || name.includes('+'));
+}
+
+/** Whether a rule covers an MQTT topic name, or every name that a topic filter matches. */
+function wildcardsCover({ match, name: pattern }: RuleKey, name: string): boolean {
+  if (name.startsWith('$') && !pattern.startsWith('$')) return false;
+  let at = 0;
+  for (let index = 0; index < pattern.length; index += 1) {
+    const char = pattern[index];
+    if (char === '#') return true;
+    if (char === '+' && name[at] !== '#') at = levelEnd(name, at);
+    else if (char === name[at]) at += 1;
+    else return at === name.length && pattern.startsWith('/#', index);
+  }
+  return match === 'prefix' || at === name.length;
+}
+
+function levelEnd(name: string, from: number): number {
+  const slash = name.indexOf('/', from);
+  return slash < 0 ? name.length : slash;
 }
 
 /** Formats the names that a rule covers. A trailing `*` marks a prefix. */

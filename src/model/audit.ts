@@ -17,6 +17,8 @@ export const auditActions = [
   'user.delete',
   'acl.set',
   'acl.delete',
+  'device.import',
+  'device.delete',
   'cluster.add-member',
   'cluster.promote-member',
   'cluster.remove-member',

@@ -52,6 +52,7 @@ export interface StoreLimits {
   readonly maxConfiguredGroups: number;
   /** @default 10,000 */
   readonly maxUsers: number;
+  readonly maxDevices: number;
   /** The maximum number of access rules per user. @default 1,000 */
   readonly maxRulesPerUser: number;
   /**
@@ -89,6 +90,7 @@ export const defaultLimits: StoreLimits = {
   quotas: defaultQuotas,
   maxConfiguredGroups: 100_000,
   maxUsers: 10_000,
+  maxDevices: 250_000,
   maxRulesPerUser: 1000,
   avoid: defaultAvoidTable,
 };

@@ -6,7 +6,7 @@ import { packRecord } from '../model/message/pack/layout.ts';
 import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { AccessTable } from './settings/access.ts';
-import type { AccessChange } from './settings/access-codec.ts';
+import { DeviceTable } from './settings/device-table.ts';
 import { applyOffsetsCommand } from './topics/apply-offsets-command.ts';
 import { applyRetentionCommand } from './topics/apply-retention-command.ts';
 import { applyTopicCommand } from './topics/apply-topic-command.ts';
@@ -49,6 +49,7 @@ export class ReplicatedState {
   readonly topics = new TopicTable();
   readonly owners = new OwnerTable(this.topics);
   readonly access = new AccessTable();
+  readonly devices = new DeviceTable(this.access);
   readonly groups = new GroupTable();
   readonly brokerGroups = new BrokerGroupTable();
   readonly locks = new QueueLocks();
@@ -280,7 +281,9 @@ export class ReplicatedState {
   }
 
   #applySettings(command: SettingsCommand): void {
-    if (command.kind === 'changeAccess') this.#changeAccess(command.change);
+    if (command.kind === 'changeAccess')
+      for (const user of this.access.apply(command.change)) this.dirtyUsers.add(user);
+    else if (command.kind === 'changeDevices') this.devices.merge(command.records);
     else if (command.kind === 'changeGroup') this.#changeGroup(command.change);
     else for (const name of this.brokerGroups.apply(command.record)) this.dirtyBrokerGroups.add(name);
   }
@@ -360,10 +363,6 @@ export class ReplicatedState {
     if (command.kind === 'reopen') progress.applyReopen(command, (this.generation += 1));
     else progress.applyOffset(command);
     this.dirtyProgress.add(progress);
-  }
-
-  #changeAccess(change: AccessChange): void {
-    for (const user of this.access.apply(change)) this.dirtyUsers.add(user);
   }
 
   #changeGroup(change: GroupChange): void {

@@ -26,7 +26,7 @@ function addUserCommands(program: CliCommand): void {
     .runs(async () => (await import('./users.ts')).evictUser);
   withCluster(user.command('delete <name>'))
     .description(
-      'delete a user with their ACL rules and MQTT sessions, and close their connections (modifies state)',
+      'delete a user with their ACL rules, devices and MQTT sessions, and close their connections (modifies state)',
     )
     .option('--yes', 'do not ask for confirmation', false)
     .examples(
@@ -43,7 +43,7 @@ function addRuleCommands(program: CliCommand): void {
     .examples('flotilla acl ls --credentials admin.key', 'flotilla acl ls alice --credentials admin.key')
     .runs(async () => (await import('./rules.ts')).listRules);
   const what =
-    'pub, sub or admin on topic:NAME or group:NAME, or pub or sub on mqtt:NAME; NAME* matches all names that start with NAME';
+    'pub, sub or admin on topic:NAME or group:NAME, or pub or sub on mqtt:NAME; NAME* matches all names that start with NAME, and mqtt:NAME may contain + and #';
   for (const [effect, description] of [
     ['allow', `allow ${what} (modifies state)`],
     ['deny', `deny ${what}; deny rules override allow rules (modifies state)`],
@@ -65,7 +65,35 @@ function addRuleCommands(program: CliCommand): void {
     .runs(async () => (await import('./rules.ts')).revoke);
 }
 
+function addDeviceCommands(program: CliCommand): void {
+  const device = program
+    .command('device')
+    .description('manage the passwords of MQTT devices (administrators only)');
+  withOutput(withCluster(device.command('ls [user]')))
+    .description('list the devices of one user or of all users (read-only)')
+    .examples('flotilla device ls --credentials admin.key', 'flotilla device ls fleet -o json')
+    .runs(async () => (await import('./devices.ts')).list);
+  withCluster(device.command('import <user> <file>'))
+    .description(
+      "add or replace devices that share a user's mqtt rules, from a Mosquitto password file, NAME:PASSWORD lines or CSV; - reads standard input (modifies state)",
+    )
+    .option('--dry-run', 'count the changes without making them', false)
+    .option('--prune', "also delete the user's devices that the file does not list", false)
+    .option('--yes', 'do not ask for confirmation', false)
+    .examples(
+      'flotilla device import fleet /etc/mosquitto/passwd --credentials admin.key',
+      'flotilla device import fleet devices.csv --prune --dry-run',
+    )
+    .runs(async () => (await import('./devices.ts')).importFile);
+  withCluster(device.command('delete <user> <names...>'))
+    .description('delete devices with their MQTT sessions, and close their connections (modifies state)')
+    .option('--yes', 'do not ask for confirmation', false)
+    .examples('flotilla device delete fleet sensor-7', 'flotilla device delete fleet sensor-7 sensor-8 --yes')
+    .runs(async () => (await import('./devices.ts')).remove);
+}
+
 export function addAccessCommands(program: CliCommand): void {
   addUserCommands(program);
   addRuleCommands(program);
+  addDeviceCommands(program);
 }

@@ -148,7 +148,7 @@ export async function evictUser(name: string, options: ClusterOptions): Promise<
 
 export async function deleteUser(name: string, options: ClusterOptions & { yes: boolean }): Promise<void> {
   const { rules } = await requireUser(name, options);
-  note(`deleting user "${name}" with ${several(rules.length, 'rule')} and any MQTT sessions`);
+  note(`deleting user "${name}" with ${several(rules.length, 'rule')} and any devices and MQTT sessions`);
   if (!options.yes) await confirm('delete the user', name);
   await withAdmin(options, (admin) => admin.deleteUser(name));
   print(name);

@@ -156,7 +156,7 @@ export async function pruneUsers(
   return users
     .filter(({ name }) => !kept.has(name))
     .map(({ name, rules }) => {
-      const loss = `deletes ${several(rules.length, 'rule')} and any MQTT sessions`;
+      const loss = `deletes ${several(rules.length, 'rule')} and any devices and MQTT sessions`;
       return { kind: 'user', name, action: 'delete', changes: [], loss, run: () => admin.deleteUser(name) };
     });
 }

@@ -286,9 +286,9 @@ export class AdminClient implements Disposable {
   async accounts(): Promise<Accounts> {
     const { users, fileAdministrator } = await this.call('ListUsers', {});
     return {
-      users: users.map(({ rules, mqttRules, ...user }) => ({
+      users: users.map(({ rules, mqttRules, wildcardRules, ...user }) => ({
         ...user,
-        rules: [...rules, ...mqttRules].map(ruleFrom),
+        rules: [...rules, ...mqttRules, ...wildcardRules].map(ruleFrom),
       })),
       fileAdministrator,
     };

@@ -38,6 +38,7 @@ import type { InTopic, FindMessages, ListDelayed } from './types/messages.ts';
 import type { NewTopic, SpreadTopic } from './types/topics.ts';
 import type { UserChange } from './types/users.ts';
 import { durationMs } from './retry-list.ts';
+import type { DeviceCredentials } from '../../model/devices.ts';
 
 /** Validation rules for the arguments of `flotilla.admin`. The cluster, not the client, checks each setting's allowed range. */
 
@@ -215,11 +216,14 @@ export const newMember = shape({
   address: expected('the peer address as host:port', (value) => typeof value === 'string' && value !== ''),
 });
 
+/** Unlike `text`, this rule does not include the value in the error message. */
+const secret = optional((value) => (typeof value === 'string' ? undefined : ': expected a string'));
+export const devices = listOf(
+  shape<DeviceCredentials>({ name: named('a device'), password: secret, passwordHash: secret }),
+);
 export const userChange = options<UserChange>('users.set', {
   name: named('a user'),
-  // The `text` rule is not used here, because it would include the secret key in the error message.
-  secretKey: (value) =>
-    value === undefined || typeof value === 'string' ? undefined : ': expected a string',
+  secretKey: secret,
   administrator: optional(flag),
   enabled: optional(flag),
 });

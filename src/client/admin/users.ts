@@ -1,8 +1,9 @@
 import type { UserInfo } from '../../model/access.ts';
-import { expect, named } from '../arguments/expect.ts';
+import { expect, listOf, named } from '../arguments/expect.ts';
 import type { AdminClient, CallAdmin } from './admin-client.ts';
 import type { UserChange, Users } from './types/users.ts';
 import * as rules from './arguments.ts';
+import { deleteDevices, importDevices, listDevices } from './devices.ts';
 
 /** Implements `admin.users`. */
 export function usersOf(call: CallAdmin): Users {
@@ -29,6 +30,20 @@ export function usersOf(call: CallAdmin): Users {
       expect('user', user, named('a user'));
       expect('rule', rule, rules.ruleKey);
       await call(options, (client) => client.deleteRule(user, rule));
+    },
+    importDevices: async (user, devices, options) => {
+      expect('user', user, named('a user'));
+      expect('devices', devices, rules.devices);
+      return call(options, (client) => importDevices(client, { user, devices }));
+    },
+    listDevices: async (user, options) => {
+      expect('user', user, named('a user'));
+      return call(options, (client) => listDevices(client, user));
+    },
+    deleteDevices: async (user, names, options) => {
+      expect('user', user, named('a user'));
+      expect('names', names, listOf(named('a device')));
+      return call(options, (client) => deleteDevices(client, user, names));
     },
   };
 }

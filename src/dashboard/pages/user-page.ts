@@ -129,7 +129,7 @@ export function confirmationPage(
     delete: {
       title: `Delete ${name}`,
       line: command`flotilla user delete ${name}`,
-      effect: `This permanently deletes the user and its ${several(rules.length, 'rule')}, deletes its MQTT sessions, and closes its connections.`,
+      effect: `This permanently deletes the user and its ${several(rules.length, 'rule')}, deletes its devices and MQTT sessions, and closes its connections.`,
       controls: markup`<label>Type the user name to confirm <input name="name" required autocomplete="off" spellcheck="false"></label> <button class="danger">Delete permanently</button>`,
     },
     newSecret: {

@@ -1,11 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import type { MqttSettings } from '../../config/mqtt-config.ts';
 import type { Sabotage } from '../../config/types.ts';
-import type { Gateway, GatewayLogger } from '../../gateway/api.ts';
+import type { Checked } from '../../errors/outcome.ts';
+import type { Caller, Gateway, GatewayLogger } from '../../gateway/api.ts';
 import type { MqttMetrics } from '../../metrics/mqtt.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
 import type { ListenOptions } from '../transport/listen.ts';
 import { throttledWarnings } from '../transport/warnings.ts';
+import { authenticating } from './connection/authenticate.ts';
 import { Connection } from './connection/connection.ts';
 import type { FrontContext } from './connection/context.ts';
 import { watchDrain } from '../drain.ts';
@@ -52,8 +54,8 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
   const context = withSabotage(createContext(gateway, options, shares, stopped.signal), options.sabotage);
   let holder: ConnectionHolder | undefined;
 
-  function onConnect(link: Link, connect: Connect): LinkListener {
-    const login = logIn(context, link, connect);
+  function onConnect(link: Link, connect: Connect, caller: Checked<Caller>): LinkListener {
+    const login = logIn(context, caller, connect);
     if ('code' in login) {
       context.metrics.refused.connect += 1;
       queueMicrotask(() => link.close(login));
@@ -64,7 +66,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
     return new Connection({ context, holder, link, connect, login });
   }
 
-  const port = await listenMqtt(options.listen, onConnect);
+  const port = await listenMqtt(options.listen, authenticating(gateway, onConnect));
   const drain = watchDrain(() => holder?.connections);
   return {
     address: port.address,

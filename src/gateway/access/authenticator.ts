@@ -139,4 +139,7 @@ const wrongSignature = refused(
   'UNAUTHORIZED',
   'the signature does not match: the access key is unknown or disabled, or the secret key is wrong',
 );
-const wrongPassword = refused('UNAUTHORIZED', 'the user is unknown or disabled, or the password is wrong');
+export const wrongPassword = refused(
+  'UNAUTHORIZED',
+  'the user is unknown or disabled, or the password is wrong',
+);

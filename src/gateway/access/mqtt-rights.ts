@@ -2,6 +2,7 @@ import { rulesAllow, type AccessRule, type Action } from '../../model/access.ts'
 import { parseShared } from '../../model/mqtt/names.ts';
 import { expandRule } from '../../model/mqtt/rule-names.ts';
 import type { Rights } from './rights.ts';
+import { sessionOwner } from '../../model/devices.ts';
 
 const noRules: readonly AccessRule[] = [];
 /** Every user with an MQTT allow rule also has this one, because a Mosquitto bridge cannot connect without it (S59). */
@@ -26,9 +27,9 @@ export class MqttRights {
     this.#clientId = clientId;
   }
 
-  /** The user's access key, or '' if authentication is disabled. */
+  /** The user's access key, `USER/DEVICE` for a device, or '' if authentication is disabled. */
   get user(): string {
-    return this.#rights.user;
+    return sessionOwner(this.#rights.user, this.#rights.device);
   }
 
   mayPublish(name: string): boolean {
@@ -40,8 +41,6 @@ export class MqttRights {
    * a deny rule, so the front must call `mayReceive` for each delivery.
    */
   maySubscribe(filter: string): boolean {
-    // Rule names never contain wildcards. A rule therefore matches the filter's text only if it covers the part before the first
-    // wildcard.
     return this.#may('sub', parseShared(filter)?.filter ?? filter);
   }
 
@@ -51,9 +50,9 @@ export class MqttRights {
 
   #may(action: Action, name: string): boolean {
     if (this.#rights.administrator) return true;
-    const { rules = noRules, user } = this.#rights;
+    const { rules = noRules, user, device } = this.#rights;
     if (rules !== this.#source) {
-      const values = { clientId: this.#clientId, user };
+      const values = { clientId: this.#clientId, user: device ?? user };
       this.#source = rules;
       const mqttRules = rules.filter(({ resource }) => resource === 'mqtt');
       if (mqttRules.some(({ effect }) => effect === 'allow')) mqttRules.push(bridgeStateRule);

@@ -1,5 +1,6 @@
 import { refused, type Refusal } from '../../errors/outcome.ts';
 import { actions, rulesAllow, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
+import { nameLimits } from '../../model/mqtt/names.ts';
 
 /**
  * The access rights of an authenticated client. They reflect the user's current rules, so a change takes effect even on streams
@@ -8,6 +9,8 @@ import { actions, rulesAllow, type AccessRule, type Action, type ResourceKind } 
 export interface Rights {
   /** The user's access key, or '' if authentication is disabled. */
   readonly user: string;
+  /** The name of the user's device that has logged in. @default the user itself has logged in */
+  readonly device?: string;
   /** Whether the caller may manage users, membership and leadership. */
   readonly administrator: boolean;
   /** The user's current rules, or undefined if the login is revoked or its user is not a stored user. Any change of the user replaces the array. */
@@ -58,8 +61,8 @@ export function authorizeMessaging(rights: Rights): Refusal | undefined {
 function allowsMessaging(rules: readonly AccessRule[]): boolean {
   return rules.some(({ effect, resource, match, name }) => {
     if (effect === 'deny' || resource === 'group') return false;
-    // No name contains NUL, so a deny rule matches this example only if it covers the whole prefix.
-    const example = match === 'prefix' ? `${name}\0` : name;
+    // No name contains NUL or has this many levels, so a deny rule matches this example only if it covers the whole prefix.
+    const example = match === 'prefix' ? name + '\0/'.repeat(nameLimits.levels) : name;
     return rulesAllow(rules, 'pub', resource, example) || rulesAllow(rules, 'sub', resource, example);
   });
 }
@@ -82,11 +85,13 @@ export function authorize(
 }
 
 /** Returns a refusal if the caller's login is revoked. */
-export function revocationOf({ user, isRevoked }: Rights): Refusal | undefined {
+export function revocationOf({ user, device, isRevoked }: Rights): Refusal | undefined {
   if (isRevoked !== true) return undefined;
+  const other =
+    device === undefined ? 'its secret key was revoked' : `its device ${device} was deleted or replaced`;
   return refused(
     'UNAUTHORIZED',
-    `user ${user} was deleted or disabled, or its secret key was revoked; connect again with valid credentials`,
+    `user ${user} was deleted or disabled, or ${other}; connect again with valid credentials`,
   );
 }
 

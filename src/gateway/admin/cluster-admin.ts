@@ -1,5 +1,5 @@
 import { done, mapDone, refused, unknown, type Outcome } from '../../errors/outcome.ts';
-import { secretFault, type UserInfo } from '../../model/access.ts';
+import { hasWildcard, secretFault, type UserInfo } from '../../model/access.ts';
 import type { AuditPage, AuditQuery } from '../../model/audit.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -22,6 +22,10 @@ import { changeMode } from './mode-changes.ts';
 import type { Parts } from './parts.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { everyGroupHas, knownGroup } from './wanted-groups.ts';
+import type { DeviceCounts, DevicePage } from '../../model/devices.ts';
+import type { DeviceListing, DeviceNames } from '../../store/leader/devices.ts';
+import { listDevices } from '../operations/devices.ts';
+import { deleteDevices, importDevices, type DeviceImport } from './devices.ts';
 
 type SetUser = Extract<AccessChange, { readonly kind: 'setUser' }>;
 
@@ -39,7 +43,14 @@ const authDisabled = refused(
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
 export interface ClusterQueries extends Pick<
   ClusterAdmin,
-  'listUsers' | 'compareSecrets' | 'auditRecords' | 'remains' | 'diagnostics' | 'brokerStatus' | 'replicaOf'
+  | 'listUsers'
+  | 'listDevices'
+  | 'compareSecrets'
+  | 'auditRecords'
+  | 'remains'
+  | 'diagnostics'
+  | 'brokerStatus'
+  | 'replicaOf'
 > {
   membersOf(group: string): Outcome<Pick<MemberService, 'members'>>;
 }
@@ -122,7 +133,24 @@ export class ClusterAdmin {
     // Sessions under the file administrator's name are not the stored user's, because that user could never log in.
     return outcome.kind !== 'done' || user === fileAdministrator
       ? outcome
-      : deleteSessionsOf(backend, user, limits);
+      : deleteSessionsOf(backend, { user }, limits);
+  }
+
+  async listDevices(request: DeviceListing, limits: CallLimits): Promise<Outcome<DevicePage>> {
+    const { backend, local } = this.#state;
+    return local.secrets === undefined ? authDisabled : backend.call(listDevices, request, limits);
+  }
+
+  async importDevices(request: DeviceImport, limits: CallLimits): Promise<Outcome<DeviceCounts>> {
+    const { backend, local } = this.#state;
+    return local.secrets === undefined
+      ? authDisabled
+      : importDevices(backend, local.secrets, request, limits);
+  }
+
+  async deleteDevices(request: DeviceNames, limits: CallLimits): Promise<Outcome<number>> {
+    const { backend, local } = this.#state;
+    return local.secrets === undefined ? authDisabled : deleteDevices(backend, request, limits);
   }
 
   /**
@@ -138,11 +166,22 @@ export class ClusterAdmin {
   async changeAccess(change: AccessChange, limits: CallLimits): Promise<Outcome<unknown>> {
     const { backend, local } = this.#state;
     if (local.secrets === undefined) return authDisabled;
-    // Every broker group stores every user, so all of them must be able to decode the rule.
-    const ready = changesMqttRule(change)
-      ? await onceReady(() => everyGroupHas(dataFormats.sessions, backend.view), limits)
-      : done(null);
+    const ready = changesMqttRule(change) ? await this.#supportsRules(change, limits) : done(null);
     return ready.kind === 'done' ? backend.call(changeAccess, change, limits) : ready;
+  }
+
+  /** Every broker group receives all `mqtt` rules of the changed user, so it must be able to decode and enforce them. */
+  async #supportsRules(change: AccessChange, limits: CallLimits): Promise<Outcome<null>> {
+    const { backend } = this.#state;
+    if (everyGroupHas(dataFormats.retention, backend.view).kind === 'done') return done(null);
+    const users = await this.listUsers(limits);
+    if (users.kind !== 'done') return users;
+    const rules = users.value.find(({ name }) => name === change.user)?.rules ?? [];
+    const format =
+      rules.some(hasWildcard) || ('rule' in change && hasWildcard(change.rule))
+        ? dataFormats.retention
+        : dataFormats.sessions;
+    return onceReady(() => everyGroupHas(format, backend.view), limits);
   }
 
   auditRecords(

@@ -5,11 +5,12 @@ import type { CallLimits } from '../call-limits.ts';
 import { hasLeader } from '../forward/every-group.ts';
 import { deleteUserSessions } from '../operations/access.ts';
 import { formatOf } from '../view/formats.ts';
+import type { SessionOwners } from '../../model/devices.ts';
 
-/** Deletes a deleted user's MQTT sessions. A broker group without a leader or data format 7 keeps them until they expire. */
+/** Deletes the MQTT sessions of a deleted user or of deleted devices. A broker group without a leader or data format 7 keeps them until they expire. */
 export async function deleteSessionsOf(
   backend: ClusterBackend,
-  user: string,
+  owners: SessionOwners,
   limits: CallLimits,
 ): Promise<Outcome<null>> {
   const groups = backend.view.groups.filter(
@@ -17,11 +18,11 @@ export async function deleteSessionsOf(
   );
   for (const { name: brokerGroup } of groups) {
     let round: Outcome<number>;
-    do round = await backend.call(deleteUserSessions, { brokerGroup, user }, limits);
+    do round = await backend.call(deleteUserSessions, { brokerGroup, ...owners }, limits);
     while (round.kind === 'done' && round.value > 0);
     if (round.kind !== 'done')
       return unknown(
-        `user ${user} is deleted, but some of its MQTT sessions may remain (${round.message}); see flotilla session ls`,
+        `the credentials are deleted, but some MQTT sessions of user ${owners.user} may remain (${round.message}); see flotilla session ls`,
       );
   }
   return done(null);

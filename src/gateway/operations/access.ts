@@ -8,8 +8,19 @@ import {
 } from '../../store/settings/access-codec.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { AccessSnapshot } from '../../store/api.ts';
-import { asLogged, leaderGroup, listOf, optional, optionalTail, struct, text, varint } from './codecs.ts';
+import {
+  asLogged,
+  leaderGroup,
+  listOf,
+  optional,
+  optionalTail,
+  struct,
+  text,
+  texts,
+  varint,
+} from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
+import type { SessionOwners } from '../../model/devices.ts';
 
 const accessChange = asLogged(writeAccessChange, readAccessChange);
 
@@ -44,13 +55,13 @@ export const readAccess: Operation<string, AccessSnapshot> = {
 };
 
 /** Deletes some of a user's MQTT sessions, and returns their number. The caller repeats the request until it returns 0. */
-export const deleteUserSessions: Operation<Placed<{ readonly user: string }>, number> = {
+export const deleteUserSessions: Operation<Placed<SessionOwners>, number> = {
   name: 'deleteUserSessions',
   code: 187,
   since: dataFormats.retention,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
-  request: struct({ brokerGroup: leaderGroup, user: text }),
+  request: struct({ brokerGroup: leaderGroup, user: text, devices: optionalTail(texts, undefined) }),
   result: varint,
-  run: ({ sessions }, { user }, reply) => sessions.deleteOfUser(user, reply),
+  run: ({ sessions }, owners, reply) => sessions.deleteOfUser(owners, reply),
 };

@@ -1,6 +1,7 @@
 import * as classicClients from './classic-clients.ts';
 import * as classicQueues from './classic-queues.ts';
 import * as access from './access.ts';
+import * as devices from './devices.ts';
 import * as audit from './audit.ts';
 import * as settingsSync from './settings-sync.ts';
 import * as commit from './commit.ts';
@@ -36,6 +37,7 @@ const subjects = [
   deadLetters,
   messages,
   access,
+  devices,
   audit,
   settingsSync,
   read,

@@ -1,4 +1,4 @@
-import type { RuleKey } from '../access.ts';
+import { namePattern, type RuleKey } from '../access.ts';
 import { nameLimits } from './names.ts';
 
 /** The values of the variables in the name of an `mqtt` access rule. */
@@ -16,8 +16,10 @@ export function ruleNameProblem({ match, name }: RuleName): string | undefined {
   if (name === '' && match === 'exact') return 'name must be an MQTT topic name, or a prefix of one';
   if (Buffer.byteLength(name) > nameLimits.bytes) return `name must have at most ${nameLimits.bytes} bytes`;
   if (/\p{Cc}/u.test(name)) return 'name must not contain control characters';
-  if (/[+#*]/.test(name))
-    return 'name must not contain MQTT wildcards or an inner "*"; end it with "*" to match a prefix, as in site/7/*';
+  if (name.includes('*'))
+    return 'name must not contain an inner "*"; use "+" for one level, as in site/+/temp';
+  if (/[^/][+#]|\+[^/]|#./s.test(namePattern({ match, name })))
+    return 'name must use "+" only as a whole level, and "#" only as the last level, as in site/+/temp/#';
   // `%c` and `%u` are Mosquitto's variables. As literal text, a mistaken variable would make a deny rule ineffective.
   if (/\$\{|(^|\/)(%[cu]|\$(clientId|user))(\/|$)/i.test(name.replaceAll(variable, '')))
     return 'name may use only the variables ${clientId} and ${user}';

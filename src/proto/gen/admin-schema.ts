@@ -53,6 +53,9 @@ export const adminMethods = {
   EvictUser: ['EvictUserRequest', 'EvictUserResponse'],
   SetRule: ['SetRuleRequest', 'SetRuleResponse'],
   DeleteRule: ['DeleteRuleRequest', 'DeleteRuleResponse'],
+  ImportDevices: ['ImportDevicesRequest', 'ImportDevicesResponse'],
+  ListDevices: ['ListDevicesRequest', 'ListDevicesResponse'],
+  DeleteDevices: ['DeleteDevicesRequest', 'DeleteDevicesResponse'],
   ListAuditRecords: ['ListAuditRecordsRequest', 'ListAuditRecordsResponse'],
   ListSessions: ['ListSessionsRequest', 'ListSessionsResponse'],
   DescribeSession: ['MqttName', 'DescribeSessionResponse'],
@@ -75,6 +78,7 @@ export const adminMessages = {
     { name: 'enabled', number: 3, type: 'bool', label: 'single' },
     { name: 'rules', number: 4, type: 'AccessRule', label: 'repeated' },
     { name: 'mqttRules', number: 5, type: 'AccessRule', label: 'repeated' },
+    { name: 'wildcardRules', number: 6, type: 'AccessRule', label: 'repeated' },
   ],
   ListUsersRequest: [],
   ListUsersResponse: [
@@ -116,6 +120,40 @@ export const adminMessages = {
     { name: 'rule', number: 2, type: 'AccessRule', label: 'single' },
   ],
   DeleteRuleResponse: [],
+  Device: [
+    { name: 'name', number: 1, type: 'string', label: 'single' },
+    { name: 'user', number: 2, type: 'string', label: 'single' },
+  ],
+  DeviceCredentials: [
+    { name: 'name', number: 1, type: 'string', label: 'single' },
+    { name: 'password', number: 2, type: 'string', label: 'single' },
+    { name: 'passwordHash', number: 3, type: 'string', label: 'single' },
+  ],
+  ImportDevicesRequest: [
+    { name: 'user', number: 1, type: 'string', label: 'single' },
+    { name: 'devices', number: 2, type: 'DeviceCredentials', label: 'repeated' },
+    { name: 'dryRun', number: 3, type: 'bool', label: 'single' },
+  ],
+  ImportDevicesResponse: [
+    { name: 'added', number: 1, type: 'uint32', label: 'single' },
+    { name: 'replaced', number: 2, type: 'uint32', label: 'single' },
+    { name: 'unchanged', number: 3, type: 'uint32', label: 'single' },
+  ],
+  ListDevicesRequest: [
+    { name: 'user', number: 1, type: 'string', label: 'single' },
+    { name: 'cursor', number: 2, type: 'uint32', label: 'single' },
+  ],
+  ListDevicesResponse: [
+    { name: 'devices', number: 1, type: 'Device', label: 'repeated' },
+    { name: 'next', number: 2, type: 'uint32', label: 'single' },
+  ],
+  DeleteDevicesRequest: [
+    { name: 'user', number: 1, type: 'string', label: 'single' },
+    { name: 'names', number: 2, type: 'string', label: 'repeated' },
+  ],
+  DeleteDevicesResponse: [
+    { name: 'deleted', number: 1, type: 'uint32', label: 'single' },
+  ],
   ListAuditRecordsRequest: [
     { name: 'user', number: 1, type: 'string', label: 'single' },
     { name: 'action', number: 2, type: 'string', label: 'single' },

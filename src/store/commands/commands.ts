@@ -91,6 +91,7 @@ export const commandKinds: KindTable = {
   beginHistory: { code: 52, subject: 'recovery' },
   correctClock: { code: 54, subject: 'clock' },
   setOwner: { code: 56, subject: 'owners' },
+  changeDevices: { code: 60, subject: 'settings' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)

@@ -6,6 +6,7 @@ import type { BatchDraft } from '../../raft/driver/raft-log.ts';
 import type { Reply } from '../api.ts';
 import { leaseLimits } from '../consumers/lease-limits.ts';
 import { AccessProcessor } from './access.ts';
+import { DeviceProcessor } from './devices.ts';
 import { AuditProcessor } from './audit.ts';
 import type { SettingsSync } from './settings-sync.ts';
 import { AckProcessor } from './leases/acks.ts';
@@ -97,6 +98,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly placements: PlacementProcessor;
   readonly barriers: BarrierProcessor;
   readonly access: AccessProcessor;
+  readonly devices: DeviceProcessor;
   readonly audit: AuditProcessor;
   readonly settingsSync: SettingsSync;
   readonly quotas: SessionContext['quotas'];
@@ -156,6 +158,7 @@ export class LeaderSession implements BrokerGroupLeader {
     this.placements = new PlacementProcessor(this.#context, { sends: this.sends, topics: this.topics });
     this.barriers = new BarrierProcessor(this.#context, this.receives);
     this.access = new AccessProcessor(this.#context);
+    this.devices = new DeviceProcessor(this.#context);
     this.audit = new AuditProcessor(this.#context);
     this.brokerGroups = new BrokerGroupProcessor(this.#context);
     const processors = { sends: this.sends, acks: this.acks, topics: this.topics, receives: this.receives };

@@ -3,13 +3,14 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { AccessChange } from '../settings/access-codec.ts';
 import type { BrokerGroupRecord } from '../settings/broker-groups.ts';
 import { partCount } from '../settings/record-sums.ts';
-import { adoptionOf, withoutMqttRules } from '../settings/user-record.ts';
+import { adoptionOf, withoutMqttRules, type UserRecord } from '../settings/user-record.ts';
 import type { RecordVersion } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
 import { changeNeedsRetentionFormat, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf } from '../settings/groups.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { ReadProcessor } from './reads.ts';
+import { hasWildcard } from '../../model/access.ts';
 
 /** The checksums of three tables that a broker group syncs with the others: users, consumer group settings and known broker groups. */
 export interface RecordSumsOfGroup {
@@ -166,7 +167,7 @@ export class SettingsSync {
       let { part } = request;
       for (let bytes = 0; part < partCount && bytes < responseBytes; part++) {
         for (const record of access.records.differing(part, request.users)) {
-          const user = adoptionOf(request.hasMqttRules === true ? record : withoutMqttRules(record));
+          const user = adoptionOf(recordFor(request, record));
           users.push(user);
           bytes += user.record.length;
         }
@@ -189,4 +190,10 @@ export class SettingsSync {
       });
     });
   }
+}
+
+/** Omits the `mqtt` rules unless the requester can enforce all of them. An older release would ignore a deny rule with a wildcard. */
+function recordFor({ hasMqttRules, hasPeriods }: RecordQuery, record: UserRecord): UserRecord {
+  const hasWildcards = record.rules.some(({ rule, deleted }) => !deleted && hasWildcard(rule));
+  return (hasWildcards ? hasPeriods : hasMqttRules) === true ? record : withoutMqttRules(record);
 }

@@ -10,8 +10,9 @@ import type { SessionTable } from './session-table.ts';
 export interface SessionState {
   readonly sessions: SessionTable;
   readonly retained: RetainedTable;
-  /** Session commands do not change this table, but it is stored with theirs. */
+  /** Session commands do not change the next two tables, but they are stored with theirs. */
   readonly owners: EncodedRows & { readonly size: number };
+  readonly devices: EncodedRows & { readonly size: number };
   readonly ids: DedupWindow;
 }
 
@@ -25,13 +26,14 @@ export function applySessionCommand(state: SessionState, command: SessionCommand
 
 /** Returns the tables in the order of the state image, each with the prefix of its keys in the checkpoint. */
 export function rowTables(
-  { sessions, retained, owners }: SessionState,
+  { sessions, retained, owners, devices }: SessionState,
   withSweeps = true,
 ): readonly (readonly [string, EncodedRows])[] {
   const sweeps = [
     ['o', sessions.saved.sweeps],
     ['v', sessions.saved],
     ['q', owners],
+    ['e', devices],
   ] as const;
   return [
     ['s', sessions],
@@ -43,8 +45,8 @@ export function rowTables(
 }
 
 /** Whether the state has rows that only data format 7 can store. */
-export function hasSweeps({ sessions: { saved }, owners }: SessionState): boolean {
-  return saved.size > 0 || saved.sweeps.size > 0 || owners.size > 0;
+export function hasSweeps({ sessions: { saved }, owners, devices }: SessionState): boolean {
+  return saved.size > 0 || saved.sweeps.size > 0 || owners.size > 0 || devices.size > 0;
 }
 
 /** Makes the next checkpoint write every row. */
@@ -58,7 +60,7 @@ export function markAllRowsDirty(state: SessionState): void {
  */
 export function encodeSessionImage(state: SessionState): readonly Buffer[] {
   const { sessions } = state;
-  if (sessions.lastEpoch === 0 && sessions.pinned.size === 0 && state.owners.size === 0) return [];
+  if (sessions.lastEpoch === 0 && sessions.pinned.size === 0 && !hasSweeps(state)) return [];
   const prefixes: Buffer[] = [];
   const parts = [varint(sessions.lastEpoch)];
   for (const [, { encoded }] of rowTables(state, hasSweeps(state))) {

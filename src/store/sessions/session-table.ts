@@ -11,6 +11,7 @@ import { SavedMessages } from './saved-messages.ts';
 import { markFormat, sessionFormat, topicFormat, type SessionRow } from '../codecs/session-rows.ts';
 import { Usage } from '../../model/quotas.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
+import { userOfOwner } from '../../model/devices.ts';
 
 const empty = Buffer.alloc(0);
 const noNames: ReadonlySet<string> = new Set();
@@ -157,7 +158,7 @@ export class SessionTable extends RowTable<SessionRow> {
 
   #count(row: SessionRow | undefined, sign: 1 | -1): void {
     if (row !== undefined)
-      this.usage[quotaOfSession(row)].add(row.user, sign, sign * this.format.sizeOf(row));
+      this.usage[quotaOfSession(row)].add(userOfOwner(row.user), sign, sign * this.format.sizeOf(row));
   }
 
   #release({ topic, holder, name }: SessionRow): void {

@@ -1,9 +1,10 @@
 import test from 'ava';
 import { MqttRights } from '../../../src/gateway/access/mqtt-rights.ts';
-import { allRights } from '../../../src/gateway/access/rights.ts';
+import { allRights, authorizeMessaging } from '../../../src/gateway/access/rights.ts';
 import { parsePattern, type AccessRule, type Action, type Effect } from '../../../src/model/access.ts';
 import { ruleFrom } from '../../../src/proto/admin-wire.ts';
 import { decodeUser, encodeUser } from '../../../src/store/settings/access-codec.ts';
+import { matchesFilter } from '../../../src/model/mqtt/names.ts';
 
 function rule(effect: Effect, pattern: string, actions: Action[] = ['pub', 'sub']): AccessRule {
   return ruleFrom({ effect, resource: 'mqtt', ...parsePattern(pattern), actions });
@@ -55,6 +56,49 @@ test('a client id or user name with "/", "+" or "#" widens no allow rule and esc
   }
 });
 
+test('a rule with wildcards matches like a topic filter, and allows no filter that matches more', (t) => {
+  const paths = (levels: string[]): string[] =>
+    levels.flatMap((a) => [
+      a,
+      ...levels.flatMap((b) => [`${a}/${b}`, ...levels.map((c) => `${a}/${b}/${c}`)]),
+    ]);
+  const names = paths(['a', 'ab', '', '$a']).filter((name) => name !== '');
+  const filters = paths(['a', '$a', '+', '#']).filter((filter) => !filter.includes('#/'));
+  const matched = (filter: string): string[] => names.filter((name) => matchesFilter(filter, name));
+  for (const pattern of filters) {
+    const [allowed, denied] = [
+      client('c', [rule('allow', pattern)]),
+      client('c', [rule('allow', '*'), rule('deny', pattern)]),
+    ];
+    t.deepEqual(
+      names.filter((name) => allowed.mayPublish(name)),
+      matched(pattern),
+      pattern,
+    );
+    t.deepEqual(
+      names.filter((name) => !denied.mayPublish(name)),
+      matched(pattern),
+      pattern,
+    );
+    const reachable = filters.filter((filter) => allowed.maySubscribe(filter)).flatMap(matched);
+    t.deepEqual([...new Set(reachable)].toSorted(), matched(pattern).toSorted(), pattern);
+  }
+});
+
+test('wildcards combine with variables and prefixes', (t) => {
+  const rights = client('a', [rule('allow', 'spBv1.0/+/DDATA/${clientId}/*')]);
+  t.true(rights.mayPublish('spBv1.0/plant/DDATA/a/pump'));
+  t.true(rights.maySubscribe('spBv1.0/+/DDATA/a/#'));
+  t.false(rights.maySubscribe('spBv1.0/+/DDATA/+/pump'));
+  const refusalWith = (denied: string): unknown =>
+    authorizeMessaging({
+      ...allRights,
+      administrator: false,
+      rules: [rule('allow', 'a/*'), rule('deny', denied)],
+    })?.code;
+  t.deepEqual(['a/+', 'a/#'].map(refusalWith), [undefined, 'FORBIDDEN']);
+});
+
 test('a client id is inserted literally', (t) => {
   const rules = [rule('allow', 'site/${clientId}/*')];
   t.false(client('${user}', rules).mayPublish('site/fleet/x'));
@@ -72,8 +116,11 @@ test('a change of the rules affects an open connection', (t) => {
 
 test('a rule that would not do what it seems to do is refused', (t) => {
   for (const pattern of [
-    'site/#',
-    'site/+/x',
+    'site/#/x',
+    'site/#*',
+    'site/+*',
+    'site/a+/x',
+    'site#',
     'a/*/b',
     '${id}/*',
     'site/${clientId}*',

@@ -41,6 +41,8 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['DeleteSession', 'session.delete'],
   ['DeleteRetained', 'retained.delete'],
   ['SetUser', 'user.set'],
+  ['ImportDevices', 'device.import'],
+  ['DeleteDevices', 'device.delete'],
   ['EvictUser', 'user.evict'],
   ['Disconnect', 'cluster.disconnect'],
   ['DeleteUser', 'user.delete'],
@@ -51,7 +53,7 @@ const adminReads = words(`
   DescribeTopic ListTopics TopicTotals TopicSizes DescribeGroup ListGroups ListDeadLetters
   SearchMessages TraceMessage ReadQueue DescribeLog ReadLog
   ClusterStatus BrokerGroupRemains BrokerStatus BrokerConfig ListClients NameServerStatus GroupMembers
-  ListUsers CompareSecrets ListAuditRecords History ReadDeadLetters ScanMessages ListDelayedMessages
+  ListUsers ListDevices CompareSecrets ListAuditRecords History ReadDeadLetters ScanMessages ListDelayedMessages
   ListSessions DescribeSession ListRetained
 `);
 

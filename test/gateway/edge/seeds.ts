@@ -109,6 +109,9 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
   SetUser: { name: 'alice', secretKey: 'a secret of alice', administrator: false, enabled: true },
   DeleteUser: { name: 'alice' },
   SetRule: { user: 'alice', rule },
+  ImportDevices: { user: 'alice', devices: [{ name: 'a:1', password: '1234' }] },
+  ListDevices: { user: 'alice', cursor: 1 },
+  DeleteDevices: { user: 'alice', names: ['a:1'] },
   DeleteRule: { user: 'alice', rule },
   Register: {
     baseVersion: 0,

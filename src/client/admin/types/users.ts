@@ -1,5 +1,6 @@
 import type { AccessRule, RuleKey, UserInfo } from '../../../model/access.ts';
 import type { CallOptions } from '../../arguments/options.ts';
+import type { DeviceCounts, DeviceCredentials, DeviceInfo } from '../../../model/devices.ts';
 
 export interface UserChange {
   /** The user name, which is also the access key. */
@@ -32,4 +33,18 @@ export interface Users {
   setRule(user: string, rule: AccessRule, options?: CallOptions): Promise<void>;
   /** Deletes an access rule. Also succeeds if the user has no such rule. */
   deleteRule(user: string, rule: RuleKey, options?: CallOptions): Promise<void>;
+  /**
+   * Adds or replaces MQTT devices, which log in with their own passwords and have the user's `mqtt` rules. The devices are stored in
+   * batches of 1,000. It is safe to retry the call after a failure.
+   * @throws FlotillaError USER_NOT_FOUND, or CHANGE_REFUSED if a device belongs to another user
+   */
+  importDevices(
+    user: string,
+    devices: readonly DeviceCredentials[],
+    options?: CallOptions,
+  ): Promise<DeviceCounts>;
+  /** Returns a user's devices, sorted by name. */
+  listDevices(user: string, options?: CallOptions): Promise<readonly DeviceInfo[]>;
+  /** Deletes devices with their MQTT sessions, and closes their connections. Returns the number of devices that existed. */
+  deleteDevices(user: string, names: readonly string[], options?: CallOptions): Promise<number>;
 }

@@ -1,11 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import type { Refusal } from '../../../errors/outcome.ts';
+import type { Checked, Refusal } from '../../../errors/outcome.ts';
 import { limits, type Caller, type MqttRights } from '../../../gateway/api.ts';
 import type { MqttMessage } from '../../../model/mqtt/message.ts';
 import { isBridgeState, nameProblem } from '../../../model/mqtt/names.ts';
 import type { Will } from '../../../model/sessions/session.ts';
-import { logInWithPassword } from '../../transport/login.ts';
-import type { Link } from '../wire/link.ts';
 import { reason, type Connect, type Problem } from '../wire/packets.ts';
 import type { FrontContext } from './context.ts';
 import { connectProblem, problems } from './problems.ts';
@@ -23,10 +21,12 @@ export interface Login {
   readonly will: Will | undefined;
 }
 
-/** Authenticates a client, and checks its client id and will. */
-export function logIn(context: FrontContext, link: Link, connect: Connect): Login | Problem {
-  const origin = { protocol: 'mqtt', address: link.remoteAddress };
-  const authenticated = logInWithPassword(context.gateway, origin, connect.userName, connect.password);
+/** Checks a client's authentication, client id and will. */
+export function logIn(
+  context: FrontContext,
+  authenticated: Checked<Caller>,
+  connect: Connect,
+): Login | Problem {
   if (authenticated.kind !== 'done') return connectProblem(authenticated);
   const caller = authenticated.value;
   if (caller.clients.closedRefusal() !== undefined) return problems.drained;

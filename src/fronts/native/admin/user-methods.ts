@@ -1,7 +1,7 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
 import type { ClusterChange, Details, Gateway } from '../../../gateway/api.ts';
-import { splitRules, userPattern } from '../../../model/access.ts';
+import { hasWildcard, splitRules, userPattern } from '../../../model/access.ts';
 import type { AuditAction } from '../../../model/audit.ts';
 import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';
 import { ruleFrom, ruleMessage } from '../../../proto/admin-wire.ts';
@@ -9,6 +9,9 @@ import type { CompareSecretsRequest__Output } from '../../../proto/gen/flotilla/
 import type { DeleteRuleRequest__Output } from '../../../proto/gen/flotilla/v1/DeleteRuleRequest.ts';
 import type { SetRuleRequest__Output } from '../../../proto/gen/flotilla/v1/SetRuleRequest.ts';
 import type { SetUserRequest__Output } from '../../../proto/gen/flotilla/v1/SetUserRequest.ts';
+import type { DeleteDevicesRequest__Output } from '../../../proto/gen/flotilla/v1/DeleteDevicesRequest.ts';
+import type { ImportDevicesRequest__Output } from '../../../proto/gen/flotilla/v1/ImportDevicesRequest.ts';
+import type { ListDevicesRequest__Output } from '../../../proto/gen/flotilla/v1/ListDevicesRequest.ts';
 
 export function userMethods(gateway: Gateway): UntypedServiceImplementation {
   const { fileAdministrator } = gateway;
@@ -24,8 +27,14 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
     ListUsers: administratorMethod(gateway, async (admin, _request, limits) =>
       mapDone(await admin.listUsers(limits), (users) => ({
         users: users.map((user) => {
-          const { rules, mqttRules } = splitRules(user.rules);
-          return { ...user, rules: rules.map(ruleMessage), mqttRules: mqttRules.map(ruleMessage) };
+          const { rules, mqttRules } = splitRules(user.rules.filter((rule) => !hasWildcard(rule)));
+          const wildcardRules = user.rules.filter(hasWildcard).map(ruleMessage);
+          return {
+            ...user,
+            rules: rules.map(ruleMessage),
+            mqttRules: mqttRules.map(ruleMessage),
+            wildcardRules,
+          };
         }),
         fileAdministrator,
       })),
@@ -60,6 +69,26 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
         empty(admin.changeAccess({ kind: 'deleteRule', user, rule: ruleFrom(rule) }, limits)),
       ),
     ),
+    ListDevices: administratorMethod(gateway, (admin, request: ListDevicesRequest__Output, limits) =>
+      admin.listDevices(request, limits),
+    ),
+    ImportDevices: unaryMethod(gateway, ({ change }, request: ImportDevicesRequest__Output, limits) => {
+      const { user, devices, dryRun } = request;
+      const audited = userChange('device.import', user, { devices: devices.map(({ name }) => name) });
+      return change.cluster<object>(
+        { ...audited, isExempt: dryRun, result: (counts) => ({ ...counts }) },
+        limits,
+        (admin) => admin.importDevices(request, limits),
+      );
+    }),
+    DeleteDevices: unaryMethod(gateway, ({ change }, request: DeleteDevicesRequest__Output, limits) => {
+      const audited = userChange('device.delete', request.user, { devices: request.names });
+      return change.cluster<object>(
+        { ...audited, result: (counts) => ({ ...counts }) },
+        limits,
+        async (admin) => mapDone(await admin.deleteDevices(request, limits), (deleted) => ({ deleted })),
+      );
+    }),
   };
 }
 

@@ -9,6 +9,7 @@ import type { QuotaTable } from '../../../config/quotas.ts';
 import type { ByUser } from '../../../model/quotas.ts';
 import type { Quotas } from '../quotas.ts';
 import { quotaOfSession } from '../../sessions/session-table.ts';
+import { userOfOwner } from '../../../model/devices.ts';
 
 /** An effect of a log entry in flight. Exactly one of the methods is called, unless leadership ends first. */
 export interface Effect {
@@ -52,7 +53,10 @@ class ProjectedTable<Row extends ByUser<RowKey>> {
         'LIMIT_EXCEEDED',
         `${row.name} needs ${bytes} bytes, but the limit is ${rowBytes}; use a smaller will or selector`,
       );
-    return quotas.refusal(quotaOf(row), row.user ?? '', { rows: Number(old === undefined), bytes: growth });
+    return quotas.refusal(quotaOf(row), userOfOwner(row.user ?? ''), {
+      rows: Number(old === undefined),
+      bytes: growth,
+    });
   }
 
   set(key: RowKey, row: Row | undefined): Effect {
@@ -74,7 +78,8 @@ class ProjectedTable<Row extends ByUser<RowKey>> {
 
   #count(row: Row | undefined, sign: 1 | -1): void {
     const { quotas, quotaOf } = this.#bounds;
-    if (row !== undefined) quotas.inFlight[quotaOf(row)].add(row.user ?? '', sign, sign * this.#sizeOf(row));
+    if (row !== undefined)
+      quotas.inFlight[quotaOf(row)].add(userOfOwner(row.user ?? ''), sign, sign * this.#sizeOf(row));
   }
 
   #sizeOf(row: Row | undefined): number {

@@ -28,6 +28,7 @@ import type { Effect, Projection } from './projection.ts';
 import { byUser } from '../../../model/quotas.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { readMqttMessages } from '../../../model/mqtt/records.ts';
+import { userOfOwner } from '../../../model/devices.ts';
 
 export interface TransactionDeps {
   readonly context: SessionContext;
@@ -211,7 +212,7 @@ export class Transaction {
   /** Returns the user of the session that published a message, or '' if the data format cannot store it. */
   #publisherOf(record: Buffer): string {
     if (this.#deps.context.format() < dataFormats.retention) return '';
-    return this.session(readMqttMessages(record)[0]?.sender ?? '')?.user ?? '';
+    return userOfOwner(this.session(readMqttMessages(record)[0]?.sender ?? '')?.user ?? '');
   }
 
   #add(command: SessionCommand, effect?: Effect): void {

@@ -29,6 +29,7 @@ import { deleteSessionsOfUser } from './user-sessions.ts';
 import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 import type { Processor } from '../processor.ts';
+import type { SessionOwners } from '../../../model/devices.ts';
 
 const readMessagesMax = 65_536;
 
@@ -130,8 +131,8 @@ export class SessionProcessors {
     );
   }
 
-  deleteOfUser(user: string, reply: Reply<number>): void {
-    deleteSessionsOfUser(this.#deps, this.holders, user, reply);
+  deleteOfUser(owners: SessionOwners, reply: Reply<number>): void {
+    deleteSessionsOfUser(this.#deps, this.holders, owners, reply);
   }
 
   #delete(key: RowKey, reply: Reply<boolean>): void {

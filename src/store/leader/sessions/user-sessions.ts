@@ -6,6 +6,7 @@ import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 import type { Holders } from './holders.ts';
 import { endBytes } from './lifecycle.ts';
+import { sessionOwner, userOfOwner, type SessionOwners } from '../../../model/devices.ts';
 
 /** How many sessions one request deletes, so that it does not block the event loop. */
 const roundMax = 1000;
@@ -17,7 +18,7 @@ const roundMax = 1000;
 export function deleteSessionsOfUser(
   deps: TransactionDeps,
   holders: Holders,
-  user: string,
+  owners: SessionOwners,
   reply: Reply<number>,
 ): void {
   const deleteOne = (row: SessionRow, then: Reply<boolean>): void => {
@@ -31,20 +32,22 @@ export function deleteSessionsOfUser(
       then(outcome);
     });
   };
-  forAll(nextRound(deps, user), deleteOne, (outcomes) => {
+  forAll(nextRound(deps, owners), deleteOne, (outcomes) => {
     const failure = outcomes.find((outcome) => outcome.kind !== 'done');
     if (failure === undefined) deps.context.reads.read(reply, () => done(outcomes.length));
     else reply(outcomes.every(({ kind }) => kind === 'refused') ? failure : unknown(failure.message));
   });
 }
 
-function nextRound({ context }: TransactionDeps, user: string): readonly SessionRow[] {
+function nextRound({ context }: TransactionDeps, { user, devices }: SessionOwners): readonly SessionRow[] {
   const { sessions } = context.state;
+  const named = devices && new Set(devices.map((device) => sessionOwner(user, device)));
+  const isSelected = (owner: string): boolean => named?.has(owner) ?? userOfOwner(owner) === user;
   const rows: SessionRow[] = [];
   for (const topic of sessions.topics()) {
     if (topic === claimsTopic) continue;
     for (const row of sessions.of(topic).values())
-      if (row.user === user && rows.push(row) === roundMax) return rows;
+      if (isSelected(row.user) && rows.push(row) === roundMax) return rows;
   }
   return rows;
 }

@@ -15,6 +15,8 @@ import type { CompareSecretsRequest as _flotilla_v1_CompareSecretsRequest, Compa
 import type { CompareSecretsResponse as _flotilla_v1_CompareSecretsResponse, CompareSecretsResponse__Output as _flotilla_v1_CompareSecretsResponse__Output } from '../../flotilla/v1/CompareSecretsResponse.ts';
 import type { CreateTopicRequest as _flotilla_v1_CreateTopicRequest, CreateTopicRequest__Output as _flotilla_v1_CreateTopicRequest__Output } from '../../flotilla/v1/CreateTopicRequest.ts';
 import type { CreateTopicResponse as _flotilla_v1_CreateTopicResponse, CreateTopicResponse__Output as _flotilla_v1_CreateTopicResponse__Output } from '../../flotilla/v1/CreateTopicResponse.ts';
+import type { DeleteDevicesRequest as _flotilla_v1_DeleteDevicesRequest, DeleteDevicesRequest__Output as _flotilla_v1_DeleteDevicesRequest__Output } from '../../flotilla/v1/DeleteDevicesRequest.ts';
+import type { DeleteDevicesResponse as _flotilla_v1_DeleteDevicesResponse, DeleteDevicesResponse__Output as _flotilla_v1_DeleteDevicesResponse__Output } from '../../flotilla/v1/DeleteDevicesResponse.ts';
 import type { DeleteGroupOffsetsRequest as _flotilla_v1_DeleteGroupOffsetsRequest, DeleteGroupOffsetsRequest__Output as _flotilla_v1_DeleteGroupOffsetsRequest__Output } from '../../flotilla/v1/DeleteGroupOffsetsRequest.ts';
 import type { DeleteGroupOffsetsResponse as _flotilla_v1_DeleteGroupOffsetsResponse, DeleteGroupOffsetsResponse__Output as _flotilla_v1_DeleteGroupOffsetsResponse__Output } from '../../flotilla/v1/DeleteGroupOffsetsResponse.ts';
 import type { DeleteGroupRequest as _flotilla_v1_DeleteGroupRequest, DeleteGroupRequest__Output as _flotilla_v1_DeleteGroupRequest__Output } from '../../flotilla/v1/DeleteGroupRequest.ts';
@@ -43,6 +45,8 @@ import type { GroupMembersRequest as _flotilla_v1_GroupMembersRequest, GroupMemb
 import type { GroupMembersResponse as _flotilla_v1_GroupMembersResponse, GroupMembersResponse__Output as _flotilla_v1_GroupMembersResponse__Output } from '../../flotilla/v1/GroupMembersResponse.ts';
 import type { HistoryRequest as _flotilla_v1_HistoryRequest, HistoryRequest__Output as _flotilla_v1_HistoryRequest__Output } from '../../flotilla/v1/HistoryRequest.ts';
 import type { HistoryResponse as _flotilla_v1_HistoryResponse, HistoryResponse__Output as _flotilla_v1_HistoryResponse__Output } from '../../flotilla/v1/HistoryResponse.ts';
+import type { ImportDevicesRequest as _flotilla_v1_ImportDevicesRequest, ImportDevicesRequest__Output as _flotilla_v1_ImportDevicesRequest__Output } from '../../flotilla/v1/ImportDevicesRequest.ts';
+import type { ImportDevicesResponse as _flotilla_v1_ImportDevicesResponse, ImportDevicesResponse__Output as _flotilla_v1_ImportDevicesResponse__Output } from '../../flotilla/v1/ImportDevicesResponse.ts';
 import type { ImportMessagesRequest as _flotilla_v1_ImportMessagesRequest, ImportMessagesRequest__Output as _flotilla_v1_ImportMessagesRequest__Output } from '../../flotilla/v1/ImportMessagesRequest.ts';
 import type { ImportMessagesResponse as _flotilla_v1_ImportMessagesResponse, ImportMessagesResponse__Output as _flotilla_v1_ImportMessagesResponse__Output } from '../../flotilla/v1/ImportMessagesResponse.ts';
 import type { ListAuditRecordsRequest as _flotilla_v1_ListAuditRecordsRequest, ListAuditRecordsRequest__Output as _flotilla_v1_ListAuditRecordsRequest__Output } from '../../flotilla/v1/ListAuditRecordsRequest.ts';
@@ -53,6 +57,8 @@ import type { ListDeadLettersRequest as _flotilla_v1_ListDeadLettersRequest, Lis
 import type { ListDeadLettersResponse as _flotilla_v1_ListDeadLettersResponse, ListDeadLettersResponse__Output as _flotilla_v1_ListDeadLettersResponse__Output } from '../../flotilla/v1/ListDeadLettersResponse.ts';
 import type { ListDelayedMessagesRequest as _flotilla_v1_ListDelayedMessagesRequest, ListDelayedMessagesRequest__Output as _flotilla_v1_ListDelayedMessagesRequest__Output } from '../../flotilla/v1/ListDelayedMessagesRequest.ts';
 import type { ListDelayedMessagesResponse as _flotilla_v1_ListDelayedMessagesResponse, ListDelayedMessagesResponse__Output as _flotilla_v1_ListDelayedMessagesResponse__Output } from '../../flotilla/v1/ListDelayedMessagesResponse.ts';
+import type { ListDevicesRequest as _flotilla_v1_ListDevicesRequest, ListDevicesRequest__Output as _flotilla_v1_ListDevicesRequest__Output } from '../../flotilla/v1/ListDevicesRequest.ts';
+import type { ListDevicesResponse as _flotilla_v1_ListDevicesResponse, ListDevicesResponse__Output as _flotilla_v1_ListDevicesResponse__Output } from '../../flotilla/v1/ListDevicesResponse.ts';
 import type { ListGroupsRequest as _flotilla_v1_ListGroupsRequest, ListGroupsRequest__Output as _flotilla_v1_ListGroupsRequest__Output } from '../../flotilla/v1/ListGroupsRequest.ts';
 import type { ListGroupsResponse as _flotilla_v1_ListGroupsResponse, ListGroupsResponse__Output as _flotilla_v1_ListGroupsResponse__Output } from '../../flotilla/v1/ListGroupsResponse.ts';
 import type { ListRetainedRequest as _flotilla_v1_ListRetainedRequest, ListRetainedRequest__Output as _flotilla_v1_ListRetainedRequest__Output } from '../../flotilla/v1/ListRetainedRequest.ts';
@@ -218,6 +224,21 @@ export interface AdminClient extends grpc.Client {
   createTopic(argument: _flotilla_v1_CreateTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
   createTopic(argument: _flotilla_v1_CreateTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
   createTopic(argument: _flotilla_v1_CreateTopicRequest, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Deletes up to 1,000 devices of a user, and their MQTT sessions. Also succeeds if a device does not exist.
+   */
+  DeleteDevices(argument: _flotilla_v1_DeleteDevicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteDevicesResponse__Output>): grpc.ClientUnaryCall;
+  DeleteDevices(argument: _flotilla_v1_DeleteDevicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_DeleteDevicesResponse__Output>): grpc.ClientUnaryCall;
+  DeleteDevices(argument: _flotilla_v1_DeleteDevicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteDevicesResponse__Output>): grpc.ClientUnaryCall;
+  DeleteDevices(argument: _flotilla_v1_DeleteDevicesRequest, callback: grpc.requestCallback<_flotilla_v1_DeleteDevicesResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Deletes up to 1,000 devices of a user, and their MQTT sessions. Also succeeds if a device does not exist.
+   */
+  deleteDevices(argument: _flotilla_v1_DeleteDevicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteDevicesResponse__Output>): grpc.ClientUnaryCall;
+  deleteDevices(argument: _flotilla_v1_DeleteDevicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_DeleteDevicesResponse__Output>): grpc.ClientUnaryCall;
+  deleteDevices(argument: _flotilla_v1_DeleteDevicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteDevicesResponse__Output>): grpc.ClientUnaryCall;
+  deleteDevices(argument: _flotilla_v1_DeleteDevicesRequest, callback: grpc.requestCallback<_flotilla_v1_DeleteDevicesResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Deletes a consumer group's settings and progress. It is refused while the group has active clients.
@@ -453,6 +474,21 @@ export interface AdminClient extends grpc.Client {
   history(argument: _flotilla_v1_HistoryRequest, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt-devices.md.
+   */
+  ImportDevices(argument: _flotilla_v1_ImportDevicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
+  ImportDevices(argument: _flotilla_v1_ImportDevicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
+  ImportDevices(argument: _flotilla_v1_ImportDevicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
+  ImportDevices(argument: _flotilla_v1_ImportDevicesRequest, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt-devices.md.
+   */
+  importDevices(argument: _flotilla_v1_ImportDevicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
+  importDevices(argument: _flotilla_v1_ImportDevicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
+  importDevices(argument: _flotilla_v1_ImportDevicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
+  importDevices(argument: _flotilla_v1_ImportDevicesRequest, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Stores messages from another cluster in one queue, regardless of the topic's permission and quotas. The messages enter the
    * queue at once, even if their properties ask for a delay or a transaction. Requires an administrator and data format 6.
    */
@@ -528,6 +564,21 @@ export interface AdminClient extends grpc.Client {
   listDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
   listDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
   listDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Returns one page of devices, in no particular order.
+   */
+  ListDevices(argument: _flotilla_v1_ListDevicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDevicesResponse__Output>): grpc.ClientUnaryCall;
+  ListDevices(argument: _flotilla_v1_ListDevicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListDevicesResponse__Output>): grpc.ClientUnaryCall;
+  ListDevices(argument: _flotilla_v1_ListDevicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDevicesResponse__Output>): grpc.ClientUnaryCall;
+  ListDevices(argument: _flotilla_v1_ListDevicesRequest, callback: grpc.requestCallback<_flotilla_v1_ListDevicesResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Returns one page of devices, in no particular order.
+   */
+  listDevices(argument: _flotilla_v1_ListDevicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDevicesResponse__Output>): grpc.ClientUnaryCall;
+  listDevices(argument: _flotilla_v1_ListDevicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListDevicesResponse__Output>): grpc.ClientUnaryCall;
+  listDevices(argument: _flotilla_v1_ListDevicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDevicesResponse__Output>): grpc.ClientUnaryCall;
+  listDevices(argument: _flotilla_v1_ListDevicesRequest, callback: grpc.requestCallback<_flotilla_v1_ListDevicesResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Lists the consumer groups that have consumed messages or have their own settings.
@@ -998,6 +1049,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   CreateTopic: grpc.handleUnaryCall<_flotilla_v1_CreateTopicRequest__Output, _flotilla_v1_CreateTopicResponse>;
   
   /**
+   * Deletes up to 1,000 devices of a user, and their MQTT sessions. Also succeeds if a device does not exist.
+   */
+  DeleteDevices: grpc.handleUnaryCall<_flotilla_v1_DeleteDevicesRequest__Output, _flotilla_v1_DeleteDevicesResponse>;
+  
+  /**
    * Deletes a consumer group's settings and progress. It is refused while the group has active clients.
    */
   DeleteGroup: grpc.handleUnaryCall<_flotilla_v1_DeleteGroupRequest__Output, _flotilla_v1_DeleteGroupResponse>;
@@ -1072,6 +1128,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   History: grpc.handleUnaryCall<_flotilla_v1_HistoryRequest__Output, _flotilla_v1_HistoryResponse>;
   
   /**
+   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt-devices.md.
+   */
+  ImportDevices: grpc.handleUnaryCall<_flotilla_v1_ImportDevicesRequest__Output, _flotilla_v1_ImportDevicesResponse>;
+  
+  /**
    * Stores messages from another cluster in one queue, regardless of the topic's permission and quotas. The messages enter the
    * queue at once, even if their properties ask for a delay or a transaction. Requires an administrator and data format 6.
    */
@@ -1096,6 +1157,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    * Lists a topic's pending delayed messages in delivery order. The caller must be allowed to consume the topic.
    */
   ListDelayedMessages: grpc.handleUnaryCall<_flotilla_v1_ListDelayedMessagesRequest__Output, _flotilla_v1_ListDelayedMessagesResponse>;
+  
+  /**
+   * Returns one page of devices, in no particular order.
+   */
+  ListDevices: grpc.handleUnaryCall<_flotilla_v1_ListDevicesRequest__Output, _flotilla_v1_ListDevicesResponse>;
   
   /**
    * Lists the consumer groups that have consumed messages or have their own settings.
@@ -1247,6 +1313,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ClusterStatus: MethodDefinition<_flotilla_v1_ClusterStatusRequest, _flotilla_v1_ClusterStatusResponse, _flotilla_v1_ClusterStatusRequest__Output, _flotilla_v1_ClusterStatusResponse__Output>
   CompareSecrets: MethodDefinition<_flotilla_v1_CompareSecretsRequest, _flotilla_v1_CompareSecretsResponse, _flotilla_v1_CompareSecretsRequest__Output, _flotilla_v1_CompareSecretsResponse__Output>
   CreateTopic: MethodDefinition<_flotilla_v1_CreateTopicRequest, _flotilla_v1_CreateTopicResponse, _flotilla_v1_CreateTopicRequest__Output, _flotilla_v1_CreateTopicResponse__Output>
+  DeleteDevices: MethodDefinition<_flotilla_v1_DeleteDevicesRequest, _flotilla_v1_DeleteDevicesResponse, _flotilla_v1_DeleteDevicesRequest__Output, _flotilla_v1_DeleteDevicesResponse__Output>
   DeleteGroup: MethodDefinition<_flotilla_v1_DeleteGroupRequest, _flotilla_v1_DeleteGroupResponse, _flotilla_v1_DeleteGroupRequest__Output, _flotilla_v1_DeleteGroupResponse__Output>
   DeleteGroupOffsets: MethodDefinition<_flotilla_v1_DeleteGroupOffsetsRequest, _flotilla_v1_DeleteGroupOffsetsResponse, _flotilla_v1_DeleteGroupOffsetsRequest__Output, _flotilla_v1_DeleteGroupOffsetsResponse__Output>
   DeleteRetained: MethodDefinition<_flotilla_v1_MqttName, _flotilla_v1_MqttDeletion, _flotilla_v1_MqttName__Output, _flotilla_v1_MqttDeletion__Output>
@@ -1264,11 +1331,13 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ForgetBrokerGroup: MethodDefinition<_flotilla_v1_ForgetBrokerGroupRequest, _flotilla_v1_ForgetBrokerGroupResponse, _flotilla_v1_ForgetBrokerGroupRequest__Output, _flotilla_v1_ForgetBrokerGroupResponse__Output>
   GroupMembers: MethodDefinition<_flotilla_v1_GroupMembersRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_GroupMembersRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   History: MethodDefinition<_flotilla_v1_HistoryRequest, _flotilla_v1_HistoryResponse, _flotilla_v1_HistoryRequest__Output, _flotilla_v1_HistoryResponse__Output>
+  ImportDevices: MethodDefinition<_flotilla_v1_ImportDevicesRequest, _flotilla_v1_ImportDevicesResponse, _flotilla_v1_ImportDevicesRequest__Output, _flotilla_v1_ImportDevicesResponse__Output>
   ImportMessages: MethodDefinition<_flotilla_v1_ImportMessagesRequest, _flotilla_v1_ImportMessagesResponse, _flotilla_v1_ImportMessagesRequest__Output, _flotilla_v1_ImportMessagesResponse__Output>
   ListAuditRecords: MethodDefinition<_flotilla_v1_ListAuditRecordsRequest, _flotilla_v1_ListAuditRecordsResponse, _flotilla_v1_ListAuditRecordsRequest__Output, _flotilla_v1_ListAuditRecordsResponse__Output>
   ListClients: MethodDefinition<_flotilla_v1_ListClientsRequest, _flotilla_v1_ListClientsResponse, _flotilla_v1_ListClientsRequest__Output, _flotilla_v1_ListClientsResponse__Output>
   ListDeadLetters: MethodDefinition<_flotilla_v1_ListDeadLettersRequest, _flotilla_v1_ListDeadLettersResponse, _flotilla_v1_ListDeadLettersRequest__Output, _flotilla_v1_ListDeadLettersResponse__Output>
   ListDelayedMessages: MethodDefinition<_flotilla_v1_ListDelayedMessagesRequest, _flotilla_v1_ListDelayedMessagesResponse, _flotilla_v1_ListDelayedMessagesRequest__Output, _flotilla_v1_ListDelayedMessagesResponse__Output>
+  ListDevices: MethodDefinition<_flotilla_v1_ListDevicesRequest, _flotilla_v1_ListDevicesResponse, _flotilla_v1_ListDevicesRequest__Output, _flotilla_v1_ListDevicesResponse__Output>
   ListGroups: MethodDefinition<_flotilla_v1_ListGroupsRequest, _flotilla_v1_ListGroupsResponse, _flotilla_v1_ListGroupsRequest__Output, _flotilla_v1_ListGroupsResponse__Output>
   ListRetained: MethodDefinition<_flotilla_v1_ListRetainedRequest, _flotilla_v1_ListRetainedResponse, _flotilla_v1_ListRetainedRequest__Output, _flotilla_v1_ListRetainedResponse__Output>
   ListSessions: MethodDefinition<_flotilla_v1_ListSessionsRequest, _flotilla_v1_ListSessionsResponse, _flotilla_v1_ListSessionsRequest__Output, _flotilla_v1_ListSessionsResponse__Output>

@@ -17,6 +17,10 @@ export interface User {
    * The rules for the resource mqtt. They are separate because older clients fail on an unknown resource in `rules`.
    */
   'mqttRules'?: (_flotilla_v1_AccessRule)[];
+  /**
+   * The rules for the resource mqtt that contain + or #, on which older clients fail too.
+   */
+  'wildcardRules'?: (_flotilla_v1_AccessRule)[];
 }
 
 /**
@@ -34,4 +38,8 @@ export interface User__Output {
    * The rules for the resource mqtt. They are separate because older clients fail on an unknown resource in `rules`.
    */
   'mqttRules': (_flotilla_v1_AccessRule__Output)[];
+  /**
+   * The rules for the resource mqtt that contain + or #, on which older clients fail too.
+   */
+  'wildcardRules': (_flotilla_v1_AccessRule__Output)[];
 }

@@ -1,0 +1,52 @@
+import { timingSafeEqual } from 'node:crypto';
+import { done, refused, type Checked } from '../../errors/outcome.ts';
+import type { PasswordHash } from '../../model/devices.ts';
+import { nextTurn } from '../../runtime/map-in-turns.ts';
+import { defaultIterations, digestInThreadPool, digestOf } from './password-hash.ts';
+
+export const verifierLimits = { waiting: 20_000, waitMs: 10_000 };
+
+/** The iterations that run in one turn of the event loop, which take a few milliseconds. */
+const iterationsPerTurn = 2000;
+
+const busy = refused('OVERLOADED', 'too many devices are logging in at this broker; retry later');
+
+/**
+ * Verifies passwords without blocking the event loop when a whole fleet reconnects. Cheap hashes run on the main thread, a few in each
+ * turn. Expensive hashes have their own queue, and use only one thread of the pool, which also serves file reads.
+ */
+export class PasswordVerifier {
+  readonly #limits: typeof verifierLimits;
+  readonly #cheap = { waiting: 0, tail: Promise.resolve() };
+  readonly #expensive = { waiting: 0, tail: Promise.resolve() };
+  #iterations = 0;
+
+  constructor(limits = verifierLimits) {
+    this.#limits = limits;
+  }
+
+  /** Resolves to whether the password matches, or to a refusal if the queue is full or too slow. */
+  verify(password: Buffer, hash: PasswordHash): Promise<Checked<boolean>> {
+    const isCheap = hash.iterations <= iterationsPerTurn;
+    const queue = isCheap ? this.#cheap : this.#expensive;
+    if (queue.waiting >= this.#limits.waiting) return Promise.resolve(busy);
+    const deadlineMs = performance.now() + this.#limits.waitMs;
+    const result = queue.tail.then(async (): Promise<Checked<boolean>> => {
+      await this.#pace(isCheap ? hash.iterations : 0);
+      if (performance.now() >= deadlineMs) return busy;
+      const digest = isCheap ? digestOf(password, hash) : await digestInThreadPool(password, hash);
+      return done(timingSafeEqual(digest, hash.digest));
+    });
+    const leave = (): void => void (queue.waiting -= 1);
+    queue.waiting += 1;
+    queue.tail = result.then(leave, leave);
+    return result;
+  }
+
+  async #pace(iterations: number): Promise<void> {
+    this.#iterations += Math.max(iterations, defaultIterations);
+    if (this.#iterations < iterationsPerTurn) return;
+    this.#iterations = 0;
+    await nextTurn();
+  }
+}

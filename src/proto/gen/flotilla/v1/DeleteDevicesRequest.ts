@@ -1,0 +1,12 @@
+// Original file: proto/flotilla/v1/admin.proto
+
+
+export interface DeleteDevicesRequest {
+  'user'?: (string);
+  'names'?: (string)[];
+}
+
+export interface DeleteDevicesRequest__Output {
+  'user': (string);
+  'names': (string)[];
+}
