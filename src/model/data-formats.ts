@@ -11,7 +11,7 @@ import { isOrdered, namesRetention, type TopicRetentionChange, type TopicType } 
  * attempt. MIXED topics, and the offsets and queue locks of classic consumers. Audit records, sessions and retained messages.
  * Lease commands that keep the messages that a selector skips.
  * 7. Queue files, a first offset for each queue, and segments that end early. Retention and backlog limits per topic, and
- * dead-letter retention, idle expiry and pausing per consumer group. Read-only broker groups.
+ * dead-letter retention, idle expiry and pausing per consumer group. Read-only broker groups. JMS message groups.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -32,6 +32,7 @@ export const dataFormats = {
   levels: 6,
   selectors: 6,
   retention: 7,
+  messageGroups: 7,
   newest: 7,
 } as const;
 

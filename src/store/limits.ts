@@ -17,7 +17,11 @@ export interface StoreLimits {
    * @default 1,024
    */
   readonly maxWaitingPerQueue: number;
-  /** How many of a queue's oldest undelivered messages a selective receive searches, per consumer group. @default 10,000 */
+  /**
+   * How many of a queue's oldest undelivered messages a consumer group's receives may skip, because of selectors or because other
+   * consumers own their message groups.
+   * @default 10,000
+   */
   readonly selectorWindow: number;
   /** The maximum total size of the requests that have not been applied yet. @default 64 MiB */
   readonly maxPendingBytes: number;

@@ -347,7 +347,7 @@ export class ReplicatedState {
     this.generation += 1;
     if (topic === undefined || progress === undefined) return;
     // Wake waiting consumers, because changing a lease may unblock later messages of the same message group.
-    if (isOrdered(topic.config.type)) this.touched.add(topic);
+    if (isOrdered(topic.config.type) || progress.owners !== undefined) this.touched.add(topic);
     if (command.kind === 'ack') progress.applyAck(command);
     else if (command.kind === 'doubtLeases') progress.applyDoubt(command);
     else progress.applyChangeInvisible(command, this.generation);

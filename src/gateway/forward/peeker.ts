@@ -7,6 +7,7 @@ import type { Delivery, PeekRequest, PeekResult, ReceiveRequest } from '../../st
 import type { CallLimits } from '../call-limits.ts';
 import { peek, receive } from '../operations/receive.ts';
 import type { LeaderCalls } from './leader-calls.ts';
+import { isHosted } from '../../store/consumers/lease-limits.ts';
 
 /** The broker groups that host a topic. */
 interface Holders {
@@ -116,7 +117,7 @@ export class Peeker {
   /**
    * Asks for available messages without waiting for new ones, and returns the best broker group to receive from. Normally asks
    * only the first broker group that has a leader. Asks all broker groups in these cases:
-   * - The topic is FIFO, because a retry must find the messages that the original request leased.
+   * - The topic is FIFO or the consumer can own message groups, because a retry must find the original request's messages.
    * - The topic is PRIORITY, because the highest priority must be delivered first.
    * - The consumer group is new, because every broker group must set a start offset before the consumer gets a response. A
    * consumer group that starts at the latest message would otherwise miss messages stored in the meantime.
@@ -131,7 +132,8 @@ export class Peeker {
     const nowMs = this.#clock.monotonicMs();
     const led = groups.filter((group) => this.#calls.hasLeader(group));
     const begun = this.#begunOf(request, incarnation);
-    const peeksAll = (type !== undefined && isOrdered(type)) || type === 'PRIORITY';
+    const peeksAll =
+      (type !== undefined && isOrdered(type)) || type === 'PRIORITY' || isHosted(request.clientId);
     const asked =
       nowMs < recoverUntilMs ? groups : led.filter((group, at) => peeksAll || at === 0 || !begun.has(group));
     const waitMs = asked.every((group) => begun.has(group)) ? turnMs : responseMs;

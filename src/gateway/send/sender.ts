@@ -14,6 +14,10 @@ import { prepareRequest, type Prepared, type PreparedMessages } from '../validat
 import { Rejected, validated } from '../validate/rejected.ts';
 import { parseMessageHandle } from '../message-handle.ts';
 import { sendApart } from './send-apart.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { hasJmsGroup } from '../../model/message/jms-group.ts';
+import { formatGap } from '../view/formats.ts';
+import { groupsWith } from '../view/topics.ts';
 
 interface SendOptions {
   /**
@@ -68,7 +72,14 @@ export class Sender {
     { allowsEmptyBody }: { readonly allowsEmptyBody: boolean },
   ): Checked<PreparedMessages> {
     const { delayMsMax, wallMs } = this.#state;
-    return validated(() => prepareEncoded(encoded, wallMs(), { delayMsMax, allowsEmptyBody }));
+    const prepared = validated(() => prepareEncoded(encoded, wallMs(), { delayMsMax, allowsEmptyBody }));
+    if (prepared.kind !== 'done' || !hasJmsGroup(prepared.value.records, 0)) return prepared;
+    const { view } = this.#state.backend;
+    const hosts = groupsWith(prepared.value.topic, view.groups).map(({ name }) => name);
+    const gap = formatGap(view, hosts, dataFormats.messageGroups);
+    return gap === undefined
+      ? prepared
+      : refused('UNSUPPORTED', `a JMSXGroupID needs a FIFO topic, because ${gap}`);
   }
 
   /** Stores the messages on a majority of the replicas. Takes ownership of `records`, so the caller must not read them afterwards. */

@@ -97,6 +97,7 @@ export class MessageScan {
       const fieldStart = reader.at;
       const tag = reader.tag(end);
       if (tag === messageTag.classic) throw malformed('field 1000 of a message is reserved for the server');
+      if (tag === messageTag.jmsGroup) this.flags |= recordFlag.jmsGroup;
       if (tag >>> 3 > messageTag.body >>> 3) reader.skip(tag, end);
       else this.#field(tag, fieldStart, end);
     }

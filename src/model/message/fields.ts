@@ -17,6 +17,8 @@ export const messageTag = {
   mqtt: sized(1001),
   /** Flotilla's own field for what only AMQP and STOMP can express. gRPC clients skip it. */
   jms: sized(1002),
+  /** Flotilla's own field for the hash of a JMSXGroupID in a message that is not FIFO. gRPC clients skip it. */
+  jmsGroup: varint(1010),
 } as const;
 
 export const systemTag = {

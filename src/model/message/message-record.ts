@@ -35,7 +35,7 @@ export const messageRecord = {
   /** u16: the byte offset of the message's tag within the value of `system_properties`, or 0xffff if the message has no tag. */
   tagStart: 82,
   /** u16: the length of the message's tag in bytes. */ tagBytes: 84,
-  /** u16: flags for the optional fields in the stored Message: bit 0 `body_digest`, bit 1 `body_encoding`, bit 2 `born_timestamp`. */
+  /** u16: the `recordFlag` bits for the optional fields in the stored Message. */
   flags: 86,
 } as const;
 
@@ -114,4 +114,4 @@ export function tagHash(tag: string): Buffer {
 }
 
 /** The bit masks for `messageRecord.flags`. A bit is set if the stored message contains the optional field of the same name. */
-export const recordFlag = { digest: 1, encoding: 2, bornTimestamp: 4 } as const;
+export const recordFlag = { digest: 1, encoding: 2, bornTimestamp: 4, jmsGroup: 0x100 } as const;

@@ -2,11 +2,15 @@ import { randomBytes } from 'node:crypto';
 import { encodeMessage, typeOf, type OutgoingMessage } from './encode-message.ts';
 import { packLimits, producerBytes } from './pack/layout.ts';
 import { PackWriter, type PackedMessage } from './pack/pack-writer.ts';
+import { encodeJmsGroup } from './jms-group.ts';
 
 /** A pack, or a single encoded protobuf `Message`. */
 export type EncodedMessages = { readonly pack: Buffer } | { readonly message: Buffer };
 export type MessageContent = PackedMessage &
-  Pick<OutgoingMessage, 'messageGroup' | 'deliverAtMs' | 'priority'>;
+  Pick<OutgoingMessage, 'messageGroup' | 'deliverAtMs' | 'priority'> & {
+    /** The message group of a message that is not FIFO. */
+    readonly jmsGroup?: string | undefined;
+  };
 
 /** A larger message is stored on its own. A pack that is not yet full always has room for a message of this size. */
 const packedBytesMax = packLimits.bytes / 2;
@@ -19,6 +23,8 @@ export class RecordEncoder {
   #number = 0;
   #pack: PackWriter | undefined;
   #encoded: EncodedMessages[] = [];
+  /** After a grouped message, the rest of the batch is not packed, because each pack in between would need its own request. */
+  #hasGroups = false;
 
   constructor(topic: string) {
     this.#topic = topic;
@@ -29,7 +35,12 @@ export class RecordEncoder {
    * @param envelope an encoded protobuf field with what only the front's protocol can express
    */
   add(content: MessageContent, envelope: Buffer): void {
-    if (content.body.length + envelope.length > packedBytesMax || typeOf(content) !== 'NORMAL')
+    this.#hasGroups ||= content.jmsGroup !== undefined;
+    if (
+      content.body.length + envelope.length > packedBytesMax ||
+      this.#hasGroups ||
+      typeOf(content) !== 'NORMAL'
+    )
       return this.#addSingle(content, envelope);
     this.#pack ??= new PackWriter({
       topic: this.#topic,
@@ -46,6 +57,7 @@ export class RecordEncoder {
     this.#finishPack();
     const encoded = this.#encoded;
     this.#encoded = [];
+    this.#hasGroups = false;
     return encoded;
   }
 
@@ -54,7 +66,8 @@ export class RecordEncoder {
     const id =
       `01${this.#producer.toString('hex')}${this.#number.toString(16).padStart(8, '0')}`.toUpperCase();
     const encoded = encodeMessage({ topic: this.#topic, id, bornMs: Date.now(), ...content });
-    this.#encoded.push({ message: Buffer.concat([encoded, envelope]) });
+    const group = content.jmsGroup === undefined ? [] : [encodeJmsGroup(content.jmsGroup)];
+    this.#encoded.push({ message: Buffer.concat([encoded, envelope, ...group]) });
     this.#advance(1);
   }
 

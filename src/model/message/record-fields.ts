@@ -54,6 +54,13 @@ export function messageGroupHash(data: Buffer, start: number): number | undefine
   return hash;
 }
 
+export function messageGroupOf(data: Buffer, start: number): string | undefined {
+  let name: string | undefined;
+  for (const field = systemFields(data, start); field.next();)
+    if (field.tag === systemTag.messageGroup) name = data.toString('utf8', field.start, field.end);
+  return name;
+}
+
 /** Returns a delayed message's delivery time in ms since 1970, or 0 if the time is absent or negative. */
 export function deliveryMs(data: Buffer, start: number): number {
   return timeMs(data, start, systemTag.deliveryTimestamp) ?? 0;

@@ -31,8 +31,19 @@ export interface LeaseCommand extends QueueRef {
    * and its new attempt number.
    */
   readonly again: readonly number[];
-  /** The new messages that a selective receive leaves for other consumers, in the format of `fresh`. */
+  /** The new messages that the receive leaves for other consumers, in the format of `fresh`. */
   readonly skipped?: readonly number[] | undefined;
+  /** If this is set, the client becomes the owner of the message groups of the leased messages. */
+  readonly grouping?: Grouping | undefined;
+}
+
+export interface Grouping {
+  /** The `fresh` and `skipped` messages that have a message group, as a flat array of (offset, message group hash) pairs. */
+  readonly members: readonly number[];
+  /** The hashes of the message groups that have no owner after this command, because a leased message closes them. */
+  readonly closed: readonly number[];
+  /** The clients that lose their message groups, because they are no longer connected. */
+  readonly departed: readonly string[];
 }
 
 /** The lease command for FIFO topics, in which a new message may have to wait for earlier messages of its message group. */
@@ -139,7 +150,21 @@ function writeLease(writer: Writer, command: LeaseCommand | FifoLeaseCommand): v
   writer.string(command.clientId).string(command.attemptId);
   writeNumbers(writer, command.fresh);
   writeNumbers(writer, command.again);
-  if (command.skipped !== undefined) writeNumbers(writer, command.skipped);
+  const { skipped, grouping } = command;
+  if (skipped !== undefined || grouping !== undefined) writeNumbers(writer, skipped ?? []);
+  if (grouping === undefined) return;
+  writeNumbers(writer, grouping.members);
+  writeNumbers(writer, grouping.closed);
+  writer.varint(grouping.departed.length);
+  for (const clientId of grouping.departed) writer.string(clientId);
+}
+
+function readGrouping(reader: Reader): Grouping {
+  return {
+    members: readNumbers(reader),
+    closed: readNumbers(reader),
+    departed: Array.from({ length: reader.count(1) }, () => reader.string()),
+  };
 }
 
 function readLease(kind: 'lease' | 'leaseFifo', reader: Reader): LeaseCommand | FifoLeaseCommand {
@@ -155,5 +180,6 @@ function readLease(kind: 'lease' | 'leaseFifo', reader: Reader): LeaseCommand | 
     fresh: readNumbers(reader),
     again: readNumbers(reader),
     ...(reader.remaining > 0 && { skipped: readNumbers(reader) }),
+    ...(reader.remaining > 0 && { grouping: readGrouping(reader) }),
   };
 }

@@ -21,6 +21,8 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
   /** An upper bound for the first offset of any page. */
   #highest = 0;
   #size = 0;
+  /** Counts the modifications, so that the leader can cache what it derives from the leases. */
+  changes = 0;
 
   get size(): number {
     return this.#size;
@@ -42,6 +44,7 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
       this.#size += 1;
     }
     page.slots[offset - page.first] = lease;
+    this.changes += 1;
   }
 
   delete(offset: number): void {
@@ -50,6 +53,7 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
     page.slots[offset - page.first] = undefined;
     page.used -= 1;
     this.#size -= 1;
+    this.changes += 1;
     if (page.used > 0) return;
     this.#pages.delete(page.first);
     this.#recent = undefined;
@@ -59,6 +63,7 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
     this.#pages.clear();
     this.#recent = undefined;
     this.#size = 0;
+    this.changes += 1;
   }
 
   [Symbol.iterator](): IterableIterator<[number, T]> {

@@ -6,12 +6,17 @@ import type {
   AckCommand,
   ChangeInvisibleCommand,
   FifoLeaseCommand,
+  Grouping,
   LeaseCommand,
   QueueRef,
   DoubtLeasesCommand,
 } from '../commands/leases.ts';
 import { earliestEndMs } from './lease-limits.ts';
 import { LeaseTable } from './lease-table.ts';
+import { GroupOwners } from './group-owners.ts';
+import { neverDelivered, noMessageGroup, readLease, writeLease, type Lease } from './lease.ts';
+
+export type { Lease };
 
 /*
  * The replicated side of leases: what each consumer group has received and acknowledged. The leader's side is described in
@@ -27,51 +32,16 @@ import { LeaseTable } from './lease-table.ts';
  * - A message has at most one lease. Granting a lease or changing its deadline gives it a new generation, and a command that
  *   names an older generation has no effect on it. A late ack therefore cannot end another consumer's lease.
  * - A command leases new messages only if its `fromNext` equals `next`, so no message gets two first deliveries.
- * - If a FIFO command cannot grant the lease of one message, it grants no later message of the same message group.
+ * - If a command for message groups cannot grant the lease of one message, it grants no later message of the same message group.
  */
-
-/**
- * The state of a delivered, unacknowledged message. In a FIFO topic, a message that waits behind an earlier message of its
- * message group also has a lease, and so does a message that a selective receive has skipped.
- * Messages that were leased together share one `Lease` object, so never modify a lease in place.
- */
-export interface Lease {
-  /** The number of the delivery attempt, starting at 1. It is 0 if the message was never delivered, or was given back unprocessed. */
-  readonly attempt: number;
-  /**
-   * A counter value that identifies the command that granted the lease. Receipt handles include the generation, so a new lease
-   * invalidates older handles.
-   */
-  readonly generation: number;
-  readonly deadlineMs: number;
-  readonly leasedAtMs: number;
-  readonly autoRenew: boolean;
-  /**
-   * Whether the response that delivered the message may have been lost. If so, the lease is not renewed, but its receipt handle
-   * stays valid.
-   */
-  readonly doubtful: boolean;
-  readonly clientId: string;
-  readonly attemptId: string;
-  readonly operationId: string;
-  /** The hash of the message group in a FIFO topic, and -1 in other topics. */
-  readonly messageGroup: number;
-}
-
-const noMessageGroup = -1;
 
 type Grant = (attempt: number, messageGroup: number) => Lease;
 
-/** The lease fields of a waiting FIFO message or a skipped message. This lease has no client and counts as expired. */
-const neverDelivered = {
-  attempt: 0,
-  deadlineMs: 0,
-  leasedAtMs: 0,
-  autoRenew: false,
-  doubtful: false,
-  clientId: '',
-  attemptId: '',
-} as const satisfies Partial<Lease>;
+interface Granting {
+  readonly grant: Grant;
+  readonly granted: number[];
+  readonly held: Set<number> | undefined;
+}
 
 const modes = ['leases', 'offsets', 'fenced', 'restored'] as const;
 const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode']>> = {
@@ -80,9 +50,6 @@ const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode
 };
 
 const rememberedAttempts = 64;
-
-/** The flag bits of an encoded lease. */
-const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4 } as const;
 
 /** One consumer group's progress on one queue. */
 export class QueueProgress {
@@ -99,6 +66,8 @@ export class QueueProgress {
   waiting = 0;
   /** How many of the waiting leases belong to messages that selective receives have skipped. */
   skipped = 0;
+  /** The owners of JMS message groups. It is undefined unless a sticky consumer has reached a grouped message. */
+  owners: GroupOwners | undefined;
   /** Changes whenever finished messages may have become unfinished, which invalidates the leader's caches. It is not stored. */
   rewinds = 0;
   /**
@@ -159,23 +128,52 @@ export class QueueProgress {
     });
     // Collects each message group in which this command fails to lease a message. To preserve order, the command then leases no
     // later message of that message group.
-    const held = command.kind === 'leaseFifo' ? new Set<number>() : undefined;
+    const { grouping } = command;
+    const held = command.kind === 'leaseFifo' || grouping !== undefined ? new Set<number>() : undefined;
     this.#leaseAgain(command.again, { grant, granted, held });
-    if (command.fromNext === this.next) {
-      if (command.kind === 'lease') this.#leaseFresh(command, grant, granted);
-      else this.#leaseFreshInOrder(command, { grant, granted, held: held ?? new Set() });
-      if (command.skipped !== undefined) this.#keepSkipped(command.skipped, grant);
-      if (command.next < this.next) this.rewinds += 1;
-      this.next = command.next;
-    }
+    if (grouping === undefined || held?.size === 0) this.#advance(command, { grant, granted, held });
+    if (grouping !== undefined) this.#updateOwners(grouping, command.clientId, granted);
     this.nextExpiryMs = Math.min(this.nextExpiryMs, earliestEndMs(command, nowMs));
     if (command.attemptId !== '') this.#rememberAttempt(command.attemptId, granted);
   }
 
-  #leaseAgain(
-    again: readonly number[],
-    { grant, granted, held }: { grant: Grant; granted: number[]; held: Set<number> | undefined },
-  ): void {
+  #advance(command: LeaseCommand | FifoLeaseCommand, { grant, granted, held }: Granting): void {
+    if (command.fromNext === this.next) {
+      if (command.kind === 'lease') this.#leaseFresh(command, grant, granted);
+      else this.#leaseFreshInOrder(command, { grant, granted, held: held ?? new Set() });
+      if (command.skipped !== undefined) this.#keepSkipped(command.skipped, grant);
+      if (command.grouping !== undefined) this.#setGroups(command.grouping);
+      if (command.next < this.next) this.rewinds += 1;
+      this.next = command.next;
+    }
+  }
+
+  #setGroups({ members }: Grouping): void {
+    for (let i = 0; i + 1 < members.length; i += 2) {
+      const offset = members[i] ?? 0;
+      const lease = this.leases.get(offset);
+      assert(lease?.messageGroup === noMessageGroup, 'message group of a message that is not new');
+      if (lease.attempt === 0) this.skipped -= 1;
+      this.leases.set(offset, { ...lease, messageGroup: members[i + 1] ?? 0 });
+    }
+  }
+
+  #updateOwners({ closed, departed }: Grouping, clientId: string, granted: readonly number[]): void {
+    const owners = this.owners ?? new GroupOwners();
+    for (const other of departed) owners.removeClient(other);
+    for (const offset of numbersOf(granted)) {
+      const messageGroup = this.leases.get(offset)?.messageGroup ?? noMessageGroup;
+      if (messageGroup !== noMessageGroup) owners.assign(messageGroup, clientId);
+    }
+    for (const messageGroup of closed) owners.close(messageGroup);
+    owners.evictExcess();
+    const hasGroups =
+      owners.size > 0 ||
+      [...this.leases.values()].some(({ messageGroup }) => messageGroup !== noMessageGroup);
+    this.owners = hasGroups ? owners : undefined;
+  }
+
+  #leaseAgain(again: readonly number[], { grant, granted, held }: Granting): void {
     for (let i = 0; i + 2 < again.length; i += 3) {
       const [offset = 0, replaced, attempt = 1] = again.slice(i, i + 3);
       const lease = this.leases.get(offset);
@@ -322,20 +320,11 @@ export class QueueProgress {
     const writer = new Writer();
     writer.string(this.ref.group).string(this.ref.topic).varint(this.ref.queueId).varint(this.next);
     writer.varint(this.leases.size);
-    for (const [offset, lease] of this.leases) {
-      writer.varint(offset).varint(lease.attempt).varint(lease.generation);
-      const inGroup = lease.messageGroup !== noMessageGroup;
-      writer.varint(lease.deadlineMs).varint(lease.leasedAtMs);
-      writer.u8(
-        (lease.autoRenew ? leaseFlag.autoRenew : 0) +
-          (inGroup ? leaseFlag.messageGroup : 0) +
-          (lease.doubtful ? leaseFlag.doubtful : 0),
-      );
-      writer.string(lease.clientId).string(lease.attemptId).string(lease.operationId);
-      if (inGroup) writer.varint(lease.messageGroup);
-    }
-    if (this.mode !== 'leases' || this.idleMs > 0) writer.u8(modes.indexOf(this.mode));
-    if (this.idleMs > 0) writer.varint(this.idleMs);
+    for (const [offset, lease] of this.leases) writeLease(writer.varint(offset), lease);
+    const hasIdleTime = this.idleMs > 0 || this.owners !== undefined;
+    if (this.mode !== 'leases' || hasIdleTime) writer.u8(modes.indexOf(this.mode));
+    if (hasIdleTime) writer.varint(this.idleMs);
+    this.owners?.write(writer);
     return writer.finish();
   }
 
@@ -351,6 +340,7 @@ export class QueueProgress {
     }
     if (reader.remaining > 0) progress.mode = pick(modes, reader.u8());
     if (reader.remaining > 0) progress.idleMs = reader.varint();
+    if (reader.remaining > 0) progress.owners = GroupOwners.read(reader);
     progress.#restoreAttempts();
     return progress;
   }
@@ -369,26 +359,4 @@ export class QueueProgress {
       .slice(-rememberedAttempts);
     for (const [attemptId, { offsets }] of newest) this.attempts.set(attemptId, offsets);
   }
-}
-
-function readLease(reader: Reader): Lease {
-  const [attempt, generation, deadlineMs, leasedAtMs] = [
-    reader.varint(),
-    reader.varint(),
-    reader.varint(),
-    reader.varint(),
-  ];
-  const flags = reader.u8();
-  return {
-    attempt,
-    generation,
-    deadlineMs,
-    leasedAtMs,
-    autoRenew: (flags & leaseFlag.autoRenew) !== 0,
-    doubtful: (flags & leaseFlag.doubtful) !== 0,
-    clientId: reader.string(),
-    attemptId: reader.string(),
-    operationId: reader.string(),
-    messageGroup: (flags & leaseFlag.messageGroup) === 0 ? noMessageGroup : reader.varint(),
-  };
 }

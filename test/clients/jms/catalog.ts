@@ -61,7 +61,6 @@ export const jmsClients: Readonly<Record<string, JmsClient>> = {
 /** The cases in which Flotilla differs from Artemis on purpose, with the failure that Artemis must produce. */
 export const artemisFailures: Readonly<Record<string, string>> = {
   oversized: 'a body of 5 MiB was accepted',
-  'message-group': 'JMSXGroupID on a NORMAL topic was accepted',
   wildcard: 'a wildcard address was accepted',
   'large-transaction': 'a transaction of 1,025 messages was accepted',
   'selector-headers': 'expected wanted, got last',

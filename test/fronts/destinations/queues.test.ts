@@ -5,7 +5,7 @@ import { within } from '../../support/wait.ts';
 import { root, startBroker } from '../broker.ts';
 import { RawClient } from '../mqtt/raw-client.ts';
 import { StompClient } from '../stomp/client.ts';
-import { codeOf, Front, messageOf, numbered, sharedGateway, valueOf, waitMs } from './support.ts';
+import { codeOf, Front, messageOf, named, numbered, sharedGateway, valueOf, waitMs } from './support.ts';
 
 const setUp = sharedGateway(true);
 const MiB = 1024 * 1024;
@@ -54,7 +54,7 @@ test.serial('an invalid message is refused without affecting its neighbors', asy
     { body: Buffer.alloc(4 * MiB + 1) },
     { amqp: Buffer.alloc(MiB / 4) },
     { deliverAtMs: 1e300 },
-    { messageGroup: 'g' },
+    { messageGroup: 'g'.repeat(MiB) },
   ];
   const sent = app.trySend('neighbors', ['a', ...invalid, { body: Buffer.alloc(4 * MiB) }, 'bc']);
   t.true(app.client.isFull);
@@ -115,9 +115,58 @@ test.serial('FIFO, PRIORITY and NORMAL topics keep their rules', async (t) => {
     })),
   );
   t.deepEqual(await (await app.open('PRIORITY')).take(3), ['9', '5', '1']);
+  t.deepEqual(await app.trySend('PRIORITY', [{ messageGroup: 'a' }]), ['TOPIC_TYPE_MISMATCH']);
   for (const topic of ['FIFO', 'NORMAL', 'TRANSACTION'])
     t.deepEqual(await app.trySend(topic, [{ deliverAtMs: Date.now() + 600_000 }]), ['TOPIC_TYPE_MISMATCH']);
 });
+
+for (const type of ['NORMAL', 'MIXED', 'FIFO', 'MIXED_FIFO'] as const)
+  test.serial(`a ${type} topic keeps each message group with one consumer and in order`, async (t) => {
+    const { app, flotilla } = await setUp(t);
+    const name = `groups-${type}`;
+    await flotilla.admin.createTopic({ name, type, queues: 4 });
+    const [owner, other] = [await app.open(name), await app.open(name)];
+    for (const messageGroup of ['a', 'ü'.repeat(300), ' ', 'line\nbreak', '$ungrouped/a']) {
+      const member = (text: string) => ({ body: Buffer.from(text), messageGroup });
+      await app.send(name, member('1'));
+      t.deepEqual(await owner.drain(), ['1']);
+      await app.send(name, member('2'), 'free');
+      await app.send(name, member('3'));
+      t.deepEqual(await other.drain(), ['free']);
+      t.deepEqual(await owner.drain(), ['2', '3']);
+      t.deepEqual(
+        [owner, other].map(({ seen }) => seen.messages.at(-1)?.messageGroup),
+        [messageGroup, undefined],
+      );
+      owner.settle(3, 'failed');
+      t.deepEqual(await other.drain(), []);
+      t.deepEqual(await owner.drain(), ['1#2', '2#2', '3#2']);
+      owner.settle(3, 'accepted');
+    }
+    await app.send(name, { body: Buffer.from('4'), messageGroup: 'a' });
+    await owner.consumer.close('released');
+    t.deepEqual(await other.take(1), ['4']);
+  });
+
+test.serial(
+  'a message keeps its group through a delay and a transaction, in a shared subscription',
+  async (t) => {
+    const { app, flotilla } = await setUp(t);
+    await flotilla.admin.createTopic({ name: 'grouped', type: 'MIXED', queues: 8 });
+    const join = () => app.open('/topic/grouped', named('workers', 'both'));
+    const [owner, other] = [await join(), await join()];
+    const member = (text: string) => ({ body: Buffer.from(text), messageGroup: 'a' });
+    await app.send('/topic/grouped', member('1'));
+    await owner.take(1);
+    other.consumer.setCredit(10);
+    const transaction = valueOf(app.client.begin());
+    await app.trySend('/topic/grouped', [member('2'), member('3')], transaction);
+    valueOf(await transaction.commit());
+    await app.send('/topic/grouped', { ...member('4'), deliverAtMs: Date.now() + 200 });
+    t.deepEqual(await owner.take(3), ['2', '3', '4']);
+    t.deepEqual(other.seen.messages, []);
+  },
+);
 
 test.serial('only failed deliveries count as attempts', async (t) => {
   const { app } = await setUp(t);
@@ -239,7 +288,7 @@ test.serial('a commit fails after a refused send, an exceeded limit or a release
   const { app } = await setUp(t);
   const large = numbered(4).map(() => ({ body: Buffer.alloc(4 * MiB) }));
   for (const [drafts, code] of [
-    [['a', { messageGroup: 'g' }], 'TOPIC_TYPE_MISMATCH'],
+    [['a', { amqp: Buffer.alloc(MiB) }], 'INVALID_ARGUMENT'],
     [numbered(1025), 'LIMIT_EXCEEDED'],
     [large, 'LIMIT_EXCEEDED'],
   ] as const) {

@@ -1,7 +1,6 @@
 import { done, refused, type Outcome, type Refusal } from '../../../errors/outcome.ts';
 import { isTransient } from '../../../errors/retry-policy.ts';
 import { forRetry, type PreparedMessages } from '../../../gateway/api.ts';
-import { messageType } from '../../../model/message/fields.ts';
 import { RecordEncoder } from '../../../model/message/record-encoder.ts';
 import type { ClientContext } from '../context.ts';
 import type { SendCallback } from '../contracts.ts';
@@ -55,14 +54,13 @@ export class TopicWriter {
   /** A retry has the same message ids, so the leader detects it as a duplicate. */
   async #send(messages: PreparedMessages): Promise<Outcome<null>> {
     const { caller, retry } = this.#context;
-    const options = { isApart: messages.types === 1 << messageType.FIFO };
     let attempts = 0;
     const outcome = await retry(({ deadlineMs, signal }) => {
       const isFirstAttempt = (attempts += 1) === 1;
       return caller.sender.send(
         isFirstAttempt ? messages : forRetry(messages),
         { deadlineMs, signal, isFirstAttempt },
-        options,
+        { isApart: true },
       );
     }, messages.records.length);
     if (outcome.kind === 'done') return done(null);

@@ -5,6 +5,7 @@ import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 import { PackReader } from '../../../model/message/pack/pack-reader.ts';
 import type { Message } from '../contracts.ts';
+import { isPlaceholderGroup } from '../../../model/message/jms-group.ts';
 
 /** A message that was read from the log. It may come from a client of any protocol. */
 export class StoredMessage {
@@ -43,11 +44,13 @@ export class StoredMessage {
   /** Decompresses the body if necessary. A body that cannot be decompressed is delivered as it was stored. */
   toMessage(): Message {
     const { fields } = this;
+    const properties = this.#properties();
+    const isPlaceholder = isPlaceholderGroup(fields.messageGroup ?? '');
     return {
       body: fields.readableBody().body,
-      properties: this.#properties(),
+      properties,
       amqp: this.envelope?.amqp,
-      messageGroup: fields.messageGroup,
+      messageGroup: properties['JMSXGroupID'] ?? (isPlaceholder ? undefined : fields.messageGroup),
       deliverAtMs: this.envelope?.deliverAtMs,
       expiresAtMs: this.#expiresAtMs,
     };

@@ -3,10 +3,11 @@ import { limits, Rejected } from '../../../gateway/api.ts';
 import { encodeEnvelope, type Envelope } from '../../../model/message/jms-envelope.ts';
 import type { MessageContent } from '../../../model/message/record-encoder.ts';
 import { hasControlCharacter, PropertyBudget } from '../../../model/message/user-property.ts';
-import { accepts } from '../../../model/topics.ts';
+import { accepts, isOrdered } from '../../../model/topics.ts';
 import type { Message } from '../contracts.ts';
 import { destinationLimits } from '../limits.ts';
 import type { Target } from '../targets.ts';
+import { messageGroupOfId, placeholderGroup } from '../../../model/message/jms-group.ts';
 
 /** A message in the form that `RecordEncoder` takes. */
 export interface Storable {
@@ -16,6 +17,7 @@ export interface Storable {
 
 type Properties = Message['properties'];
 
+const noGroup = {};
 const defaultPriority = 4;
 /** A longer correlation id or type is only a property, so that the key and tag leave room for the properties. */
 const labelCharsMax = 1024;
@@ -37,17 +39,27 @@ export function toStorable(
   sender: string,
   nowMs: number,
 ): Checked<Storable> {
-  const { body, amqp, messageGroup } = message;
+  const { body, amqp } = message;
   const deliverAtMs = wholeTime(message.deliverAtMs);
   const delayedUntilMs = delayOf(deliverAtMs, target, nowMs);
   const key = labelOf(message.properties['JMSCorrelationID']);
   const tag = target.tag ?? tagOf(message);
-  const { properties, overflow } = splitProperties(withExpiration(message), (key ?? '') + (tag ?? ''));
+  const { properties, overflow } = splitProperties(withHeaders(message), (key ?? '') + (tag ?? ''));
   const nonStrings = target.storesTypes ? message.nonStrings : undefined;
   const envelope = encodeEnvelope({ sender, deliverAtMs, overflow, amqp, sentTo: target.sentTo, nonStrings });
   const priority = target.type === 'PRIORITY' ? priorityOf(message) : undefined;
   const keys = key === undefined ? undefined : [key];
-  const content = { body, tag, keys, properties, messageGroup, priority, deliverAtMs: delayedUntilMs };
+  const { messageGroup, jmsGroup } = groupOf(message, target, delayedUntilMs);
+  const content = {
+    body,
+    tag,
+    keys,
+    properties,
+    messageGroup,
+    jmsGroup,
+    priority,
+    deliverAtMs: delayedUntilMs,
+  };
   return typeProblem(content, target) ?? sizeProblem(body, envelope) ?? done({ content, envelope });
 }
 
@@ -74,7 +86,19 @@ function priorityOf({ properties }: Message): number {
   return /^\d{1,3}$/.test(text) ? Number(text) : defaultPriority;
 }
 
-function withExpiration({ properties, expiresAtMs }: Message): Properties {
+/** A temporary destination has only one connection that reads it, so its group id is only a property. */
+function groupOf(
+  { messageGroup: id = '' }: Message,
+  { type, tag }: Target,
+  delayedUntilMs: number | undefined,
+): Pick<MessageContent, 'messageGroup' | 'jmsGroup'> {
+  if (id === '' || tag !== undefined) return type === 'FIFO' ? { messageGroup: placeholderGroup() } : noGroup;
+  const name = messageGroupOfId(id);
+  return isOrdered(type) && delayedUntilMs === undefined ? { messageGroup: name } : { jmsGroup: name };
+}
+
+function withHeaders({ properties: given, expiresAtMs, messageGroup }: Message): Properties {
+  const properties = messageGroup === undefined ? given : { JMSXGroupID: messageGroup, ...given };
   const timeMs = wholeTime(expiresAtMs);
   return timeMs === undefined ? properties : { ...properties, JMSExpiration: String(timeMs) };
 }
@@ -100,14 +124,15 @@ function rankOf(name: string): number {
   return name.startsWith('JMS') || name === 'contentType' ? 1 : 2;
 }
 
-function typeProblem({ messageGroup, deliverAtMs }: MessageContent, target: Target): Refusal | undefined {
+function typeProblem({ jmsGroup, deliverAtMs }: MessageContent, target: Target): Refusal | undefined {
   const { type } = target;
   if (type === 'TRANSACTION')
     return mismatch(target, 'AMQP and STOMP clients need a topic of another type, such as MIXED');
-  if (type === 'FIFO' && messageGroup === undefined)
-    return mismatch(target, 'each message needs a JMSXGroupID');
-  if (!accepts(type, 'FIFO') && messageGroup !== undefined)
-    return mismatch(target, 'a message with a JMSXGroupID needs a FIFO topic');
+  if (type === 'PRIORITY' && jmsGroup !== undefined)
+    return mismatch(
+      target,
+      'priorities would reorder a message group, so remove the JMSXGroupID or use a MIXED topic',
+    );
   if (deliverAtMs !== undefined && !accepts(type, 'DELAY'))
     return mismatch(target, 'a delivery delay needs a MIXED or DELAY topic');
   return undefined;

@@ -82,6 +82,13 @@ export class ClientLiveness {
     return (this.#clients.get(clientId)?.untilMs ?? 0) > nowMs;
   }
 
+  /** Whether a hosted consumer is connected, or still has time to contact a new leader. */
+  mayBeAlive(clientId: string, nowMs: number): boolean {
+    const { untilMs, goodbyeMs } = this.#clients.get(clientId) ?? unknownClient;
+    if (Number.isFinite(goodbyeMs)) return false;
+    return Math.max(untilMs, this.#graceStartMs + hostedAliveMs) > nowMs;
+  }
+
   /** Forgets the clients that have been inactive for so long that their auto-renewed leases have expired. */
   prune(nowMs: number): void {
     for (const [clientId, { untilMs, goodbyeMs }] of this.#clients) {

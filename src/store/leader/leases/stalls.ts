@@ -1,6 +1,6 @@
 import { overdueMs, type QueueStall } from '../../../model/groups.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
-import { isOrdered } from '../../../model/topics.ts';
+import { noMessageGroup } from '../../consumers/lease.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
@@ -62,7 +62,7 @@ export class Stalls {
     };
   }
 
-  /** Lists the stalled messages in offset order. In a FIFO topic, only the first message of each message group can stall. */
+  /** Lists the stalled messages in offset order. Only the first message of each message group can stall. */
   #stalled(topic: TopicState, { leases, ref }: QueueProgress, nowMs: number): Stalled[] {
     const kept = minOffset(topic, this.#context.queues, ref.queueId);
     const heads = new Map<number, Stalled | undefined>();
@@ -74,7 +74,7 @@ export class Stalls {
       if (heads.has(lease.messageGroup)) continue;
       const stalled = this.#ifStalled(offset, lease, nowMs);
       if (stalled !== undefined) found.push(stalled);
-      if (isOrdered(topic.config.type)) heads.set(lease.messageGroup, stalled);
+      if (lease.messageGroup !== noMessageGroup) heads.set(lease.messageGroup, stalled);
     }
     return found;
   }

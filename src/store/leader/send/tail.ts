@@ -5,6 +5,7 @@ import type { Share } from '../../share.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { BacklogLimit } from '../backlogs/backlog-limit.ts';
 import type { SendQuota } from './send-quota.ts';
+import { jmsGroupHash } from '../../../model/message/jms-group.ts';
 
 /**
  * The state that the leader needs to assign queues and offsets to a topic's next messages. Unlike the applied state, this state
@@ -46,7 +47,7 @@ export function tailOf(topic: TopicState, isPinned: boolean): Tail {
  * holds one priority, and the last queue also holds all higher priorities.
  */
 export function queueOf(type: TopicType, queues: number, records: Buffer, at: number): number | undefined {
-  const hash = isOrdered(type) ? messageGroupHash(records, at) : undefined;
-  if (hash !== undefined) return hash % queues;
-  return type === 'PRIORITY' ? Math.min(priorityOf(records, at), queues - 1) : undefined;
+  if (type === 'PRIORITY') return Math.min(priorityOf(records, at), queues - 1);
+  const hash = (isOrdered(type) ? messageGroupHash(records, at) : undefined) ?? jmsGroupHash(records, at);
+  return hash === undefined ? undefined : hash % queues;
 }

@@ -15,6 +15,7 @@ import { hasSkipped } from './leases-ahead.ts';
 import type { Picked } from './picked.ts';
 import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
 import type { ReceiveJobs } from './receive-jobs.ts';
+import { hasJmsGroup } from '../../../model/message/jms-group.ts';
 
 /** The space in a log entry that is reserved for the lease commands of one receive. */
 const leaseRoomBytes = 32 << 10;
@@ -125,8 +126,8 @@ export class ArrivalLeases {
     const allowance = new Allowance(request);
     for (const record of records) {
       const inPack = isPack(record);
-      // Skip packs if the client does not accept packs. A later pick from the queue delivers their messages individually.
-      if (inPack && request.runBytes === undefined) continue;
+      // A later pick from the queue delivers grouped messages, and unpacks packs for a client that does not accept them.
+      if (inPack ? request.runBytes === undefined : hasJmsGroup(record, 0)) continue;
       const count = inPack ? record.readUInt32LE(packRecord.count) : 1;
       if (count > allowance.messages || !allowance.fits(record.length)) break;
       const queueId = messageView.queueId(record, 0);
@@ -142,12 +143,12 @@ export class ArrivalLeases {
   }
 
   /**
-   * Starts an empty selection of messages from one queue. Returns undefined if the queue is in use by another request, or if the
-   * consumer group has no progress on the queue yet.
+   * Starts an empty selection of messages from one queue. Returns undefined if the queue is in use by another request or has
+   * message groups, or if the consumer group has no progress on the queue yet.
    */
   #shareOf(queue: PollQueue, queueId: number): Share | undefined {
     const progress = queue.topic.progress(queue.group, queueId);
-    if (progress === undefined || queue.isTaken(queueId)) return undefined;
+    if (progress === undefined || progress.owners !== undefined || queue.isTaken(queueId)) return undefined;
     const ahead = queue.ahead.of(queueId);
     if (hasSkipped(progress, ahead)) return undefined;
     const { next = progress.next, messages } = ahead;

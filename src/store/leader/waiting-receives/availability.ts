@@ -1,6 +1,6 @@
 import { refused, type Outcome } from '../../../errors/outcome.ts';
 import { buggify } from '../../../marks/buggify.ts';
-import type { PeekResult } from '../../api.ts';
+import type { PeekResult, ReceiveRequest } from '../../api.ts';
 import type { Growth } from '../../topics/growth.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
@@ -9,6 +9,7 @@ import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picker } from './picker.ts';
 import type { Poll, PollQueue } from './waiting-receives.ts';
+import { hasGroups, type MessageGroups } from './message-groups/message-groups.ts';
 
 export const nothing: PeekResult = { has: 'nothing', queueId: 0 };
 
@@ -21,33 +22,80 @@ export function isWithheld(
   return state.groups.isPaused(group) || classicActivity.isActive(topic, group);
 }
 
+interface Ready {
+  /** The queues that have messages to deliver, in serving order. */
+  readonly open: Set<number>;
+  /** The queues that are at the lease limit. */
+  readonly full: Set<number>;
+  /** Whether even the queues that other receives have locked are known to have no message for the request. */
+  readonly isDrained: boolean;
+}
+
+export type ReadyFor = (request: ReceiveRequest) => Ready;
+
 /** Finds the queues from which a consumer group's ordinary receives can get messages. */
 export class Availability {
   readonly #context: SessionContext;
   readonly #picker: Picker;
+  readonly #groups: MessageGroups;
 
-  constructor(context: SessionContext, picker: Picker) {
+  constructor(context: SessionContext, picker: Picker, groups: MessageGroups) {
     this.#context = context;
     this.#picker = picker;
+    this.#groups = groups;
   }
 
-  /**
-   * Returns the `open` queues, which have messages to deliver, and the `full` queues, which are at the lease limit. The open
-   * queues are in serving order.
-   */
-  of(queue: PollQueue): { open: Set<number>; full: Set<number> } {
-    const open = new Set<number>();
-    const full = new Set<number>();
+  /** Returns a function that finds the queues for a request. Without owned message groups, all requests share one result. */
+  of(queue: PollQueue): ReadyFor {
     const { topic, group } = queue;
-    if (isWithheld(this.#context, topic, group)) return { open, full };
+    if (
+      queue.hasStickyConsumers &&
+      topic.groups.get(group)?.some((progress) => hasGroups(topic, progress)) === true
+    )
+      return (request) => this.#find(queue, this.#groups.isSticky(request) ? request : undefined);
+    const ready = this.#find(queue, undefined);
+    return () => ready;
+  }
+
+  #find(queue: PollQueue, sticky: ReceiveRequest | undefined): Ready {
+    const ready = { open: new Set<number>(), full: new Set<number>(), isDrained: sticky !== undefined };
+    const { topic, group } = queue;
+    if (isWithheld(this.#context, topic, group)) return ready;
     const growth = growthAhead(topic, group);
     for (let i = 0; i < topic.config.queues; i++) {
       const queueId = queueInTurn(queue, i);
-      const availability = this.#availabilityOf(queue, queueId, growth);
-      if (availability === 'open') open.add(queueId);
-      else if (availability === 'full') full.add(queueId);
+      const availability =
+        sticky === undefined
+          ? this.#availabilityOf(queue, queueId, growth)
+          : this.#availabilityFor(sticky, queue, queueId, growth);
+      if (availability === 'nothing') continue;
+      ready.isDrained = false;
+      if (availability === 'full') ready.full.add(queueId);
+      else if (sticky === undefined || (queue.isFree(queueId) && !queue.isHeld(queueId)))
+        ready.open.add(queueId);
     }
-    return { open, full };
+    return ready;
+  }
+
+  /** Returns what a queue has for a sticky consumer, ignoring the receives in progress. */
+  #availabilityFor(
+    { clientId }: ReceiveRequest,
+    queue: PollQueue,
+    queueId: number,
+    growth: Growth | undefined,
+  ): 'open' | 'full' | 'nothing' {
+    const { topic, group } = queue;
+    const { barriers, limits } = this.#context;
+    const progress = topic.progress(group, queueId);
+    const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, leased: 0 };
+    const hasNew = barriers.openEnd(queue, queueId, growth) > at.next && at.waiting < limits.selectorWindow;
+    if (hasNew && at.leased < limits.maxLeasesPerQueue) return 'open';
+    const hasOld =
+      progress !== undefined &&
+      (this.#groups.planOf(topic, progress)?.hasMessagesFor(clientId) ??
+        this.#picker.hasExpiredLease(topic, progress));
+    if (hasOld) return 'open';
+    return hasNew ? 'full' : 'nothing';
   }
 
   #availabilityOf(

@@ -30,6 +30,7 @@ import { isOrdered } from '../../../model/topics.ts';
  *   `autoRenewMaxMs`. If the client may have missed the receive response, the leader commits a command that marks the lease as
  *   doubtful, and stops renewing it. Neither limit applies while a front confirms the lease (S64).
  * - In a FIFO topic, a message is delivered only together with, or after the ack of, every earlier message of its message group.
+ *   AMQP and STOMP consumers follow the rules in `message-groups/message-groups.ts` instead.
  * - A message that has used all its attempts is not redelivered. Its dead letter and its ack share one log entry, so it is
  *   neither lost nor left in both places.
  */
@@ -73,9 +74,12 @@ export class LeaseWork implements Work {
     this.#wanted = wanted;
     this.#end = end;
     this.bytes = 0;
-    for (const { fresh, again, skipped, discarded } of wanted.found) {
+    for (const { fresh, again, skipped, discarded, grouping, revoked } of wanted.found) {
       this.bytes += 256 + (fresh.length + again.length + (skipped?.length ?? 0)) * 8;
       if (discarded !== undefined) this.bytes += 256 + discarded.length * 8;
+      if (revoked !== undefined) this.bytes += 256 + revoked.length * 8;
+      if (grouping !== undefined)
+        this.bytes += (grouping.members.length + grouping.closed.length) * 8 + grouping.departed.length * 256;
     }
   }
 
@@ -84,6 +88,8 @@ export class LeaseWork implements Work {
     const { group } = request;
     if (found.every((picked) => ahead.has(picked) && isAsSeen(this.#context, { topic, group, ...picked }))) {
       for (const picked of found) {
+        if (picked.revoked !== undefined)
+          addRecord(draft, encodeRevocation(this.#wanted, picked, draft.nowMs));
         addRecord(draft, encodeLease(this.#wanted, picked, draft.nowMs));
         const { queueId, discarded: entries } = picked;
         if (entries !== undefined)
@@ -105,13 +111,20 @@ export class LeaseWork implements Work {
 }
 
 function encodeLease({ request, topic }: Wanted, picked: Picked, nowMs: number): Buffer {
-  const { queueId, fromNext, next, fresh, again, skipped } = picked;
+  const { queueId, fromNext, next, fresh, again, skipped, grouping } = picked;
   const { group, autoRenew, clientId, attemptId } = request;
-  const kind = isOrdered(topic.config.type) ? 'leaseFifo' : 'lease';
+  const kind = isOrdered(topic.config.type) && grouping === undefined ? 'leaseFifo' : 'lease';
   const deadlineMs = nowMs + invisibleMs(request);
   const ref = { group, topic: topic.config.name, queueId };
-  const span = { fromNext, next, fresh, again, skipped, deadlineMs };
+  const span = { fromNext, next, fresh, again, skipped, grouping, deadlineMs };
   return encodeCommand({ kind, ...ref, ...span, autoRenew, clientId, attemptId });
+}
+
+function encodeRevocation({ request, topic }: Wanted, picked: Picked, deadlineMs: number): Buffer {
+  const { queueId, fromNext, revoked: again = [] } = picked;
+  const ref = { group: request.group, topic: topic.config.name, queueId };
+  const span = { fromNext, next: fromNext, fresh: [], again, deadlineMs };
+  return encodeCommand({ kind: 'lease', ...ref, ...span, autoRenew: false, clientId: '', attemptId: '' });
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
+import type { Grouping } from '../../commands/leases.ts';
 
 /** One message, or several consecutive messages of one pack, that the leader has picked to lease to a receive request. */
 export interface Pick {
@@ -24,8 +25,11 @@ export interface Picked {
   readonly progress: QueueProgress | undefined;
   readonly fromNext: number;
   next: number;
-  /** The `skipped` field of the lease command. Only a selective receive sets it. */
+  /** The `skipped` field of the lease command. */
   skipped?: readonly number[];
+  grouping?: Grouping;
+  /** The expired leases that end because the receive takes over their message groups, in the format of `again`. */
+  revoked?: readonly number[];
   /** The expired messages that a selective receive acknowledges, as (offset, lease generation) pairs. */
   discarded?: readonly number[];
 }
@@ -37,4 +41,6 @@ export interface Selected {
   readonly matches: readonly number[];
   /** The offsets of the messages to discard because their time to live has passed. */
   readonly expired: readonly number[];
+  /** Returns the hash of the message group of a message that the selector has searched. */
+  readonly groupOf: (offset: number) => number;
 }

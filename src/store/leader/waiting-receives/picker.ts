@@ -14,6 +14,9 @@ import { MessageOrder, withoutOvertaking } from '../leases/message-order.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picked, Selected } from './picked.ts';
 import type { Poll } from './waiting-receives.ts';
+import type { ReceiveRequest } from '../../api.ts';
+import type { GroupPick } from './message-groups/group-pick.ts';
+import { hasGroups, type MessageGroups } from './message-groups/message-groups.ts';
 
 const scanStep = 256;
 /** The maximum number of ConsumeQueue entries fetched at once for whole packs, of which only the first entry is needed. */
@@ -25,12 +28,14 @@ const runStep = 1024;
 const runBytesPerQueue = 512 * 1024;
 
 /** The queue from which to pick messages for a receive request, and how much more the request may scan and deliver. */
-interface Source {
+export interface Source {
   readonly topic: TopicState;
   readonly queueId: number;
   readonly allowance: Allowance;
   /** A summary of the lease commands that the consumer group has in flight for this queue. */
   readonly ahead: QueueAhead;
+  /** Undefined unless the consumer is sticky. */
+  readonly groups: GroupPick | undefined;
 }
 
 /**
@@ -40,9 +45,11 @@ interface Source {
 export class Picker {
   readonly #context: SessionContext;
   readonly #reader: QueueReader;
+  readonly #groups: MessageGroups;
 
-  constructor(context: SessionContext) {
+  constructor(context: SessionContext, groups: MessageGroups) {
     this.#context = context;
+    this.#groups = groups;
     this.#reader = new QueueReader(context);
   }
 
@@ -53,9 +60,9 @@ export class Picker {
   async pickRetry(poll: Poll, source: Source): Promise<Picked> {
     const picked = nothingOf(poll, source);
     const { progress } = picked;
-    const { attemptId } = poll.request;
-    const offsets = progress === undefined ? [] : this.offsetsOfAttempt(attemptId, source.topic, progress);
+    const offsets = progress === undefined ? [] : this.offsetsOfAttempt(poll.request, source.topic, progress);
     if (progress !== undefined) await this.#pickAgain(progress, { ...source, offsets, step: 0 }, picked);
+    source.groups?.finish(picked);
     return picked;
   }
 
@@ -63,20 +70,28 @@ export class Picker {
   async pick(poll: Poll, source: Source): Promise<Picked> {
     const picked = nothingOf(poll, source);
     const { progress } = picked;
-    const { topic, allowance, ahead } = source;
+    const { topic, allowance, ahead, groups } = source;
+    const inOrder = groups?.available(allowance.messages);
     if (progress !== undefined && !ahead.hasAgain) {
-      const offsets = findExpiredLeases(this.#context, { topic, progress, max: allowance.messages });
+      const offsets =
+        inOrder ?? findExpiredLeases(this.#context, { topic, progress, max: allowance.messages });
       if (offsets.length > 0) await this.#pickAgain(progress, { ...source, offsets, step: 1 }, picked);
     }
-    const room = this.#context.limits.maxLeasesPerQueue - (progress?.leased ?? 0) - ahead.messages;
-    const remaining = Math.min(allowance.messages, room);
-    if (remaining > 0 && !hasSkipped(progress, ahead))
-      await this.#pickFresh(poll, { ...source, remaining }, picked);
+    // A new message must not overtake an earlier message of its group that did not fit in the response.
+    const remaining = picked.picks.length < (inOrder?.length ?? 0) ? 0 : this.#freshRoom(source, progress);
+    if (remaining > 0) await this.#pickFresh(poll, { ...source, remaining }, picked);
+    groups?.finish(picked);
     return picked;
   }
 
+  /** Returns how many new messages the receive may take from the queue. */
+  #freshRoom({ allowance, ahead }: Source, progress: QueueProgress | undefined): number {
+    const room = this.#context.limits.maxLeasesPerQueue - (progress?.leased ?? 0) - ahead.messages;
+    return hasSkipped(progress, ahead) ? 0 : Math.min(allowance.messages, room);
+  }
+
   /** Picks the messages that were selected for a selective receive. The other new messages before them are recorded as skipped. */
-  async pickSelected(poll: Poll, source: Source, { matches, expired }: Selected): Promise<Picked> {
+  async pickSelected(poll: Poll, source: Source, { matches, expired, groupOf }: Selected): Promise<Picked> {
     const picked = nothingOf(poll, source);
     const { progress, fromNext } = picked;
     const start = Math.max(fromNext, minOffset(source.topic, this.#context.queues, source.queueId));
@@ -97,6 +112,9 @@ export class Picker {
       picked.next = offset + 1;
     }
     if (skipped.length > 0) picked.skipped = skipped;
+    for (const offset of numbersOf([...picked.fresh, ...skipped]))
+      source.groups?.addMember(groupOf(offset), offset);
+    source.groups?.finish(picked);
     return picked;
   }
 
@@ -112,14 +130,20 @@ export class Picker {
   }
 
   /** Returns the offsets of the messages that have an unexpired lease from the receive request with this attempt id. */
-  offsetsOfAttempt(attemptId: string, topic: TopicState, progress: QueueProgress): number[] {
+  offsetsOfAttempt(request: ReceiveRequest, topic: TopicState, progress: QueueProgress): number[] {
+    const { attemptId } = request;
     if (attemptId === '') return [];
     const nowMs = this.#context.clock();
-    const offsets = numbersOf(progress.attempts.get(attemptId) ?? []).filter((offset) => {
+    const ownsGroups = hasGroups(topic, progress) && this.#groups.isSticky(request);
+    // `attempts` has only the latest requests. If an owner's retry missed its batch, later messages would overtake that batch.
+    const candidates = ownsGroups
+      ? [...progress.leases.keys()]
+      : numbersOf(progress.attempts.get(attemptId) ?? []);
+    const offsets = candidates.filter((offset) => {
       const lease = progress.leases.get(offset);
       return lease?.attemptId === attemptId && this.#context.clients.leaseEnd(lease) > nowMs;
     });
-    return isOrdered(topic.config.type) && offsets.length > 0
+    return isOrdered(topic.config.type) && !ownsGroups && offsets.length > 0
       ? withoutOvertaking(progress, offsets)
       : offsets;
   }
@@ -134,10 +158,14 @@ export class Picker {
 
   /**
    * Returns the `MessageOrder` that keeps new FIFO messages from overtaking unacknowledged ones, or undefined for other topic
-   * types.
+   * types and for sticky consumers.
    */
-  #orderOf(topic: TopicState, progress: QueueProgress | undefined, picked: Picked): MessageOrder | undefined {
-    if (!isOrdered(topic.config.type)) return undefined;
+  #orderOf(
+    { topic, groups }: Source,
+    progress: QueueProgress | undefined,
+    picked: Picked,
+  ): MessageOrder | undefined {
+    if (!isOrdered(topic.config.type) || groups !== undefined) return undefined;
     const order = new MessageOrder(this.#context.limits.maxWaitingPerQueue - (progress?.waiting ?? 0));
     if (progress !== undefined) order.keep(progress, new Set(picked.picks.map(({ offset }) => offset)));
     return order;
@@ -183,7 +211,7 @@ export class Picker {
     at: Source & { readonly remaining: number },
     picked: Picked,
   ): Promise<void> {
-    const { topic, queueId, allowance } = at;
+    const { topic, queueId, allowance, groups } = at;
     const name = topic.config.name;
     const start = Math.max(picked.next, minOffset(topic, this.#context.queues, queueId));
     // Advance the consumer group past the messages below the floor, even if this receive finds no message to deliver.
@@ -191,10 +219,10 @@ export class Picker {
     const { group } = request;
     const open = this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));
     const end = Math.min(open, start + allowance.units);
-    const order = this.#orderOf(topic, topic.progress(request.group, queueId), picked);
+    const order = this.#orderOf(at, topic.progress(request.group, queueId), picked);
     const inRuns = request.runBytes !== undefined && filter === undefined && order === undefined;
     const bytes = inRuns ? runBytesOf(topic) : Infinity;
-    const room = { remaining: at.remaining, end, bytes, allowance, order, inRuns };
+    const room = { remaining: at.remaining, end, bytes, allowance, order, groups, inRuns };
     for (let cursor = start; room.remaining > 0 && room.bytes > 0 && cursor < end; cursor = picked.next) {
       const step = Math.min(stepOf(room, filter), end - cursor);
       const read = this.#context.queues.read(name, queueId, cursor, step);
@@ -273,6 +301,7 @@ interface Room {
   readonly allowance: Allowance;
   /** Decides which messages must wait to preserve FIFO order. Undefined for other topic types. */
   readonly order: MessageOrder | undefined;
+  readonly groups: GroupPick | undefined;
   /** Whether consecutive messages of a pack are delivered together. */
   readonly inRuns: boolean;
 }
@@ -284,16 +313,17 @@ function nothingOf({ request }: Poll, { topic, queueId, ahead }: Source): Picked
 }
 
 /**
- * Picks a message for its first delivery, or holds it back behind an earlier message of its FIFO message group. Returns false if
+ * Picks a message for its first delivery, or holds it back for an earlier message or the owner of its group. Returns false if
  * a limit prevents both, in which case the scan must stop.
  */
 function takeFresh(picked: Picked, room: Room, offset: number, { record, count }: StoredRun): boolean {
   if (!room.allowance.admits(record.length)) return false;
+  const fate =
+    room.order?.place(messageGroupHash(record, 0) ?? 0, offset, picked.fresh) ??
+    room.groups?.place(record, offset) ??
+    'taken';
+  if (fate !== 'taken') return fate === 'waits';
   if (room.order === undefined) addNumber(picked.fresh, offset, count);
-  else {
-    const fate = room.order.place(messageGroupHash(record, 0) ?? 0, offset, picked.fresh);
-    if (fate !== 'taken') return fate === 'waits';
-  }
   picked.picks.push({ offset, count, attempt: 1, replaced: 0, record });
   room.allowance.take(record.length, count);
   room.remaining -= count;

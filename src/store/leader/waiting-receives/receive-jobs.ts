@@ -5,11 +5,13 @@ import type { SessionContext } from '../context.ts';
 import { deliveriesOf } from './deliveries.ts';
 import { LeaseWork, type LeaseEnd } from './lease-work.ts';
 import type { Picked, Selected } from './picked.ts';
-import type { Picker } from './picker.ts';
+import type { Picker, Source } from './picker.ts';
 import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
 import { unreadable } from '../refusals.ts';
 import type { Traffic } from '../../../metrics/traffic.ts';
 import { isOrdered } from '../../../model/topics.ts';
+import { isHosted } from '../../consumers/lease-limits.ts';
+import type { MessageGroups } from './message-groups/message-groups.ts';
 
 /** The maximum number of queues that the leader searches for messages to fill one receive response. */
 const visitsMax = 32;
@@ -30,6 +32,7 @@ interface Job {
 interface JobParts {
   readonly table: PollTable;
   readonly picker: Picker;
+  readonly groups: MessageGroups;
   /**
    * Gives back messages that were leased for a receive that has since been cancelled, so that other consumers get them
    * immediately.
@@ -61,7 +64,7 @@ export class ReceiveJobs {
     for (const queueId of from) hold(job, queueId);
     poll.active = true;
     const { attemptId } = poll.request;
-    if (attemptId !== '' && inOrder(queue)) queue.attempts.add(attemptId);
+    if (attemptId !== '' && this.#keepsOrder(job)) queue.attempts.add(attemptId);
     this.#run(job, this.#pick(job));
   }
 
@@ -71,14 +74,23 @@ export class ReceiveJobs {
     const { queueId } = selected;
     hold(job, queueId);
     poll.active = true;
-    const allowance = new Allowance(poll.request);
-    const source = { topic: queue.topic, queueId, allowance, ahead: queue.ahead.of(queueId) };
+    const source = this.#sourceOf(job, queueId, new Allowance(poll.request));
     this.#run(
       job,
       this.#parts.picker
         .pickSelected(poll, source, selected)
         .then((picked) => (hasEffect(picked) ? [picked] : [])),
     );
+  }
+
+  #sourceOf({ queue, poll }: Job, queueId: number, allowance: Allowance): Source {
+    const groups = this.#parts.groups.startPick(queue, queueId, poll.request);
+    return { topic: queue.topic, queueId, allowance, ahead: queue.ahead.of(queueId), groups };
+  }
+
+  /** Whether a retry that arrives while this job runs must get the job's messages instead of later ones. */
+  #keepsOrder({ queue, poll }: Job): boolean {
+    return inOrder(queue) || this.#parts.groups.isSticky(poll.request);
   }
 
   #run(job: Job, picking: Promise<Picked[]>): void {
@@ -140,11 +152,9 @@ export class ReceiveJobs {
     const { queue, poll, open, held } = job;
     const { topic } = queue;
     const found: Picked[] = [];
-    // A retry gets its whole original batch, even above its byte limit, because no later request would fetch the rest.
-    const whole = new Allowance({ batchSize: poll.request.batchSize });
+    const whole = wholeBatch(poll.request);
     for (const queueId of poll.retryQueues) {
-      const ahead = queue.ahead.of(queueId);
-      const picked = await this.#parts.picker.pickRetry(poll, { topic, queueId, allowance: whole, ahead });
+      const picked = await this.#parts.picker.pickRetry(poll, this.#sourceOf(job, queueId, whole));
       if (picked.picks.length > 0) found.push(picked);
     }
     job.isRetry = found.length > 0;
@@ -152,8 +162,7 @@ export class ReceiveJobs {
     if (job.isRetry || poll.selector !== undefined) return found;
     const allowance = new Allowance(poll.request);
     const take = async (queueId: number): Promise<void> => {
-      const ahead = queue.ahead.of(queueId);
-      const picked = await this.#parts.picker.pick(poll, { topic, queueId, allowance, ahead });
+      const picked = await this.#parts.picker.pick(poll, this.#sourceOf(job, queueId, allowance));
       if (hasEffect(picked)) found.push(picked);
       else if (held.delete(queueId)) queue.busy.delete(queueId);
     };
@@ -186,7 +195,7 @@ export class ReceiveJobs {
     else if (deliveries.length > 0) {
       this.#parts.table.finish(queue, recipient, done(deliveries));
       this.#context.traffic.delivered(queue.topic.config.name, queue.group, sumOf(found));
-      if (inOrder(queue)) markRetries(queue, poll, found);
+      if (this.#keepsOrder(job)) markRetries(queue, poll, found);
     }
     this.#continue(queue, poll, false);
   }
@@ -205,6 +214,15 @@ export class ReceiveJobs {
     release(job);
     this.#parts.table.finish(job.queue, job.poll, outcome);
   }
+}
+
+/**
+ * A retry gets its whole original batch, even above its byte limit, because no later request would fetch the rest. A hosted
+ * consumer's credit may have shrunk since then, in which case its feed gives the batch back.
+ */
+function wholeBatch({ batchSize, runBytes, clientId }: ReceiveRequest): Allowance {
+  if (runBytes === undefined) return new Allowance({ batchSize });
+  return new Allowance({ batchSize: isHosted(clientId) ? Infinity : batchSize, runBytes: Infinity });
 }
 
 function hasEffect({ picks, next, fromNext, discarded }: Picked): boolean {
@@ -239,7 +257,8 @@ function markInFlight(job: Job, found: readonly Picked[]): void {
   for (const picked of found) {
     queue.ahead.add(picked);
     const mayFollow = picked.progress !== undefined && picked.picks.length > 0 && !inOrder(queue);
-    if (mayFollow && held.delete(picked.queueId)) queue.busy.delete(picked.queueId);
+    if (mayFollow && picked.grouping === undefined && held.delete(picked.queueId))
+      queue.busy.delete(picked.queueId);
   }
 }
 

@@ -13,7 +13,15 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { SelectiveReceives, selectorProblem } from './selectors/selective-receives.ts';
 import { ArrivalLeases } from './arrivals.ts';
-import { Availability, choose, findingOf, isStuck, nothing, tooManyLeases } from './availability.ts';
+import {
+  Availability,
+  choose,
+  findingOf,
+  isStuck,
+  nothing,
+  tooManyLeases,
+  type ReadyFor,
+} from './availability.ts';
 import type { Peek } from './notified-receivers.ts';
 import { Picker } from './picker.ts';
 import { isDraining, Poll, PollTable, type PollQueue } from './waiting-receives.ts';
@@ -25,6 +33,7 @@ import type { Subscription } from '../../../model/groups.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { newGroupRefusal } from '../quota-admission.ts';
 import { userOf } from '../../../model/client-key.ts';
+import { MessageGroups } from './message-groups/message-groups.ts';
 
 const idleMs = 60_000;
 /** How long a draining request may wait for locked queues or for a selector's search. */
@@ -40,6 +49,7 @@ export interface Reservation {
 /** Handles receive requests. Each request waits until messages are available or its deadline passes. */
 export class ReceiveProcessor {
   readonly #context: SessionContext;
+  readonly #groups: MessageGroups;
   readonly #picker: Picker;
   readonly #table = new PollTable();
   readonly #filters = new FilterCache();
@@ -55,12 +65,14 @@ export class ReceiveProcessor {
     giveBack: (request: ReceiveRequest, delivery: Delivery) => void,
   ) {
     this.#context = context;
-    this.#picker = new Picker(context);
+    const groups = (this.#groups = new MessageGroups(context));
+    this.#picker = new Picker(context, groups);
+    const table = this.#table;
     const pump = (queue: PollQueue): void => this.pump(queue);
-    this.#jobs = new ReceiveJobs(context, { table: this.#table, picker: this.#picker, giveBack, pump });
-    this.#availability = new Availability(context, this.#picker);
-    this.#selective = new SelectiveReceives(context, { table: this.#table, jobs: this.#jobs, pump, soon });
-    const arrivals = new ArrivalLeases(context, { table: this.#table, jobs: this.#jobs });
+    this.#jobs = new ReceiveJobs(context, { table, picker: this.#picker, groups, giveBack, pump });
+    this.#availability = new Availability(context, this.#picker, groups);
+    this.#selective = new SelectiveReceives(context, { table, jobs: this.#jobs, groups, pump, soon });
+    const arrivals = new ArrivalLeases(context, { table, jobs: this.#jobs });
     context.workQueue.onClosing = (draft, roomBytes) => arrivals.join(draft, roomBytes);
     this.#forgetExpiries();
   }
@@ -97,7 +109,7 @@ export class ReceiveProcessor {
     if (queue.attempts.has(request.attemptId) || this.#findRetryQueues(request, topic).length > 0)
       reply(done({ has: 'attempt', queueId: 0 }));
     else if (request.pollMs <= 0 && hasBegun && !isDraining(request))
-      reply(done(findingOf(topic, this.#availability.of(queue).open)));
+      reply(done(findingOf(topic, this.#availability.of(queue)(request).open)));
     else {
       const peek: Peek = {
         request,
@@ -157,6 +169,7 @@ export class ReceiveProcessor {
     queue.isEarly ||= request.isEarly === true;
     const drains = isDraining(request);
     queue.hasDrains ||= drains;
+    queue.hasStickyConsumers ||= this.#groups.isSticky(request);
     return { queue, filter: filter.matcher, deadlineMs: nowMs + (drains ? drainMaxMs : request.pollMs) };
   }
 
@@ -219,11 +232,11 @@ export class ReceiveProcessor {
   }
 
   /** Returns the queues with messages that are still leased under the request's attempt id. Only a retry has such queues. */
-  #findRetryQueues({ group, attemptId }: ReceiveRequest, topic: TopicState): number[] {
+  #findRetryQueues(request: ReceiveRequest, topic: TopicState): number[] {
     const found: number[] = [];
-    if (attemptId === '') return found;
-    for (const progress of topic.groups.get(group) ?? [])
-      if (progress !== undefined && this.#picker.offsetsOfAttempt(attemptId, topic, progress).length > 0)
+    if (request.attemptId === '') return found;
+    for (const progress of topic.groups.get(request.group) ?? [])
+      if (progress !== undefined && this.#picker.offsetsOfAttempt(request, topic, progress).length > 0)
         found.push(progress.ref.queueId);
     return found;
   }
@@ -282,18 +295,19 @@ export class ReceiveProcessor {
       return;
     }
     if (!queue.topic.isConsumedBy(queue.group)) return this.#begin(queue);
-    const ready = this.#availability.of(queue);
-    this.#startJobs(queue, ready);
-    this.#notifyReceivers(queue, ready.open);
-    if (queue.hasDrains && queue.isQuiescent) this.#endDrains(queue, ready.open);
+    const readyFor = this.#availability.of(queue);
+    this.#startJobs(queue, readyFor);
+    this.#notifyReceivers(queue, readyFor);
+    if (queue.hasDrains) this.#endDrains(queue, readyFor);
     if (queue.hasSelectors) this.#selective.serve(queue);
   }
 
-  #startJobs(queue: PollQueue, ready: ReturnType<Availability['of']>): void {
+  #startJobs(queue: PollQueue, readyFor: ReadyFor): void {
     for (const poll of queue.polls) {
       // A retry waits while the original attempt is in progress, so that it gets the same messages.
       if (poll.active || queue.attempts.has(poll.request.attemptId)) continue;
       if (poll.selector !== undefined && poll.retryQueues.length === 0) continue;
+      const ready = readyFor(poll.request);
       const from = choose(queue, poll, ready.open);
       if (from.length > 0) this.#jobs.start(queue, poll, { from, open: ready.open });
       else if (poll.request.isDrain !== true && isStuck(queue, poll, ready))
@@ -301,23 +315,29 @@ export class ReceiveProcessor {
     }
   }
 
-  /** Responds to the draining requests that are still waiting although no queue is in use. */
-  #endDrains(queue: PollQueue, open: ReadonlySet<number>): void {
+  /** Responds to the draining requests that are still waiting although no receive in progress can affect them. */
+  #endDrains(queue: PollQueue, readyFor: ReadyFor): void {
+    const isOver = ({ selector, request }: Poll | Peek): boolean =>
+      selector === undefined &&
+      isDraining(request) &&
+      !queue.attempts.has(request.attemptId) &&
+      (queue.isQuiescent || readyFor(request).isDrained);
     for (const poll of queue.polls)
-      if (poll.selector === undefined && !poll.active && isDraining(poll.request))
+      if (!poll.active && poll.retryQueues.length === 0 && isOver(poll))
         this.#table.finish(queue, poll, done([]));
     for (const peek of queue.peeks)
-      if (peek.selector === undefined && isDraining(peek.request))
-        this.#table.endPeek(queue, peek, done(findingOf(queue.topic, open)));
+      if (isOver(peek))
+        this.#table.endPeek(queue, peek, done(findingOf(queue.topic, readyFor(peek.request).open)));
   }
 
   /** Notifies waiting peeks that messages are available. The number of notified peeks is limited to the number of `open` queues. */
-  #notifyReceivers(queue: PollQueue, open: ReadonlySet<number>): void {
-    if (open.size === 0 || queue.peeks.size === 0) return;
+  #notifyReceivers(queue: PollQueue, readyFor: ReadyFor): void {
+    if (queue.peeks.size === 0) return;
     const nowMs = this.#context.clock();
     for (const peek of queue.peeks) {
       if (peek.selector !== undefined) continue;
-      if (queue.notified.remaining(open.size, nowMs) <= 0) return;
+      const { open } = readyFor(peek.request);
+      if (queue.notified.remaining(open.size, nowMs) <= 0) continue;
       queue.notified.notify(nowMs);
       this.#table.endPeek(queue, peek, done(findingOf(queue.topic, open)));
     }
@@ -364,6 +384,7 @@ export class ReceiveProcessor {
       for (const peek of queue.peeks)
         if (peek.request.clientId === clientId) this.#table.endPeek(queue, peek, done(nothing));
     }
+    this.#groups.clientGone();
     this.#forgetExpiries();
   }
 

@@ -76,16 +76,17 @@ export class PollQueue {
   /** The ids of the queues that a consumer group reset is using, or will use as soon as the receives in progress finish. */
   readonly reserved = new Set<number>();
   readonly ahead = new LeasesAhead();
-  /** The attempt ids of the receives being served, so that a retry can wait for its original request. Used only for FIFO topics. */
+  /** The attempt ids of the receives being served, so that a retry can wait for its original request. Used only where order matters. */
   readonly attempts = new Set<string>();
   readonly subscriptions = new Subscriptions();
   /** Whether the consumer group has started to consume the topic in another broker group. */
   hasBegunElsewhere = false;
   /** Whether the consumer group tried to receive from the topic before the topic existed. */
   isEarly = false;
-  /** Whether the consumer group has made selective or draining requests. Other consumer groups skip the work for those. */
+  /** Whether the consumer group has made selective, draining or sticky requests. Other consumer groups skip the work for those. */
   hasSelectors = false;
   hasDrains = false;
+  hasStickyConsumers = false;
   /** Whether the log entry with a new consumer group's start offsets is in flight. No receive is served until it is applied. */
   beginning = false;
   /** The index of the queue to serve first. It rotates so that no queue starves. */

@@ -95,11 +95,26 @@ final class Messages extends Jms {
   }
 
   static void messageGroup(String name) throws Exception {
-    try (var context = open()) {
-      fails("JMSXGroupID on a NORMAL topic", "FIFO", () -> context.createProducer().setProperty("JMSXGroupID", "a").send(queue(name), "m"));
-      context.createProducer().send(queue(name), "after");
+    try (var sender = open(); var first = open(JMSContext.SESSION_TRANSACTED); var second = open("jms.prefetchPolicy.all=0")) {
+      var producer = sender.createProducer().setProperty("JMSXGroupID", "f".repeat(64));
+      var owner = first.createConsumer(queue(name));
+      producer.send(queue(name), "first");
+      next(owner, "first", 1);
+      var other = second.createConsumer(queue(name));
+      for (String body : numbered("m", 10)) producer.send(queue(name), body);
+      first.commit();
+      for (String body : numbered("m", 5)) next(owner, body, 1);
+      first.rollback();
+      equal("another consumer's message", null, other.receiveNoWait());
+      for (String body : numbered("m", 10)) equal("the body after a rollback", body, text(next(owner)));
+      first.commit();
+      owner.close();
+      producer.setProperty("JMSXGroupSeq", -1).send(queue(name), "closing");
+      next(other, "closing", 1);
+      producer.setProperty("JMSXGroupSeq", 1).send(queue(name), "reopened");
+      next(first.createConsumer(queue(name)), "reopened", 1);
+      first.commit();
     }
-    holds(name, "after");
   }
 
   static void fifo(String name) throws Exception {

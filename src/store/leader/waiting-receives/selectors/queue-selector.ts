@@ -9,6 +9,8 @@ import type { Selected } from '../picked.ts';
 import type { PollQueue } from '../waiting-receives.ts';
 import { SelectorIndex, type ScanHooks, type Search } from './selector-index.ts';
 import { SelectorWindow } from './selector-window.ts';
+import type { GroupPick } from '../message-groups/group-pick.ts';
+import type { MessageGroups } from '../message-groups/message-groups.ts';
 
 /** How long a full window may stand still before waiting receives are refused. Other consumers may free it in the meantime. */
 const stalledMaxMs = 5000;
@@ -37,9 +39,16 @@ export class QueueSelector {
   readonly #queue: PollQueue;
   readonly #window: SelectorWindow;
   readonly #index: SelectorIndex;
+  readonly #groups: MessageGroups;
   #stalled = { end: -1, sinceMs: 0 };
 
-  constructor(context: SessionContext, queue: PollQueue, queueId: number, hooks: ScanHooks) {
+  constructor(
+    context: SessionContext,
+    queue: PollQueue,
+    queueId: number,
+    { groups, ...hooks }: ScanHooks & { readonly groups: MessageGroups },
+  ) {
+    this.#groups = groups;
     this.#context = context;
     this.#queue = queue;
     this.#window = new SelectorWindow(context, queue, queueId);
@@ -58,8 +67,10 @@ export class QueueSelector {
     const obstacle = search.matches.length > 0 ? this.#collect(search, request, matches, nowMs) : undefined;
     const expired = discards ? this.#expired(nowMs) : [];
     if (matches.length + expired.length > 0)
-      return this.#mayLease() ? { kind: 'selected', queueId, matches, expired } : pending;
-    return obstacle ?? this.#continue(search) ?? this.#atWindowEnd(request, nowMs);
+      return this.#mayLease()
+        ? { kind: 'selected', queueId, matches, expired, groupOf: this.#index.groupOf }
+        : pending;
+    return obstacle ?? this.#continue(search) ?? this.#atWindowEnd(search, request, nowMs);
   }
 
   /** Appends the available matches to `matches`. Returns the reason if it had to stop at a match that must not be overtaken. */
@@ -69,9 +80,10 @@ export class QueueSelector {
     const { messages } = new Allowance(request);
     const { leased, next } = progress ?? { leased: 0, next: 0 };
     const room = this.#context.limits.maxLeasesPerQueue - leased - ahead.of(queueId).messages;
+    const groups = this.#groups.startPick(this.#queue, queueId, request);
     for (const offset of search.matches) {
       if (offset >= end || matches.length === messages) break;
-      if (!this.#isAvailable(offset, nowMs)) continue;
+      if (!this.#isAvailable(offset, nowMs, groups)) continue;
       if (ahead.covers(queueId, offset)) return pending;
       if (offset >= next && matches.length >= room)
         return request.isDrain === true
@@ -83,7 +95,8 @@ export class QueueSelector {
   }
 
   /** Whether an unfinished message may be delivered now. Reports a message that has used all its attempts to `onExhausted`. */
-  #isAvailable(offset: number, nowMs: number): boolean {
+  #isAvailable(offset: number, nowMs: number, groups?: GroupPick): boolean {
+    if (groups?.admits(this.#index.groupOf(offset), offset) === false) return false;
     if (this.#window.isLeased(offset, nowMs) || this.#index.hasExpired(offset, nowMs)) return false;
     const { topic, progress } = this.#window;
     const attempt = progress?.leases.get(offset)?.attempt ?? 0;
@@ -123,9 +136,11 @@ export class QueueSelector {
     return pending;
   }
 
-  #atWindowEnd({ pollMs, topic, group }: ReceiveRequest, nowMs: number): Finding {
+  #atWindowEnd({ matches }: Search, { pollMs, topic, group }: ReceiveRequest, nowMs: number): Finding {
     if (!this.#window.isFull) return none;
     const { end, queueId } = this.#window;
+    // The selector has matches, but they wait for their message groups.
+    if (matches.some((offset) => offset < end && this.#isAvailable(offset, nowMs))) return none;
     if (!this.#queue.isFree(queueId) || this.#index.nextExpiryMs <= nowMs) return pending;
     if (end !== this.#stalled.end) this.#stalled = { end, sinceMs: nowMs };
     if (pollMs > 0 && nowMs - this.#stalled.sinceMs < stalledMaxMs) return none;

@@ -9,6 +9,7 @@ import type { Peek } from '../notified-receivers.ts';
 import type { ReceiveJobs } from '../receive-jobs.ts';
 import type { Poll, PollQueue, PollTable } from '../waiting-receives.ts';
 import { none, pending, QueueSelector, type Finding, type Wanted } from './queue-selector.ts';
+import type { MessageGroups } from '../message-groups/message-groups.ts';
 
 /*
  * Selective receives. An ordinary filter consumes the messages that it does not match, whereas a selector leaves them for the
@@ -25,6 +26,7 @@ import { none, pending, QueueSelector, type Finding, type Wanted } from './queue
 interface Parts {
   readonly table: PollTable;
   readonly jobs: ReceiveJobs;
+  readonly groups: MessageGroups;
   readonly pump: (queue: PollQueue) => void;
   readonly soon: (run: () => void) => void;
 }
@@ -109,8 +111,12 @@ export class SelectiveReceives {
     const byQueue = this.#selectors.get(queue) ?? new Map<number, QueueSelector>();
     const known = byQueue.get(queueId);
     if (known?.isStale === false) return known;
-    const { soon, pump } = this.#parts;
-    const selector = new QueueSelector(this.#context, queue, queueId, { soon, onScanned: () => pump(queue) });
+    const { soon, pump, groups } = this.#parts;
+    const selector = new QueueSelector(this.#context, queue, queueId, {
+      groups,
+      soon,
+      onScanned: () => pump(queue),
+    });
     this.#selectors.set(queue, byQueue.set(queueId, selector));
     return selector;
   }

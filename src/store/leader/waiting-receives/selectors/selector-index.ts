@@ -8,6 +8,8 @@ import { QueueReader } from '../../../queues/queue-reader.ts';
 import type { SessionContext } from '../../context.ts';
 import { unreadable } from '../../refusals.ts';
 import type { SelectorWindow } from './selector-window.ts';
+import { noMessageGroup } from '../../../consumers/lease.ts';
+import { groupOfRecord } from '../message-groups/group-pick.ts';
 
 /** A scan yields to the event loop after reading this many bytes. Each message counts as at least `messageBytesMin`. */
 const turnBytes = 4 * 1024 * 1024;
@@ -31,6 +33,7 @@ export interface Search {
 interface Summary {
   readonly correlationHash: number;
   readonly expiresAtMs: number;
+  readonly messageGroup: number;
 }
 
 export interface ScanHooks {
@@ -86,6 +89,8 @@ export class SelectorIndex {
       this.#pending.delete(search);
     }
   }
+
+  readonly groupOf = (offset: number): number => this.#summaries.get(offset)?.messageGroup ?? noMessageGroup;
 
   hasExpired(offset: number, nowMs: number): boolean {
     return (this.#summaries.get(offset)?.expiresAtMs ?? Infinity) <= nowMs;
@@ -159,7 +164,11 @@ export class SelectorIndex {
     // A dead letter keeps its original properties, but must stay until it is consumed or redriven.
     const expires = expiration > 0 && groupOfDeadLetters(this.#window.topic.config.name) === undefined;
     const expiresAtMs = expires ? expiration : Infinity;
-    this.#summaries.set(offset, { correlationHash: hashOf(this.#properties.text(0) ?? ''), expiresAtMs });
+    this.#summaries.set(offset, {
+      correlationHash: hashOf(this.#properties.text(0) ?? ''),
+      expiresAtMs,
+      messageGroup: groupOfRecord(this.#window.topic, record),
+    });
     this.#nextExpiryMs = Math.min(this.#nextExpiryMs, expiresAtMs);
   }
 

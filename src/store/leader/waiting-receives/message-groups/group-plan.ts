@@ -1,0 +1,110 @@
+import { noMessageGroup, type Lease } from '../../../consumers/lease.ts';
+import type { QueueProgress } from '../../../consumers/progress.ts';
+import type { TopicState } from '../../../topics/topics.ts';
+import type { SessionContext } from '../../context.ts';
+import { maxAttemptsOf } from '../../leases/attempt-limit.ts';
+import { recheckMs } from '../../leases/message-order.ts';
+
+/** What the leases of one message group allow. */
+interface GroupState {
+  /** The only consumer that may receive the group's messages, or undefined if any consumer may. */
+  consumer: string | undefined;
+  /** The messages from this offset on must wait. */
+  blockedFrom: number;
+  isHeld: boolean;
+  hasAvailable: boolean;
+  /** Whether an available message has been delivered before. */
+  hasReturned: boolean;
+}
+
+/** Determines from one queue's leases which consumer may receive which message (S62, S63). */
+export class GroupPlan {
+  /** The offsets of the waiting and redeliverable messages, in ascending order. Their groups may still be blocked. */
+  readonly available: number[] = [];
+  /** The offsets of the grouped messages whose leases expired while a consumer held them. */
+  readonly abandoned: number[] = [];
+  readonly #context: SessionContext;
+  readonly #progress: QueueProgress;
+  readonly #groups = new Map<number, GroupState>();
+  /** The consumers that can receive an available message. Undefined stands for every consumer. */
+  readonly #recipients = new Set<string | undefined>();
+  readonly #changes: number;
+  readonly #nowMs: number;
+  #validUntilMs: number;
+
+  constructor(context: SessionContext, topic: TopicState, progress: QueueProgress) {
+    this.#context = context;
+    this.#progress = progress;
+    this.#changes = progress.leases.changes;
+    this.#nowMs = context.clock();
+    this.#validUntilMs = this.#nowMs + recheckMs;
+    const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
+    for (const [offset, lease] of progress.leases) {
+      const group = this.#stateOf(lease.messageGroup);
+      const endMs = context.clients.leaseEnd(lease);
+      if (endMs > this.#nowMs) {
+        this.#validUntilMs = Math.min(this.#validUntilMs, endMs);
+        if (group !== undefined) addUnexpired(group, offset, lease);
+      } else if (lease.attempt < maxAttempts) this.#addAvailable(group, offset, lease);
+      else {
+        context.onExhausted(topic, progress, offset);
+        if (group !== undefined) group.blockedFrom = 0;
+      }
+    }
+    for (const { hasAvailable, blockedFrom, consumer } of this.#groups.values())
+      if (hasAvailable && blockedFrom > 0) this.#recipients.add(consumer);
+  }
+
+  get isCurrent(): boolean {
+    return this.#changes === this.#progress.leases.changes && this.#context.clock() < this.#validUntilMs;
+  }
+
+  hasMessagesFor(clientId: string): boolean {
+    return this.#recipients.has(undefined) || this.#recipients.has(clientId);
+  }
+
+  isBlocked(messageGroup: number, offset: number): boolean {
+    return offset >= (this.#groups.get(messageGroup)?.blockedFrom ?? Infinity);
+  }
+
+  /** Returns the only consumer that may receive the group's messages, or undefined if any consumer may. */
+  consumerOf(messageGroup: number): string | undefined {
+    return this.#stateOf(messageGroup)?.consumer;
+  }
+
+  #stateOf(messageGroup: number): GroupState | undefined {
+    if (messageGroup === noMessageGroup) return undefined;
+    const known = this.#groups.get(messageGroup);
+    if (known !== undefined) return known;
+    const owner = this.#progress.owners?.ownerOf(messageGroup);
+    const isOwned = owner !== undefined && this.#context.clients.mayBeAlive(owner, this.#nowMs);
+    const group = {
+      consumer: isOwned ? owner : undefined,
+      blockedFrom: Infinity,
+      isHeld: false,
+      hasAvailable: false,
+      hasReturned: false,
+    };
+    this.#groups.set(messageGroup, group);
+    return group;
+  }
+
+  #addAvailable(group: GroupState | undefined, offset: number, { autoRenew, leasedAtMs }: Lease): void {
+    this.available.push(offset);
+    if (group === undefined) this.#recipients.add(undefined);
+    else {
+      group.hasAvailable = true;
+      group.hasReturned ||= leasedAtMs > 0;
+      if (autoRenew) this.abandoned.push(offset);
+    }
+  }
+}
+
+function addUnexpired(group: GroupState, offset: number, { autoRenew, clientId }: Lease): void {
+  // A lease that is not renewed is a retry delay, or belongs to a consumer of another protocol.
+  if (!autoRenew || (group.isHeld && group.consumer !== clientId)) group.blockedFrom = 0;
+  // A rollback gives messages back with several commands. Later messages must not overtake those that are still held.
+  else if (group.hasReturned) group.blockedFrom = Math.min(group.blockedFrom, offset);
+  group.isHeld = true;
+  group.consumer = clientId;
+}

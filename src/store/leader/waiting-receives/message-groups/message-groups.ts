@@ -1,0 +1,65 @@
+import { dataFormats } from '../../../../model/data-formats.ts';
+import { groupOfDeadLetters } from '../../../../model/resource-key.ts';
+import { isOrdered } from '../../../../model/topics.ts';
+import type { ReceiveRequest } from '../../../api.ts';
+import { isHosted } from '../../../consumers/lease-limits.ts';
+import type { QueueProgress } from '../../../consumers/progress.ts';
+import type { TopicState } from '../../../topics/topics.ts';
+import type { SessionContext } from '../../context.ts';
+import type { PollQueue } from '../waiting-receives.ts';
+import { GroupPick } from './group-pick.ts';
+import { GroupPlan } from './group-plan.ts';
+
+/*
+ * JMS message groups. An AMQP or STOMP consumer is sticky: it owns each message group from which it has received a message, and may
+ * hold many messages of that group. RocketMQ's FIFO consumers instead get one batch of a group at a time (`leases/message-order.ts`).
+ *
+ * - Owners and leases are replicated, so a new leader makes the same decisions. Only an owner's liveness is not.
+ * - A receive skips the new messages of other consumers' groups. They get expired leases with attempt 0, as with selectors.
+ * - A queue with message groups has one lease command in flight at a time, so each pick sees the effect of the previous one.
+ * - Until a sticky consumer reaches a grouped message, a queue uses the ordinary path, which tests one flag per record.
+ */
+
+/** Applies the rules of message groups to the receives of sticky consumers. */
+export class MessageGroups {
+  readonly #context: SessionContext;
+  #plans = new WeakMap<QueueProgress, GroupPlan>();
+
+  constructor(context: SessionContext) {
+    this.#context = context;
+  }
+
+  isSticky({ clientId, topic }: ReceiveRequest): boolean {
+    return (
+      isHosted(clientId) &&
+      this.#context.format() >= dataFormats.messageGroups &&
+      groupOfDeadLetters(topic) === undefined
+    );
+  }
+
+  /** Returns undefined if the queue has no message groups. All waiting receives share a plan until the leases change. */
+  planOf(topic: TopicState, progress: QueueProgress | undefined): GroupPlan | undefined {
+    if (progress === undefined || !hasGroups(topic, progress)) return undefined;
+    const known = this.#plans.get(progress);
+    if (known?.isCurrent === true) return known;
+    const plan = new GroupPlan(this.#context, topic, progress);
+    this.#plans.set(progress, plan);
+    return plan;
+  }
+
+  /** Starts a receive's pick from one queue. Returns undefined if the consumer is not sticky. */
+  startPick(queue: PollQueue, queueId: number, request: ReceiveRequest): GroupPick | undefined {
+    if (!this.isSticky(request)) return undefined;
+    const progress = queue.topic.progress(queue.group, queueId);
+    return new GroupPick(this.#context, { queue, request, progress }, this.planOf(queue.topic, progress));
+  }
+
+  clientGone(): void {
+    this.#plans = new WeakMap();
+  }
+}
+
+/** Whether the queue may have owned message groups, or leases of grouped messages. */
+export function hasGroups({ config }: TopicState, progress: QueueProgress | undefined): boolean {
+  return progress?.owners !== undefined || isOrdered(config.type);
+}
