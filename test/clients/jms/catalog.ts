@@ -33,7 +33,7 @@ export const jmsClients: Readonly<Record<string, JmsClient>> = {
       failover-listener failover-template`),
   },
   camel: {
-    title: 'camel-amqp 4.22.3',
+    title: 'camel-amqp 4.17.0',
     ...jvm('jms-camel', [`${source}/camel`, `${source}/../classic/jvm/Cases.java`]),
     cases: words('queue topic request same-name'),
   },

@@ -143,3 +143,24 @@ test('a send starts the consumer group of an existing queue, but not of a topic'
   valueOf(await transaction.commit());
   t.deepEqual([...world.store.state.topics.consumers()], ['queue-direct', 'queue-transacted']);
 });
+
+test('kinds, types and noLocal are stored only with data format 7, and survive an election', async (t) => {
+  const groups = await startGroups(t, 'g0');
+  const world = groups.world('g0');
+  world.format = dataFormats.sessions;
+  const { front } = startFront(t, groups);
+  const noLocal = { noLocal: true, ...named('s', 'durable') };
+  const typed = { properties: { n: '7' }, nonStrings: [] };
+  const before = await front.connect();
+  t.is(codeOf(await before.tryOpen('topic://t', noLocal)), 'UNSUPPORTED');
+  await before.send('topic://t', { body: Buffer.from('old'), ...typed });
+  world.format = dataFormats.retention;
+  const after = await front.connect();
+  const subscriber = await after.open('topic://t', noLocal);
+  await after.send('topic://t', { properties: { n: '7' } });
+  await after.send('queue://t', typed);
+  await before.send('topic://t', 'other');
+  world.elect();
+  t.deepEqual(await (await after.open('queue://t', { selector: 'n = 7' })).drain(), ['old']);
+  t.deepEqual(await subscriber.drain(), ['other']);
+});

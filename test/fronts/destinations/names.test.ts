@@ -80,7 +80,7 @@ test.serial(
     await app.send(address, 'other');
     const second = await front.connect('ann');
     await second.send(address, 'own again');
-    t.like(valueOf(await second.client.findSubscription(durable.subscription)), {
+    t.like(valueOf(await second.client.findSubscription({ name: 'chat', isGlobal: false })), {
       destination: { name: 'chat/room 1' },
       noLocal: true,
     });

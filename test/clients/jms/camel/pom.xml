@@ -7,12 +7,12 @@
     <dependency>
       <groupId>org.apache.camel</groupId>
       <artifactId>camel-core</artifactId>
-      <version>4.22.3</version>
+      <version>4.17.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.camel</groupId>
       <artifactId>camel-amqp</artifactId>
-      <version>4.22.3</version>
+      <version>4.17.0</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -1,5 +1,5 @@
 module flotilla.test/amqp-tour
 
-go 1.24
+go 1.25
 
 require github.com/Azure/go-amqp v1.7.0
