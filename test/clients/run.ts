@@ -13,6 +13,7 @@ import { add, decommission, drain, undrain } from './groups.ts';
 import { jmsClients } from './jms/catalog.ts';
 import { jmsTour } from './jms/tour.ts';
 import { migrationTour } from './migrate/tour.ts';
+import { bridgeTour } from './mqtt/bridge.ts';
 import { mqttClients } from './mqtt/catalog.ts';
 import { compareWithMosquitto } from './mqtt/comparison.ts';
 import { mqttTour } from './mqtt/tour.ts';
@@ -30,11 +31,11 @@ const groupsOf: Readonly<Record<string, number>> = { spread: 2, groups: 1 };
 const classicNames = Object.keys(classicClients);
 const families: Readonly<Record<string, readonly string[]>> = {
   classic: classicNames,
-  mqtt: [...Object.keys(mqttClients), 'mosquitto-broker'],
+  mqtt: [...Object.keys(mqttClients), 'mosquitto-broker', 'mosquitto-bridge'],
   jms: [...Object.keys(jmsClients), 'artemis'],
 };
 const clients = { ...languages, ...classicClients, ...mqttClients, ...jmsClients };
-const clientNames = [...Object.keys(clients), 'mosquitto-broker', 'artemis', 'migrate'];
+const clientNames = [...Object.keys(clients), 'mosquitto-broker', 'mosquitto-bridge', 'artemis', 'migrate'];
 const allCases = new Set(Object.values(clients).flatMap((client) => client.cases ?? caseNames));
 const { values, positionals } = parseArgs({
   options: { namesrv: { type: 'string' } },
@@ -169,6 +170,7 @@ if (!isValid || !wanted.some(hasWork)) {
     print(`  ${name}: ${(client.cases ?? caseNames).join(' ')}`);
   print('  migrate: migrates from a RocketMQ that it starts');
   print('  mosquitto-broker: compares MQTT behavior with a Mosquitto that it starts');
+  print('  mosquitto-bridge: bridges a Mosquitto that it starts to Flotilla');
   print('  artemis: runs the AMQP and STOMP cases against an ActiveMQ Artemis that it starts');
   process.exit(2);
 }
@@ -196,6 +198,7 @@ if (wanted.includes('mosquitto-broker') && cases.length === 0) {
   print('mosquitto-broker: the comparison with Mosquitto');
   good = (await compareWithMosquitto()) && good;
 }
+if (wanted.includes('mosquitto-bridge') && cases.length === 0) good = (await bridgeTour()) && good;
 const jmsWanted = jmsSelection.filter(([name]) => wanted.includes(name));
 if (jmsWanted.length > 0) good = (await jmsTour('flotilla', jmsWanted)) && good;
 if (hasWork('artemis')) good = (await jmsTour('artemis', jmsSelection)) && good;

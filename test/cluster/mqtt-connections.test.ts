@@ -20,6 +20,7 @@ test('sessions move between brokers, and outlive a drain and the death of the le
   const device = { clientId: 'device', ...persistent };
   const will = (payload: string) => ({ topic: 'status', payload: Buffer.from(payload), qos: 1 }) as const;
   const first = await connectClient(t, addressOf(t, drained), { ...device, will: will('taken over') });
+  await first.mqtt.subscribeAsync(Array.from({ length: 2000 }, (_, index) => `entity/${index}`));
   await first.mqtt.subscribeAsync('commands', { qos: 2 });
   const second = await connectClient(t, addressOf(t, leader), { ...device, will: will('broker died') });
   t.true(second.connack.sessionPresent);

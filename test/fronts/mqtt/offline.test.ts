@@ -16,6 +16,8 @@ test('a device receives its newest messages after retention has deleted the traf
   ] as const;
   for (const { clientId } of devices) {
     const away = await connectAsync(url, { clientId, ...options });
+    // These fill the first page of subscriptions, so the leader must read the later pages.
+    await away.subscribeAsync(Array.from({ length: 300 }, (_, index) => `idle/${index}`));
     await away.subscribeAsync(['cmd/meter', `live/${clientId}`], { qos: 2 });
     await away.endAsync();
   }

@@ -106,6 +106,11 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     return this.#cursor.routes.size === 0 || !this.window.isHalfShared;
   }
 
+  /** Deliveries that are saved ahead fill the window, so they would starve shared subscriptions. */
+  get savesAhead(): boolean {
+    return this.recipient.isPersistent && this.#memberships === undefined;
+  }
+
   subscribe(packet: Subscribe, then?: () => void): void {
     if (packet.subscriptions.some(({ filter, noLocal }) => noLocal && isShared(filter)))
       this.recipient.link.close(problems.noLocal);

@@ -31,11 +31,16 @@ export interface WindowOwner {
   readonly recipient: Recipient;
   readonly options: SubscribersOptions;
   readonly subscriptions: { readonly hasQos2: boolean };
+  /** Whether QoS 2 deliveries may be saved before the Receive Maximum allows sending them. */
+  readonly savesAhead: boolean;
   /** Stores the session's progress, including `Window.stored()`, and calls `then` once it is committed. */
   saveProgress(then: () => void): void;
   /** Called when the window may have room again. */
   advance(): void;
 }
+
+/** The commit that stores one window's PUBRECs also stores the packet ids of the next two, so a window waits for only one commit. */
+const savedWindows = 3;
 
 export const noIds: readonly number[] = [];
 const unknownId: Problem = { code: reason.packetIdNotFound, text: 'no delivery has this packet identifier' };
@@ -47,9 +52,10 @@ export class Window {
   readonly #limit: number;
   readonly #qos2Limit: number;
   readonly #deliveries = new Map<number, Delivery>();
-  /** The deliveries that wait for a commit, and those behind them. */
+  /** The deliveries that wait for a commit or for the client's Receive Maximum, and those behind them. */
   readonly #outbox: { readonly delivery: Delivery; readonly message: StoredMqttMessage }[] = [];
   #outboxBytes = 0;
+  #outboxQos2Count = 0;
   #restoredCount = 0;
   #sharedCount = 0;
   /** The QoS 2 deliveries that are not `restored`. */
@@ -89,10 +95,11 @@ export class Window {
   hasRoom(qos: Qos): boolean {
     if (this.#isClosed || this.#owner.recipient.link.isFull) return false;
     if (qos === 0) return this.#outbox.length === 0;
-    if (qos === 2 && this.#qos2Count >= this.#qos2Limit) return false;
+    const windows = qos === 2 && this.#owner.savesAhead ? savedWindows : 1;
+    if (qos === 2 && this.#qos2Count >= windows * this.#qos2Limit) return false;
     if (this.staleIds !== undefined && !this.#releaseStaleIds(this.staleIds)) return false;
     return (
-      this.#deliveries.size - this.#restoredCount < this.#limit &&
+      this.#deliveries.size - this.#restoredCount < Math.min(windows * this.#limit, deliveryLimits.inFlight) &&
       this.#outboxBytes < deliveryLimits.outboxBytes
     );
   }
@@ -171,7 +178,6 @@ export class Window {
     if (qos > 0) this.#deliveries.set(id, delivery);
     if (qos > 0 && typeof origin === 'function') this.#sharedCount += 1;
     if (qos === 2) this.#qos2Count += 1;
-    if (stage === 'unsaved') this.#saveSoon();
     this.#enqueue(delivery, message);
   }
 
@@ -204,11 +210,13 @@ export class Window {
   /** Sends the deliveries that no longer wait for a commit. */
   flush(): void {
     for (let first = this.#outbox[0]; first?.delivery.stage === 'queued'; first = this.#outbox[0]) {
-      if (this.#isClosed || this.#owner.recipient.link.isFull) return;
+      if (this.#isClosed || this.#owner.recipient.link.isFull || !this.#maySend(first.delivery)) return;
       this.#outbox.shift();
+      if (first.delivery.qos === 2) this.#outboxQos2Count -= 1;
       this.#outboxBytes -= first.message.payload.length;
       this.#publish(first.delivery, first.message);
     }
+    if (this.#outbox.length > 0) this.#saveSoon();
   }
 
   /** Returns the unacknowledged messages of shared subscriptions. */
@@ -240,9 +248,18 @@ export class Window {
   }
 
   #enqueue(delivery: Delivery, message: StoredMqttMessage): void {
-    if (delivery.stage === 'queued' && this.#outbox.length === 0) return this.#publish(delivery, message);
+    const maySkipOutbox = delivery.qos < 2 || !this.#owner.recipient.isPersistent;
+    if (maySkipOutbox && this.#outbox.length === 0) return this.#publish(delivery, message);
     this.#outbox.push({ delivery, message });
     this.#outboxBytes += message.payload.length;
+    if (delivery.qos === 2) this.#outboxQos2Count += 1;
+    this.flush();
+  }
+
+  /** Whether the Receive Maximum allows sending a delivery from the outbox. */
+  #maySend({ qos }: Delivery): boolean {
+    if (qos === 2 && this.#qos2Count - this.#outboxQos2Count >= this.#qos2Limit) return false;
+    return this.#deliveries.size - this.#restoredCount - this.#outbox.length < this.#limit;
   }
 
   #publish(delivery: Delivery, message: StoredMqttMessage): void {
@@ -296,7 +313,9 @@ export class Window {
     const saved = [...this.#deliveries.values()].filter(
       ({ stage }) => stage === 'unsaved' || stage === 'received',
     );
-    this.#isSaving = saved.length > 0 && !this.#isClosed;
+    // Packet ids that are not needed yet wait for the next PUBREC, because a save of their own would delay that PUBREC's save.
+    const isDue = this.#outbox[0]?.delivery.stage === 'unsaved' || saved.some(isReceived);
+    this.#isSaving = isDue && !this.#isClosed;
     if (!this.#isSaving) return;
     this.#owner.saveProgress(() => {
       for (const delivery of saved)

@@ -111,7 +111,7 @@ export class ScriptedFront implements Disposable {
       watch: this.watches.call,
       readRetained: unused,
       read: unused,
-      formatGap: unused,
+      formatGap: () => undefined,
     };
     const subscribers: Subscribers = {
       attach: () => ({

@@ -68,6 +68,16 @@ test('large QoS 2 messages do not pile up in memory for a subscriber that stops 
   t.true(decodeOutgoing(client.subscriber?.detach().fields?.[sessionField.outgoing]).deliveries.length <= 3);
 });
 
+test('a QoS 2 backlog needs one commit per window of a small Receive Maximum', async (t) => {
+  const { store, connect } = setUp(t);
+  const client = connect('c', { receiveMaximum: 20 });
+  await client.subscribe(['a'], { qos: 2 });
+  for (const _ of range(180)) store.publish('a', { qos: 2 });
+  await drain(client);
+  t.deepEqual([client.offsets, client.mostInFlight], [range(180), 9]);
+  t.true(client.saves < 25, `${client.saves} saves for 20 windows`);
+});
+
 test('a resumed session continues its packet ids instead of reusing those of retransmitted messages', async (t) => {
   const { store, broker, connect } = setUp(t);
   const client = connect('c');
