@@ -100,12 +100,6 @@ test('every key reaches the configuration that the broker gets', (t) => {
     'classic.aliases=false',
     'classic.autoCreateTopics=false',
     'classic.vipPort=true',
-    'mqtt.listen=h:5',
-    'mqtt.topic=fleet',
-    'mqtt.maxSessionExpiry=1m',
-    'mqtt.maxSubscriptions=9',
-    'mqtt.maxRetainedBytes=16KiB',
-    'mqtt.maxKeepAlive=1500ms',
     'mqtt.maxOfflineMessages=50',
     'amqp.listen=h:6',
     'stomp.listen=h:7',
@@ -119,14 +113,6 @@ test('every key reaches the configuration that the broker gets', (t) => {
   );
   t.deepEqual(config, {
     classic: { address: ['g0=h:4'], aliases: false, autoCreateTopics: false, vipPort: true },
-    mqtt: {
-      listen: 'h:5',
-      topic: 'fleet',
-      maxSessionExpiryMs: 60_000,
-      maxSubscriptions: 9,
-      maxRetainedBytes: 16_384,
-      maxKeepAliveSeconds: 2,
-    },
     maxOfflineMessages: 50,
     quotas: defaultQuotas,
     amqpListen: 'h:6',

@@ -21,6 +21,18 @@ test('MQTT is off until mqtt.listen is set', (t) => {
   });
 });
 
+test('each MQTT setting is read', (t) => {
+  const limits = ['mqtt.maxSubscriptions=9', 'mqtt.maxRetainedBytes=16KiB', 'mqtt.maxKeepAlive=1500ms'];
+  t.deepEqual(mqttOf('mqtt.listen=h:5', 'mqtt.topic=fleet', 'mqtt.maxSessionExpiry=1m', ...limits), {
+    listen: 'h:5',
+    topic: 'fleet',
+    maxSessionExpiryMs: 60_000,
+    maxSubscriptions: 9,
+    maxRetainedBytes: 16_384,
+    maxKeepAliveSeconds: 2,
+  });
+});
+
 test('an invalid MQTT setting is refused by name', (t) => {
   for (const set of [
     'mqtt.listen=1883',

@@ -62,7 +62,10 @@ async function checkBridge(address: string, name: string, setting: string): Prom
   const folder = await mkdtemp(join(tmpdir(), 'flotilla-bridge-'));
   const file = join(folder, 'mosquitto.conf');
   const listener = `listener ${port} 127.0.0.1\nallow_anonymous true`;
-  await writeFile(file, `${listener}\nconnection ${name}\naddress ${address}\ntopic ${name}/# both 1\n${setting}\n`);
+  await writeFile(
+    file,
+    `${listener}\nconnection ${name}\naddress ${address}\ntopic ${name}/# both 1\n${setting}\n`,
+  );
   const mosquitto = spawn('mosquitto', ['-c', file], { stdio: 'ignore', timeout: 3 * waitMs });
   try {
     await once(mosquitto, 'spawn');

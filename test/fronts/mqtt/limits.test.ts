@@ -3,13 +3,18 @@ import { connectClient } from './connection/clients.ts';
 import { startMqttBroker } from './support.ts';
 
 test('thousands of subscriptions and a retained message of 4 MiB survive a restart', async (t) => {
-  const broker = await startMqttBroker(t, { sets: ['mqtt.maxSubscriptions=3001', 'mqtt.maxKeepAlive=5m', 'commitLog.segmentBytes=16MiB'] });
+  const broker = await startMqttBroker(t, {
+    sets: ['mqtt.maxSubscriptions=3001', 'mqtt.maxKeepAlive=5m', 'commitLog.segmentBytes=16MiB'],
+  });
   const home = { clientId: 'home', clean: false, keepalive: 0, properties: { sessionExpiryInterval: 600 } };
   const first = await connectClient(t, broker.mqttAddress, home);
   t.is(first.connack.properties?.serverKeepAlive, 300);
   const devices = 'x'.repeat(4 << 20);
   await first.mqtt.publishAsync('devices', devices, { qos: 1, retain: true });
-  await first.mqtt.subscribeAsync(Array.from({ length: 3000 }, (_, index) => `entity/${index}`), { qos: 1 });
+  await first.mqtt.subscribeAsync(
+    Array.from({ length: 3000 }, (_, index) => `entity/${index}`),
+    { qos: 1 },
+  );
   await first.mqtt.endAsync();
   await broker.restart();
 

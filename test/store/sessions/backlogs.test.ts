@@ -12,6 +12,7 @@ import { prepareEncoded } from '../../../src/gateway/validate/prepare-encoded.ts
 import { decodeImage, encodeImage } from '../../../src/store/checkpoint/state-image.ts';
 import { encodeCommand } from '../../../src/store/commands/commands.ts';
 import { oldestSession } from '../../../src/store/sessions/oldest-session.ts';
+import { newlyNeededFrom } from '../../../src/store/sessions/session-needs.ts';
 import { ReplicatedState } from '../../../src/store/state.ts';
 import { SessionWorld, topic } from './session-world.ts';
 
@@ -178,6 +179,15 @@ test('a session holds the queue from the first message that does not fit the tab
   await publish(s, 'data', 20);
   await sweep(s);
   t.deepEqual([holder(s), saved(s)], [{ name: 'meter', position: 2 }, [0, 1]]);
+});
+
+test('a new subscription in a later page needs the messages from its own start', async (t) => {
+  await using s = await open();
+  await connect(s, 'c', 'a');
+  const row = s.world.store.state.sessions.get(topic, 'c') ?? t.fail();
+  const unused = Buffer.alloc(0);
+  const withPage = (page: Buffer) => ({ ...row, fields: [...row.fields, unused, unused, unused, page] });
+  t.is(newlyNeededFrom(withPage(subscriptions({ b: 1 })), withPage(subscriptions({ b: 1, c: 5 }))), 5);
 });
 
 test('an unacknowledged delivery is saved although its subscription has ended', async (t) => {

@@ -105,7 +105,9 @@ test('a step that exceeds a bound names the part and has no effect', async (t) =
 test('a single change that does not fit in a log entry is reported as oversized', async (t) => {
   await using s = await SessionWorld.open({ maxEntryBytes: 20_000 });
   const { name, epoch } = (await s.open('c')).session;
-  t.like(await s.step({ changes: [{ name, epoch, fields: [Buffer.alloc(20_000)] }] }), { oversizedChanges: [0] });
+  t.like(await s.step({ changes: [{ name, epoch, fields: [Buffer.alloc(20_000)] }] }), {
+    oversizedChanges: [0],
+  });
 });
 
 test('the bound of the table counts the entries in flight', async (t) => {

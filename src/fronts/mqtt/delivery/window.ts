@@ -99,7 +99,8 @@ export class Window {
     if (qos === 2 && this.#qos2Count >= windows * this.#qos2Limit) return false;
     if (this.staleIds !== undefined && !this.#releaseStaleIds(this.staleIds)) return false;
     return (
-      this.#deliveries.size - this.#restoredCount < Math.min(windows * this.#limit, deliveryLimits.inFlight) &&
+      this.#deliveries.size - this.#restoredCount <
+        Math.min(windows * this.#limit, deliveryLimits.inFlight) &&
       this.#outboxBytes < deliveryLimits.outboxBytes
     );
   }
