@@ -1,5 +1,4 @@
 import test from 'ava';
-import { OpenTransaction } from '../../../src/fronts/destinations/transaction.ts';
 import { flotilla } from '../../cli/flotilla.ts';
 import { sharedBroker } from '../broker.ts';
 import { StompClient } from '../stomp/client.ts';
@@ -10,7 +9,6 @@ const broker = sharedBroker({
   stomp: true,
   sets: ['consumerGroups.ackTimeout=1s', 'createTopicsOnUse=true'],
 });
-const hourMs = 3_600_000;
 
 test('a front confirms unsettled messages and those in a transaction to a new leader (S64)', async (t) => {
   const groups = await startGroups(t, 'g0');
@@ -25,18 +23,6 @@ test('a front confirms unsettled messages and those in a transaction to a new le
   groups.world('g0').elect();
   t.is(await countConfirmed(groups), 2);
   t.is(codeOf(await transaction.commit()), 'done');
-});
-
-test('by default, a transaction may stay open for a day', async (t) => {
-  const app = await startFront(t, await startGroups(t, 'g0')).front.connect();
-  const commitAfter = async (hours: number): Promise<string> => {
-    const transaction = valueOf(app.client.begin());
-    await app.trySend('out', [`${hours} h`], transaction);
-    for (const ms of [0, hours * hourMs]) OpenTransaction.of(transaction)?.tick(performance.now() + ms);
-    return codeOf(await transaction.commit());
-  };
-  t.deepEqual([await commitAfter(23), await commitAfter(24)], ['done', 'TRANSACTION_INVALID']);
-  t.deepEqual(await app.browse('out'), ['23 h']);
 });
 
 test('consumerGroups.ackTimeout redelivers the message of a connected consumer', async (t) => {

@@ -60,18 +60,20 @@ test.serial('a subscriber gets rolled-back messages again, in order and at most 
   t.is(front.destinations.dropped.undeliverable, 1);
 });
 
-test.serial('a transaction times out 5 minutes after its first operation', async (t) => {
+test.serial('a transaction times out 24 hours after its first operation', async (t) => {
   const { app } = await setUp(t);
   const transaction = valueOf(app.client.begin());
-  const pass = (...minutes: number[]): void =>
-    minutes.forEach((minute) => OpenTransaction.of(transaction)?.tick(performance.now() + minute * 60_000));
+  const pass = (...hours: number[]): void =>
+    hours.forEach((hour) => OpenTransaction.of(transaction)?.tick(performance.now() + hour * 3_600_000));
   pass(0, 60);
   t.deepEqual(await app.trySend('timeout', ['output'], transaction), ['done']);
   await app.send('timeout', 'input');
   const receiver = await app.open('timeout');
   await receiver.take(1);
   receiver.settle(1, 'accepted', transaction);
-  pass(0, 5);
+  pass(0, 23);
+  t.deepEqual(await receiver.drain(), []);
+  pass(24);
   t.deepEqual(await receiver.drain(), ['input#2']);
   t.is(codeOf(await transaction.commit()), 'TRANSACTION_INVALID');
 });
