@@ -180,6 +180,7 @@ export const protocolSections = [
           pendingFrames: 'Frames in flight per connection, at which the broker stops reading',
           pendingHeadBytes: 'Headers of those frames, at which the broker stops reading',
           unsentReceiptBytes: 'Receipts behind a full socket, at which the broker stops reading',
+          autoDeleteMs: 'Idle time of an auto-delete destination, and the minimum of `x-expires`',
           minHeartbeatMs: 'Minimum heartbeat interval; shorter intervals are raised',
         },
       ],

@@ -17,7 +17,7 @@ export const consumerGroupKeys = {
   'consumerGroups.idleExpiry': key(expiry, {
     type: 'duration|never',
     about:
-      'How long a consumer group or durable subscription may have no consumer on a topic before it loses its offsets and its backlog there. `flotilla group set --idle-expiry` overrides it. Does not apply to JMS queues or MQTT sessions. Must be the same on all brokers.',
+      'How long a consumer group or durable subscription may have no consumer on a topic before it loses its offsets and its backlog there. `flotilla group set --idle-expiry` overrides it. Does not apply to permanent JMS queues or MQTT sessions. Must be the same on all brokers.',
     fallback: 'never',
     show,
   }),

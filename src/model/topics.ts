@@ -73,6 +73,8 @@ export interface TopicConfig extends TopicRetention {
   readonly index?: TopicIndex;
   /** How the topic is spread across broker groups. Absent if one broker group stores all of the topic's messages. */
   readonly placement?: Placement;
+  /** How long the topic may be unused before the broker deletes it. Only STOMP clients can set it, and any update removes it. */
+  readonly autoDeleteMs?: number;
 }
 
 /** A partial update of a topic's settings. Omitted settings keep their values. */
@@ -140,7 +142,20 @@ export function changedTopic(config: TopicConfig, change: TopicChange): TopicCon
     ...indexOf(change.index ?? config.index),
     ...retentionOf(config, change),
     ...placementOf(config),
+    ...autoDeleteOf(config),
   };
+}
+
+export function permanentTopic({ autoDeleteMs: _autoDeleteMs, ...config }: TopicConfig): TopicConfig {
+  return config;
+}
+
+export function autoDeleteOf({
+  autoDeleteMs,
+}: {
+  readonly autoDeleteMs?: number | undefined;
+}): Pick<TopicConfig, 'autoDeleteMs'> {
+  return autoDeleteMs === undefined ? {} : { autoDeleteMs };
 }
 
 /** Returns the retention settings that differ from their defaults after the change. */

@@ -17,6 +17,7 @@ import {
   type TopicType,
   type TopicUpdate,
   type TopicRetentionChange,
+  autoDeleteOf,
   backlogPolicies,
   changedTopic,
   retentionFault,
@@ -68,6 +69,7 @@ type TopicMessage = Pick<
   | 'queues'
   | 'permission'
   | 'unconsumed'
+  | 'autoDeleteMs'
   | 'maxSendRate'
   | 'maxSendBytes'
   | 'index'
@@ -94,7 +96,7 @@ export function topicFrom(message: TopicMessage | null): TopicConfig {
     index: settings.indexLevels ? 'levels' : indexFrom(index === '' ? 'on' : index),
     ...retentionFrom(settings),
   } as const;
-  const config = changedTopic({ name, type, queues, permission }, change);
+  const config = changedTopic({ name, type, queues, permission, ...autoDeleteOf(settings) }, change);
   return placement === null ? config : { ...config, placement };
 }
 

@@ -21,9 +21,7 @@ export async function exportResources(options: ClusterOptions & OutputOptions): 
     }
     return {
       topics: sorted(
-        topics
-          .filter(({ name }) => !isGeneratedTopic(name))
-          .map((topic) => [topic.name, topicSettings(topic)]),
+        topics.filter((topic) => !isGeneratedTopic(topic)).map((topic) => [topic.name, topicSettings(topic)]),
       ),
       consumerGroups: sorted(groups),
       users: await exportUsers(admin),

@@ -60,8 +60,8 @@ function brokerGroupsOf({ placement }: TopicConfig): string | undefined {
 }
 
 /** Whether the brokers create the topic and choose its settings. */
-export function isGeneratedTopic(name: string): boolean {
-  return isPerBrokerGroup(name) || name === claimsTopic;
+export function isGeneratedTopic({ name, autoDeleteMs }: TopicConfig): boolean {
+  return isPerBrokerGroup(name) || name === claimsTopic || autoDeleteMs !== undefined;
 }
 
 export function planTopics(planning: Planning, declarations: Declarations<TopicSpec>): Promise<Step[]> {
@@ -162,8 +162,9 @@ export async function pruneTopics(
   declarations: Declarations<TopicSpec>,
 ): Promise<Step[]> {
   const steps: Step[] = [];
-  for (const { name, index, queues } of topics) {
-    if (declarations.has(name) || isGeneratedTopic(name) || name === traceTopic) continue;
+  for (const topic of topics) {
+    const { name, index, queues } = topic;
+    if (declarations.has(name) || isGeneratedTopic(topic) || name === traceTopic) continue;
     if (name === defaultMqttTopic || index === 'levels') continue;
     // An MQTT topic with a custom name has no level index if an operator or an older release created it.
     if (queues === 1 && (await mqttExtent(mqttThrough(admin), name)) !== '') continue;

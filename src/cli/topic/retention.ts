@@ -62,7 +62,12 @@ export function retentionLines(config: TopicConfig): string[] {
   const defaults = retentionRows({});
   return retentionRows(config)
     .filter(({ value }, at) => value !== defaults[at]?.value)
-    .map(({ setting, value }) => `${setting}: ${value}`);
+    .map(({ setting, value }) => `${setting}: ${value}`)
+    .concat(
+      config.autoDeleteMs === undefined
+        ? []
+        : `auto-delete: after ${formatPeriod(config.autoDeleteMs)} without use`,
+    );
 }
 
 type PrintedTopic = Omit<TopicConfig, 'retentionMs'> & { readonly retentionMs?: number | string | undefined };

@@ -27,6 +27,7 @@ import type {
   Transaction,
 } from './contracts.ts';
 import { destinationLimits } from './limits.ts';
+import { makeExclusive } from './receive/exclusive.ts';
 import { openConsumer } from './receive/open.ts';
 import type { ClientScope, OpenedConsumer } from './scope.ts';
 import { Producer } from './send/producer.ts';
@@ -131,11 +132,12 @@ export class ConnectedClient implements Client {
             )
           : listener.failed(failure),
     };
-    return this.#request(async () =>
-      mapDone(await openConsumer(this.#scope, this.#temporaries, options, escalating), (opened) =>
-        this.#adopt(opened),
-      ),
-    );
+    return this.#request(async () => {
+      let opened = await openConsumer(this.#scope, this.#temporaries, options, escalating);
+      if (opened.kind === 'done' && options.isExclusive === true)
+        opened = await makeExclusive(this.#scope, options, opened.value);
+      return mapDone(opened, (value) => this.#adopt(value));
+    });
   }
 
   begin(): Checked<Transaction> {

@@ -13,6 +13,8 @@ export interface Destination {
   readonly isDeclared?: true;
   /** Set if the client has not specified a kind. Such a queue exchanges messages with the topic of the same name too. */
   readonly isBare?: true;
+  /** If this use creates the destination's topic, the broker deletes the topic once it has been unused for this long. */
+  readonly autoDeleteMs?: number;
 }
 
 /** A message, independent of its protocol. */
@@ -31,6 +33,8 @@ export interface Message {
   readonly messageGroup: string | undefined;
   readonly deliverAtMs: number | undefined;
   readonly expiresAtMs: number | undefined;
+  /** A destination stores only the first message with this id. Deliveries do not have the field. */
+  readonly duplicateId?: string | undefined;
 }
 
 export interface Delivery {
@@ -65,6 +69,8 @@ export interface ConsumerOptions {
   readonly noLocal?: boolean;
   /** Reads a queue's messages without consuming them. @default false */
   readonly isBrowser?: boolean;
+  /** Refuses with RESOURCE_LOCKED if the queue or subscription has another exclusive consumer. @default false */
+  readonly isExclusive?: boolean;
   readonly subscription?: NamedSubscription | undefined;
 }
 

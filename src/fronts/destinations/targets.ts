@@ -79,7 +79,7 @@ export async function openTopic(
   let found =
     caller.authorize(action, 'topic', topic) ?? (await retry((limits) => caller.topic(topic, limits)));
   if (found.kind === 'refused' && found.code === 'TOPIC_NOT_FOUND')
-    found = await create(context, topic, destination.kind);
+    found = await create(context, topic, destination);
   if (found.kind !== 'done' || found.value.permission.includes(neededPermission[action])) return found;
   return refused(
     'TOPIC_FORBIDDEN',
@@ -102,7 +102,7 @@ function topicOf({ kind, name }: Destination, reserved: string): Checked<string>
 async function create(
   context: ClientContext,
   topic: string,
-  kind: Destination['kind'],
+  { kind, autoDeleteMs }: Destination,
 ): Promise<Outcome<TopicConfig>> {
   const { caller, retry, createTopicsOnUse } = context;
   const queue = queueOfDeadLetters(topic);
@@ -117,7 +117,7 @@ async function create(
       'TOPIC_NOT_FOUND',
       `topic ${topic} does not exist; run flotilla topic create '${topic}' --type MIXED --queues 1, or set createTopicsOnUse`,
     );
-  const created = await retry((limits) => createTopic(context, topic, limits));
+  const created = await retry((limits) => createTopic(context, topic, autoDeleteMs, limits));
   if (created.kind !== 'done' || kind === 'topic') return created;
   return mapDone(
     await retry((limits) => caller.jms.beginGroup(topic, queueGroup(topic), limits)),
@@ -129,13 +129,15 @@ async function create(
 async function createTopic(
   { caller, store }: ClientContext,
   name: string,
+  autoDeleteMs: number | undefined,
   limits: CallLimits,
 ): Promise<Outcome<TopicConfig>> {
   const host = store.hostOf(store.topic);
   if (host === undefined)
     return refused('NO_LEADER', `the broker group of topic ${store.topic} is not known yet`);
   const brokerGroups = caller.view.groups.length > 1 ? [host] : [];
-  const settings = { type: 'MIXED', queues: 1, permission: 'READ_WRITE' } as const;
+  const lifetime = autoDeleteMs !== undefined && store.supportsAutoDelete && { autoDeleteMs };
+  const settings = { type: 'MIXED', queues: 1, permission: 'READ_WRITE', ...lifetime } as const;
   const change = { action: 'topic.create', name, details: { ...settings, automatic: true } } as const;
   const created = await caller.change.topic(change, limits, (topics) =>
     topics.create({ name, ...settings }, brokerGroups, limits),

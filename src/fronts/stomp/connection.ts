@@ -136,9 +136,8 @@ export class Connection implements WireListener {
       if (frame === undefined) return false;
       const { head } = frame;
       if (head.command === 'DISCONNECT') this.#session?.stopDelivery();
-      this.#pipeline.add(head, timings[head.command] ?? 'exclusive', (complete) =>
-        this.#execute(frame, complete),
-      );
+      const timing = this.#session?.needsReplyQueue(head) === true ? undefined : timings[head.command];
+      this.#pipeline.add(head, timing ?? 'exclusive', (complete) => this.#execute(frame, complete));
       return true;
     } catch (error) {
       this.#pipeline.fail(this.#toFailure(error), this.#parser.receipt);
@@ -149,8 +148,9 @@ export class Connection implements WireListener {
   #execute(frame: Frame, complete: Complete): void {
     const session = this.#session;
     try {
-      if (session !== undefined && frame.head.command === 'SEND') return session.send(frame, complete);
-      const result = session === undefined ? this.#connect(frame.head) : session.execute(frame.head);
+      if (frame.head.command === 'SEND' && session?.needsReplyQueue(frame.head) === false)
+        return session.send(frame, complete);
+      const result = session === undefined ? this.#connect(frame.head) : session.execute(frame);
       if (result instanceof Promise)
         void result.catch((error: unknown) => this.#toFailure(error)).then(complete);
       else complete(result);

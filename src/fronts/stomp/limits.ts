@@ -13,6 +13,8 @@ export const limits = {
   /** The number of unacknowledged messages per subscription. */
   defaultPrefetch: 100,
   maxPrefetch: 1000,
+  /** How long an auto-delete destination must be unused, so that its subscribers can reconnect or reach a new leader. */
+  autoDeleteMs: 10_000,
   minHeartbeatMs: 1000,
   /** The number of frames in flight, and the size of their heads, at which the connection stops processing frames. */
   pendingFrames: 2048,

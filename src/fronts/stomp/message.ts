@@ -1,6 +1,8 @@
-import { parseAddress } from '../destinations/address.ts';
+import { formatAddress } from '../destinations/address.ts';
 import type { Delivery, Destination, Message } from '../destinations/contracts.ts';
-import { booleanHeader, integerHeader, invalid, quote, type Frame, type Head } from './frame.ts';
+import { applyExtensions, duplicateIdProperty } from '../destinations/send/extensions.ts';
+import { toDestination } from './destination.ts';
+import { booleanHeader, integerHeader, invalid, type Frame, type Head } from './frame.ts';
 
 const propertyOfHeader = new Map([
   ['content-type', 'contentType'],
@@ -27,40 +29,55 @@ const brokerHeaders = new Set([
   'JMSXGroupID',
   'AMQ_SCHEDULED_DELAY',
   'AMQ_SCHEDULED_TIME',
+  'x-delay',
+  'destination-type',
 ]);
 const maxPriority = 9;
 
-export function toDestination(address: string): Destination {
-  const destination = parseAddress(address);
-  if (destination.name.startsWith('/'))
-    invalid(`the destination ${quote(address)} is not supported; use /queue/NAME or /topic/NAME`);
-  return destination;
-}
-
-/** Converts a SEND frame. */
-export function toMessage({ head, body }: Frame, nowMs: number): Message {
+/**
+ * Converts a SEND frame.
+ * @param temporaryReplyTo the destination that `reply-to` names, if that is temporary
+ */
+export function toMessage({ head, body }: Frame, nowMs: number, temporaryReplyTo?: Destination): Message {
   if ((integerHeader(head, 'priority') ?? 0) > maxPriority)
     invalid(`the header priority must be 0 to ${maxPriority}`);
+  const properties = toProperties(head);
   const replyTo = head.headers.get('reply-to');
-  if (replyTo !== undefined) toDestination(replyTo);
-  const delayMs = integerHeader(head, 'AMQ_SCHEDULED_DELAY') ?? 0;
-  const expiresAtMs = integerHeader(head, 'expires');
-  return {
+  if (replyTo !== undefined) {
+    const destination = temporaryReplyTo ?? toDestination(replyTo);
+    if (temporaryReplyTo !== undefined || replyTo.startsWith('/exchange/'))
+      properties['JMSReplyTo'] = formatAddress(destination);
+  }
+  const delayMs = integerHeader(head, 'x-delay') ?? 0;
+  const message = {
     body,
-    properties: toProperties(head),
+    properties,
     amqp: undefined,
     messageGroup: head.headers.get('JMSXGroupID'),
     deliverAtMs: integerHeader(head, 'AMQ_SCHEDULED_TIME') ?? (delayMs === 0 ? undefined : nowMs + delayMs),
-    expiresAtMs: expiresAtMs === 0 ? undefined : expiresAtMs,
+    expiresAtMs: expiryOf(head, nowMs + delayMs),
   };
+  const extended = applyExtensions(message, head.headers, nowMs, String);
+  return 'code' in extended ? invalid(extended.message) : extended;
 }
 
-function toProperties(head: Head): Message['properties'] {
+/** Returns the earliest of ActiveMQ's expiry time and RabbitMQ's two times to live. */
+function expiryOf(head: Head, startMs: number): number | undefined {
+  const ttlMs = Math.min(
+    integerHeader(head, 'expiration') ?? Infinity,
+    integerHeader(head, 'x-message-ttl') ?? Infinity,
+  );
+  if (ttlMs === 0)
+    invalid('expiration and x-message-ttl must be at least 1 ms; omit them if the message never expires');
+  const timeMs = integerHeader(head, 'expires') ?? 0;
+  const earliestMs = Math.min(startMs + ttlMs, timeMs === 0 ? Infinity : timeMs);
+  return earliestMs === Infinity ? undefined : earliestMs;
+}
+
+function toProperties(head: Head): Record<string, string> {
   const properties: [string, string][] = [];
   for (const [name, value] of head.headers) {
     if (brokerHeaders.has(name)) continue;
-    if (name.startsWith('AMQ_SCHEDULED_'))
-      invalid(`the header ${quote(name)} is not supported; send one delayed message for each delivery`);
     properties.push([propertyOfHeader.get(name) ?? name, value]);
   }
   const isPersistent = booleanHeader(head, 'persistent');
@@ -84,6 +101,7 @@ export function toHeaders({ message, id, attempt }: Delivery): Map<string, strin
     if (name === 'JMSDeliveryMode') headers.set('persistent', String(value !== 'NON_PERSISTENT'));
     else headers.set(Object.hasOwn(message.properties, header) ? name : header, value);
   }
+  if (headers.has('DLQ_GROUP')) headers.delete(duplicateIdProperty);
   return headers;
 }
 

@@ -1,14 +1,21 @@
 import { done, type Failure, type Outcome } from '../../errors/outcome.ts';
 import type { ProtocolMetrics } from '../../metrics/protocols.ts';
-import type { Client, Transaction } from '../destinations/contracts.ts';
+import type { Client, Settlement, Transaction } from '../destinations/contracts.ts';
 import type { Wire } from '../transport/wire.ts';
-import { invalid, quote, requiredHeader, type Frame, type Head } from './frame.ts';
+import { destinationOf } from './destination.ts';
+import { booleanHeader, invalid, quote, requiredHeader, type Frame, type Head } from './frame.ts';
 import type { Handshake } from './handshake.ts';
 import { limits } from './limits.ts';
-import { toDestination, toMessage } from './message.ts';
+import { toMessage } from './message.ts';
 import type { Complete } from './pipeline.ts';
-import { durableSubscription, parseSubscribe } from './subscribe.ts';
+import {
+  parseSubscribe,
+  replySubscription,
+  subscriptionToDelete,
+  type SubscribeRequest,
+} from './subscribe.ts';
 import { Subscription } from './subscription.ts';
+import { TemporaryAddresses } from './temporaries.ts';
 
 interface SessionContext {
   readonly handshake: Handshake;
@@ -27,6 +34,7 @@ export class Session {
   readonly #context: SessionContext;
   readonly #subscriptions = new Map<string, Subscription>();
   readonly #transactions = new Map<string, Transaction>();
+  readonly #temporaries: TemporaryAddresses;
   #subscriptionsOpened = 0;
   #isDelivering = true;
   #closed: Promise<Outcome<null>> | undefined;
@@ -34,6 +42,7 @@ export class Session {
   constructor(client: Client, context: SessionContext) {
     this.#client = client;
     this.#context = context;
+    this.#temporaries = new TemporaryAddresses(client);
     context.metrics.connections += 1;
   }
 
@@ -45,9 +54,16 @@ export class Session {
     return this.#closed !== undefined;
   }
 
+  /** Whether the frame is a SEND that must first create its temporary reply queue. */
+  needsReplyQueue({ command, headers }: Head): boolean {
+    return command === 'SEND' && this.#temporaries.isMissing(headers.get('reply-to') ?? '');
+  }
+
   send(frame: Frame, complete: Complete): void {
     const { metrics } = this.#context;
-    const destination = toDestination(requiredHeader(frame.head, 'destination'));
+    const { head } = frame;
+    const destination = this.#temporaries.resolve(requiredHeader(head, 'destination')) ?? destinationOf(head);
+    const replyTo = this.#temporaries.resolve(head.headers.get('reply-to') ?? '');
     const count: Complete = (outcome) => {
       if (outcome.kind === 'done') metrics.received += 1;
       else if (outcome.kind === 'refused') metrics.refused.send += 1;
@@ -55,15 +71,18 @@ export class Session {
     };
     this.#client.send(
       destination,
-      toMessage(frame, this.#client.wallMs()),
+      toMessage(frame, this.#client.wallMs(), replyTo),
       count,
-      this.#transactionOf(frame.head),
+      this.#transactionOf(head),
     );
   }
 
-  /** Executes any frame but SEND. */
-  execute(head: Head): Outcome<unknown> | Promise<Outcome<unknown>> {
+  /** Executes any frame but an ordinary SEND. */
+  execute(frame: Frame): Outcome<unknown> | Promise<Outcome<unknown>> {
+    const { head } = frame;
     switch (head.command) {
+      case 'SEND':
+        return this.#sendWithReplyQueue(frame);
       case 'ACK':
       case 'NACK':
         return this.#acknowledge(head);
@@ -102,9 +121,31 @@ export class Session {
     return this.#closed;
   }
 
+  async #sendWithReplyQueue(frame: Frame): Promise<Outcome<unknown>> {
+    const address = requiredHeader(frame.head, 'reply-to');
+    const created = await this.#temporaries.create(address);
+    const opened =
+      created.kind === 'done' ? await this.#open(replySubscription(address, created.value)) : created;
+    return opened.kind === 'done' ? new Promise((resolve) => this.send(frame, resolve)) : opened;
+  }
+
   async #subscribe(head: Head): Promise<Outcome<unknown>> {
+    const address = requiredHeader(head, 'destination');
+    const implicit = this.#subscriptions.get(address);
+    let prepared: Outcome<unknown> = succeeded;
+    if (this.#temporaries.isMissing(address)) prepared = await this.#temporaries.create(address);
+    else if (implicit?.request.isImplicit === true) prepared = await this.#end(implicit);
+    if (prepared.kind !== 'done') return prepared;
+    return this.#open(parseSubscribe(head, this.#context.handshake, this.#temporaries.resolve(address)));
+  }
+
+  #end({ request, consumer }: Subscription): Promise<Outcome<null>> {
+    this.#subscriptions.delete(request.id);
+    return consumer.close('released');
+  }
+
+  async #open(request: SubscribeRequest): Promise<Outcome<unknown>> {
     const { handshake, wire, metrics, failed } = this.#context;
-    const request = parseSubscribe(head, handshake);
     if (this.#subscriptions.has(request.id))
       invalid(`the subscription id ${quote(request.id)} is already in use`);
     if (this.#subscriptions.size >= limits.subscriptions)
@@ -125,24 +166,30 @@ export class Session {
     this.#subscriptionsOpened += 1;
     const subscription = new Subscription(request, opened.value, this.#subscriptionsOpened);
     this.#subscriptions.set(request.id, subscription);
-    subscription.grantCredit();
+    if (subscription.isBrowser)
+      subscription.browse(handshake.version, (end) => {
+        if (this.#isDelivering) wire.write(...end);
+      });
+    else subscription.grantCredit();
     return succeeded;
   }
 
   async #unsubscribe(head: Head): Promise<Outcome<null>> {
     const { handshake } = this.#context;
-    const durable = durableSubscription(head, handshake);
     const isByAddress = handshake.version === '1.0' && !head.headers.has('id');
     const key = requiredHeader(head, isByAddress ? 'destination' : 'id');
     const matches = [...this.#subscriptions.values()].filter(
       ({ request }) => key === (isByAddress ? request.address : request.id),
     );
+    const durable = subscriptionToDelete(head, handshake, matches[0]?.request);
     if (matches.length === 0 && durable === undefined)
       invalid(`the subscription ${quote(key)} does not exist`);
-    for (const { request, consumer } of matches) {
-      this.#subscriptions.delete(request.id);
-      const closed = await consumer.close('released');
-      if (closed.kind !== 'done') return closed;
+    for (const subscription of matches) {
+      const { address } = subscription.request;
+      const closed = await this.#end(subscription);
+      const isInUse = [...this.#subscriptions.values()].some(({ request }) => request.address === address);
+      const outcome = closed.kind !== 'done' || isInUse ? closed : await this.#temporaries.delete(address);
+      if (outcome.kind !== 'done') return outcome;
     }
     return durable === undefined ? succeeded : this.#client.unsubscribe(durable);
   }
@@ -155,13 +202,16 @@ export class Session {
       headers.get('message-id') ??
       invalid(`${head.command} requires the header id or message-id`);
     const transaction = this.#transactionOf(head);
-    const settlement = head.command === 'ACK' ? 'accepted' : 'failed';
-    for (const subscription of this.#possibleOwners(reference, headers.get('subscription'))) {
+    const settlement = settlementOf(head);
+    const owners = this.#possibleOwners(reference, headers.get('subscription'));
+    for (const subscription of owners) {
       if (subscription.settle(reference, settlement, transaction))
         return headers.has('receipt') && transaction === undefined
           ? subscription.consumer.flush()
           : succeeded;
     }
+    // ActiveMQ's clients acknowledge the messages that they browse, which has no effect.
+    if (owners.some(({ isBrowser }) => isBrowser)) return succeeded;
     return invalid(`the message ${quote(reference)} is not awaiting an acknowledgement on this connection`);
   }
 
@@ -202,4 +252,9 @@ export class Session {
       this.#transactions.get(id) ?? invalid(`the transaction ${quote(id)} is not open; send BEGIN first`)
     );
   }
+}
+
+function settlementOf(head: Head): Settlement {
+  if (head.command === 'ACK') return 'accepted';
+  return booleanHeader(head, 'requeue') === false ? 'rejected' : 'failed';
 }

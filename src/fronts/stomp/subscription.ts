@@ -19,18 +19,40 @@ export class Subscription {
     this.ackSuffix = `@${number}`;
   }
 
+  get isBrowser(): boolean {
+    return this.request.consumer.isBrowser === true;
+  }
+
+  /** Delivers a queue's messages as fast as the client reads them, and then passes ActiveMQ's end marker to `write`. */
+  browse(version: Version, write: (frame: Buffer[]) => void): void {
+    const { id, address } = this.request;
+    const headers = {
+      destination: address,
+      subscription: id,
+      'message-id': 'end',
+      ack: `end${this.ackSuffix}`,
+      browser: 'end',
+    };
+    this.consumer.setCredit(Infinity);
+    this.consumer.drain(() =>
+      write(encodeFrame(version, 'MESSAGE', Object.entries(headers), Buffer.alloc(0))),
+    );
+  }
+
   /** Records a delivery, and returns its MESSAGE frame. */
   deliver(delivery: Delivery, version: Version): Buffer[] {
     const { id, address, ack } = this.request;
     const headers = toHeaders(delivery).set('destination', address).set('subscription', id);
+    if (this.isBrowser) headers.delete('browser');
     if (ack !== 'auto' && version === '1.2') headers.set('ack', delivery.id + this.ackSuffix);
     const frame = encodeFrame(version, 'MESSAGE', headers, delivery.message.body);
-    if (ack === 'auto') this.consumer.settle(delivery, 'accepted');
+    if (ack === 'auto' || this.isBrowser) this.consumer.settle(delivery, 'accepted');
     else this.#unacknowledged.push(delivery);
     return frame;
   }
 
   grantCredit(): void {
+    if (this.isBrowser) return;
     this.consumer.setCredit(Math.max(0, this.request.prefetch - this.#unacknowledged.length));
   }
 

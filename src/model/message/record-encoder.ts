@@ -5,11 +5,14 @@ import { PackWriter, type PackedMessage } from './pack/pack-writer.ts';
 import { encodeJmsGroup } from './jms-group.ts';
 
 /** A pack, or a single encoded protobuf `Message`. */
-export type EncodedMessages = { readonly pack: Buffer } | { readonly message: Buffer };
+export type EncodedMessages =
+  { readonly pack: Buffer } | { readonly message: Buffer; readonly hasOwnId?: boolean };
 export type MessageContent = PackedMessage &
   Pick<OutgoingMessage, 'messageGroup' | 'deliverAtMs' | 'priority'> & {
     /** The message group of a message that is not FIFO. */
     readonly jmsGroup?: string | undefined;
+    /** Replaces the generated id, so that the leader detects a duplicate from any producer. */
+    readonly id?: string;
   };
 
 /** A larger message is stored on its own. A pack that is not yet full always has room for a message of this size. */
@@ -39,6 +42,7 @@ export class RecordEncoder {
     if (
       content.body.length + envelope.length > packedBytesMax ||
       this.#hasGroups ||
+      content.id !== undefined ||
       typeOf(content) !== 'NORMAL'
     )
       return this.#addSingle(content, envelope);
@@ -67,7 +71,10 @@ export class RecordEncoder {
       `01${this.#producer.toString('hex')}${this.#number.toString(16).padStart(8, '0')}`.toUpperCase();
     const encoded = encodeMessage({ topic: this.#topic, id, bornMs: Date.now(), ...content });
     const group = content.jmsGroup === undefined ? [] : [encodeJmsGroup(content.jmsGroup)];
-    this.#encoded.push({ message: Buffer.concat([encoded, envelope, ...group]) });
+    this.#encoded.push({
+      message: Buffer.concat([encoded, envelope, ...group]),
+      hasOwnId: content.id !== undefined,
+    });
     this.#advance(1);
   }
 

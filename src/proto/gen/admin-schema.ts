@@ -207,6 +207,7 @@ export const adminMessages = {
     { name: 'maxBacklogBytes', number: 13, type: 'uint64', label: 'optional' },
     { name: 'maxBacklogMessages', number: 14, type: 'uint64', label: 'optional' },
     { name: 'backlogPolicy', number: 15, type: 'string', label: 'optional' },
+    { name: 'autoDeleteMs', number: 16, type: 'uint64', label: 'optional' },
   ],
   CreateTopicRequest: [
     { name: 'topic', number: 1, type: 'TopicSettings', label: 'single' },

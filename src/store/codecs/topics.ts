@@ -19,7 +19,7 @@ import { readPeriod, writePeriod } from './periods.ts';
  * Flag bits that are stored in the same byte as a topic's permission. Older releases never set these bits. A topic that an older
  * release stored therefore keeps its unconsumed messages and has no quotas.
  */
-const topicFlag = { retention: 0x20, quotas: 0x40, dropsUnconsumed: 0x80 } as const;
+const topicFlag = { autoDelete: 0x10, retention: 0x20, quotas: 0x40, dropsUnconsumed: 0x80 } as const;
 
 /**
  * Writes the topic's `index` setting. The caller must write this setting after the settings that older releases know, because
@@ -69,9 +69,11 @@ export function writeTopic(writer: Writer, config: TopicConfig): void {
   writer.u8(
     permissions.indexOf(config.permission) +
       (namesRetention(retention) ? topicFlag.retention : 0) +
+      (config.autoDeleteMs === undefined ? 0 : topicFlag.autoDelete) +
       (hasQuotas ? topicFlag.quotas : 0) +
       (config.unconsumed === 'drop' ? topicFlag.dropsUnconsumed : 0),
   );
+  if (config.autoDeleteMs !== undefined) writer.varint(config.autoDeleteMs);
   if (hasQuotas) writer.varint(maxSendRate).varint(maxSendBytes);
   writeRetention(writer, retention);
 }
@@ -81,7 +83,13 @@ export function readTopic(reader: Reader): TopicConfig {
   const type = pick(topicTypes, reader.u8());
   const queues = reader.varint();
   const flags = reader.u8();
-  const config = { name, type, queues, permission: pick(permissions, flags % topicFlag.retention) };
+  const config = {
+    name,
+    type,
+    queues,
+    permission: pick(permissions, flags % topicFlag.autoDelete),
+    ...((flags & topicFlag.autoDelete) !== 0 && { autoDeleteMs: reader.varint() }),
+  };
   const hasQuotas = (flags & topicFlag.quotas) !== 0;
   return changedTopic(config, {
     name,

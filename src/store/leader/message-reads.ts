@@ -106,6 +106,7 @@ export class MessageReads {
 
   #begin(what: Pick<Read, 'request' | 'topic' | 'filter' | 'reply'>): () => void {
     const { positions, pollMs } = what.request;
+    what.topic.notePoll(pollMs);
     const read: Read = {
       key: what.topic,
       ...what,

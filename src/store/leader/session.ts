@@ -12,6 +12,7 @@ import type { SettingsSync } from './settings-sync.ts';
 import { AckProcessor } from './leases/acks.ts';
 import { DropOldest } from './backlogs/drop-oldest.ts';
 import { fixedWork } from './command-work.ts';
+import { AutoDelete } from './idle/auto-delete.ts';
 import { OrphanedTopics } from './idle/orphaned-topics.ts';
 import { Tombstones } from './retention/tombstones.ts';
 import { TrimProcessor } from './retention/trims.ts';
@@ -222,6 +223,7 @@ export class LeaderSession implements BrokerGroupLeader {
       this.resets,
       deletedLeases,
       new OrphanedTopics(this.#context, this),
+      new AutoDelete(this.#context, this),
       new Tombstones(this.#context),
       this.#doubtfulLeases,
       this.history,

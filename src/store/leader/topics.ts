@@ -235,10 +235,13 @@ export function topicProblem(config: TopicConfig): Outcome<never> | undefined {
 /** Returns a refusal if the broker group's data format cannot store a topic with these settings yet. */
 export function formatProblem(
   { format, groupName }: SessionContext,
-  settings: Omit<TopicChange, 'name'>,
+  settings: Omit<TopicChange, 'name'> & Pick<TopicConfig, 'autoDeleteMs'>,
 ): Outcome<never> | undefined {
-  const { type, index } = settings;
-  if ((namesRetention(settings) || type === 'MIXED_FIFO') && format() < dataFormats.retention)
+  const { type, index, autoDeleteMs } = settings;
+  if (
+    (namesRetention(settings) || type === 'MIXED_FIFO' || autoDeleteMs !== undefined) &&
+    format() < dataFormats.retention
+  )
     return noFormat(groupName, dataFormats.retention);
   if (index === 'levels' && format() < dataFormats.levels) return noFormat(groupName, dataFormats.levels);
   return type === 'MIXED' && format() < dataFormats.classic
@@ -296,7 +299,11 @@ function created(topic: TopicState, wanted: TopicConfig, groupName: string): Out
     hasSameGoal(config, wanted.placement) ||
     [holders, config.placement?.groups.toSorted()].some((known) => isDeepStrictEqual(groups, known));
   if (!isThere) return existsElsewhere(name, holders);
-  const same = config.type === type && config.queues === wanted.queues && isAsWanted;
+  const same =
+    config.type === type &&
+    config.queues === wanted.queues &&
+    config.autoDeleteMs === wanted.autoDeleteMs &&
+    isAsWanted;
   return same
     ? done(config)
     : refused('TOPIC_EXISTS', `topic ${name} already exists with different settings`);

@@ -11,6 +11,7 @@ import {
   changedTopic,
   isOrdered,
   isSharedInOrder,
+  permanentTopic,
   placementOf,
   type TopicChange,
   type TopicConfig,
@@ -66,6 +67,8 @@ export class TopicState {
   cooldownElapsedMs = 0;
   /** The number of messages stored since the last history sample, which resets it. It is not part of the stored state. */
   recentlyStored = 0;
+  /** The longest poll timeout of the reads and pulls since `AutoDelete` reset it. It is not part of the stored state. */
+  recentPollMs = -Infinity;
   readonly bytes = new TopicBytes();
   /** Maps each consumer group to its progress on each queue, in queue id order. */
   readonly groups = new Map<string, (QueueProgress | undefined)[]>();
@@ -162,7 +165,7 @@ export class TopicState {
    */
   change(change: TopicChange, position: number): void {
     const { type, queues, permission } = this.config;
-    this.config = changedTopic(this.config, change);
+    this.config = changedTopic(permanentTopic(this.config), change);
     // A closed topic may have imported its messages, whose queues another cluster has chosen.
     const endsImport = type === 'MIXED_FIFO' && permission === 'NONE' && this.config.permission !== 'NONE';
     if ((isOrdered(type) && this.config.queues > queues) || (endsImport && this.growths.length < growthsMax))
@@ -203,6 +206,10 @@ export class TopicState {
   /** Whether the log records that a consumer of the group has used the topic. */
   isConsumedBy(group: string): boolean {
     return this.groups.has(group) && group !== this.implicitGroup;
+  }
+
+  notePoll(pollMs: number): void {
+    this.recentPollMs = Math.max(this.recentPollMs, pollMs);
   }
 
   markImplicitGroup(): void {

@@ -23,7 +23,7 @@ export const jmsClients: Readonly<Record<string, JmsClient>> = {
       large expiry fifo ack-modes redelivery dead-letters commit rollback topic topic-rollback bad-selector durable shared
       shared-durable client-id oversized message-group wildcard large-transaction selector-types durable-no-local
       selector-headers browser-headers closed-consumer rollback-order crossing acl wrong-secret tls missing-topic
-      failover failover-manual failover-durable failover-follower failover-transacted`),
+      duplicate-id scheduled-delay failover failover-manual failover-durable failover-follower failover-transacted`),
   },
   'spring-jms': {
     title: 'spring-jms 7.0.11 with qpid-jms-client 2.10.0',
@@ -41,6 +41,11 @@ export const jmsClients: Readonly<Record<string, JmsClient>> = {
     title: 'go-amqp 1.7.0',
     ...goProgram('jms-go', `${source}/go`),
     cases: words('queue topic selector redelivery request'),
+  },
+  'spring-stomp': {
+    title: 'the STOMP broker relay of spring-messaging 7.0.11',
+    ...jvm('spring-stomp', [`${source}/relay`, `${source}/../classic/jvm/Cases.java`], { main: 'Relay' }),
+    cases: words('user-destinations broadcast'),
   },
   proton: {
     title: 'python-qpid-proton 0.40.0',

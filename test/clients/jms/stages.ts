@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
 import { connect } from '../../../src/client/connect/connect.ts';
 import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import { smallSegmentBytes } from '../../../src/local-cluster/options.ts';
@@ -30,6 +31,8 @@ async function envOf(cluster: LocalCluster): Promise<Record<string, string>> {
     CLIENTS_AMQP: brokers.map(({ amqpAddress }) => amqpAddress).join(),
     CLIENTS_STOMP: brokers.map(({ stompAddress }) => stompAddress).join(),
     CLIENTS_DEAD_LETTERS: '%DLQ%queue-',
+    CLIENTS_CLI: fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url)),
+    CLIENTS_NAMESRV: cluster.namesrvAddresses.join(),
     CLIENTS_ECHOES: echoTopics.join(),
   };
 }

@@ -14,6 +14,7 @@ type Stage = keyof typeof stages;
 
 function stagesOf(name: string): readonly Stage[] {
   if (name.startsWith('failover')) return ['failover'];
+  if (['user-destinations', 'broadcast', 'scheduled-delay'].includes(name)) return ['plain'];
   if (['acl', 'wrong-secret', 'tls', 'missing-topic'].includes(name)) return ['secured'];
   return ['crossing', 'rollback-order', 'throwing-listener'].includes(name)
     ? ['plain']

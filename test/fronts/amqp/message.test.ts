@@ -132,18 +132,38 @@ test("a delivery has the broker's delivery count and no delivery annotations", (
     });
 });
 
-test('a dead letter gains its reason and loses its expiry', (t) => {
+const withProperties = (properties: object): Message => stored({ application_properties: properties });
+
+test('the delivery properties of ActiveMQ and Artemis are applied or refused', (t) => {
+  t.like(
+    withProperties({
+      AMQ_SCHEDULED_DELAY: types.wrap_long(50),
+      AMQ_SCHEDULED_REPEAT: 0,
+      _AMQ_DUPL_ID: Buffer.from('d'),
+    }),
+    { deliverAtMs: 1050, duplicateId: 'd' },
+  );
+  t.like(withProperties({ _AMQ_SCHED_DELIVERY: '7000', _AMQ_GROUP_ID: 'g', _AMQ_DUPL_ID: null }), {
+    deliverAtMs: 7000,
+    messageGroup: 'g',
+    duplicateId: undefined,
+  });
+  for (const name of ['AMQ_SCHEDULED_DELAY', 'AMQ_SCHEDULED_CRON', 'AMQ_SCHEDULER_ACTION', '_AMQ_LVQ_NAME'])
+    t.throws(() => withProperties({ [name]: 'x' }), { message: new RegExp(name) });
+});
+
+test('a dead letter gains its reason, and loses its expiry and its duplicate id', (t) => {
   const message = stored({
     ...headers,
     absolute_expiry_time: new Date(5),
-    application_properties: { n: 1, DLQ_GROUP: 'old' },
+    application_properties: { n: 1, DLQ_GROUP: 'old', _AMQ_DUPL_ID: 'd' },
     body: 'a',
   });
   t.like(codec.decode(delivered({ ...message, expiresAtMs: undefined, properties: { DLQ_GROUP: 'g' } })), {
     ttl: undefined,
     absolute_expiry_time: undefined,
     subject: 'order',
-    application_properties: { n: 1, DLQ_GROUP: 'g' },
+    application_properties: { n: 1, DLQ_GROUP: 'g', _AMQ_DUPL_ID: undefined },
     body: 'a',
   });
 });

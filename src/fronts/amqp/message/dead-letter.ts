@@ -1,4 +1,5 @@
 import type { Message } from '../../destinations/contracts.ts';
+import { duplicateIdProperty } from '../../destinations/send/extensions.ts';
 import { Decoder } from '../codec/decoder.ts';
 import { descriptors } from '../codec/descriptors.ts';
 import * as encode from '../codec/encode.ts';
@@ -16,6 +17,7 @@ export function isDeadLetter({ properties, expiresAtMs }: Message): boolean {
 export function deadLetterSections({ bytes, hopEnd }: Sections, { properties }: Message): Buffer[] {
   const added = new Map(Object.entries(properties).filter(([name]) => name.startsWith('DLQ_')));
   const entries = [...added].map(([name, value]) => [encode.string(name), encode.string(value)] as const);
+  const omitted = new Set([duplicateIdProperty, ...added.keys()]);
   const sections: Buffer[] = [];
   const decoder = new Decoder(bytes, hopEnd);
   let start = hopEnd;
@@ -23,7 +25,7 @@ export function deadLetterSections({ bytes, hopEnd }: Sections, { properties }: 
     const code = decoder.descriptor();
     if (code > descriptors.applicationProperties) break;
     const items = itemsOf(nextValue(decoder));
-    if (code === descriptors.applicationProperties) entries.push(...entriesExcept(items, added));
+    if (code === descriptors.applicationProperties) entries.push(...entriesExcept(items, omitted));
     else if (code !== descriptors.properties) sections.push(bytes.subarray(start, decoder.at));
     else
       sections.push(
@@ -40,7 +42,7 @@ export function deadLetterSections({ bytes, hopEnd }: Sections, { properties }: 
   ];
 }
 
-function entriesExcept(items: readonly Buffer[], names: ReadonlyMap<unknown, string>): [Buffer, Buffer][] {
+function entriesExcept(items: readonly Buffer[], names: ReadonlySet<unknown>): [Buffer, Buffer][] {
   return items.flatMap((key, index): [Buffer, Buffer][] =>
     index % 2 === 1 || names.has(new Decoder(key).value()) ? [] : [[key, items[index + 1] ?? encode.none]],
   );

@@ -1,7 +1,8 @@
 import { formatAddress, parseAddress } from '../../destinations/address.ts';
 import type { Destination, Message } from '../../destinations/contracts.ts';
+import { applyExtensions } from '../../destinations/send/extensions.ts';
 import { Uuid, type Value } from '../codec/values.ts';
-import { AmqpError } from '../errors.ts';
+import { AmqpError, errorOf } from '../errors.ts';
 import { envelopeOf } from './envelope.ts';
 import type { Sections } from './sections.ts';
 
@@ -13,7 +14,7 @@ export function fromAmqp(sections: Sections, nowMs: number): Message {
   const { header, properties } = sections;
   const delayMs = timeAnnotation(sections, 'x-opt-delivery-delay');
   const deliverAtMs = timeAnnotation(sections, 'x-opt-delivery-time') ?? after(nowMs, delayMs);
-  return {
+  const message: Message = {
     body: sections.bytes.subarray(sections.bodyStart, sections.bodyEnd),
     properties: textProperties(sections),
     nonStrings: nonStringsOf(sections),
@@ -22,6 +23,18 @@ export function fromAmqp(sections: Sections, nowMs: number): Message {
     deliverAtMs,
     expiresAtMs: after(0, properties.expiresAtMs) ?? after(nowMs, header.ttlMs),
   };
+  const extended = applyExtensions(message, sections.applicationProperties, nowMs, extensionText);
+  if ('code' in extended) throw errorOf(extended);
+  return extended;
+}
+
+function extensionText(value: Value | undefined, name: string): string {
+  const text = Buffer.isBuffer(value) ? value.toString('latin1') : textOf(value ?? '');
+  if (text !== undefined) return text;
+  throw new AmqpError(
+    'amqp:invalid-field',
+    `the property ${name} must be a string, a number, a UUID or binary`,
+  );
 }
 
 /** Returns the destination of a message that was sent on a link without a target address. */

@@ -1,6 +1,7 @@
 import { largeBytes } from '../../../bytes/shared-bytes.ts';
 import { isTemporary, parseAddress } from '../../destinations/address.ts';
 import type { Delivery, Destination } from '../../destinations/contracts.ts';
+import { duplicateIdProperty } from '../../destinations/send/extensions.ts';
 import { descriptors } from '../codec/descriptors.ts';
 import * as encode from '../codec/encode.ts';
 import { deadLetterSections, isDeadLetter } from './dead-letter.ts';
@@ -57,6 +58,7 @@ function convert({ message, id, bornMs, attempt }: Delivery): Buffer[] {
     deliveryCount: attempt - 1,
   });
   if (message.expiresAtMs !== undefined) remaining.delete('JMSExpiration');
+  if (isDeadLetter(message)) remaining.delete(duplicateIdProperty);
   const replyAddress = take('JMSReplyTo');
   const replyTo = replyAddress === undefined ? undefined : parseAddress(replyAddress);
   const properties = encode.composite(descriptors.properties, [

@@ -11,6 +11,7 @@ import { openTopic } from '../targets.ts';
 import type { Temporaries } from '../temporaries.ts';
 import { BrowseCursor, TopicCursor } from './cursors.ts';
 import { GroupConsumer } from './group-consumer.ts';
+import { keepTopic } from './keep-topic.ts';
 import { LocalConsumer } from './local-consumer.ts';
 import { LocalQueue } from './local-queue.ts';
 import { Selection } from './selection.ts';
@@ -102,6 +103,7 @@ async function openSubscriber(request: Request, topic: string): Opened {
   };
   scope.tracked.consumes(topic, '');
   return mapDone(await new TopicCursor(scope, scope.reads, source).start(), (cursor) => ({
+    ...(request.options.destination.autoDeleteMs !== undefined && { release: keepTopic(scope, topic) }),
     consumer: new LocalConsumer(
       scope,
       new LocalQueue(scope, cursor),

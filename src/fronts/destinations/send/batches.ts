@@ -7,6 +7,8 @@ import type { RecordEncoder } from '../../../model/message/record-encoder.ts';
 export interface Batch {
   readonly count: number;
   readonly prepared: Checked<PreparedMessages>;
+  /** Set for a message whose producer chose its id. It is sent alone, because a request's first id selects the broker group. */
+  readonly hasOwnId?: boolean;
 }
 
 /** Takes and validates an encoder's messages. Consecutive messages of one type share a batch, even if they cannot be packed. */
@@ -25,9 +27,14 @@ export function takeBatches(encoder: RecordEncoder, sender: Pick<Sender, 'prepar
   };
   for (const encoded of encoder.take()) {
     const prepared = sender.prepareEncoded(encoded, { allowsEmptyBody: true });
-    if ('pack' in encoded || prepared.kind === 'refused') {
+    const hasOwnId = 'message' in encoded && encoded.hasOwnId === true;
+    if ('pack' in encoded || hasOwnId || prepared.kind === 'refused') {
       joinSingles();
-      batches.push({ count: 'pack' in encoded ? encoded.pack.readUInt32LE(packRecord.count) : 1, prepared });
+      batches.push({
+        count: 'pack' in encoded ? encoded.pack.readUInt32LE(packRecord.count) : 1,
+        prepared,
+        hasOwnId,
+      });
       continue;
     }
     const { types, records } = prepared.value;

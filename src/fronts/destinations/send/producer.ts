@@ -7,6 +7,7 @@ import { sizeOf, toStorable } from '../stored/encode.ts';
 import { findTarget, type Target } from '../targets.ts';
 import type { OpenTransaction } from '../transaction.ts';
 import { DestinationMap } from './destination-map.ts';
+import { withDuplicateId } from './extensions.ts';
 import { QueueKeeper } from './queue-keeper.ts';
 import { TopicWriter } from './topic-writer.ts';
 
@@ -128,10 +129,11 @@ export class Producer {
       this.#context.wallMs(),
     );
     if (storable.kind === 'refused') return callback(storable);
-    if (transaction !== undefined) return callback(transaction.add(topic, storable.value, bytes));
+    const stored = withDuplicateId(storable.value, destination, message.duplicateId);
+    if (transaction !== undefined) return callback(transaction.add(topic, stored, bytes));
     let writer = this.#writers.get(topic);
     if (writer === undefined) this.#writers.set(topic, (writer = new TopicWriter(this.#context, topic)));
-    return writer.add(storable.value, callback);
+    return writer.add(stored, callback);
   }
 
   #finished(bytes: number): void {

@@ -41,9 +41,14 @@ export class TopicWriter {
     while (this.#callbacks.length > 0) {
       const callbacks = this.#callbacks;
       this.#callbacks = [];
-      for (const { count, prepared } of takeBatches(this.#encoder, this.#context.caller.sender)) {
+      for (const { count, prepared, hasOwnId = false } of takeBatches(
+        this.#encoder,
+        this.#context.caller.sender,
+      )) {
         const outcome =
-          prepared.kind === 'done' ? (this.#outage ?? (await this.#send(prepared.value))) : prepared;
+          prepared.kind === 'done'
+            ? (this.#outage ?? (await this.#send(prepared.value, hasOwnId)))
+            : prepared;
         for (const then of callbacks.splice(0, count)) then(outcome);
       }
     }
@@ -52,14 +57,14 @@ export class TopicWriter {
   }
 
   /** A retry has the same message ids, so the leader detects it as a duplicate. */
-  async #send(messages: PreparedMessages): Promise<Outcome<null>> {
+  async #send(messages: PreparedMessages, mayBeDuplicate: boolean): Promise<Outcome<null>> {
     const { caller, retry } = this.#context;
     let attempts = 0;
     const outcome = await retry(({ deadlineMs, signal }) => {
       const isFirstAttempt = (attempts += 1) === 1;
       return caller.sender.send(
         isFirstAttempt ? messages : forRetry(messages),
-        { deadlineMs, signal, isFirstAttempt },
+        { deadlineMs, signal, isFirstAttempt: isFirstAttempt && !mayBeDuplicate },
         { isApart: true },
       );
     }, messages.records.length);

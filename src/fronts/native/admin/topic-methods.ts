@@ -13,7 +13,7 @@ import type {
   UpdateTopicRequest__Output,
 } from '../../../proto/gen/flotilla/v1/UpdateTopicRequest.ts';
 import { periodForJson } from '../../../model/periods.ts';
-import type { TopicConfig } from '../../../model/topics.ts';
+import { permanentTopic, type TopicConfig } from '../../../model/topics.ts';
 
 export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
   return {
@@ -29,7 +29,7 @@ export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
               details: { ...settingsOf(topic), brokerGroups },
             },
             limits,
-            (topics) => topics.create(topicFrom(topic), brokerGroups, limits),
+            (topics) => topics.create(permanentTopic(topicFrom(topic)), brokerGroups, limits),
           ),
         ),
     ),

@@ -60,6 +60,7 @@ export class PullProcessor {
     const refusal = classicRefusal(this.#context);
     if (refusal !== undefined) return reply(refusal);
     this.#offsets.notePull(request);
+    this.#context.state.topics.get(request.topic)?.notePoll(request.pollMs);
     if (request.pollMs === 0 || !this.#mustWait(request)) return this.#serve({ request, reply });
     const queues = this.#awaited.get(request.topic) ?? new Map<number, AwaitedQueue>();
     const key = queues.get(request.queue) ?? { end: -1 };

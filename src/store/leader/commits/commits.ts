@@ -184,6 +184,6 @@ function leaseLost({ topic, group }: QueueRef): Refusal {
 function reusedId(topic: string): Refusal {
   return refused(
     'INVALID_ARGUMENT',
-    `a message id is already in use in topic ${topic}; give each message a new id`,
+    `a message id is already in use in topic ${topic}; give each message a new id (in JMS and STOMP, a new _AMQ_DUPL_ID)`,
   );
 }

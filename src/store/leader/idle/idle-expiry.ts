@@ -103,15 +103,18 @@ export class IdleExpiry {
     return groups;
   }
 
-  #expiryOf({ config: { name } }: TopicState, group: string): number {
+  #expiryOf({ config: { name, autoDeleteMs } }: TopicState, group: string): number {
     const { state, limits } = this.#context;
     const { idleExpiryMs } = state.groups.settings(group);
     if ((idleExpiryMs ?? limits.idleExpiryMs) === Infinity || state.groups.isPaused(group)) return Infinity;
     // An MQTT shared subscription ends with its sessions. The other two kinds of offsets track dead letters.
     if (isSharedGroup(name, group) || groupOfDeadLetters(name) === group || group === migrationGroup)
       return Infinity;
-    // A JMS queue must keep its messages without a consumer, so the broker's default does not apply to it.
-    return idleExpiryMs ?? (group === queueGroup(name) ? Infinity : limits.idleExpiryMs);
+    // A permanent JMS queue must keep its messages without a consumer, so the broker's default does not apply to it.
+    return (
+      idleExpiryMs ??
+      (group === queueGroup(name) && autoDeleteMs === undefined ? Infinity : limits.idleExpiryMs)
+    );
   }
 
   #watch(topic: TopicState, group: string, progress: TopicProgress): Watch {

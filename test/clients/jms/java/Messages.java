@@ -17,6 +17,8 @@ final class Messages extends Jms {
     cases.add("large", name -> large(name, 3 << 20));
     cases.add("oversized", name -> fails("a body of 5 MiB", "size|large", () -> large(name, 5 << 20)));
     cases.add("delay", Messages::delay);
+    cases.add("duplicate-id", Messages::duplicateId);
+    cases.add("scheduled-delay", Messages::scheduledDelay);
     cases.add("expiry", Messages::expiry);
     cases.add("message-group", Messages::messageGroup);
     cases.add("fifo", Messages::fifo);
@@ -82,6 +84,23 @@ final class Messages extends Jms {
         check(System.currentTimeMillis() >= due, "the message arrived early");
         receives(consumer);
       }
+    }
+  }
+
+  static void duplicateId(String name) throws Exception {
+    for (String id : List.of("a", "a", "b"))
+      try (var context = open()) {
+        context.createProducer().setProperty("_AMQ_DUPL_ID", id).send(queue(name), id);
+      }
+    holds(name, "a", "b");
+  }
+
+  static void scheduledDelay(String name) throws Exception {
+    try (var context = open()) {
+      context.createProducer().setProperty("AMQ_SCHEDULED_DELAY", 3_600_000L).send(queue(name), "in an hour");
+      fails("a cron schedule", "AMQ_SCHEDULED_CRON", () -> context.createProducer().setProperty("AMQ_SCHEDULED_CRON", "0 * * * *").send(queue(name), "hourly"));
+      context.createProducer().setProperty("AMQ_SCHEDULED_DELAY", 500).send(queue(name), "soon");
+      next(context.createConsumer(queue(name)), "soon", 1);
     }
   }
 

@@ -55,10 +55,15 @@ export interface TopicSettings {
    * What happens at a backlog limit: refuse (the default) or drop-oldest.
    */
   'backlogPolicy'?: (string);
+  /**
+   * How long the topic may be unused before the broker deletes it. Only responses have this field.
+   */
+  'autoDeleteMs'?: (number | string | Long);
   '_retentionMs'?: "retentionMs";
   '_maxBacklogBytes'?: "maxBacklogBytes";
   '_maxBacklogMessages'?: "maxBacklogMessages";
   '_backlogPolicy'?: "backlogPolicy";
+  '_autoDeleteMs'?: "autoDeleteMs";
 }
 
 export interface TopicSettings__Output {
@@ -113,8 +118,13 @@ export interface TopicSettings__Output {
    * What happens at a backlog limit: refuse (the default) or drop-oldest.
    */
   'backlogPolicy'?: (string);
+  /**
+   * How long the topic may be unused before the broker deletes it. Only responses have this field.
+   */
+  'autoDeleteMs'?: (number);
   '_retentionMs'?: "retentionMs";
   '_maxBacklogBytes'?: "maxBacklogBytes";
   '_maxBacklogMessages'?: "maxBacklogMessages";
   '_backlogPolicy'?: "backlogPolicy";
+  '_autoDeleteMs'?: "autoDeleteMs";
 }

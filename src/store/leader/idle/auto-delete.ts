@@ -1,0 +1,128 @@
+import { queueGroup } from '../../../model/jms.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import type { SessionContext } from '../context.ts';
+import { groupLag } from '../group-queues.ts';
+import { commandsInFlight } from '../retention/in-flight.ts';
+import type { SendProcessor } from '../send/sends.ts';
+import type { TopicProcessor } from '../topics.ts';
+import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
+import type { DraftBuilder } from '../work-queue.ts';
+import { isReceiving } from './consumers.ts';
+
+interface Parts {
+  readonly receives: ReceiveProcessor;
+  readonly sends: SendProcessor;
+  readonly topics: TopicProcessor;
+}
+
+interface Usage {
+  /** When the topic was last in use, on the steady clock. It is in the future while a read may still be waiting. */
+  usedUntilMs: number;
+}
+
+const sweepMs = 1000;
+const deletionsPerSweep = 256;
+
+/** Deletes each topic that has been unused for its `autoDeleteMs` (S67). A new leader starts counting from zero. */
+export class AutoDelete {
+  readonly #context: SessionContext;
+  readonly #parts: Parts;
+  #usages = new Map<TopicState, Usage>();
+  #tableVersion = -1;
+  #sweepAtMs = 0;
+
+  constructor(context: SessionContext, parts: Parts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  tick(): void {
+    const { state, steadyClock } = this.#context;
+    if (steadyClock() < this.#sweepAtMs) return;
+    this.#sweepAtMs = steadyClock() + sweepMs;
+    if (state.topics.version !== this.#tableVersion) this.#findTopics();
+    const due = [...this.#usages.keys()].filter((topic) => this.#isDue(topic));
+    // If a deletion fails, the next sweep retries it.
+    for (const topic of due.slice(0, deletionsPerSweep))
+      this.#parts.topics.delete(
+        topic.config.name,
+        () => undefined,
+        (draft) => this.#mayDelete(topic, draft),
+      );
+  }
+
+  /** Restarts the idle time of a topic that has stored a message or has been recreated. */
+  wake(topic: TopicState): void {
+    const usage = this.#usages.get(topic);
+    if (usage !== undefined) usage.usedUntilMs = Math.max(usage.usedUntilMs, this.#context.steadyClock());
+  }
+
+  #findTopics(): void {
+    const { state, steadyClock } = this.#context;
+    const usages = new Map<TopicState, Usage>();
+    for (const topic of state.topics.all())
+      if (!topic.deleted && topic.config.autoDeleteMs !== undefined)
+        usages.set(topic, this.#usages.get(topic) ?? { usedUntilMs: steadyClock() });
+    this.#usages = usages;
+    this.#tableVersion = state.topics.version;
+  }
+
+  /** A delayed message of an atomic commit is not attributed to its topic until it is applied, so any such message defers the deletion. */
+  #mayDelete(topic: TopicState, draft: DraftBuilder): boolean {
+    return (
+      this.#isDue(topic) &&
+      this.#parts.sends.pendingInFlight.DELAY === 0 &&
+      commandsInFlight(this.#context, draft, topic).length === 0
+    );
+  }
+
+  #isDue(topic: TopicState): boolean {
+    const usage = this.#usages.get(topic);
+    const { name, autoDeleteMs = Infinity } = topic.config;
+    if (usage === undefined || this.#parts.sends.topic(name) !== topic) return false;
+    const nowMs = this.#context.steadyClock();
+    const group = queueGroup(name);
+    usage.usedUntilMs = Math.max(
+      usage.usedUntilMs,
+      nowMs + topic.recentPollMs,
+      this.#hasMessages(topic, group) || this.#isPinned(topic, group)
+        ? nowMs
+        : this.#receivedMs(topic, group),
+    );
+    topic.recentPollMs = -Infinity;
+    return nowMs - usage.usedUntilMs >= autoDeleteMs;
+  }
+
+  /** Whether a message is unacknowledged, delayed, uncommitted or on its way into the log. */
+  #hasMessages(topic: TopicState, group: string): boolean {
+    const { delays, transactions } = this.#context.state;
+    const { sends } = this.#parts;
+    const { name } = topic.config;
+    const { next, share } = sends.tail(topic);
+    return (
+      groupLag(this.#context, topic, group) > 0 ||
+      delays.countOf(name) + transactions.messages.countOf(name) > 0 ||
+      share.held > 0 ||
+      next.some((offset, at) => offset !== topic.ends[at])
+    );
+  }
+
+  /** Whether the topic has a use beyond its queue, or a part in another broker group, whose use this leader cannot see. */
+  #isPinned(topic: TopicState, group: string): boolean {
+    return (
+      topic.groups.size > (topic.groups.has(group) ? 1 : 0) ||
+      this.#context.state.groups.isPaused(group) ||
+      (topic.config.placement?.groups.length ?? 1) > 1
+    );
+  }
+
+  /** Returns when the queue last had a consumer. */
+  #receivedMs(topic: TopicState, group: string): number {
+    const { clients, clock, steadyClock } = this.#context;
+    const polls = this.#parts.receives.pollQueue(topic, group);
+    const isConnected = polls !== undefined && clients.isAlive(polls.lastClientId, clock());
+    return isConnected || isReceiving(this.#context, topic, group, polls)
+      ? steadyClock()
+      : (polls?.lastRequestMs ?? -Infinity);
+  }
+}
