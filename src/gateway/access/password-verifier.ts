@@ -4,7 +4,7 @@ import type { PasswordHash } from '../../model/devices.ts';
 import { nextTurn } from '../../runtime/map-in-turns.ts';
 import { defaultIterations, digestInThreadPool, digestOf } from './password-hash.ts';
 
-export const verifierLimits = { waiting: 20_000, waitMs: 10_000 };
+const verifierLimits = { waiting: 20_000, waitMs: 10_000 };
 
 /** The iterations that run in one turn of the event loop, which take a few milliseconds. */
 const iterationsPerTurn = 2000;
@@ -27,20 +27,21 @@ export class PasswordVerifier {
 
   /** Resolves to whether the password matches, or to a refusal if the queue is full or too slow. */
   verify(password: Buffer, hash: PasswordHash): Promise<Checked<boolean>> {
-    const isCheap = hash.iterations <= iterationsPerTurn;
-    const queue = isCheap ? this.#cheap : this.#expensive;
+    const queue = isCheap(hash) ? this.#cheap : this.#expensive;
     if (queue.waiting >= this.#limits.waiting) return Promise.resolve(busy);
     const deadlineMs = performance.now() + this.#limits.waitMs;
-    const result = queue.tail.then(async (): Promise<Checked<boolean>> => {
-      await this.#pace(isCheap ? hash.iterations : 0);
-      if (performance.now() >= deadlineMs) return busy;
-      const digest = isCheap ? digestOf(password, hash) : await digestInThreadPool(password, hash);
-      return done(timingSafeEqual(digest, hash.digest));
-    });
+    const result = queue.tail.then(() => this.#compare(password, hash, deadlineMs));
     const leave = (): void => void (queue.waiting -= 1);
     queue.waiting += 1;
     queue.tail = result.then(leave, leave);
     return result;
+  }
+
+  async #compare(password: Buffer, hash: PasswordHash, deadlineMs: number): Promise<Checked<boolean>> {
+    await this.#pace(isCheap(hash) ? hash.iterations : 0);
+    if (performance.now() >= deadlineMs) return busy;
+    const digest = isCheap(hash) ? digestOf(password, hash) : await digestInThreadPool(password, hash);
+    return done(timingSafeEqual(digest, hash.digest));
   }
 
   async #pace(iterations: number): Promise<void> {
@@ -49,4 +50,8 @@ export class PasswordVerifier {
     this.#iterations = 0;
     await nextTurn();
   }
+}
+
+function isCheap({ iterations }: PasswordHash): boolean {
+  return iterations <= iterationsPerTurn;
 }

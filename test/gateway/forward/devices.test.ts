@@ -14,6 +14,9 @@ import { copyThroughImage, dumpState } from '../../store/state-dump.ts';
 import { World } from '../../store/support.ts';
 import { BrokerGroups } from './broker-groups.ts';
 import { within } from './harness.ts';
+import { Gateway } from '../../../src/gateway/gateway.ts';
+import { valueOf, type Outcome } from '../../../src/errors/outcome.ts';
+import type { ClusterAdmin } from '../../../src/gateway/admin/cluster-admin.ts';
 
 const [oldKey, newKey] = ['a'.repeat(64), 'b'.repeat(64)];
 const secrets = SecretBox.parse(oldKey, 'test');
@@ -126,6 +129,14 @@ test('importing a device again encrypts it with a new key', async (t) => {
   );
 });
 
+test('a new broker group does not report a wrong password for a device that it may not have fetched yet', async (t) => {
+  const access = new AccessTable();
+  const source = { users: () => access.users, devices: () => new DeviceTable(access), isSyncing: () => true };
+  t.like(await new DeviceAuthenticator(source, secrets, undefined).authenticate('a', Buffer.of(1)), {
+    code: 'NO_LEADER',
+  });
+});
+
 test('the gateway refuses invalid devices', async (t) => {
   const { put } = await start(t, 'g0');
   for (const names of [['a', 'a'], ['a\n'], Array.from({ length: 1001 }, (_, at) => `${at}`)])
@@ -141,6 +152,21 @@ test('a broker group without data format 7 gets neither devices nor the mqtt rul
   const groups = await old.with(t, 'g1');
   const joining = groups.world('g1');
   const { devices, access } = joining.store.state;
+  joining.format = dataFormats.sessions;
+  const gateway = new Gateway({ backend: groups.gateway(t).router, local: { secrets } });
+  const caller = valueOf(gateway.authenticate(undefined, { protocol: 'native', address: '127.0.0.1:1' }));
+  const unaudited = { action: 'acl.set', kind: 'user', name: user, isExempt: true } as const;
+  const attempts: ((admin: ClusterAdmin) => Promise<Outcome<unknown>>)[] = [
+    (admin) => admin.changeAccess({ kind: 'setRule', user, rule }, limits()),
+    (admin) =>
+      admin.changeAccess({ kind: 'setRule', user: 'other', rule: { ...rule, name: '+/' } }, limits()),
+    (admin) =>
+      admin.importDevices({ user, devices: [{ name: 'b', password: 'x' }], dryRun: false }, limits()),
+  ];
+  const outcomes = Promise.all(
+    attempts.map((attempt) => caller.change.cluster(unaudited, limits(), attempt)),
+  );
+  for (const outcome of await groups.complete(outcomes)) t.like(outcome, { code: 'CHANGE_PENDING' });
   for (const [format, counts] of [
     [dataFormats.sessions, [0, 0]],
     [dataFormats.retention, [1, 2]],

@@ -155,7 +155,11 @@ export class ScriptedFront implements Disposable {
       sessionExpirySeconds: 60,
       receiveMaximum: 10,
     };
-    const login = logIn(this.#context, link, connect);
+    const caller = this.#context.gateway.authenticate(undefined, {
+      protocol: 'mqtt',
+      address: link.remoteAddress,
+    });
+    const login = logIn(this.#context, caller, connect);
     if ('code' in login) throw new Error(login.text);
     return {
       link,
