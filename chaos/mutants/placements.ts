@@ -119,8 +119,8 @@ export const placementMutants: readonly Mutant[] = [
     name: 'broker group retires with pending messages',
     rule: 'C29',
     file: 'src/store/leader/decommission/remains.ts',
-    old: 'if (migrations.remaining > 0) return false;',
-    new: 'if (migrations.remaining < 0) return false;',
+    old: 'migrations.remaining > 0',
+    new: 'migrations.remaining < 0',
   },
   {
     bug: '-',

@@ -24,9 +24,9 @@ export const transactionMutants: readonly Mutant[] = [
     bug: 'B78',
     name: 'rollback is not remembered',
     rule: 'C20',
-    file: state,
+    file: 'src/store/delays-and-transactions/apply-pending-command.ts',
     old: 'notInQueue, expired ? expiredOffset : 0);',
-    new: 'notInQueue, expired ? expiredOffset : 0), this.ids.dropNewest(1);',
+    new: 'notInQueue, expired ? expiredOffset : 0), state.ids.dropNewest(1);',
   },
   {
     bug: 'B78',
@@ -40,8 +40,8 @@ export const transactionMutants: readonly Mutant[] = [
     bug: 'B78',
     name: 'retried check counts as a new check',
     rule: 'C20',
-    file: state,
-    old: 'this.transactions.checksAt(slot) === checks',
+    file: 'src/store/delays-and-transactions/apply-pending-command.ts',
+    old: 'state.transactions.checksAt(slot) === checks',
     new: 'checks >= 0',
   },
   {

@@ -94,7 +94,7 @@ function observeTraffic(metrics: Metrics, { replica, clock, maxSeries }: BrokerP
   const lag = new ConsumerLag({ clock, ownMax: maxSeries });
   metrics.beforeScrape(async () => {
     // Drop the counters of topics that were deleted while another broker was the leader.
-    traffic.keepTopics((topic) => replica.store.topics.has(topic));
+    traffic.keepTopics((topic) => replica.store.state.topics.live.has(topic));
     topics.settle(maxSeries);
     consumers.settle(maxSeries);
     await lag.refresh(replica.session === undefined ? undefined : replica.store);

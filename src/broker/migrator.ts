@@ -7,6 +7,7 @@ import type { Clock, Scheduled } from '../runtime/clock.ts';
 import type { SendRequest } from '../store/api.ts';
 import { unversioned } from '../store/settings/version.ts';
 import type { LeaderSession } from '../store/leader/session.ts';
+import { relocate } from './relocator.ts';
 
 interface MigratorDeps {
   readonly clock: Clock;
@@ -22,14 +23,16 @@ interface Parcel {
 
 /** How often the migrator checks for work while it has nothing to migrate. */
 const everyMs = 1000;
+/** How often it checks while topics are frozen. */
+const urgentMs = 100;
 const responseMs = 5000;
 const never = new AbortController().signal;
 
 /**
  * Moves messages from this broker group to other broker groups, in batches of limited size. It has two jobs:
  * - When a dead letter is redriven to a queue that has moved, the migrator sends it to the queue's new broker group.
- * - While this broker group is being decommissioned, the migrator moves its delayed messages, open transactions and dead letters,
- * and records in the log when nothing remains.
+ * - While this broker group is being decommissioned, the migrator relocates topics, moves its delayed messages, open
+ * transactions and dead letters, and records in the log when nothing remains.
  *
  * The migrator runs on the leader. It stores its progress in the log, so the next leader resumes the work.
  */
@@ -58,6 +61,7 @@ export class Migrator implements Disposable {
   }
 
   async #round(session: LeaderSession): Promise<void> {
+    const isUrgent = await relocate(this.#deps, session, () => session === this.#session);
     const others = this.#deps.backend.view.groups.filter(
       (other) => other.name !== this.#deps.group && hasLeader(other),
     );
@@ -66,7 +70,8 @@ export class Migrator implements Disposable {
       (await this.#migratePending(session, names)) || (await this.#migrateDeadLetters(session, names));
     if (!hasMoved) await this.#retire(session);
     if (session !== this.#session) return;
-    this.#timer = this.#deps.clock.after(hasMoved ? 0 : everyMs, () => void this.#round(session));
+    const pauseMs = isUrgent ? urgentMs : everyMs;
+    this.#timer = this.#deps.clock.after(hasMoved ? 0 : pauseMs, () => void this.#round(session));
   }
 
   /**

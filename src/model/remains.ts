@@ -32,7 +32,7 @@ export interface BrokerGroupRemains {
   readonly backlogs: readonly RemainingBacklog[];
   /** The number of entries that `backlogs` would have if the list were not truncated. */
   readonly backlogCount: number;
-  /** The number of messages in the broker group's queues. These messages are not migrated, and are discarded with the broker group. */
+  /** The number of messages in the topics that are not relocated. These messages are discarded with the broker group. */
   readonly stored: number;
   /** The reason for a recent failure to migrate messages to another broker group, or '' if there was no failure. */
   readonly problem: string;

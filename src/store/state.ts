@@ -1,7 +1,7 @@
 import type { ClassicCommand } from './commands/classic.ts';
 import { QueueLocks } from './consumers/queue-locks.ts';
 import { batchHeader, recordKind, recordPrefix } from '../commitlog/format/layout.ts';
-import { assert, unreachable } from '../errors/flotilla-error.ts';
+import { assert } from '../errors/flotilla-error.ts';
 import { packRecord } from '../model/message/pack/layout.ts';
 import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
@@ -13,12 +13,14 @@ import { applyTopicCommand } from './topics/apply-topic-command.ts';
 import { AuditTable } from './audit/audit-table.ts';
 import { beginHistory } from './begin-history.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
-import { expiredOffset, notInQueue } from './api.ts';
+import { applyRelocationCommand } from './relocation/apply-relocation-command.ts';
+import { RelocationTable } from './relocation-table.ts';
 import { decodeCommand, hasSubject, type Command } from './commands/commands.ts';
 import type { AdvanceFloorCommand, FloorCommand } from './commands/floor.ts';
 import type { FifoLeaseCommand, LeaseCommand, LeasingCommand } from './commands/leases.ts';
 import type { OffsetsCommand } from './commands/offsets.ts';
-import type { CheckedCommand, PendingCommand, RollbackCommand } from './commands/pending.ts';
+import { applyPendingCommand, endWait } from './delays-and-transactions/apply-pending-command.ts';
+import type { RelocationCommand } from './commands/relocations.ts';
 import type { SettingsCommand } from './commands/settings.ts';
 import type { GroupChange } from './settings/group-settings.ts';
 import { GroupTable } from './settings/groups.ts';
@@ -52,6 +54,7 @@ export class ReplicatedState {
   readonly devices = new DeviceTable(this.access);
   readonly groups = new GroupTable();
   readonly brokerGroups = new BrokerGroupTable();
+  readonly relocations = new RelocationTable();
   readonly locks = new QueueLocks();
   readonly audit = new AuditTable();
   readonly sessions = new SessionTable();
@@ -192,26 +195,6 @@ export class ReplicatedState {
     });
   }
 
-  #rollback({ idHash, expired }: RollbackCommand): void {
-    // Add the id to the dedup window, so that a retry of the rollback or of the send is recognized.
-    if (endWait(this.transactions.messages, idHash, 0))
-      this.ids.push(idHash, 0, notInQueue, expired ? expiredOffset : 0);
-  }
-
-  #checked({ entries, nextMs }: CheckedCommand): void {
-    for (const { idHash, checks } of entries) {
-      const { messages } = this.transactions;
-      const slot = messages.find(idHash, 0);
-      const isSame = slot >= 0 && this.transactions.checksAt(slot) === checks;
-      if (isSame && !messages.migrating.has(slot)) this.transactions.checked(slot, nextMs);
-    }
-  }
-
-  /** Returns the table of delayed messages if it contains this id hash, and the table of transactional messages otherwise. */
-  #holderOf(idHash: Buffer): PendingMessages {
-    return this.delays.find(idHash, 0) >= 0 ? this.delays : this.transactions.messages;
-  }
-
   /** Whether the record of any delayed or uncommitted message lies below the CommitLog position. */
   hasPendingBelow(position: number): boolean {
     const { delays, transactions } = this;
@@ -268,11 +251,11 @@ export class ReplicatedState {
     else if (hasSubject(command, 'recovery')) beginHistory(this, command.id, nowMs);
     else if (hasSubject(command, 'settings')) this.#applySettings(command);
     else if (hasSubject(command, 'floor')) this.#applyRetention(command);
-    else if (hasSubject(command, 'pending')) this.#applyPending(command);
+    else if (hasSubject(command, 'pending')) applyPendingCommand(this, command);
     else if (hasSubject(command, 'classic')) this.#applyClassic(command);
     else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, nowMs);
     else if (hasSubject(command, 'sweeps')) this.sessions.saved.apply(command);
-    else this.#changeTopic(command, batch.offset + at);
+    else this.#changeTopic(command, batch.offset + at, nowMs);
   }
 
   #correctClock(offsetMs: number, { offset: position, storeTimestampMs: toMs }: BatchInfo): void {
@@ -288,36 +271,15 @@ export class ReplicatedState {
     else for (const name of this.brokerGroups.apply(command.record)) this.dirtyBrokerGroups.add(name);
   }
 
-  #applyPending(command: PendingCommand): void {
-    switch (command.kind) {
-      case 'recall':
-        // Add the id to the dedup window, so that a retry of the recall or of the send is recognized.
-        if (endWait(this.delays, command.idHash, 0)) this.ids.push(command.idHash, 0, notInQueue, 0);
-        return;
-      case 'rollback':
-        this.#rollback(command);
-        return;
-      case 'checked':
-        this.#checked(command);
-        return;
-      case 'carry': {
-        const pending = this.#holderOf(command.idHash);
-        const slot = pending.find(command.idHash, 0);
-        if (slot >= 0) pending.migrate(slot, command.part);
-        return;
-      }
-      case 'carried':
-        endWait(this.#holderOf(command.idHash), command.idHash, 0);
-        return;
-      default:
-        unreachable(command);
-    }
-  }
-
-  #changeTopic(command: TopicCommand | OffsetsCommand | OwnerCommand, position: number): void {
+  #changeTopic(
+    command: TopicCommand | OffsetsCommand | OwnerCommand | RelocationCommand,
+    position: number,
+    nowMs: number,
+  ): void {
+    if (hasSubject(command, 'relocations')) return applyRelocationCommand(this, command, position, nowMs);
     if (hasSubject(command, 'offsets')) return applyOffsetsCommand(this, command);
     if (command.kind === 'setOwner') return this.owners.apply(command);
-    if (command.kind === 'deleteTopic') return this.#deleteTopic(command.name);
+    if (command.kind === 'deleteTopic') return this.deleteTopic(command.name);
     const topic = applyTopicCommand(this, command, position);
     if (topic !== undefined) this.#touch(topic);
   }
@@ -372,7 +334,7 @@ export class ReplicatedState {
       for (const progress of this.topics.deleteGroup(change.group)) this.dirtyProgress.add(progress);
   }
 
-  #deleteTopic(name: string): void {
+  deleteTopic(name: string): void {
     const topic = this.topics.get(name);
     if (topic === undefined) return;
     for (const progress of this.topics.delete(name)) this.dirtyProgress.add(progress);
@@ -381,13 +343,7 @@ export class ReplicatedState {
     this.transactions.messages.removeTopic(name);
     this.sessions.removeTopic(name);
     this.retained.removeTopic(name);
+    this.relocations.remove(name);
     this.#touch(topic);
   }
-}
-
-/** Removes the pending message with this id hash, and returns whether there was one. */
-function endWait(pending: PendingMessages, data: Buffer, at: number): boolean {
-  const slot = pending.find(data, at);
-  if (slot >= 0) pending.remove(slot);
-  return slot >= 0;
 }

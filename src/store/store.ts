@@ -155,7 +155,7 @@ export class Store implements AsyncDisposable {
     return this.#state.ids.end > this.#idsAtBoundary;
   }
   get topics(): ReadonlyMap<string, TopicConfig> {
-    return this.state.topics.live;
+    return this.state.relocations.visible(this.state.topics.live);
   }
   /** A counter that changes whenever a topic is created, changed or deleted. */
   get topicsVersion(): number {

@@ -3,6 +3,9 @@ import { dataFormats } from '../../src/model/data-formats.ts';
 import { flotilla as run } from '../cli/flotilla.ts';
 import { eventually, within } from '../support/wait.ts';
 import { startTwoBrokerGroups } from './two-broker-groups.ts';
+import { connectClient } from '../fronts/mqtt/connection/clients.ts';
+import { StompClient } from '../fronts/stomp/client.ts';
+import { checkMqttState, storeMqttState } from './mqtt-state.ts';
 
 const delayMs = 45_000;
 
@@ -64,4 +67,104 @@ test('a broker group is decommissioned with a backlog and active consumers: each
   const shares = await run(['topic', 'update', 'orders', '--spread', 'g0', '--dry-run', ...at]);
   t.regex(shares.stdout, /^BROKER GROUP.*\ng0 .*\n$/, shares.stderr);
   t.like(await admin.createTopic({ name: 'orders', queues: 2, brokerGroups: ['g0'] }), { name: 'orders' });
+});
+
+test('sessions, subscriptions and queues move to another broker group while their clients keep working', async (t) => {
+  t.timeout(300_000);
+  const { cluster, flotilla } = await startTwoBrokerGroups(t, {
+    mqtt: true,
+    stomp: true,
+    sets: ['createTopicsOnUse=true'],
+  });
+  const { admin } = flotilla;
+  // The topics mqtt and amqp are created in the broker group with the fewest topics.
+  for (const name of ['a', 'b', 'c']) await admin.createTopic({ name, queues: 1, brokerGroups: ['g0'] });
+  const {
+    name: staying = '',
+    mqttAddress = '',
+    stompAddress = '',
+  } = cluster.brokers.find(({ group }) => group === 'g0') ?? {};
+  await storeMqttState(t, mqttAddress);
+  const persistent = { clientId: 'offline', clean: false, properties: { sessionExpiryInterval: 3600 } };
+  const offline = await connectClient(t, mqttAddress, persistent);
+  await offline.mqtt.subscribeAsync('n', { qos: 2 });
+  await offline.mqtt.endAsync();
+  const [online, sharing] = [await connectClient(t, mqttAddress), await connectClient(t, mqttAddress)];
+  await online.mqtt.subscribeAsync('n', { qos: 2 });
+  await sharing.mqtt.subscribeAsync('$share/workers/n', { qos: 1 });
+  const durable = { id: 1, destination: '/topic/news', 'durable-subscription-name': 'all' };
+  const subscriber = await StompClient.connect(t, stompAddress, { 'client-id': 'app' });
+  await subscriber.request('SUBSCRIBE', durable);
+  await subscriber.request('DISCONNECT');
+  const worker = await StompClient.connect(t, stompAddress);
+  await worker.request('SUBSCRIBE', { id: 1, destination: '/queue/in', ack: 'client-individual' });
+  await worker.request('SEND', { destination: '/queue/in' }, '0');
+
+  const sent: string[] = [];
+  const work = async (): Promise<void> => {
+    const { body, ack } = await worker.next();
+    t.is(body, String(sent.length));
+    sent.push(body);
+    const transaction = body;
+    worker.send('BEGIN', { transaction }).send('ACK', { id: ack, transaction });
+    for (const destination of ['/queue/out', '/topic/news', `/queue/new-${body}`])
+      worker.send('SEND', { destination, transaction }, body);
+    worker.send('SEND', { destination: '/queue/in', transaction }, String(sent.length));
+    await Promise.all([
+      worker.request('COMMIT', { transaction }),
+      online.mqtt.publishAsync('n', body, { qos: 2 }),
+      flotilla.send('sdk', body),
+    ]);
+  };
+  await worker.request('SEND', { destination: '/queue/sdk' }, 'first');
+  const received: string[] = [];
+  const stop = new AbortController();
+  const consuming = flotilla
+    .consumer('sdk', { group: 'billing', signal: stop.signal })
+    .run(({ value }) => void received.push(String(value)));
+  await work();
+  const plan = await run([
+    'cluster',
+    'decommission',
+    'g1',
+    '--dry-run',
+    '--namesrv',
+    cluster.namesrvAddresses.join(),
+  ]);
+  t.regex(
+    plan.stderr,
+    /amqp: it moves whole to g0.*mqtt: it moves whole to g0, with 2 messages left to copy/s,
+  );
+  t.notRegex(plan.stderr, /not migrated|no consumer/);
+  while (
+    !(await admin.brokerGroups.decommission('g1')).held.every(({ reason }) => reason.includes('cooldown'))
+  )
+    await work();
+  for (let more = 0; more < 3; more++) await work();
+  const hasLeft = async (): Promise<boolean> => (await admin.cluster()).groups.length === 1;
+  await eventually(180_000, hasLeft, 'the broker group has left');
+  for (const { name } of cluster.brokers) if (name !== staying) await cluster.kill(name);
+  await work();
+  const published = sent.map((body) => `n ${body}`);
+  t.deepEqual(await online.take(sent.length), published);
+  t.deepEqual(await sharing.take(sent.length), published);
+  await within(60_000, () => received.length > sent.length, 'the SDK has received every message');
+  t.deepEqual(received.toSorted(), ['first', ...sent].toSorted());
+  stop.abort();
+  await consuming;
+
+  await cluster.kill(staying);
+  cluster.restart(staying);
+  await eventually(
+    60_000,
+    async () => (await admin.topic('mqtt')).config.name === 'mqtt',
+    'the broker has restarted',
+  );
+  await checkMqttState(t, mqttAddress);
+  t.deepEqual(await (await connectClient(t, mqttAddress, persistent)).take(sent.length), published);
+  const reader = await StompClient.connect(t, stompAddress, { 'client-id': 'app' });
+  for (const headers of [durable, { id: 2, destination: '/queue/out' }]) {
+    await reader.request('SUBSCRIBE', headers);
+    t.deepEqual(await reader.bodies(sent.length), sent);
+  }
 });

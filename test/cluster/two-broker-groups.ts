@@ -2,6 +2,7 @@ import type { ExecutionContext } from 'ava';
 import { pino } from 'pino';
 import { Broker } from '../../src/broker/broker.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalClusterOptions } from '../../src/local-cluster/options.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { connect } from '../../src/client/connect/connect.ts';
 import type { Flotilla } from '../../src/client/connect/flotilla.ts';
@@ -14,8 +15,9 @@ import { within } from '../support/wait.ts';
 /** Two broker groups of one broker each, once every process knows that they can share topics. They stop with the test. */
 export async function startTwoBrokerGroups(
   t: ExecutionContext,
+  options: Partial<LocalClusterOptions> = {},
 ): Promise<{ readonly cluster: LocalCluster; readonly flotilla: Flotilla }> {
-  const cluster = await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 4 << 20 });
+  const cluster = await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 4 << 20, ...options });
   t.teardown(async () => cluster.stop());
   const flotilla = await connect({ addresses: cluster.namesrvAddresses });
   t.teardown(async () => flotilla.close());

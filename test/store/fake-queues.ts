@@ -68,7 +68,9 @@ export class FakeQueues implements QueueIndex {
   advanceFloor(position: number): void {
     this.readableFrom = position;
   }
-  skipTo(): void {}
+  skipTo(topic: string, queueId: number, offset: number): void {
+    if (offset > this.#of(topic, queueId).length) this.#units.delete(`${topic}/${queueId}`);
+  }
   lacks(): boolean {
     return false;
   }

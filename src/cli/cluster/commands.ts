@@ -206,6 +206,7 @@ function addLeaving(cluster: CliCommand): void {
       `
 A broker group moves its topics, delayed messages, open transactions and dead letters to the other groups,
 while consumers drain its backlog. When the group is empty, it leaves the cluster and you can stop its brokers.
+The topics of MQTT, JMS and STOMP move together, with their sessions, subscriptions and backlogs.
 If something needs your intervention, the output shows the command to run.
 Until the group has left, you can cancel with \`flotilla cluster undrain\`.
 Ctrl-C stops waiting but does not cancel the decommission. Run the command again to follow its progress.

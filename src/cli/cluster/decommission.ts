@@ -68,9 +68,9 @@ async function decommissionGroup(wanted: string, options: DecommissionOptions): 
   requireDrainable(view, group);
   const first = await sampleRemains(group, options);
   const { mode, stored } = first.remains;
-  if (mode !== 'leaving' || options.dryRun)
+  if (stored > 0 && (mode !== 'leaving' || options.dryRun))
     note(
-      `its ${several(stored, 'stored message is', 'stored messages are')} not migrated: existing consumer groups consume their backlog before the broker group leaves, but new consumer groups will not receive these messages`,
+      `${several(stored, 'stored message is', 'stored messages are')} not migrated: existing consumer groups consume their backlog before the broker group leaves, but new consumer groups will not receive these messages`,
     );
   if (options.dryRun) {
     for (const line of leftLines(first)) note(line);

@@ -22,6 +22,7 @@ import type { SpreadRequest } from '../../store/leader/placements/placements.ts'
 import { hasLeader } from '../forward/every-group.ts';
 import { formatGap } from '../view/formats.ts';
 import { topicInView } from '../view/topics.ts';
+import { claimsTopic } from '../../model/sessions/claims.ts';
 
 /** The topic settings that determine how the topic can be spread across broker groups. */
 type Shared = Pick<TopicConfig, 'name' | 'type' | 'queues'>;
@@ -61,7 +62,9 @@ export function wantedPlacement(
   // The cluster is still starting. The caller retries.
   if (wanted.length > 0 && known.length === 0) return refused('NO_LEADER', 'no broker group is known');
   const running = view.groups.filter(({ brokers }) => brokers.length > 0).map(({ name }) => name);
-  const groups = chosenGroups(topic, wanted, { groups: view.groups, running });
+  const groups = joinsDestinations(wanted, view)
+    ? done(wanted)
+    : chosenGroups(topic, wanted, { groups: view.groups, running });
   if (groups.kind !== 'done') return groups;
   const silent = groups.value.find((name) => !running.includes(name));
   if (silent !== undefined) return refused('NO_LEADER', silentText(silent));
@@ -74,6 +77,12 @@ export function wantedPlacement(
   if (gap !== undefined) return refused('CHANGE_PENDING', gap);
   const placement = placed(groups.value, Date.now(), slicesOf(topic));
   return done({ ...placement, goal: goalOf(wanted, view) });
+}
+
+/** New JMS destinations must join the existing ones even in a leaving broker group, which relocates them all together. */
+function joinsDestinations([name, ...others]: readonly string[], { groups }: ClusterView): boolean {
+  const group = groups.find((each) => each.name === name);
+  return others.length === 0 && group?.mode === 'leaving' && group.topics.has(claimsTopic);
 }
 
 /**

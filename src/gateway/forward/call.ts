@@ -1,7 +1,8 @@
 import type { ErrorCode } from '../../errors/codes.ts';
-import { refused, unknown, type Outcome } from '../../errors/outcome.ts';
+import { refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { isUnavailable } from '../../errors/retry-policy.ts';
 import { mark } from '../../marks/marks.ts';
+import { redirectOf } from '../../model/relocation.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { LeaderHint } from './frames.ts';
@@ -65,7 +66,8 @@ export interface CallHost {
  * reports the outcome as unknown.
  */
 export class Call {
-  readonly group: string;
+  /** Changes if a leader redirects the call, because the topic has been relocated. */
+  group: string;
   /**
    * The call's topic, or its broker group if it has no topic. The gateway shares its capacity for calls in flight among these
    * owners.
@@ -203,8 +205,14 @@ export class Call {
     else if (outcome.kind === 'unknown') {
       this.#maybeDone = true;
       this.#wait(hint);
-    } else if (isUnavailable(outcome.code)) this.#wait(hint);
+    } else if (isUnavailable(outcome.code)) this.#retry(outcome, hint);
     else this.#finish(this.#refusal(outcome.code, outcome.message));
+  }
+
+  #retry(refusal: Refusal, hint: LeaderHint | undefined): void {
+    const redirect = redirectOf(refusal);
+    this.group = redirect ?? this.group;
+    this.#wait(redirect === undefined ? hint : undefined);
   }
 
   #wait(hint: LeaderHint | undefined): void {

@@ -16,6 +16,7 @@ import * as offsets from './offsets.ts';
 import * as placements from './placements.ts';
 import * as read from './read.ts';
 import * as receive from './receive.ts';
+import * as relocations from './relocations.ts';
 import * as remains from './remains.ts';
 import * as send from './send.ts';
 import * as sessions from './sessions.ts';
@@ -41,6 +42,7 @@ const subjects = [
   audit,
   settingsSync,
   read,
+  relocations,
   remains,
   sharedGroups,
   claims,

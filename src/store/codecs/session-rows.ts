@@ -60,6 +60,8 @@ export interface RowFormat<Row> {
   read(reader: Reader): Row;
   /** Returns the size that counts against the table's bounds. It ignores numbers, so that closing a session never enlarges it. */
   sizeOf(row: Row): number;
+  /** Adds `ms` to the row's times on the leader's clock. @default the row has none */
+  shifted?(row: Row, ms: number): Row;
 }
 
 /** The size that the bounds assume for the numbers and the holder of a row. */
@@ -91,6 +93,7 @@ export const sessionFormat: RowFormat<SessionRow> = {
     will: readWill(reader),
     fields: Array.from({ length: reader.count(1) }, () => reader.bytes()),
   }),
+  shifted: (row, ms) => (row.closedMs === 0 ? row : { ...row, closedMs: Math.max(1, row.closedMs + ms) }),
   sizeOf: ({ name, user, will, fields }) =>
     fields.reduce(
       (sum, { length }) => sum + 1 + length,
@@ -130,6 +133,8 @@ export const retainedFormat: RowFormat<RetainedRow> = {
     record: reader.bytes(),
     ...(reader.remaining > 0 && { user: reader.string() }),
   }),
+  shifted: (row, ms) =>
+    row.expiresMs === undefined ? row : { ...row, expiresMs: Math.max(0, row.expiresMs + ms) },
   sizeOf: ({ name, record }) => fixedBytes + Buffer.byteLength(name) + record.length,
 };
 

@@ -9,6 +9,7 @@ import { readLeasingCommand, writeLeasingCommand, type LeasingCommand } from './
 import { readOffsetsCommand, writeOffsetsCommand, type OffsetsCommand } from './offsets.ts';
 import { readPendingCommand, writePendingCommand, type PendingCommand } from './pending.ts';
 import { readBeginHistory, writeBeginHistory, type BeginHistoryCommand } from './recovery.ts';
+import { readRelocationCommand, writeRelocationCommand, type RelocationCommand } from './relocations.ts';
 import { readSessionCommand, writeSessionCommand, type SessionCommand } from './sessions.ts';
 import { readSettingsCommand, writeSettingsCommand, type SettingsCommand } from './settings.ts';
 import { readSweepCommand, writeSweepCommand, type SweepCommand } from './sweeps.ts';
@@ -23,6 +24,7 @@ interface Commands {
   readonly settings: SettingsCommand;
   readonly offsets: OffsetsCommand;
   readonly owners: OwnerCommand;
+  readonly relocations: RelocationCommand;
   readonly pending: PendingCommand;
   readonly classic: ClassicCommand;
   readonly clock: ClockCommand;
@@ -92,6 +94,14 @@ export const commandKinds: KindTable = {
   correctClock: { code: 54, subject: 'clock' },
   setOwner: { code: 56, subject: 'owners' },
   changeDevices: { code: 60, subject: 'settings' },
+  bindTopic: { code: 77, subject: 'relocations' },
+  freezeTopic: { code: 78, subject: 'relocations' },
+  leaveTopic: { code: 79, subject: 'relocations' },
+  endRelocation: { code: 80, subject: 'relocations' },
+  prepareTopic: { code: 81, subject: 'relocations' },
+  clearStaged: { code: 82, subject: 'relocations' },
+  stageState: { code: 83, subject: 'relocations' },
+  activateTopics: { code: 84, subject: 'relocations' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)
@@ -111,6 +121,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   settings: { write: writeSettingsCommand, read: readSettingsCommand },
   offsets: { write: writeOffsetsCommand, read: readOffsetsCommand },
   owners: { write: writeOwner, read: readOwnerCommand },
+  relocations: { write: writeRelocationCommand, read: readRelocationCommand },
   pending: { write: writePendingCommand, read: readPendingCommand },
   classic: { write: writeClassicCommand, read: readClassicCommand },
   clock: { write: writeClockCommand, read: readClockCommand },

@@ -22,6 +22,7 @@ import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';
 import type { WallTime } from './leader-time.ts';
 import type { StoreTime } from './store-time.ts';
 import type { Quotas } from './quotas.ts';
+import type { RelocationGate } from './relocation-gate.ts';
 
 /** A transaction that was rolled back because no producer reported its outcome. */
 export interface ExpiredTransaction {
@@ -89,6 +90,7 @@ export interface SessionContext extends StoreParts {
   readonly steadyClock: () => number;
   /** Set when the leader resigns. Every later request is refused. */
   closed: boolean;
+  readonly relocation: RelocationGate;
   readonly deleting: Deletions;
   /**
    * The per-queue progress of the consumer groups that are being reset. Until the reset is applied, the leases in these objects

@@ -12,6 +12,7 @@ import { Avoidance } from './send/avoidance.ts';
 import type { SessionClocks } from './leader-time.ts';
 import { StoreTime } from './store-time.ts';
 import { Quotas } from './quotas.ts';
+import { RelocationGate } from './relocation-gate.ts';
 
 /** Creates the state that the processors of a new leader session share. */
 export function createContext(
@@ -52,6 +53,7 @@ export function createContext(
     steadyClock,
     time,
     closed: false,
+    relocation: new RelocationGate(state, groupName, format),
     deleting: new Deletions(),
     resetting: new Set(),
     diskFull: false,

@@ -58,7 +58,7 @@ export class GiveBackProcessor {
     const topic = this.#context.state.topics.get(request.topic);
     const progress = handle === undefined ? undefined : topic?.progress(request.group, handle.queueId);
     const problem = this.#context.closed ? notLeader : checkInvisible(request.invisibleMs);
-    const isOurs = handle?.brokerGroup === this.#context.groupName;
+    const isOurs = this.#context.relocation.owns(request.topic, handle);
     if (problem !== undefined) reply(problem);
     else if (!isOurs || topic === undefined || progress === undefined) reply(deadHandle);
     else if (this.#context.resetting.has(progress)) reply(overloaded);

@@ -6,6 +6,8 @@ export interface Processor {
   tick?(): void;
   /** Called after a log entry has added messages to the topic or changed it. */
   wake?(topic: TopicState): void;
+  /** Called when a relocated topic has been activated. The processor must treat its state as a new leader would. */
+  adopt?(topic: TopicState): void;
   /** Called once when leadership ends, after the session has closed. The processor must end its waiting requests. */
   resign?(): void;
 }

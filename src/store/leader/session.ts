@@ -22,6 +22,9 @@ import { ConsumerGroupProcessor } from './consumer-groups.ts';
 import { MigrationProcessor } from './decommission/migrations.ts';
 import { DeadLetterMigrator } from './decommission/dead-letter-migrator.ts';
 import { RemainsProcessor } from './decommission/remains.ts';
+import type { Routed } from './relocation-gate.ts';
+import { RelocationSource } from './relocation/source.ts';
+import { RelocationTarget } from './relocation/target.ts';
 import { CheckProcessor } from './delays-and-transactions/checks.ts';
 import type { ExpiredTransaction, SessionContext, SessionOptions, StoreParts } from './context.ts';
 import { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
@@ -58,7 +61,7 @@ import type { Processor } from './processor.ts';
 import { createContext } from './create-context.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
-export interface LeaderRequest<Req, Res> {
+export interface LeaderRequest<Req, Res> extends Routed<Req> {
   readonly name: string;
   /** Serves the request and replies exactly once. For a long-running request, returns a function that cancels it. */
   run(leader: LeaderSession, request: Req, reply: Reply<Res>): (() => void) | void;
@@ -118,6 +121,8 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly checks: CheckProcessor;
   readonly migrations: MigrationProcessor;
   readonly letters: DeadLetterMigrator;
+  readonly relocationSource: RelocationSource;
+  readonly relocationTarget: RelocationTarget;
   readonly remains: RemainsProcessor;
   readonly classic: ClassicProcessors;
   readonly sessions: SessionProcessors;
@@ -184,16 +189,12 @@ export class LeaderSession implements BrokerGroupLeader {
     const { pending } = this.transactions;
     const expiries = new ExpiryProcessor(this.#context, { pending, topics: this.topics });
     this.checks = new CheckProcessor(this.#context, { pending, expiries });
-    this.migrations = new MigrationProcessor(this.#context, {
-      ...processors,
-      kinds: [this.#delays.pending, pending],
-    });
+    const kinds = [this.#delays.pending, pending];
+    this.migrations = new MigrationProcessor(this.#context, { ...processors, kinds });
+    this.relocationSource = new RelocationSource(this.#context, this.sends, kinds);
+    this.relocationTarget = new RelocationTarget(this.#context, this);
     this.letters = new DeadLetterMigrator(this.#context, processors);
-    this.remains = new RemainsProcessor(this.#context, {
-      ...processors,
-      migrations: this.migrations,
-      letters: this.letters,
-    });
+    this.remains = new RemainsProcessor(this.#context, this);
     this.classic = new ClassicProcessors(this.#context, this);
     this.sessions = new SessionProcessors(this.#context, this.sends, this.history.store.pause);
     this.sharedGroups = new SharedGroupProcessor(this.#context, this);
@@ -338,7 +339,12 @@ export class LeaderSession implements BrokerGroupLeader {
   }
 
   run<Req, Res>(what: LeaderRequest<Req, Res>, request: Req, reply: Reply<Res>): (() => void) | undefined {
-    return what.run(this, request, reply) ?? undefined;
+    const { relocation } = this.#context;
+    const refusal = relocation.refusal(what, request);
+    if (refusal === undefined)
+      return what.run(this, request, relocation.guard(what, request, reply)) ?? undefined;
+    reply(refusal);
+    return undefined;
   }
   /**
    * Copies the delayed and uncommitted messages below a CommitLog position to the end of the log. Replies with false if some

@@ -75,10 +75,12 @@ export class TopicProcessor {
     const work = commandWork({
       bytes: 512,
       mayProceed: () => {
-        if (!this.#isExempt(config.name, user))
+        const closed = this.#context.relocation.creationRefusal(config);
+        if (closed === undefined && !this.#isExempt(config.name, user))
           admission.admits('topics', { topic: config.name, name: '', user, rows: 1 });
-        if (admission.refusal !== undefined) reply(admission.refusal);
-        return admission.refusal === undefined;
+        const refusal = closed ?? admission.refusal;
+        if (refusal !== undefined) reply(refusal);
+        return refusal === undefined;
       },
       encode: () => encodeCommand(this.#creation(config)),
       applied: () => {
@@ -184,8 +186,8 @@ export class TopicProcessor {
 
   totals(reply: Reply<readonly TopicTotal[]>): void {
     this.#context.reads.read(reply, () => {
-      const { topics } = this.#context.state;
-      const live = [...topics.live.keys()].map((name) => topics.get(name));
+      const { topics, relocations } = this.#context.state;
+      const live = [...relocations.visible(topics.live).keys()].map((name) => topics.get(name));
       return done(live.filter((topic) => topic !== undefined).map((topic) => this.#total(topic)));
     });
   }
@@ -211,7 +213,8 @@ export class TopicProcessor {
   }
 
   list(reply: Reply<readonly TopicConfig[]>): void {
-    this.#context.reads.read(reply, () => done([...this.#context.state.topics.live.values()]));
+    const { topics, relocations } = this.#context.state;
+    this.#context.reads.read(reply, () => done([...relocations.visible(topics.live).values()]));
   }
 }
 

@@ -109,6 +109,19 @@ export class DedupWindow {
     return data;
   }
 
+  /** Returns the hashes of the newest `max` ids that have this queue id, oldest first, except those in the `omitted` slots. */
+  newestHashes(queueId: number, max: number, omitted: ReadonlySet<number>): Buffer {
+    const hashes = Buffer.alloc(max * 16);
+    let at = hashes.length;
+    for (let number = this.#end - 1; number >= this.#first && at > 0; number--) {
+      const slot = number & (this.#capacity - 1);
+      if (this.queueIdAt(slot) !== queueId || omitted.has(slot)) continue;
+      at -= 16;
+      for (let i = 0; i < 4; i++) hashes.writeUInt32LE(this.#words[slot * 4 + i] ?? 0, at + i * 4);
+    }
+    return hashes.subarray(at);
+  }
+
   /** Grows the ring buffer so that it can hold `count` ids. Growing is cheapest while the window is empty. */
   reserve(count: number): void {
     while (this.#capacity < Math.min(count, this.#max)) this.#grow();

@@ -9,7 +9,7 @@ import type { TopicState } from '../topics/topics.ts';
 export function resumableFrom(topic: TopicState, queues: QueueIndex): number {
   const { firstQueue } = topic;
   const first = minOffset(topic, queues, firstQueue);
-  return first === topic.firstOffset(firstQueue) && first > topic.baseOffset(firstQueue) ? 0 : first;
+  return first === topic.trimmedTo(firstQueue) ? 0 : first;
 }
 
 /** Returns the offset from which sessions hold the topic's queue, and the session responsible, or undefined if none needs messages. */

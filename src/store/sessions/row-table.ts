@@ -100,6 +100,19 @@ export class RowTable<Row extends RowKey> implements EncodedRows {
     for (const name of this.of(topic).keys()) this.delete(topic, name);
   }
 
+  /** Encodes a topic's rows for another broker group, whose leader's clock is ahead by `shiftMs`. */
+  *exportRows(topic: string, shiftMs: number): Iterable<Buffer> {
+    for (const row of this.of(topic).values()) {
+      const writer = new Writer({ capacity: 256 + this.format.sizeOf(row) });
+      this.format.write(writer, this.format.shifted?.(row, shiftMs) ?? row);
+      yield writer.finish();
+    }
+  }
+
+  importRow(exported: Buffer): void {
+    this.set(this.format.read(new Reader(exported)));
+  }
+
   /** Called after every change, so that a subclass can maintain an index. */
   protected replaced(_old: Row | undefined, _row: Row | undefined): void {
     // A plain table has no index.

@@ -2,6 +2,7 @@ import { Writer, type Reader } from '../../bytes/bytes.ts';
 import { notInQueue } from '../api.ts';
 import type { DedupWindow } from '../messages/dedup-window.ts';
 import { pinsTopic, type SessionCommand } from '../commands/sessions.ts';
+import type { RelocationTable } from '../relocation-table.ts';
 import type { RetainedTable } from './retained-table.ts';
 import type { EncodedRows } from './row-table.ts';
 import type { SessionTable } from './session-table.ts';
@@ -10,9 +11,10 @@ import type { SessionTable } from './session-table.ts';
 export interface SessionState {
   readonly sessions: SessionTable;
   readonly retained: RetainedTable;
-  /** Session commands do not change the next two tables, but they are stored with theirs. */
+  /** Session commands do not change the next tables, but they are stored with theirs. */
   readonly owners: EncodedRows & { readonly size: number };
   readonly devices: EncodedRows & { readonly size: number };
+  readonly relocations: RelocationTable;
   readonly ids: DedupWindow;
 }
 
@@ -26,7 +28,7 @@ export function applySessionCommand(state: SessionState, command: SessionCommand
 
 /** Returns the tables in the order of the state image, each with the prefix of its keys in the checkpoint. */
 export function rowTables(
-  { sessions, retained, owners, devices }: SessionState,
+  { sessions, retained, owners, devices, relocations }: SessionState,
   withSweeps = true,
 ): readonly (readonly [string, EncodedRows])[] {
   const sweeps = [
@@ -34,6 +36,8 @@ export function rowTables(
     ['v', sessions.saved],
     ['q', owners],
     ['e', devices],
+    ['m', relocations],
+    ['i', relocations.transfers],
   ] as const;
   return [
     ['s', sessions],
@@ -45,8 +49,10 @@ export function rowTables(
 }
 
 /** Whether the state has rows that only data format 7 can store. */
-export function hasSweeps({ sessions: { saved }, owners, devices }: SessionState): boolean {
-  return saved.size > 0 || saved.sweeps.size > 0 || owners.size > 0 || devices.size > 0;
+export function hasSweeps({ sessions: { saved }, owners, devices, relocations }: SessionState): boolean {
+  return [saved, saved.sweeps, owners, devices, relocations, relocations.transfers].some(
+    ({ size }) => size > 0,
+  );
 }
 
 /** Makes the next checkpoint write every row. */

@@ -83,7 +83,7 @@ export class SessionTable extends RowTable<SessionRow> {
   apply(command: SessionRowCommand, nowMs: number): void {
     const { topic, name } = command;
     const row = this.after(this.get(topic, name), command, nowMs);
-    if (command.kind === 'openSession') this.lastEpoch = command.epoch;
+    if (command.kind === 'openSession') this.lastEpoch = Math.max(this.lastEpoch, command.epoch);
     if (row === undefined) this.delete(topic, name);
     else this.set(row);
   }

@@ -7,7 +7,7 @@ import type { TopicState } from './topics.ts';
  * Returns the dedup window key that marks a topic's deletion. The key is a hash of the topic name alone. It cannot clash with a
  * message's key, because the hash input for a message contains a zero byte and a topic name does not.
  */
-function deletionKey(topic: string): Buffer {
+export function deletionKey(topic: string): Buffer {
   return createHash('md5').update(topic).digest();
 }
 

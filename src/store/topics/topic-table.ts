@@ -241,6 +241,13 @@ export class TopicTable {
     return this.#all.get(name);
   }
 
+  /** Returns an offset from which no topic of this name has used the queue with this id, which must be below 1024. */
+  unusedFrom(name: string, queueId: number): number {
+    const topic = this.#all.get(name);
+    if (topic === undefined) return this.#starts.of(name);
+    return topic.firstQueue === 0 ? (topic.ends[queueId] ?? topic.startOffset) : topic.highestEnd;
+  }
+
   /** Removes and returns the tombstone of a deleted topic. */
   forget(name: string): TopicState | undefined {
     const topic = this.#all.get(name);

@@ -203,6 +203,16 @@ export class TopicState {
     return isRaised || this.growths.length < before;
   }
 
+  /** Gives the copy of a relocated topic the settings and first offsets of the original. The offsets below a copy count as trimmed. */
+  mirror(config: TopicConfig, starts: readonly number[]): void {
+    this.config = config;
+    this.#extend();
+    for (const [queue, start] of starts.entries()) {
+      if (start > this.maxOffset(queue)) [this.#base[queue], this.#max[queue]] = [start, start];
+      this.#trimmed[queue] = Math.max(start, this.firstOffset(queue));
+    }
+  }
+
   /** Whether the log records that a consumer of the group has used the topic. */
   isConsumedBy(group: string): boolean {
     return this.groups.has(group) && group !== this.implicitGroup;

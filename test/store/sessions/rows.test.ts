@@ -225,7 +225,7 @@ const grow = { name: topic, queues: 2 };
 const spread = { topic, candidates: ['g0', 'g1'], count: 2, goal: [], dryRun: false };
 
 for (const kind of ['session', 'retained message'] as const)
-  test(`a topic that has had a ${kind} neither grows nor moves, and blocks a decommission`, async (t) => {
+  test(`a topic that has had a ${kind} cannot grow or be spread, and moves only whole`, async (t) => {
     await using world = await withTopic();
     await (kind === 'session' ? connect(world, 'x') : retain(world, ['x']));
     await call(world, kind === 'session' ? rows.deleteSession : rows.deleteRetained, { topic, name: 'x' });
@@ -245,7 +245,7 @@ for (const kind of ['session', 'retained message'] as const)
       code: 'CHANGE_REFUSED',
     });
     t.deepEqual([...session.placements.due(drained)], []);
-    t.regex(JSON.stringify(await world.value((reply) => session.remains.describe(reply))), /cannot move/);
+    t.regex(JSON.stringify(await world.value((reply) => session.remains.describe(reply))), /moves whole/);
     await world.value((reply) => session.topics.delete(topic, reply));
     await call(world, createTopic, { ...plain, queues: 1 });
     t.is([...session.placements.due(drained)].length, 1);

@@ -7,6 +7,7 @@ import type { QueueRef } from '../../commands/leases.ts';
 import type { ReceiptHandle } from '../../consumers/handle.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import type { TopicState } from '../../topics/topics.ts';
+import { fixedWork } from '../command-work.ts';
 import { runsOf } from '../leases/ack-runs.ts';
 import { deadHandle, isLive } from '../leases/acks.ts';
 import { noTopic } from '../refusals.ts';
@@ -50,7 +51,11 @@ export class CommitProcessor {
     const destination = sends.topic(request.sends[0]?.topic ?? '');
     const share = destination && sends.tail(destination).share;
     const run = (transaction: Transaction): Outcome<null> => this.#run(transaction, request);
-    return transact(this.#deps, { topic: firstTopicOf(request), bytes, share, run }, reply);
+    return transact(this.#deps, { topic: firstTopicOf(request), bytes, share, run }, (outcome) => {
+      if (outcome.kind === 'done')
+        for (const { topic } of [...request.sends, ...request.acks]) this.#bind(topic);
+      reply(outcome);
+    });
   }
 
   /** Whether the run's leases are live, and will still exist when the transaction's log entry is applied. */
@@ -89,6 +94,13 @@ export class CommitProcessor {
     return done(null);
   }
 
+  /** Records that a commit has used the topic, so that a decommission relocates it. If the write fails, the next commit retries. */
+  #bind(topic: string): void {
+    const { relocation, workQueue } = this.#deps.context;
+    if (relocation.needsBinding(topic))
+      workQueue.submit(fixedWork([{ kind: 'bindTopic', topic }], () => undefined));
+  }
+
   #runsOf(acks: readonly AckRequest[]): Outcome<readonly LeasedRun[]> {
     const { context, sends } = this.#deps;
     const runs: LeasedRun[] = [];
@@ -98,7 +110,7 @@ export class CommitProcessor {
       if (problem !== undefined) return problem;
       for (const { handle, count } of runsOf(entries)) {
         if (handle === undefined) return deadHandle;
-        if (handle.brokerGroup !== context.groupName) return inOtherGroup(topic);
+        if (!context.relocation.owns(topic, handle)) return inOtherGroup(topic);
         runs.push({ ref: { group, topic, queueId: handle.queueId }, handle, count });
       }
     }

@@ -94,7 +94,8 @@ export class Projection {
   /** The keys of the steps and opens in flight. */
   readonly keys = new Set<string>();
   /** The newest epoch that this leader has assigned. The epochs of undone entries are skipped. */
-  lastEpoch: number;
+  #lastEpoch = 0;
+  readonly #stored: SessionState['sessions'];
   readonly #fences = new WeakMap<TopicState, SweepFence>();
 
   constructor({ sessions, retained }: SessionState, quotas: Quotas) {
@@ -109,7 +110,13 @@ export class Projection {
       quotaOf: () => 'retained',
       maxBytesOf: () => sessionLimits.retainedBytes,
     });
-    this.lastEpoch = sessions.lastEpoch;
+    this.#stored = sessions;
+  }
+
+  /** Assigns an epoch. Relocated sessions may have raised the stored one. */
+  nextEpoch(): number {
+    this.#lastEpoch = Math.max(this.#lastEpoch, this.#stored.lastEpoch) + 1;
+    return this.#lastEpoch;
   }
 
   fenceOf(topic: TopicState): SweepFence {

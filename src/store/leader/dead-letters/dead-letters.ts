@@ -62,7 +62,7 @@ export class DeadLetterProcessor {
     const handle = parseHandle(request.handle);
     const topic = this.#context.state.topics.get(request.topic);
     const progress = handle === undefined ? undefined : topic?.progress(request.group, handle.queueId);
-    const isOurs = handle?.brokerGroup === this.#context.groupName;
+    const isOurs = this.#context.relocation.owns(request.topic, handle);
     if (!isOurs || topic === undefined || progress === undefined) return reply(deadHandle);
     const { offset, generation } = handle;
     // The message is already acknowledged or dead-lettered. Report success, because clients would retry a refusal indefinitely.

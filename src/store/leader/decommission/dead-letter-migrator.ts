@@ -122,7 +122,11 @@ export class DeadLetterMigrator {
     const { state, groupName } = this.#context;
     const origin = originOf(deadLetter)?.topic ?? '';
     const topic = state.topics.get(origin);
-    if (topic === undefined) return inOrderFor(origin, brokerGroups)[0];
+    const target = state.relocations.rowOf(origin)?.target ?? '';
+    if (topic === undefined)
+      return state.brokerGroups.names.includes(target)
+        ? brokerGroups.find((name) => name === target)
+        : inOrderFor(origin, brokerGroups)[0];
     const { placement, type, queues } = topic.config;
     const slice = isOrdered(type)
       ? (messageGroupHash(deadLetter, 0) ?? 0) % queues

@@ -11,12 +11,14 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
+import type { RelocationSource } from '../relocation/source.ts';
 import type { MigrationProcessor } from './migrations.ts';
 import { holdsDeadLetters, type DeadLetterMigrator } from './dead-letter-migrator.ts';
 
 interface Processors {
   readonly migrations: MigrationProcessor;
   readonly letters: DeadLetterMigrator;
+  readonly relocationSource: RelocationSource;
   readonly receives: ReceiveProcessor;
 }
 
@@ -31,6 +33,8 @@ export class RemainsProcessor {
   readonly #processors: Processors;
   /** Why the most recent attempt to migrate messages to another broker group failed, or '' if it succeeded. */
   problem = '';
+  /** Why the most recent attempt to relocate topics failed, or ''. */
+  relocationProblem = '';
 
   constructor(context: SessionContext, processors: Processors) {
     this.#context = context;
@@ -70,24 +74,29 @@ export class RemainsProcessor {
 
   #isEmpty(): boolean {
     const { migrations, letters } = this.#processors;
-    if (migrations.remaining > 0) return false;
+    if (migrations.remaining > 0 || this.#context.state.relocations.active.size > 0) return false;
     for (const topic of this.#topics())
       if (this.#reasonToStay(topic.config) !== undefined || this.#backlogsOf(topic).length > 0) return false;
     return letters.remaining === 0;
   }
 
   #remains(): BrokerGroupRemains {
-    const { state, groupName } = this.#context;
+    const { state, groupName, relocation } = this.#context;
     const topics = [...this.#topics()].toSorted((a, b) => (a.config.name < b.config.name ? -1 : 1));
     const held = topics.flatMap(({ config }) => {
       const reason = this.#reasonToStay(config);
       return reason === undefined ? [] : [{ topic: config.name, reason }];
     });
     const backlogs = topics.flatMap((topic) => this.#backlogsOf(topic));
-    const stored = topics.reduce((sum, topic) => sum + this.#storedIn(topic), 0);
+    const moved = state.relocations.inPhase('moved');
+    for (const { name, target } of moved)
+      held.push({ topic: name, reason: `it is in the 60-second cooldown after its move to ${target}` });
+    const stored = topics
+      .filter(({ config }) => !relocation.relocates(config.name))
+      .reduce((sum, topic) => sum + this.#storedIn(topic), 0);
     return {
       mode: state.brokerGroups.modeOf(groupName),
-      topics: topics.length,
+      topics: topics.length + moved.length,
       heldTopics: held.length,
       held: held.slice(0, remainsLimits.held),
       delayed: state.delays.size,
@@ -96,7 +105,7 @@ export class RemainsProcessor {
       backlogs: backlogs.toSorted((a, b) => b.messages - a.messages).slice(0, remainsLimits.backlogs),
       backlogCount: backlogs.length,
       stored,
-      problem: this.problem,
+      problem: this.relocationProblem === '' ? this.problem : this.relocationProblem,
     };
   }
 
@@ -112,8 +121,8 @@ export class RemainsProcessor {
   /** Returns why the topic still depends on this broker group, or undefined if it has moved away completely. */
   #reasonToStay({ name, placement }: TopicConfig): string | undefined {
     const { groupName, state } = this.#context;
-    if (state.sessions.isPinned(name))
-      return 'a topic that MQTT has used cannot move; delete it with its sessions and retained messages';
+    const relocating = this.#relocationReason(name);
+    if (relocating !== undefined) return relocating;
     // A retry topic never moves. Only its pending and unconsumed messages block a decommission.
     if (groupOfRetries(name) !== undefined) return undefined;
     if (placement === undefined) return 'no other broker group hosts it yet';
@@ -122,6 +131,21 @@ export class RemainsProcessor {
     if (homeOf(placement) === groupName) return 'this broker group is still its home';
     if (placement.formerOwners.length > 0) return 'it is in the 60-second cooldown after a move';
     return state.brokerGroups.modeOf(groupName) === 'leaving' ? this.#retentionReason(name) : undefined;
+  }
+
+  #relocationReason(name: string): string | undefined {
+    const { state, relocation, groupName } = this.#context;
+    const topic = state.topics.get(name);
+    const isDrained = !relocation.isLeaving && state.brokerGroups.modeOf(groupName) !== 'open';
+    if (topic !== undefined && !isDrained && relocation.relocates(name)) {
+      const { relocationSource: source } = this.#processors;
+      const left = several(source.uncopied(topic), 'message');
+      return `it moves whole to ${relocation.target ?? 'an open broker group'}, with ${left} left to copy`;
+    }
+    if (!state.sessions.isPinned(name)) return undefined;
+    return isDrained
+      ? 'it holds sessions or client ids, which only a decommission moves'
+      : 'its sessions or client ids can move only in data format 7; finish the upgrade';
   }
 
   /** Stored messages are not migrated, so a decommission must wait until a topic's own retention has released them. */
@@ -146,6 +170,7 @@ export class RemainsProcessor {
    */
   #backlogsOf(topic: TopicState): readonly RemainingBacklog[] {
     const { name, unconsumed } = topic.config;
+    if (this.#context.relocation.relocates(name)) return [];
     return [...topic.groups.keys()].flatMap((group) => {
       let messages = 0;
       for (const queueId of topic.queueIds)

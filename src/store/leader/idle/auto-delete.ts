@@ -57,6 +57,10 @@ export class AutoDelete {
     if (usage !== undefined) usage.usedUntilMs = Math.max(usage.usedUntilMs, this.#context.steadyClock());
   }
 
+  adopt(topic: TopicState): void {
+    this.wake(topic);
+  }
+
   #findTopics(): void {
     const { state, steadyClock } = this.#context;
     const usages = new Map<TopicState, Usage>();

@@ -74,6 +74,7 @@ export class IdleExpiry {
     const watches = new Map<TopicProgress, Watch>();
     for (const group of this.#candidates())
       for (const topic of state.topics.topicsOf(group)) {
+        if (state.relocations.isFenced(topic.config.name)) continue;
         const progress = topic.groups.get(group) ?? [];
         if (this.#expiryOf(topic, group) === Infinity && recordedMs(progress) === 0) continue;
         watches.set(progress, this.#watches.get(progress) ?? this.#watch(topic, group, progress));

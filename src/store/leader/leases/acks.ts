@@ -114,7 +114,7 @@ export class AckProcessor {
   }
 
   #progress(request: { group: string; topic: string }, handle: ReceiptHandle): QueueProgress | undefined {
-    if (handle.brokerGroup !== this.#context.groupName) return undefined;
+    if (!this.#context.relocation.owns(request.topic, handle)) return undefined;
     return this.#context.state.topics.get(request.topic)?.progress(request.group, handle.queueId);
   }
 

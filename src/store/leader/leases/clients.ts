@@ -40,6 +40,11 @@ export class ClientLiveness {
     this.#graceStartMs = nowMs;
   }
 
+  /** Restarts the grace period, because the consumers of a relocated topic have yet to contact this leader. */
+  restartGrace(nowMs: number): void {
+    this.#graceStartMs = nowMs;
+  }
+
   /** This class cannot use the steady clock, because it compares its times with the replicated times of leases. */
   clockJumped(nowMs: number, byMs: number): void {
     this.#graceStartMs = nowMs;

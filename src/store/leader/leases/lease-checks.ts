@@ -37,12 +37,11 @@ export class LeaseCheckProcessor {
 
   /** Returns each message's lease, or undefined if its receipt handle is no longer valid. */
   #find({ group, topic }: AckRequest, { handle: text, count = 1 }: AckEntry): (Lease | undefined)[] {
-    const { state, groupName, clock } = this.#context;
+    const { state, relocation, clock } = this.#context;
     const handle = parseHandle(text);
-    const progress =
-      handle?.brokerGroup === groupName
-        ? state.topics.get(topic)?.progress(group, handle.queueId)
-        : undefined;
+    const progress = relocation.owns(topic, handle)
+      ? state.topics.get(topic)?.progress(group, handle.queueId)
+      : undefined;
     const nowMs = clock();
     return Array.from({ length: count }, (_, index) => {
       const lease = handle && progress?.leases.get(handle.offset + index);

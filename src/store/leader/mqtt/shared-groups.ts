@@ -46,16 +46,19 @@ export class SharedGroupProcessor {
   constructor(context: SessionContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
-    // A new leader knows only the consumers that hold leases. The consumer '' stands for the others until they have joined again.
-    const untilMs = context.steadyClock() + sharedLimits.silenceMs;
-    for (const topic of context.state.topics.all())
-      for (const group of groupsOf(topic)) {
-        const consumers = new Map([['', untilMs]]);
-        for (const progress of topic.groups.get(group) ?? [])
-          for (const [, { clientId }] of progress?.leases ?? []) consumers.set(clientId, untilMs);
-        this.#consumers.set(group, consumers);
-      }
-    this.#sweepAtMs = untilMs;
+    for (const topic of context.state.topics.all()) this.adopt(topic);
+    this.#sweepAtMs = context.steadyClock() + sharedLimits.silenceMs;
+  }
+
+  /** A new leader knows only the consumers that hold leases. The consumer '' stands for the others until they have joined again. */
+  adopt(topic: TopicState): void {
+    const untilMs = this.#context.steadyClock() + sharedLimits.silenceMs;
+    for (const group of groupsOf(topic)) {
+      const consumers = new Map([['', untilMs]]);
+      for (const progress of topic.groups.get(group) ?? [])
+        for (const [, { clientId }] of progress?.leases ?? []) consumers.set(clientId, untilMs);
+      this.#consumers.set(group, consumers);
+    }
   }
 
   change(change: ShareChange, reply: Reply<null>): void {
@@ -96,6 +99,7 @@ export class SharedGroupProcessor {
     if (nowMs < this.#sweepAtMs) return;
     this.#sweepAtMs = nowMs + sweepMs;
     for (const topic of this.#context.state.topics.all()) {
+      if (this.#context.state.relocations.isFenced(topic.config.name)) continue;
       const idle = groupsOf(topic).filter((group) => !this.#consumers.has(group));
       const filters = this.#storedFilters(topic, idle);
       for (const group of idle)

@@ -155,12 +155,14 @@ export class PlacementProcessor {
 
   /** Yields the topics for which this broker group should now commit a new placement, because their slices or their home must move. */
   *due(situation: Situation): Iterable<TopicConfig> {
-    const { state, groupName, time, format } = this.#context;
+    const { state, groupName, time, format, relocation } = this.#context;
     if (format() < dataFormats.moves) return;
     for (const config of state.topics.live.values())
       if (
         nextPlacement(config, groupName, situation, time.storeMs()) !== undefined &&
-        !state.sessions.isPinned(config.name)
+        !state.sessions.isPinned(config.name) &&
+        !state.relocations.isFenced(config.name) &&
+        !(relocation.isLeaving && relocation.relocates(config.name))
       )
         yield config;
   }
@@ -170,8 +172,11 @@ export class PlacementProcessor {
    * other broker groups, or with undefined if nothing changed.
    */
   rebalance(config: TopicConfig, situation: Situation, reply: Reply<PlacedTopic | undefined>): void {
-    const { groupName, time, closed } = this.#context;
-    const placement = nextPlacement(config, groupName, situation, time.storeMs());
+    const { groupName, time, closed, relocation } = this.#context;
+    // Bound topics must all move to one broker group, because a commit cannot span several.
+    const ready = situation.ready.filter((name) => name === relocation.target);
+    const choices = ready.length > 0 && relocation.isBound(config.name) ? { ...situation, ready } : situation;
+    const placement = nextPlacement(config, groupName, choices, time.storeMs());
     if (closed || placement === undefined) return reply(closed ? notLeader : done(undefined));
     const replaces = versionOf(config);
     return this.#log({ ...config, placement }, { replaces }, (outcome) =>

@@ -104,6 +104,7 @@ export class TrimProcessor {
 
   #emit(draft: DraftBuilder, trim: Trim): readonly Overtaken[] {
     const { topic, config } = trim;
+    if (this.#context.state.relocations.isFenced(config.name)) return [];
     const inFlight = commandsInFlight(this.#context, draft, topic);
     const isCurrent = this.#context.state.topics.get(config.name)?.config === config;
     if (!isCurrent || inFlight.some(changesSettings)) return [];

@@ -47,7 +47,7 @@ export interface SendHost extends DedupState {
    * the accompanying commands, such as the ack of the original.
    */
   copyTooLarge(request: SendRequest): Outcome<never> | undefined;
-  /** Returns the topic, or undefined if it does not exist or is being deleted. */
+  /** Returns the topic, or undefined if it does not exist, is being deleted or is fenced by a relocation. */
   topic(name: string): TopicState | undefined;
   tail(topic: TopicState): Tail;
   /**

@@ -203,7 +203,8 @@ export class SendProcessor implements SendHost {
   }
 
   topic(name: string): TopicState | undefined {
-    return this.deleting.has(name) ? undefined : this.context.state.topics.get(name);
+    const { topics, relocations } = this.context.state;
+    return this.deleting.has(name) || relocations.isFenced(name) ? undefined : topics.get(name);
   }
 
   tooMany(type: PendingType): Outcome<never> | undefined {
@@ -222,7 +223,9 @@ export class SendProcessor implements SendHost {
     let tail = this.#tails.get(topic.config.name);
     if (tail === undefined) {
       tail = tailOf(topic, this.context.state.sessions.isPinned(topic.config.name));
-      this.#tails.set(topic.config.name, tail);
+      // The copy of a relocated topic grows without sends, so its tail would become outdated.
+      if (!this.context.state.relocations.isFenced(topic.config.name))
+        this.#tails.set(topic.config.name, tail);
     }
     return tail;
   }

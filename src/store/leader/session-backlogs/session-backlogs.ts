@@ -78,7 +78,7 @@ export class SessionBacklogs {
     for (const topic of this.#topics.keys()) if (topic.deleted) this.#topics.delete(topic);
     let hasMore = false;
     for (const name of state.sessions.pinned.topics()) {
-      const topic = state.topics.get(name);
+      const topic = this.#deps.sends.topic(name);
       if (topic !== undefined && this.#isEnabled && (await this.#sweepTopic(topic))) hasMore = true;
     }
     this.#nextMs = hasMore

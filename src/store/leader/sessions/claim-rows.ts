@@ -94,7 +94,7 @@ export class ClaimRows {
   }
 
   #open(name: string, { user, holder, number }: typeof noHolder, expiryMs: number): boolean {
-    const epoch = (this.#projection.lastEpoch += 1);
+    const epoch = this.#projection.nextEpoch();
     const row = { ...this.#transaction.keyOf(name), user, holder, connection: number, epoch, expiryMs };
     // The row of an ended subscription replaces a larger one, so it is stored even if the table exceeds a lowered quota.
     const isBounded = !name.startsWith(endedPrefix);

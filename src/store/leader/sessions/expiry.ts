@@ -5,6 +5,7 @@ import type { Holders } from './holders.ts';
 import { disconnect, dueMs, endBytes, settle } from './lifecycle.ts';
 import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
+import type { TopicState } from '../../topics/topics.ts';
 
 /** How many sessions one round ends, so that a mass expiry does not block the event loop. */
 const roundMax = 1000;
@@ -27,6 +28,12 @@ export class SessionExpiry {
 
   changed(row: SessionRow): void {
     this.#nextDueMs = Math.min(this.#nextDueMs, dueMs(row));
+  }
+
+  adopt({ config: { name: topic } }: TopicState): void {
+    this.#nextDueMs = 0;
+    for (const holder of this.#deps.context.state.sessions.holdersOf(topic).keys())
+      this.#holders.seen({ topic, holder });
   }
 
   tick(): void {

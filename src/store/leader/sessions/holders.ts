@@ -166,7 +166,7 @@ export class Holders {
 
   #newPrefix(): string {
     this.#prefixes += 1;
-    return `${this.#historyPrefix}${this.#context.term}/${this.#prefixes}/`;
+    return `${this.#historyPrefix}${this.#context.groupName}/${this.#context.term}/${this.#prefixes}/`;
   }
 
   #respond(holder: Holder): void {

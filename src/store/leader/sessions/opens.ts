@@ -118,7 +118,7 @@ export class OpenProcessor {
       if (failure?.kind === 'refused') return failure;
     }
     const { isClean: _isClean, ...opened } = open;
-    const epoch = (this.#deps.projection.lastEpoch += 1);
+    const epoch = this.#deps.projection.nextEpoch();
     return transaction.write({ kind: 'openSession', ...opened, epoch, isResumed })
       ? undefined
       : transaction.refusal;

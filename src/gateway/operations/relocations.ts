@@ -1,0 +1,92 @@
+import { DecodeError } from '../../bytes/bytes.ts';
+import { recordKind } from '../../commitlog/format/layout.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { messageRecord } from '../../model/message/message-record.ts';
+import type {
+  OfferedTopic,
+  RelocationOffer,
+  RelocationPlan,
+  RelocationStep,
+} from '../../model/relocation.ts';
+import { readLastTopic, writeLastTopic } from '../../store/codecs/topics.ts';
+import {
+  asLogged,
+  bytes,
+  flag,
+  leaderGroup,
+  listOf,
+  nothing,
+  numbers,
+  struct,
+  text,
+  validated,
+  varint,
+} from './codecs.ts';
+import type { Operation, Placed } from './operation.ts';
+
+const atTarget = {
+  since: dataFormats.retention,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }: Placed<unknown>) => brokerGroup },
+  changes: true,
+} as const;
+
+const offeredTopic = struct<OfferedTopic>({
+  config: asLogged(writeLastTopic, readLastTopic),
+  queues: listOf(struct({ first: varint, needed: varint })),
+});
+
+const messageKinds = new Set<number>([
+  recordKind.message,
+  recordKind.pack,
+  recordKind.delayed,
+  recordKind.half,
+]);
+
+const storedRecord = validated(bytes, (record) => {
+  const isWhole =
+    record.length >= messageRecord.fixedBytes && record.readUInt32LE(messageRecord.bytes) === record.length;
+  if (!isWhole || !messageKinds.has(record.readUInt8(messageRecord.kind)))
+    throw new DecodeError('not a message record');
+});
+
+/** Starts or continues an attempt to relocate topics. */
+export const offerTopics: Operation<Placed<RelocationOffer>, RelocationPlan> = {
+  name: 'offerTopics',
+  code: 232,
+  ...atTarget,
+  request: struct({
+    brokerGroup: leaderGroup,
+    source: text,
+    history: varint,
+    attempt: text,
+    continues: flag,
+    topics: listOf(offeredTopic),
+  }),
+  result: struct({
+    isActivated: flag,
+    attempt: text,
+    stepBytes: varint,
+    clockOffsetMs: varint,
+    topics: listOf(struct({ name: text, ends: numbers })),
+  }),
+  run: ({ relocationTarget }, offer, reply) => relocationTarget.offer(offer, reply),
+};
+
+/** Stores messages or state of the offered topics, or activates the topics. */
+export const transferTopics: Operation<Placed<RelocationStep>, null> = {
+  name: 'transferTopics',
+  code: 233,
+  ...atTarget,
+  request: struct({
+    brokerGroup: leaderGroup,
+    source: text,
+    attempt: text,
+    number: varint,
+    records: listOf(storedRecord),
+    state: bytes,
+    isLast: flag,
+  }),
+  result: nothing,
+  extraBytes: ({ records, state }) => records.reduce((sum, { length }) => sum + length, state.length),
+  run: ({ relocationTarget }, step, reply) => relocationTarget.step(step, reply),
+};

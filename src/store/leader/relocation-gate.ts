@@ -1,0 +1,128 @@
+import { refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { isJmsGroup } from '../../model/jms.ts';
+import { inOrderFor } from '../../model/placement.ts';
+import { servedBy } from '../../model/relocation.ts';
+import { isPerBrokerGroup } from '../../model/resource-key.ts';
+import { claimsTopic } from '../../model/sessions/claims.ts';
+import type { TopicConfig } from '../../model/topics.ts';
+import type { Reply } from '../api.ts';
+import type { ReceiptHandle } from '../consumers/handle.ts';
+import type { ReplicatedState } from '../state.ts';
+
+/** The part of a request type that identifies the topic of a request. */
+export interface Routed<Req> {
+  readonly route?: { readonly to: string; topic?(request: Req): string };
+}
+
+const movingText = 'the topic is moving to another broker group; retry later';
+const frozen = refused('NO_LEADER', movingText);
+const leaving = refused(
+  'OVERLOADED',
+  'the topics of this broker group are moving to another one; retry later',
+);
+
+/** Decides which topics a decommission relocates, and ensures that only one broker group serves each of them (S68). */
+export class RelocationGate {
+  /** The topics that the target cannot accept. They move by placement instead, unless they are pinned. */
+  readonly declined = new Set<string>();
+  /** The broker groups that have declined a pinned topic. */
+  readonly avoided = new Set<string>();
+  /** Whether the leader is about to freeze topics, and already holds back their requests. */
+  isClosing = false;
+  /** Whether the state of the frozen topics has been captured, so that the target would miss a later change. */
+  isSealed = false;
+  readonly #state: ReplicatedState;
+  readonly #groupName: string;
+  readonly #format: () => number;
+
+  constructor(state: ReplicatedState, groupName: string, format: () => number) {
+    this.#state = state;
+    this.#groupName = groupName;
+    this.#format = format;
+  }
+
+  get isLeaving(): boolean {
+    return this.#state.brokerGroups.modeOf(this.#groupName) === 'leaving';
+  }
+
+  /** The broker group that should receive the bound topics. The choice ignores leadership, so that an election does not change it. */
+  get target(): string | undefined {
+    const { brokerGroups } = this.#state;
+    const open = brokerGroups.names.filter(
+      (name) => name !== this.#groupName && brokerGroups.modeOf(name) === 'open',
+    );
+    const ranked = inOrderFor(this.#groupName, open);
+    return ranked.find((name) => !this.avoided.has(name)) ?? ranked[0];
+  }
+
+  /** Whether sessions, JMS destinations or atomic commits use a topic that only this broker group hosts. */
+  isBound(name: string): boolean {
+    const { topics, sessions, relocations } = this.#state;
+    const topic = topics.get(name);
+    if (topic === undefined || !isInOneGroup(topic.config)) return false;
+    const row = relocations.rowOf(name);
+    if (row !== undefined) return row.phase !== 'arriving';
+    // A destination that was created on first use has these settings, and may have no consumer group.
+    const isDestination =
+      topics.live.has(claimsTopic) && topic.config.type === 'MIXED' && topic.config.queues === 1;
+    return (
+      isDestination ||
+      sessions.isPinned(name) ||
+      [...topic.groups.keys()].some((group) => isJmsGroup(name, group))
+    );
+  }
+
+  /** Whether a commit must record its use of the topic. */
+  needsBinding(name: string): boolean {
+    const { topics, relocations } = this.#state;
+    if (relocations.rowOf(name) !== undefined || this.#format() < dataFormats.retention) return false;
+    const config = topics.live.get(name);
+    return config !== undefined && isInOneGroup(config);
+  }
+
+  /** Whether a decommission would relocate the topic. */
+  relocates(name: string): boolean {
+    return this.#format() >= dataFormats.retention && !this.declined.has(name) && this.isBound(name);
+  }
+
+  /** Whether the handle was issued here, or by the broker group from which the topic came. */
+  owns(topic: string, handle: ReceiptHandle | undefined): handle is ReceiptHandle {
+    if (handle === undefined) return false;
+    return (
+      handle.brokerGroup === this.#groupName ||
+      handle.brokerGroup === this.#state.relocations.rowOf(topic)?.source
+    );
+  }
+
+  /** Refuses a new topic that would be left behind. The retry of an AMQP or STOMP front then creates it at the target. */
+  creationRefusal(config: TopicConfig): Refusal | undefined {
+    const hasClosed = this.isLeaving && (this.isClosing || this.#state.relocations.active.size > 0);
+    return hasClosed && isInOneGroup(config) ? leaving : undefined;
+  }
+
+  /** Returns a refusal that makes the gateway wait or go to another broker group, or undefined if the request may run. */
+  refusal<Req>({ route }: Routed<Req>, request: Req): Refusal | undefined {
+    const { relocations, topics } = this.#state;
+    if (route?.topic === undefined || (relocations.active.size === 0 && !this.isClosing)) return undefined;
+    const topic = route.topic(request);
+    const row = relocations.active.get(topic);
+    if (row === undefined) return this.isClosing && this.relocates(topic) ? frozen : undefined;
+    if (row.phase === 'moved') return topics.live.has(topic) ? undefined : servedBy(row.target);
+    return row.phase === 'frozen' ? frozen : servedBy(row.source);
+  }
+
+  /** Makes the gateway retry a request that a freeze has overtaken, as it would after an election. */
+  guard<Req, Res>(what: Routed<Req>, request: Req, reply: Reply<Res>): Reply<Res> {
+    return (outcome: Outcome<Res>) => {
+      const refusal = this.refusal(what, request);
+      if (refusal === undefined) reply(outcome);
+      else if (outcome.kind === 'refused') reply(refusal);
+      else reply(refusal === frozen && !this.isSealed ? outcome : unknown(movingText));
+    };
+  }
+}
+
+function isInOneGroup({ name, placement }: TopicConfig): boolean {
+  return !isPerBrokerGroup(name) && (placement?.groups.length ?? 1) === 1;
+}

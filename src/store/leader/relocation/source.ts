@@ -1,0 +1,200 @@
+import { FlotillaError } from '../../../errors/flotilla-error.ts';
+import type { Outcome } from '../../../errors/outcome.ts';
+import { askFormerMs } from '../../../model/placement.ts';
+import type { OfferedTopic, RelocationOffer, RelocationPlan } from '../../../model/relocation.ts';
+import { QueueReader } from '../../queues/queue-reader.ts';
+import type { Relocation } from '../../relocation-table.ts';
+import { encodeItems } from '../../relocation/state-items.ts';
+import { holdersOf } from '../../retention/holders.ts';
+import { minOffset } from '../../sources.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import type { SessionContext } from '../context.ts';
+import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
+import { ReadScan } from '../read-scan.ts';
+import type { SendProcessor } from '../send/sends.ts';
+import { writeCommands } from './write-commands.ts';
+
+/** One read of the copy. It is limited only by size, because a pack that was cut would lose its deduplication key. */
+const scan = {
+  filter: { kind: 'tag', expression: '*' },
+  positions: [],
+  pollMs: 0,
+  maxMessages: 2 ** 30,
+  maxBytes: 1024 * 1024,
+} as const;
+
+/** The steps of a relocation at the broker group that is being decommissioned. `src/broker/relocator.ts` drives them. */
+export class RelocationSource {
+  readonly #context: SessionContext;
+  readonly #sends: SendProcessor;
+  readonly #kinds: readonly PendingRecords[];
+  /** The next offset to copy, by topic and queue id. */
+  #copied = new Map<string, Map<number, number>>();
+
+  constructor(context: SessionContext, sends: SendProcessor, kinds: readonly PendingRecords[]) {
+    this.#context = context;
+    this.#sends = sends;
+    this.#kinds = kinds;
+  }
+
+  get frozen(): readonly Relocation[] {
+    return this.#context.state.relocations.inPhase('frozen');
+  }
+
+  /** The broker group with which to continue, or undefined if there is nothing to relocate. */
+  get target(): string | undefined {
+    return this.frozen[0]?.target ?? (this.#due().length > 0 ? this.#context.relocation.target : undefined);
+  }
+
+  offer(continues: boolean): RelocationOffer {
+    const { groupName, state } = this.#context;
+    const { frozen } = this;
+    const names = continues ? frozen.map(({ name }) => name) : this.#due();
+    return {
+      source: groupName,
+      history: state.topics.history?.id ?? 0,
+      attempt: frozen[0]?.attempt ?? '',
+      continues,
+      topics: this.#topics(names).map((topic) => this.#describe(topic)),
+    };
+  }
+
+  /** Adopts the target's plan. Returns the offered topics that the target has declined, but that cannot move by placement. */
+  follow(target: string, offer: RelocationOffer, plan: RelocationPlan): readonly string[] {
+    const { state, relocation } = this.#context;
+    this.#copied = new Map(plan.topics.map(({ name, ends }) => [name, new Map(ends.entries())]));
+    const declined = offer.topics.map(({ config }) => config.name).filter((name) => !this.#copied.has(name));
+    const pinned = declined.filter((name) => state.sessions.isPinned(name));
+    if (pinned.length > 0) relocation.avoided.add(target);
+    else for (const name of declined) relocation.declined.add(name);
+    return pinned;
+  }
+
+  /** Returns how many of the topic's messages the target does not have yet. */
+  uncopied(topic: TopicState): number {
+    const copied = this.#copied.get(topic.config.name);
+    const from = (queueId: number): number =>
+      copied?.get(queueId) ?? minOffset(topic, this.#context.queues, queueId);
+    return topic.queueIds.reduce((sum, queueId) => sum + topic.maxOffset(queueId) - from(queueId), 0);
+  }
+
+  /** Yields the records that the target lacks, at least up to the present end of each queue. Throws if they are unreadable. */
+  async *messages(): AsyncIterable<readonly Buffer[]> {
+    const sources = { queues: this.#context.queues, reader: new QueueReader(this.#context) };
+    for (const [name, next] of this.#copied) {
+      const topic = this.#context.state.topics.get(name);
+      const ends = [...(topic?.ends ?? [])];
+      while (
+        topic?.deleted === false &&
+        [...next].some(([queueId, offset]) => offset < (ends[queueId] ?? 0))
+      ) {
+        const read = new ReadScan(sources, {
+          request: { topic: name, ...scan },
+          topic,
+          filter: undefined,
+          next,
+        });
+        await read.run();
+        if (read.records.length === 0) throw unreadable(name);
+        yield read.records;
+      }
+    }
+  }
+
+  /** Yields the records of the frozen topics' delayed messages and open transactions. */
+  async *pendingMessages(): AsyncIterable<readonly Buffer[]> {
+    for (const pending of this.#kinds)
+      for (let slot = 0; slot < pending.messages.end; slot++) {
+        const topic = pending.messages.has(slot) ? pending.messages.topicAt(slot) : '';
+        if (!this.#copied.has(topic)) continue;
+        const record = await new Promise<Buffer | undefined>((resolve) =>
+          pending.read(pending.at(slot), resolve),
+        );
+        if (record === undefined) throw unreadable(topic);
+        yield [record];
+      }
+  }
+
+  /** Stops serving the topics. Once it has succeeded, no message or row of theirs is in flight. */
+  async freeze(target: string, attempt: string): Promise<Outcome<null>> {
+    const { relocation } = this.#context;
+    relocation.isSealed = false;
+    relocation.isClosing = true;
+    // Topics whose creation is in flight must be frozen too.
+    let outcome = await writeCommands(this.#context, []);
+    const commands = this.#due().map((topic) => ({ kind: 'freezeTopic', topic, target, attempt }) as const);
+    if (outcome.kind === 'done') outcome = await writeCommands(this.#context, commands);
+    relocation.isClosing = false;
+    return outcome.kind === 'done' ? writeCommands(this.#context, []) : outcome;
+  }
+
+  /** Captures the state of the frozen topics. `isCurrent` returns false once one of their consumer groups has been deleted. */
+  seal({ clockOffsetMs }: RelocationPlan): { readonly items: Iterable<Buffer>; isCurrent(): boolean } {
+    const { state, relocation } = this.#context;
+    const topics = this.#topics([...this.#copied.keys()]);
+    const groups = topics.flatMap((topic) => [...topic.groups.keys()].map((group) => ({ topic, group })));
+    relocation.isSealed = true;
+    return {
+      items: encodeItems(state, topics, clockOffsetMs - state.timeline.offsetMs),
+      isCurrent: () => groups.every(({ topic, group }) => topic.groups.has(group)),
+    };
+  }
+
+  /** Serves the frozen topics again. The caller must know that the target has not activated them and never will. */
+  thaw(): Promise<Outcome<null>> {
+    return this.#write('endRelocation', this.frozen);
+  }
+
+  /** Deletes the frozen topics, which the target has activated, and redirects their requests. */
+  async leave(): Promise<Outcome<null>> {
+    const { frozen } = this;
+    const outcome = await this.#write('leaveTopic', frozen);
+    for (const { name } of frozen) if (!this.#context.state.topics.live.has(name)) this.#sends.forget(name);
+    this.#copied.clear();
+    return outcome;
+  }
+
+  /** Ends the redirects whose cooldown is over. Dead letters follow the redirects, so they must be migrated first. */
+  async endCooldowns(letters: { readonly remaining: number }): Promise<void> {
+    const { state, clock, relocation } = this.#context;
+    if (!relocation.isLeaving)
+      for (const names of [relocation.declined, relocation.avoided, this.#copied]) names.clear();
+    const over = state.relocations.inPhase('moved').filter(({ movedMs }) => movedMs + askFormerMs <= clock());
+    if (over.length > 0 && !(relocation.isLeaving && letters.remaining > 0))
+      await this.#write('endRelocation', over);
+  }
+
+  #write(kind: 'endRelocation' | 'leaveTopic', rows: readonly Relocation[]): Promise<Outcome<null>> {
+    return writeCommands(
+      this.#context,
+      rows.map(({ name }) => ({ kind, topic: name })),
+    );
+  }
+
+  #due(): readonly string[] {
+    const { state, relocation } = this.#context;
+    return relocation.isLeaving
+      ? [...state.topics.live.keys()].filter((name) => relocation.relocates(name))
+      : [];
+  }
+
+  #topics(names: readonly string[]): readonly TopicState[] {
+    return names.flatMap((name) => this.#context.state.topics.get(name) ?? []);
+  }
+
+  #describe(topic: TopicState): OfferedTopic {
+    const { placement: _placement, ...config } = topic.config;
+    const queues = topic.queueIds.map((queueId) => ({
+      first: minOffset(topic, this.#context.queues, queueId),
+      needed: [...holdersOf(this.#context, topic, queueId)].reduce(
+        (lowest, { offset }) => Math.min(lowest, offset),
+        topic.maxOffset(queueId),
+      ),
+    }));
+    return { config, queues };
+  }
+}
+
+function unreadable(topic: string): FlotillaError {
+  return new FlotillaError('CHANGE_PENDING', `a message of topic ${topic} could not be read`);
+}

@@ -1,0 +1,207 @@
+import { isDeepStrictEqual } from 'node:util';
+import { recordKind, recordPrefix } from '../../../commitlog/format/layout.ts';
+import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
+import { messageView } from '../../../model/message/message-record.ts';
+import type {
+  OfferedTopic,
+  RelocationOffer,
+  RelocationPlan,
+  RelocationStep,
+} from '../../../model/relocation.ts';
+import type { Reply } from '../../api.ts';
+import { encodeCommand, type Command } from '../../commands/commands.ts';
+import { copyRoomBytes } from '../../limits.ts';
+import { messagesIn } from '../../messages/runs.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import { addRecord } from '../command-work.ts';
+import type { SessionContext } from '../context.ts';
+import type { Processor } from '../processor.ts';
+import { diskFull, overloaded } from '../refusals.ts';
+import { tooLarge } from '../send/send-checks.ts';
+import { writeCommands } from './write-commands.ts';
+
+const stepBytesMax = 2 * 1024 * 1024;
+const superseded = refused('CHANGE_PENDING', 'the transfer was interrupted, and resumes automatically');
+
+/**
+ * The steps of a relocation at the broker group that receives the topics. It handles one request at a time, so the applied state
+ * of a hidden copy is always current.
+ */
+export class RelocationTarget {
+  readonly #context: SessionContext;
+  readonly #leader: { readonly processors: readonly Processor[] };
+  /** The only attempt of each source that may continue. An election at the target ends all attempts. */
+  readonly #attempts = new Map<string, { readonly id: string; steps: number }>();
+  readonly #share = { held: 0 };
+  #started = 0;
+  #isBusy = false;
+
+  constructor(context: SessionContext, leader: { readonly processors: readonly Processor[] }) {
+    this.#context = context;
+    this.#leader = leader;
+  }
+
+  offer(offer: RelocationOffer, reply: Reply<RelocationPlan>): void {
+    void this.#exclusively(() => this.#offer(offer)).then(reply);
+  }
+
+  step(step: RelocationStep, reply: Reply<null>): void {
+    void this.#exclusively(() => this.#step(step)).then(reply);
+  }
+
+  /** Deletes the hidden copies from a source whose decommission has ended or was cancelled. */
+  async discardAbandoned(): Promise<void> {
+    const row = this.#context.state.relocations
+      .inPhase('arriving')
+      .find(({ source }) => !this.#isLeaving(source));
+    if (row === undefined) return;
+    const nothing = { source: row.source, history: 0, attempt: '', continues: false, topics: [] };
+    await this.#exclusively(() => this.#offer(nothing));
+  }
+
+  async #exclusively<T>(run: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
+    if (this.#isBusy) return overloaded;
+    this.#isBusy = true;
+    const outcome = await run();
+    this.#isBusy = false;
+    return outcome;
+  }
+
+  #isLeaving(source: string): boolean {
+    const { brokerGroups } = this.#context.state;
+    return brokerGroups.has(source) && brokerGroups.modeOf(source) === 'leaving';
+  }
+
+  async #offer(offer: RelocationOffer): Promise<Outcome<RelocationPlan>> {
+    const { state, term } = this.#context;
+    const { source, attempt, continues, topics } = offer;
+    if (attempt !== '' && state.relocations.transferOf(source).activated === attempt)
+      return done({ ...this.#plan(source), isActivated: true });
+    if (topics.length > 0 && !this.#isLeaving(source)) return superseded;
+    if (!continues) this.#attempts.set(source, { id: `${term}/${(this.#started += 1)}`, steps: 0 });
+    else if (this.#attempts.get(source)?.id !== attempt) return superseded;
+    // The write also proves that no newer leader has activated the attempt.
+    const cleared = await writeCommands(this.#context, [
+      { kind: 'clearStaged', source },
+      ...this.#discards(offer),
+    ]);
+    if (cleared.kind !== 'done') return cleared;
+    const commands = topics.flatMap((topic) => this.#prepare(offer, topic));
+    return mapDone(await writeCommands(this.#context, commands), () => this.#plan(source));
+  }
+
+  #discards({ source, history, topics }: RelocationOffer): readonly Command[] {
+    const { relocations } = this.#context.state;
+    const kept = new Set(
+      topics.filter((topic) => this.#accepts(source, topic)).map(({ config }) => config.name),
+    );
+    return relocations
+      .arrivingFrom(source)
+      .filter((name) => !kept.has(name) || relocations.rowOf(name)?.history !== history)
+      .map((name) => ({ kind: 'deleteTopic', name }));
+  }
+
+  /** Offsets are never reused (S28), so a copy must start after the messages of any earlier topic of the same name. */
+  #accepts(source: string, { config: { name }, queues }: OfferedTopic): boolean {
+    const { topics } = this.#context.state;
+    const copy = this.#copyOf(source, name);
+    if (copy === undefined && topics.live.has(name)) return false;
+    return queues.every(
+      ({ needed }, queue) => copy?.has(queue) === true || topics.unusedFrom(name, queue) <= needed,
+    );
+  }
+
+  #prepare({ source, history }: RelocationOffer, offered: OfferedTopic): readonly Command[] {
+    const { config, queues } = offered;
+    const copy = this.#copyOf(source, config.name);
+    const starts = queues.map(({ first }) => first);
+    const isCurrent =
+      copy !== undefined &&
+      isDeepStrictEqual(copy.config, config) &&
+      starts.every((start, queue) => start <= copy.firstOffset(queue));
+    return isCurrent || !this.#accepts(source, offered)
+      ? []
+      : [{ kind: 'prepareTopic', source, history, starts, config }];
+  }
+
+  #copyOf(source: string, name: string): TopicState | undefined {
+    const { relocations, topics } = this.#context.state;
+    const row = relocations.active.get(name);
+    return row?.phase === 'arriving' && row.source === source ? topics.get(name) : undefined;
+  }
+
+  #copies(source: string): readonly TopicState[] {
+    const { relocations, topics } = this.#context.state;
+    return relocations.arrivingFrom(source).flatMap((name) => topics.get(name) ?? []);
+  }
+
+  #plan(source: string): RelocationPlan {
+    const { state, limits } = this.#context;
+    return {
+      isActivated: false,
+      attempt: this.#attempts.get(source)?.id ?? '',
+      stepBytes: Math.min(stepBytesMax, limits.maxEntryBytes - copyRoomBytes),
+      clockOffsetMs: state.timeline.offsetMs,
+      topics: this.#copies(source).map(({ config, ends }) => ({
+        name: config.name,
+        ends: ends.slice(0, config.queues),
+      })),
+    };
+  }
+
+  async #step(step: RelocationStep): Promise<Outcome<null>> {
+    const { source, state, isLast } = step;
+    const attempt = this.#attempts.get(source);
+    if (attempt?.id !== step.attempt || attempt.steps !== step.number || !this.#continuesCopies(step))
+      return superseded;
+    if (this.#context.diskFull) return diskFull;
+    const records = [...step.records];
+    if (state.length > 0) records.push(encodeCommand({ kind: 'stageState', source, state }));
+    if (isLast) records.push(encodeCommand({ kind: 'activateTopics', source, attempt: attempt.id }));
+    const outcome = await this.#write(records, isLast ? this.#copies(source) : []);
+    if (outcome.kind === 'done') attempt.steps += 1;
+    return outcome;
+  }
+
+  /** Whether the records have the next offsets of their queues. They do not if retention at the source has overtaken the copy. */
+  #continuesCopies({ source, records }: RelocationStep): boolean {
+    const nextOffsets = new Map<TopicState, number[]>();
+    return records.every((record) => {
+      const topic = this.#copyOf(source, messageView.topic(record, 0));
+      if (topic === undefined) return false;
+      const kind = record.readUInt8(recordPrefix.kind);
+      if (kind === recordKind.delayed || kind === recordKind.half) return true;
+      const next = nextOffsets.get(topic) ?? [...topic.ends];
+      const [queueId, offset] = [messageView.queueId(record, 0), messageView.queueOffset(record, 0)];
+      if (next[queueId] !== offset) return false;
+      next[queueId] = offset + messagesIn(record);
+      nextOffsets.set(topic, next);
+      return true;
+    });
+  }
+
+  #write(records: readonly Buffer[], activated: readonly TopicState[]): Promise<Outcome<null>> {
+    const { workQueue, limits, clients, clock } = this.#context;
+    const bytes = records.reduce((sum, { length }) => sum + length, 0);
+    const problem = tooLarge({ length: bytes }, limits.maxEntryBytes - copyRoomBytes / 2);
+    if (problem !== undefined) return Promise.resolve(problem);
+    return new Promise((resolve) => {
+      workQueue.submit({
+        bytes,
+        share: this.#share,
+        emit(draft) {
+          for (const record of records) addRecord(draft, record);
+          draft.essential = false;
+          return true;
+        },
+        applied: () => {
+          if (activated.length > 0) clients.restartGrace(clock());
+          for (const topic of activated)
+            for (const processor of this.#leader.processors) processor.adopt?.(topic);
+          resolve(done(null));
+        },
+        failed: resolve,
+      });
+    });
+  }
+}

@@ -1,0 +1,70 @@
+import type { PrepareTopicCommand, RelocationCommand, SourceCommand } from '../commands/relocations.ts';
+import { applyOffsetsCommand } from '../topics/apply-offsets-command.ts';
+import type { PendingMessages } from '../delays-and-transactions/pending-messages.ts';
+import { applyItems, topicTables, type TransferredState } from './state-items.ts';
+
+interface State extends TransferredState {
+  readonly delays: PendingMessages;
+  readonly transactions: { readonly messages: PendingMessages };
+  deleteTopic(name: string): void;
+}
+
+export function applyRelocationCommand(
+  state: State,
+  command: RelocationCommand,
+  position: number,
+  nowMs: number,
+): void {
+  if ('topic' in command) return applyAtSource(state, command, nowMs);
+  if (command.kind === 'prepareTopic') return prepare(state, command);
+  const { relocations, topics } = state;
+  const transfer = relocations.transferOf(command.source);
+  if (command.kind === 'stageState') {
+    const partial = applyItems(state, Buffer.concat([transfer.partial, command.state]), position);
+    relocations.transfers.set({ ...transfer, partial });
+  } else if (command.kind === 'clearStaged') {
+    for (const name of relocations.arrivingFrom(command.source)) clearStaged(state, name);
+    relocations.transfers.set({ ...transfer, partial: Buffer.alloc(0) });
+  } else {
+    for (const name of relocations.arrivingFrom(command.source)) relocations.update(name, { phase: 'bound' });
+    relocations.transfers.set({ ...transfer, activated: command.attempt });
+    topics.version += 1;
+  }
+}
+
+function applyAtSource(state: State, command: SourceCommand, nowMs: number): void {
+  const { relocations, topics } = state;
+  const { topic } = command;
+  const row = relocations.rowOf(topic);
+  if (command.kind === 'endRelocation' && row?.phase === 'moved') relocations.remove(topic);
+  if (topics.get(topic) === undefined) return;
+  if (command.kind === 'freezeTopic')
+    relocations.update(topic, { phase: 'frozen', target: command.target, attempt: command.attempt });
+  else if (command.kind === 'bindTopic') relocations.update(topic, {});
+  else if (row?.phase === 'frozen') {
+    const hasMoved = command.kind === 'leaveTopic';
+    if (hasMoved) state.deleteTopic(topic);
+    relocations.set(hasMoved ? { ...row, phase: 'moved', movedMs: nowMs } : { ...row, phase: 'bound' });
+  }
+}
+
+function prepare(state: State, { source, history, starts, config }: PrepareTopicCommand): void {
+  const { topics, relocations } = state;
+  // A client may have created a topic of this name in an earlier entry that the leader had not applied yet.
+  if (topics.live.has(config.name) && relocations.rowOf(config.name)?.phase !== 'arriving') return;
+  const topic = topics.create(config);
+  topic.mirror(config, starts);
+  topics.restore(topic);
+  topics.version += 1;
+  relocations.update(config.name, { phase: 'arriving', source, history });
+  state.dirtyTopics.add(topic);
+}
+
+/** Removes everything but the queued messages from a hidden copy. */
+function clearStaged(state: State, topic: string): void {
+  for (const group of state.topics.get(topic)?.groups.keys() ?? [])
+    applyOffsetsCommand(state, { kind: 'deleteOffsets', topic, group });
+  for (const [, table] of topicTables(state)) table.removeTopic(topic);
+  state.delays.removeTopic(topic);
+  state.transactions.messages.removeTopic(topic);
+}

@@ -1,0 +1,132 @@
+// The state of relocated topics is transferred as a sequence of items. Each item is a u32 length, a kind, and the encoding that a
+// checkpoint uses for the same value.
+import { Reader, Writer } from '../../bytes/bytes.ts';
+import { assert } from '../../errors/flotilla-error.ts';
+import { notInQueue } from '../api.ts';
+import { QueueProgress } from '../consumers/progress.ts';
+import type { OwnerTable } from '../owner-table.ts';
+import type { SessionState } from '../sessions/session-state.ts';
+import { deletionKey } from '../topics/topic-incarnations.ts';
+import type { TopicTable } from '../topics/topic-table.ts';
+import { TopicState } from '../topics/topics.ts';
+
+export interface TransferredState extends SessionState {
+  generation: number;
+  readonly owners: OwnerTable;
+  readonly topics: TopicTable;
+  readonly dirtyTopics: Set<TopicState>;
+  readonly dirtyProgress: Set<QueueProgress>;
+}
+
+const lengthBytes = 4;
+const keyBytes = 16;
+/** How many keys of steps, commits and recalls are transferred, so that the target recognizes their retries. */
+const keysMax = 65_536;
+
+type TopicRows = Pick<OwnerTable, 'exportRows' | 'importRow' | 'removeTopic'>;
+
+/** Returns the tables whose rows belong to topics, each with the kind of its items. */
+export function topicTables({
+  sessions,
+  retained,
+  owners,
+}: TransferredState): readonly (readonly [string, TopicRows])[] {
+  const { marks, pinned, saved } = sessions;
+  return Object.entries({ sessions, marks, pinned, retained, saved, sweeps: saved.sweeps, owners });
+}
+
+function item(kind: string, value: Buffer): Buffer {
+  const writer = new Writer({ capacity: value.length + 16 }).u32(0).string(kind).raw(value);
+  writer.patchU32(0, writer.length);
+  return writer.finish();
+}
+
+/**
+ * Encodes the state of frozen topics. Progress and keys are captured during the call. Rows are encoded on demand, because they are
+ * numerous and cannot change while their topic is frozen.
+ * @param shiftMs how far the target leader's clock is ahead of the source leader's
+ */
+export function encodeItems(
+  state: TransferredState,
+  topics: readonly TopicState[],
+  shiftMs: number,
+): Iterable<Buffer> {
+  const counters = new Writer().varint(state.generation).varint(state.sessions.lastEpoch).finish();
+  const captured = [item('counters', counters), item('keys', recentKeys(state))];
+  for (const topic of topics) {
+    captured.push(item('topic', topic.encode()));
+    for (const progress of [...topic.groups.values()].flat())
+      if (progress !== undefined) captured.push(item('progress', encodeProgress(progress, shiftMs)));
+  }
+  return {
+    *[Symbol.iterator]() {
+      yield* captured;
+      for (const { config } of topics)
+        for (const [kind, table] of topicTables(state))
+          for (const row of table.exportRows(config.name, shiftMs)) yield item(kind, row);
+    },
+  };
+}
+
+function encodeProgress(progress: QueueProgress, shiftMs: number): Buffer {
+  if (shiftMs === 0) return progress.encode();
+  const copy = QueueProgress.decode(progress.encode());
+  const shift = (ms: number): number => (ms === 0 ? 0 : Math.max(1, ms + shiftMs));
+  for (const [offset, lease] of progress.leases)
+    copy.leases.set(offset, {
+      ...lease,
+      deadlineMs: shift(lease.deadlineMs),
+      leasedAtMs: shift(lease.leasedAtMs),
+    });
+  return copy.encode();
+}
+
+/** Omits the keys that mark deletions, because they would hide the target's keys for a topic of the same name. */
+function recentKeys({ ids, topics }: TransferredState): Buffer {
+  const deletions = [...topics.all()].map(({ config }) => ids.find(deletionKey(config.name), 0));
+  return ids.newestHashes(notInQueue, keysMax, new Set(deletions));
+}
+
+/** Applies the complete items at the start of `data`, and returns the rest. */
+export function applyItems(state: TransferredState, data: Buffer, position: number): Buffer {
+  const tables = new Map(topicTables(state));
+  let rest = data;
+  while (rest.length >= lengthBytes && rest.length >= rest.readUInt32LE(0)) {
+    const reader = new Reader(rest, lengthBytes, rest.readUInt32LE(0));
+    const [kind, value] = [reader.string(), reader.raw(reader.remaining)];
+    const table = tables.get(kind);
+    if (table !== undefined) table.importRow(value);
+    else if (kind === 'topic') applyTopic(state, TopicState.decode(value), position);
+    else if (kind === 'progress') applyProgress(state, QueueProgress.decode(value));
+    else if (kind === 'counters') applyCounters(state, new Reader(value));
+    else {
+      assert(kind === 'keys', `relocated state has an item of the unknown kind ${kind}`);
+      for (let at = 0; at < value.length; at += keyBytes) state.ids.push(value, at, notInQueue, 0);
+    }
+    rest = rest.subarray(rest.readUInt32LE(0));
+  }
+  return rest;
+}
+
+/** Receipt handles and epochs stay valid, so the target must not issue them again. */
+function applyCounters(state: TransferredState, reader: Reader): void {
+  state.generation = Math.max(state.generation, reader.varint());
+  state.sessions.lastEpoch = Math.max(state.sessions.lastEpoch, reader.varint());
+}
+
+function applyTopic(state: TransferredState, original: TopicState, position: number): void {
+  const topic = state.topics.get(original.config.name);
+  if (topic === undefined) return;
+  topic.implicitGroup = original.implicitGroup;
+  topic.growths = original.growths.map(({ ends }) => ({ position, ends }));
+  state.dirtyTopics.add(topic);
+}
+
+function applyProgress(state: TransferredState, progress: QueueProgress): void {
+  const topic = state.topics.get(progress.ref.topic);
+  if (topic === undefined) return;
+  // Progress may be below a trim, but never below the start of the queue.
+  progress.next = Math.max(progress.next, topic.baseOffset(progress.ref.queueId));
+  state.topics.restoreProgress(progress);
+  state.dirtyProgress.add(progress);
+}

@@ -1,0 +1,221 @@
+import test from 'ava';
+import { commit } from '../../../src/gateway/operations/commit.ts';
+import { changeGroup } from '../../../src/gateway/operations/consumer-groups.ts';
+import { receive } from '../../../src/gateway/operations/receive.ts';
+import { describeRemains } from '../../../src/gateway/operations/remains.ts';
+import { send } from '../../../src/gateway/operations/send.ts';
+import { step } from '../../../src/gateway/operations/sessions.ts';
+import { deleteTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
+import { messageType } from '../../../src/model/message/fields.ts';
+import { askFormerMs } from '../../../src/model/placement.ts';
+import { decodeImage, encodeImage } from '../../../src/store/checkpoint/state-image.ts';
+import { ReplicatedState } from '../../../src/store/state.ts';
+import { sendOf, stepOf, will } from '../../store/sessions/session-world.ts';
+import { bodyOf, receiveRequest, sendGroup } from '../../store/support.ts';
+import { commitOf, orders, Scene } from './relocation-scene.ts';
+import { setMode } from './topic-groups.ts';
+
+const topic = orders.name;
+
+test('leases, commit keys, message ids and pending messages survive a relocation', async (t) => {
+  const scene = await Scene.open(t);
+  const before = commitOf('before', await scene.receive());
+  await scene.call(commit, before);
+  await scene.call(send, sendGroup({ id: 'b' }));
+  await scene.call(
+    send,
+    sendGroup({ id: 'later', type: messageType.DELAY, deliveryMs: scene.source.nowMs + 5000 }),
+  );
+  await scene.call(send, sendGroup({ id: 'half', type: messageType.TRANSACTION }));
+  const leased = await scene.receive();
+  await scene.round();
+  t.deepEqual([scene.hosts(), scene.hosts('results')], [['g1'], ['g1']]);
+  t.deepEqual(await scene.receive(), []);
+  await scene.call(commit, before);
+  await scene.call(commit, commitOf('after', leased));
+  await scene.call(send, sendGroup({ id: 'b' }));
+  await scene.pass(5000);
+  t.deepEqual(await scene.bodies(), ['a', 'b', 'later']);
+  t.deepEqual(await scene.bodies('results'), ['first', 'before', 'after']);
+  t.is(scene.target.store.state.transactions.messages.size, 1);
+  await scene.round();
+  t.false(scene.source.session.remains.isOver, 'gateways may still need the redirect');
+  await scene.pass(askFormerMs);
+  await scene.round();
+  t.true(scene.source.session.remains.isOver);
+});
+
+test('sessions keep their epochs, fields, wills and trimmed positions, and retained messages move', async (t) => {
+  const scene = await Scene.open(t);
+  const device = await scene.connect('device', { will: will('gone') });
+  const away = await scene.connect('away');
+  const fields = [Buffer.alloc(0), Buffer.from('ids')];
+  const changes = [{ name: 'away', epoch: away.epoch, position: 0, fields, close: 'discardWill' } as const];
+  await scene.call(step, stepOf({ changes }));
+  // Together, these rows exceed one step.
+  for (let at = 0; at < 40; at++) {
+    const large = { ...sendOf('', `name${at}`), ...sendGroup({ id: `r${at}`, body: 'x'.repeat(16_000) }) };
+    await scene.call(step, stepOf({ sends: [large] }));
+  }
+  await scene.trim(41);
+  const retained = new Map(scene.source.store.state.retained.of(topic));
+  await scene.round();
+  t.is(retained.size, 40);
+  t.deepEqual(scene.target.store.state.retained.of(topic), retained);
+  t.like(await scene.connect('away'), { epoch: away.epoch + 1, position: 0, fields });
+  t.like(await scene.call(step, stepOf({ conditions: [device], sends: [sendOf('b')] })), { stale: [] });
+  await scene.pass(11_000);
+  t.deepEqual(await scene.bodies(), ['b', 'gone']);
+});
+
+test('a relocation resumes after either leader fails at any request, and one broker group serves the topics', async (t) => {
+  for (const failing of ['source', 'target'] as const)
+    for (const isDelivered of [false, true])
+      for (let failAt = 0, requests = 1; failAt < requests; failAt++) {
+        const scene = await Scene.open(t);
+        const leased = await scene.receive();
+        requests = 0;
+        await scene.round(async (deliver) => {
+          if (requests++ !== failAt) return false;
+          requests += 1;
+          if (isDelivered) await deliver();
+          scene[failing].elect();
+          return failing === 'source';
+        });
+        const committed = scene.call(commit, commitOf('meanwhile', leased));
+        await scene.round();
+        await committed;
+        await scene.round();
+        t.deepEqual(scene.hosts(), ['g1']);
+        t.deepEqual(await scene.bodies('results'), ['first', 'meanwhile']);
+        t.is(scene.target.store.state.topics.get(topic)?.progress('workers', 0)?.committed, 1);
+      }
+});
+
+test('the target refuses a delayed activation once the source serves the topics again', async (t) => {
+  const scene = await Scene.open(t);
+  const activate = await scene.freeze();
+  await scene.round();
+  await scene.call(send, sendGroup({ id: 'b' }));
+  t.like(await activate(), { kind: 'refused' });
+  t.deepEqual(scene.hosts(), ['g0']);
+});
+
+test('neither broker group changes a frozen topic, and both store their phases', async (t) => {
+  const scene = await Scene.open(t);
+  await scene.connect('device', { will: will('gone') });
+  await scene.call(
+    send,
+    sendGroup({ id: 'later', type: messageType.DELAY, deliveryMs: scene.source.nowMs + 5000 }),
+  );
+  await scene.freeze();
+  for (const ms of [1000, 11_000]) await scene.pass(ms);
+  for (const [world, phase] of [
+    [scene.source, 'frozen'],
+    [scene.target, 'arriving'],
+  ] as const) {
+    await scene.trim(1, world);
+    t.deepEqual(await scene.bodies(topic, world), ['a']);
+    const restored = new ReplicatedState(world.queues, 1024);
+    decodeImage(Buffer.concat(encodeImage(world.store.state)), restored);
+    t.like(restored.relocations.active.get(topic), { phase });
+  }
+});
+
+test('a waiting receive continues at the target, without a lease that the source granted too late', async (t) => {
+  const scene = await Scene.open(t);
+  await scene.call(receive, receiveRequest());
+  const waiting = scene.call(receive, receiveRequest({ pollMs: 30_000 }));
+  const activate = await scene.freeze();
+  await scene.pass(11_000);
+  await activate();
+  await scene.round();
+  await scene.call(commit, commitOf('done', await waiting));
+  t.is(scene.target.store.state.topics.get(topic)?.progress('workers', 0)?.committed, 1);
+});
+
+test('the copy follows trims, new settings and deletions at the source', async (t) => {
+  const scene = await Scene.open(t);
+  await scene.receive();
+  await scene.freeze();
+  await scene.round();
+  await scene.call(send, sendGroup({ id: 'b' }, { id: 'c' }));
+  await scene.trim(2);
+  await scene.call(updateTopic, { name: topic, queues: 2 });
+  await scene.call(deleteTopic, 'results');
+  await scene.round();
+  t.deepEqual([...scene.target.store.state.topics.live.values()], [{ ...orders, queues: 2 }]);
+  t.deepEqual(
+    (await scene.receive()).map(({ record }) => bodyOf(record)),
+    ['c'],
+  );
+});
+
+test('a consumer group that is deleted during the freeze does not return', async (t) => {
+  const scene = await Scene.open(t);
+  await scene.receive();
+  scene.source.session.clientGone('c1');
+  let whileFrozen = 0;
+  await scene.round(async () => {
+    if (scene.source.session.relocationSource.frozen.length > 0 && ++whileFrozen === 2)
+      await scene.call(changeGroup, { kind: 'delete', group: 'workers' });
+    return false;
+  });
+  for (let round = 0; round < 2; round++) await scene.round();
+  t.deepEqual(scene.hosts(), ['g1']);
+  t.is(scene.target.store.state.topics.get(topic)?.groups.size, 0);
+});
+
+test('a cancelled decommission discards the copy, and the next one does not reuse its offsets', async (t) => {
+  const scene = await Scene.open(t);
+  await scene.connect('device');
+  const leased = await scene.receive();
+  await scene.freeze();
+  await setMode(scene.groups, 'g0', 'open');
+  await scene.round(undefined, 'g1');
+  t.is(scene.target.store.state.topics.live.size, 0);
+  await scene.round();
+  await setMode(scene.groups, 'g0', 'leaving');
+  await scene.round();
+  t.regex(
+    (await scene.call(describeRemains, { brokerGroup: 'g0' })).problem,
+    /already used the offsets of topic orders/,
+  );
+  await scene.call(commit, commitOf('b', leased, topic));
+  await scene.round();
+  t.deepEqual(await scene.bodies(), ['b']);
+  using _reconciler = scene.groups.reconciler('g0');
+  await scene.groups.until(() => scene.hosts('results').length === 2);
+});
+
+test('the source keeps serving if the target is full, and resumes if the target is lost', async (t) => {
+  const scene = await Scene.open(t);
+  scene.target.session.diskFull = true;
+  await scene.round();
+  t.regex((await scene.call(describeRemains, { brokerGroup: 'g0' })).problem, /"g1".*disk/);
+  await scene.call(send, sendGroup({ id: 'b' }));
+  scene.target.session.diskFull = false;
+  await scene.freeze();
+  const lost = {
+    name: 'g1',
+    deleted: true,
+    mode: 'open',
+    stamp: { ms: Date.now(), brokerGroup: 'g0' },
+  } as const;
+  await scene.source.value((reply) => scene.source.session.brokerGroups.adopt(lost, reply));
+  await scene.round();
+  await scene.call(send, sendGroup({ id: 'c' }));
+  t.deepEqual(await scene.bodies(topic, scene.source), ['a', 'b', 'c']);
+});
+
+test('nothing is relocated before both broker groups use data format 7', async (t) => {
+  const scene = await Scene.open(t);
+  for (const world of [scene.source, scene.target]) {
+    world.format = dataFormats.sessions;
+    const before = [scene.source.log.last, scene.target.log.last];
+    await scene.round();
+    t.deepEqual([scene.source.log.last, scene.target.log.last], before);
+    world.format = dataFormats.newest;
+  }
+});
