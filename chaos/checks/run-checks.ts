@@ -43,6 +43,7 @@ import { attemptCounts } from './c40-attempt-counts.ts';
 import { backlogKept } from './c41-backlog-kept.ts';
 import { consumedAccepted } from './c47-consumed-accepted.ts';
 import { diskBounded } from './c48-disk-bounded.ts';
+import { ownedGroups } from './c49-owned-groups.ts';
 import type { HistoryCheck, CheckLimits, HistoryCheckResult } from './check.ts';
 import { factsOf, type Facts } from './facts.ts';
 
@@ -90,6 +91,7 @@ export const checks: readonly HistoryCheck[] = [
   backlogKept,
   consumedAccepted,
   diskBounded,
+  ownedGroups,
 ];
 
 /** What a run must contain to be valid. */

@@ -144,6 +144,8 @@ const tx = z.object({
   /** `abandon` drops the connection instead of committing. `lost-lease` commits after the inputs' leases have certainly ended. */
   intent: z.enum(['commit', 'rollback', 'abandon', 'lost-lease']),
   outputs: z.array(z.string()),
+  /** For a queue with message groups: the consumer, and each input's message group or ''. */
+  owner: z.object({ consumer: z.string(), messageGroups: z.array(z.string()) }).optional(),
 });
 
 const event = z.object({

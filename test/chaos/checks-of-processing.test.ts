@@ -49,7 +49,23 @@ function receivedWithoutOffsets(...values: string[]): HistoryBuilder {
   return history.drain(nodes, 0, ['a', 'b']);
 }
 
+function owned(consumer: string, input: string, messageGroup = 'g'): Attempt {
+  return { ...committed, inputs: [input], owner: { consumer, messageGroups: [messageGroup] } };
+}
+
 testCases([
+  {
+    id: 'C49',
+    name: 'a message overtakes a rolled-back message of its group',
+    bad: processing(rolledBack, owned('A', 'b'), owned('A', 'a')),
+    nearMiss: processing(rolledBack, owned('A', 'b', 'other'), owned('A', 'a')),
+  },
+  {
+    id: 'C49',
+    name: 'two consumers take turns in a message group',
+    bad: processing(owned('A', 'a'), owned('B', 'b'), owned('A', 'c')),
+    nearMiss: processing(owned('A', 'a'), owned('B', 'b'), owned('B', 'c')),
+  },
   ...Object.entries(cases).map(([name, [bad, nearMiss]]) => ({
     id: 'C35',
     name,

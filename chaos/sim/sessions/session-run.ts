@@ -10,13 +10,14 @@ import { SimFront } from './front.ts';
 import { Ledger } from './ledger.ts';
 import { SimSubscriber } from './subscriber.ts';
 import { SimTransfers } from './transfers.ts';
+import { SimMessageGroups } from './message-groups.ts';
 
 /** Adds the session workload to a plan. Only the first broker group is kept, because sessions never span broker groups. */
 export function withSessions(plan: SimPlan): SimPlan {
   return { ...plan, further: [], sessions: true };
 }
 
-/** The session workload of a run: fronts that publish and take over sessions, a subscriber, and atomic transfers (C30 to C35). */
+/** The session workload of a run: fronts that publish and take over sessions, a subscriber, atomic transfers and message groups (C30 to C35, C49). */
 export class SessionRun {
   /** Whether the work that `begin` or `finish` started has ended. */
   isIdle = true;
@@ -26,6 +27,7 @@ export class SessionRun {
   readonly #subscriber: SimSubscriber;
   readonly #fronts: readonly SimFront[];
   readonly #transfers: SimTransfers;
+  readonly #groups: SimMessageGroups;
   #load: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -34,6 +36,7 @@ export class SessionRun {
     this.#calls = new Calls(cluster, 'session admin');
     this.#subscriber = new SimSubscriber(cluster, this.#ledger);
     this.#transfers = new SimTransfers(cluster);
+    this.#groups = new SimMessageGroups(cluster);
     this.#fronts = ['front0', 'front1'].map((name) => new SimFront(cluster, this.#ledger, name));
   }
 
@@ -44,7 +47,9 @@ export class SessionRun {
       await this.#calls.done(createTopic, () => config);
       while (!this.#subscriber.hasSubscribed) await this.#subscriber.visit();
       await this.#transfers.prepare();
+      await this.#groups.prepare();
       this.#load = Promise.all([
+        this.#groups.run(),
         this.#transfers.run(),
         ...this.#fronts.map((front) => front.run()),
         this.#repeat(4000, () => this.#subscriber.visit()),
@@ -58,6 +63,7 @@ export class SessionRun {
     this.#isStopped = true;
     for (const front of this.#fronts) front.stop();
     this.#transfers.stop();
+    this.#groups.stop();
     this.#start(async () => {
       await this.#load;
       const request = { topic, prefix: '', state: 'any', after: '', limit: 100 } as const;

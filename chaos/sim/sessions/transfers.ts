@@ -11,7 +11,7 @@ import { Calls, sendOf } from './calls.ts';
 
 const source = 'transfers';
 const targets = ['debits', 'credits'];
-const group = 'bank';
+export const group = 'bank';
 const leaseMs = 1500;
 
 /** One commit, which acknowledges its inputs and sends one message to each target topic. */
@@ -151,12 +151,12 @@ export class SimTransfers {
   }
 }
 
-function receiveFrom(calls: Calls, topic: string, batchSize: number): Promise<readonly Delivery[]> {
+export function receiveFrom(calls: Calls, topic: string, batchSize: number): Promise<readonly Delivery[]> {
   const lease = { invisibleMs: leaseMs, autoRenew: false, clientId: group, attemptId: '' };
   const filter = { kind: 'tag', expression: '*' } as const;
   return calls.done(receive, () => ({ group, topic, filter, batchSize, pollMs: 300, ...lease }));
 }
 
-function ackOf(topic: string, deliveries: readonly Delivery[]): AckRequest {
+export function ackOf(topic: string, deliveries: readonly Delivery[]): AckRequest {
   return { group, topic, entries: deliveries.map(({ handle }) => ({ handle, messageId: '' })) };
 }

@@ -5,7 +5,7 @@ import { HistoryBuilder, nodes } from './builder.ts';
 import type { Corruptor } from './corrupt.ts';
 
 /** A transaction with two outputs. By default, it acknowledges the input `a` over AMQP. */
-export interface Attempt extends Partial<Pick<TransactionOp, 'inputs' | 'intent' | 'via'>> {
+export interface Attempt extends Partial<Pick<TransactionOp, 'inputs' | 'intent' | 'via' | 'owner'>> {
   /** `open` means that the history ends first. */
   readonly outcome: TransactionOp['outcome'] | 'open';
   /** The indexes of the outputs in the final log. */
@@ -27,11 +27,11 @@ export function processing(...attempts: readonly Attempt[]): HistoryBuilder {
 
 /** Returns the stored outputs. */
 function transact(history: HistoryBuilder, p: string, attempt: Attempt): string[] {
-  const { inputs = ['a'], intent = 'commit', via = 'amqp', outcome: ph, stored } = attempt;
+  const { inputs = ['a'], intent = 'commit', via = 'amqp', outcome: ph, stored, owner } = attempt;
   const outputs = [`${p}-0`, `${p}-1`];
   history.wants(via, 'orders');
   for (const input of inputs) history.poll(via, input, [-1, -1]);
-  history.add({ p, ph: 'inv', f: 'transact', g: via, v: [...inputs], tx: { via, intent, outputs } });
+  history.add({ p, ph: 'inv', f: 'transact', g: via, v: [...inputs], tx: { via, intent, outputs, owner } });
   for (const output of outputs) history.begin(output, output);
   if (ph !== 'open') {
     for (const output of outputs) history.add({ p: output, ph, f: 'send', r: { k: [-1], off: [-1] } });
@@ -48,12 +48,20 @@ export function processingHistory(random: RunRandom): HistoryEvent[] {
       outcome: random.pick(['fail', 'info'] as const),
       stored: [],
     })),
-    { inputs, outcome: random.pick(['ok', 'info', 'open'] as const), stored: [0, 1] },
+    { inputs, outcome: random.pick(['ok', 'info', 'open'] as const), stored: [0, 1], owner: { consumer: 'A', messageGroups: inputs.map(() => 'g') } },
   ]);
   return processing(...attempts).build();
 }
 
 export const corruptorsOfProcessing: readonly Corruptor[] = [
+  {
+    id: 'C49',
+    name: 'a transaction processes a message group in reverse order',
+    corrupt: (events) => {
+      for (const event of events) if (event.tx !== undefined) event.v = event.v?.toReversed();
+      return true;
+    },
+  },
   {
     id: 'C35',
     name: "a replica's log gains or loses the outputs of a transaction",

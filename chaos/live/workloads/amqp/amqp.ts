@@ -14,6 +14,8 @@ import { LostLeases } from './lost-leases.ts';
 import { processorGroups, runAmqpProcessor, runSdkProcessor } from './processors.ts';
 
 const producers = 4;
+/** The message groups of the payments. */
+const accounts = ['a', 'b', 'c', 'd', 'e', 'f'.repeat(100), undefined];
 /** This allows for a backlog, and for the 60 s after which the leases of a killed broker's consumers expire. */
 const processingMs = 150_000;
 
@@ -43,7 +45,7 @@ const consumerPlans: readonly ConsumerPlan[] = [
 
 export const amqp: WorkloadKind = {
   name: 'amqp',
-  summary: 'AMQP 1.0 queues and durable subscriptions, with "receive, send, commit" over AMQP and the SDK',
+  summary: 'AMQP 1.0 queues, message groups and durable subscriptions, with "receive, send, commit" over AMQP and the SDK',
   topics: () =>
     Object.values(topics).map((name, firstQueue) => ({ name, type: 'NORMAL', queues: 1, firstQueue })),
   rate: 30,
@@ -67,7 +69,7 @@ function endpointOf({ name: broker, amqpAddress: address }: DeployedBroker): Amq
 /** Deliberate failures must neither dead-letter an order nor delay it for long. */
 async function configureProcessors(brokers: readonly DeployedBroker[]): Promise<void> {
   await using client = await connect(brokers.map(({ clientAddress }) => clientAddress).join(','));
-  for (const group of Object.values(processorGroups))
+  for (const { group } of processorGroups)
     await client.admin.updateGroup({ group, maxAttempts: 1_000, retry: [1_000] });
 }
 
@@ -128,9 +130,10 @@ class AmqpWorkload implements Workload {
       const onAttached = (): void => void unattached.delete(plan.group);
       this.#consumers.start((schedule) => runConsumer(context, plan, { ...schedule, onAttached }));
     }
-    for (const group of Object.values(processorGroups)) this.#declare(group, topics.orders);
+    for (const { group, topic } of processorGroups) this.#declare(group, topic);
     for (const client of this.#clients) {
-      this.#processors.start((schedule) => runAmqpProcessor(context, schedule));
+      for (const topic of [topics.orders, topics.payments])
+      this.#processors.start((schedule) => runAmqpProcessor(context, topic, schedule));
       this.#processors.start((schedule) => runSdkProcessor(context, client, schedule));
     }
     for (const lostLeases of this.#lostLeases) this.#processors.start((schedule) => lostLeases.run(schedule));
@@ -138,7 +141,10 @@ class AmqpWorkload implements Workload {
     for (const sender of senders) this.#producers.start((schedule) => sender.run(schedule));
     let turn = 0;
     this.#loop = new OpenLoop(this.#rate, () => {
-      if (unattached.size === 0) senders[turn++ % producers]?.send();
+      if (unattached.size > 0) return;
+      const sender = senders[turn++ % producers];
+      if (turn % 3 === 0) sender?.send(topics.payments, accounts[turn % accounts.length]);
+      else sender?.send(topics.orders);
     });
   }
 
@@ -154,8 +160,8 @@ class AmqpWorkload implements Workload {
   async finishProcessing(): Promise<void> {
     const limits = { timeoutMs: processingMs, everyMs: 500 };
     try {
-      for (const group of Object.values(processorGroups))
-        await waitFor(`${group} to acknowledge every order`, () => this.#hasNoLag(group), limits);
+      for (const { group, topic } of processorGroups)
+        await waitFor(`${group} to acknowledge all ${topic}`, () => this.#hasNoLag(group, topic), limits);
       await waitFor(
         'a commit on a lost lease over AMQP and the SDK',
         async () => this.#lostLeases.every(({ commits }) => commits > 0),
@@ -182,8 +188,8 @@ class AmqpWorkload implements Workload {
     this.#context.recorder.write({ p: 'harness', ph: 'info', f: 'group', g: group, v: [topic] });
   }
 
-  async #hasNoLag(group: string): Promise<boolean> {
+  async #hasNoLag(group: string, input: string): Promise<boolean> {
     const { queues } = await this.#admin.group(group);
-    return queues.some(({ topic, lag }) => topic === topics.orders && lag === 0);
+    return queues.some(({ topic, lag }) => topic === input && lag === 0);
   }
 }

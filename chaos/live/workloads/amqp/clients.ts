@@ -1,7 +1,7 @@
 import type { ReceiverOptions } from 'rhea';
 import { leave, pause, stay, type Schedule } from '../common/stay.ts';
 import { AmqpConnection } from './connection.ts';
-import { newOutput, recordDelivery, recordSend, topics, type AmqpContext } from './context.ts';
+import { newOutput, recordDelivery, recordSend, type AmqpContext } from './context.ts';
 
 const stayMs = [1_000, 8_000] as const;
 const reconnectMs = 300;
@@ -24,7 +24,7 @@ export async function keepConnecting(
   }
 }
 
-/** Sends orders outside transactions. It never retries, so each order must be stored at most once. */
+/** Sends outside transactions. It never retries, so each message must be stored at most once. */
 export class AmqpProducer {
   readonly #context: AmqpContext;
   readonly #inFlight = new Set<Promise<void>>();
@@ -41,13 +41,13 @@ export class AmqpProducer {
     await Promise.all(this.#inFlight);
   }
 
-  /** Sends one order, unless the producer has no credit. */
-  send(): void {
-    if (this.#connection?.canSend(topics.orders) !== true || this.#inFlight.size >= inFlightMax) return;
-    const order = newOutput(this.#context, topics.orders);
-    const record = recordSend(this.#context, order);
+  /** Sends one message, unless the producer has no credit. */
+  send(topic: string, messageGroup?: string): void {
+    if (this.#connection?.canSend(topic) !== true || this.#inFlight.size >= inFlightMax) return;
+    const output = { messageGroup, ...newOutput(this.#context, topic) };
+    const record = recordSend(this.#context, output);
     const sent = this.#connection
-      .send(order)
+      .send(output)
       .then(record)
       .finally(() => this.#inFlight.delete(sent));
     this.#inFlight.add(sent);

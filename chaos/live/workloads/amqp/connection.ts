@@ -29,6 +29,8 @@ const bodyText = z
 
 export interface Received {
   readonly value: string;
+  /** '' if the message has none. */
+  readonly messageGroup: string;
   readonly delivery: Delivery;
 }
 
@@ -99,14 +101,14 @@ export class AmqpConnection {
     return this.isOpen && this.#senderTo(topic).sendable();
   }
 
-  send({ topic, value }: Output, transaction?: Typed): Promise<Result> {
+  send({ topic, value, messageGroup }: Output, transaction?: Typed): Promise<Result> {
     const state = transaction && this.#extensions.described('transactionalState', transaction);
-    return this.#resultOf(this.#extensions.transfer(this.#senderTo(topic), bodyOf(value), state));
+    return this.#resultOf(this.#extensions.transfer(this.#senderTo(topic), bodyOf(value), state, messageGroup));
   }
 
   receive(options: ReceiverOptions, onMessage: (received: Received) => void): Receiver {
     return this.#session.open_receiver(options).on('message', ({ message, delivery }: EventContext) => {
-      if (delivery !== undefined) onMessage({ value: valueOf(bodyText.parse(message?.body)), delivery });
+      if (delivery !== undefined) onMessage({ value: valueOf(bodyText.parse(message?.body)), messageGroup: message?.group_id ?? '', delivery });
     });
   }
 

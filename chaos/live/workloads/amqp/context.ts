@@ -4,8 +4,8 @@ import type { HistoryEvent } from '../../../history/events.ts';
 import type { HistoryRecorder } from '../../../history/recorder.ts';
 import type { RunLedger } from '../../watch/ledger.ts';
 
-/** Processors turn orders into invoices and events. A topic's name is also the kind of its values in the history. */
-export const topics = { orders: 'orders', invoices: 'invoices', events: 'events' } as const;
+/** Processors turn orders and payments into invoices and events. A topic's name is also the kind of its values in the history. */
+export const topics = { orders: 'orders', invoices: 'invoices', events: 'events', payments: 'payments' } as const;
 const bodyBytes = 128;
 
 export interface AmqpEndpoint {
@@ -25,6 +25,7 @@ export interface AmqpContext {
 export interface Output {
   readonly topic: string;
   readonly value: string;
+  readonly messageGroup?: string | undefined;
 }
 
 /** The outcome of a send or a transaction, as the client reported it. */

@@ -1,38 +1,48 @@
 import type { Flotilla } from '../../../../src/client/index.ts';
 import type { RunRandom } from '../../../history/random.ts';
-import type { Schedule } from '../common/stay.ts';
+import { leave, type Schedule } from '../common/stay.ts';
 import { keepConnecting } from './clients.ts';
 import type { Received } from './connection.ts';
 import { groupOfQueue, recordDelivery, topics, type AmqpContext } from './context.ts';
 import { amqpInputs, runTransaction, sdkInput, type Intent } from './transactions.ts';
 
-/** Each of these consumer groups must process every order exactly once. */
-export const processorGroups = { amqp: groupOfQueue(topics.orders), sdk: 'sdk-processors' } as const;
+const sdkGroup = 'sdk-processors';
+/** Each of these consumer groups must process every message of its topic exactly once. */
+export const processorGroups = [
+  { group: groupOfQueue(topics.orders), topic: topics.orders },
+  { group: groupOfQueue(topics.payments), topic: topics.payments },
+  { group: sdkGroup, topic: topics.orders },
+] as const;
 const prefetch = 16;
 const inputsMax = 8;
 const rollbackPercent = 10;
 const abandonPercent = 2;
 const sdkLeaseMs = 10_000;
 
-/** Processes orders in one AMQP transaction after another, like a transacted JMS session. */
-export function runAmqpProcessor(context: AmqpContext, schedule: Schedule): Promise<void> {
+/** Processes a queue in one AMQP transaction after another, like a transacted JMS session. */
+export function runAmqpProcessor(context: AmqpContext, topic: string, schedule: Schedule): Promise<void> {
   const { random } = schedule;
-  const group = processorGroups.amqp;
+  const group = groupOfQueue(topic);
+  const hasGroups = topic === topics.payments;
   return keepConnecting(context, schedule, async (connection) => {
+    const consumer = context.recorder.nextProcessId('consumer');
     const waiting: Received[] = [];
     let processed = Promise.resolve();
     const processNext = async (): Promise<void> => {
       const messages = waiting.splice(0, 1 + random.below(inputsMax));
       if (messages.length === 0 || !connection.isOpen) return;
-      await runTransaction(context, amqpInputs(connection, messages), {
+      const owner = hasGroups ? { consumer, messageGroups: messages.map(({ messageGroup }) => messageGroup) } : undefined;
+      const result = await runTransaction(context, { owner, ...amqpInputs(connection, messages) }, {
         group,
         intent: intentOf(random),
         random,
       });
-      receiver.add_credit(messages.length);
+      // The prefetched messages would overtake those that were rolled back.
+      if (hasGroups && result.kind !== 'done') await leave(connection, random);
+      else receiver.add_credit(messages.length);
     };
     const receiver = connection.receive(
-      { source: topics.orders, autoaccept: false, credit_window: 0 },
+      { source: topic, autoaccept: false, credit_window: 0 },
       (message) => {
         recordDelivery(context, group, message.value);
         waiting.push(message);
@@ -51,7 +61,7 @@ export async function runSdkProcessor(
   client: Flotilla,
   { random, signal }: Schedule,
 ): Promise<void> {
-  const group = processorGroups.sdk;
+  const group = sdkGroup;
   await client.consumer(topics.orders, { group, leaseMs: sdkLeaseMs, signal }).run(async (message) => {
     const inputs = sdkInput(message);
     for (const value of inputs.values) recordDelivery(context, group, value);

@@ -22,6 +22,7 @@ export type Intent = TransactionFields['intent'];
 export interface Inputs {
   readonly via: TransactionFields['via'];
   readonly values: readonly string[];
+  readonly owner?: TransactionFields['owner'];
   /** Resolves with `refused` if the transaction was rolled back, whether or not the client intended that. */
   transact(outputs: readonly Output[], intent: Intent): Promise<Result>;
 }
@@ -38,7 +39,7 @@ export async function runTransaction(
     ...(random.chance(secondInvoicePercent) ? [topics.invoices] : []),
   ].map((topic) => newOutput(context, topic));
   const process = context.recorder.process('t');
-  const tx = { via: inputs.via, intent, outputs: outputs.map(({ value }) => value) };
+  const tx = { via: inputs.via, owner: inputs.owner, intent, outputs: outputs.map(({ value }) => value) };
   process.begin('transact', { g: group, v: [...inputs.values], tx });
   const sends = outputs.map((output) => recordSend(context, output));
   const result = await inputs.transact(outputs, intent);
