@@ -200,7 +200,7 @@ export const generalSections = [
           filterTerms: 'Properties, values and NULL tests in an SQL filter',
           filterDepth: 'Nesting depth of parentheses, NOT and signs',
           filterPatternChars: 'All LIKE patterns of a filter together',
-          selectorWindow: 'Undelivered messages per queue that a JMS selector searches',
+          selectorWindow: 'Undelivered messages per queue that JMS selectors or message groups can skip',
         },
       ],
     ],

@@ -86,7 +86,7 @@ async function openQueue(
   if (isSelective && isOrdered(type))
     return refused(
       'UNSUPPORTED',
-      `a queue consumer of the FIFO topic ${name} cannot have a selector; use a temporary queue for replies`,
+      `a queue consumer of the FIFO topic ${name} cannot have a selector; use a MIXED topic, which also supports JMSXGroupID`,
     );
   return mapDone(
     new GroupConsumer(scope, subscription, { selection, isSelective }, listener).start(),

@@ -34,6 +34,7 @@ import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { newGroupRefusal } from '../quota-admission.ts';
 import { userOf } from '../../../model/client-key.ts';
 import { MessageGroups } from './message-groups/message-groups.ts';
+import { forgetExpiries } from '../leases/expired-leases.ts';
 
 const idleMs = 60_000;
 /** How long a draining request may wait for locked queues or for a selector's search. */
@@ -74,7 +75,7 @@ export class ReceiveProcessor {
     this.#selective = new SelectiveReceives(context, { table, jobs: this.#jobs, groups, pump, soon });
     const arrivals = new ArrivalLeases(context, { table, jobs: this.#jobs });
     context.workQueue.onClosing = (draft, roomBytes) => arrivals.join(draft, roomBytes);
-    this.#forgetExpiries();
+    forgetExpiries(this.#context);
   }
 
   /** The number of waiting receives and peeks. */
@@ -385,16 +386,7 @@ export class ReceiveProcessor {
         if (peek.request.clientId === clientId) this.#table.endPeek(queue, peek, done(nothing));
     }
     this.#groups.clientGone();
-    this.#forgetExpiries();
-  }
-
-  /** Clears each queue's cached time of the next lease expiry, because that time depends on which clients are connected. */
-  #forgetExpiries(): void {
-    for (const topic of this.#context.state.topics.all()) {
-      for (const byQueue of topic.groups.values()) {
-        for (const progress of byQueue) if (progress !== undefined) progress.nextExpiryMs = 0;
-      }
-    }
+    forgetExpiries(this.#context);
   }
 
   resign(): void {
