@@ -70,6 +70,15 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
     return new Slots(this.#pages.values(), (offset, lease) => [offset, lease]);
   }
 
+  /** Unlike the iterators, this allocates nothing per lease. */
+  each(visit: (offset: number, lease: T) => void): void {
+    for (const { first, slots } of this.#pages.values())
+      for (let slot = 0; slot < pageSlots; slot++) {
+        const lease = slots[slot];
+        if (lease !== undefined) visit(first + slot, lease);
+      }
+  }
+
   keys(): IterableIterator<number> {
     return new Slots(this.#pages.values(), (offset) => offset);
   }

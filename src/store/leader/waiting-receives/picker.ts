@@ -137,7 +137,7 @@ export class Picker {
     const ownsGroups = hasGroups(topic, progress) && this.#groups.isSticky(request);
     // `attempts` has only the latest requests. If an owner's retry missed its batch, later messages would overtake that batch.
     const candidates = ownsGroups
-      ? [...progress.leases.keys()]
+      ? scanForAttempt(progress, attemptId)
       : numbersOf(progress.attempts.get(attemptId) ?? []);
     const offsets = candidates.filter((offset) => {
       const lease = progress.leases.get(offset);
@@ -266,6 +266,14 @@ export class Picker {
     const stored = this.#reader.record(topic, queueId, units, i);
     return stored instanceof Promise ? stored.then((record) => record && alone(record)) : alone(stored);
   }
+}
+
+function scanForAttempt({ leases }: QueueProgress, attemptId: string): number[] {
+  const offsets: number[] = [];
+  leases.each((offset, lease) => {
+    if (lease.attemptId === attemptId) offsets.push(offset);
+  });
+  return offsets;
 }
 
 /** Returns how many bytes of whole packs a receive may take from one queue. It visits only one queue of a PRIORITY topic. */

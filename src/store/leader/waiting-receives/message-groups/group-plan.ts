@@ -25,6 +25,7 @@ export class GroupPlan {
   readonly abandoned: number[] = [];
   readonly #context: SessionContext;
   readonly #progress: QueueProgress;
+  /** The keys are signed, because V8 would allocate a number for each lookup of a hash above 2^31. */
   readonly #groups = new Map<number, GroupState>();
   /** The consumers that can receive an available message. Undefined stands for every consumer. */
   readonly #recipients = new Set<string | undefined>();
@@ -39,7 +40,7 @@ export class GroupPlan {
     this.#nowMs = context.clock();
     this.#validUntilMs = this.#nowMs + recheckMs;
     const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
-    for (const [offset, lease] of progress.leases) {
+    progress.leases.each((offset, lease) => {
       const group = this.#stateOf(lease.messageGroup);
       const endMs = context.clients.leaseEnd(lease);
       if (endMs > this.#nowMs) {
@@ -50,7 +51,7 @@ export class GroupPlan {
         context.onExhausted(topic, progress, offset);
         if (group !== undefined) group.blockedFrom = 0;
       }
-    }
+    });
     for (const { hasAvailable, blockedFrom, consumer } of this.#groups.values())
       if (hasAvailable && blockedFrom > 0) this.#recipients.add(consumer);
   }
@@ -64,7 +65,7 @@ export class GroupPlan {
   }
 
   isBlocked(messageGroup: number, offset: number): boolean {
-    return offset >= (this.#groups.get(messageGroup)?.blockedFrom ?? Infinity);
+    return offset >= (this.#groups.get(messageGroup | 0)?.blockedFrom ?? Infinity);
   }
 
   /** Returns the only consumer that may receive the group's messages, or undefined if any consumer may. */
@@ -74,7 +75,7 @@ export class GroupPlan {
 
   #stateOf(messageGroup: number): GroupState | undefined {
     if (messageGroup === noMessageGroup) return undefined;
-    const known = this.#groups.get(messageGroup);
+    const known = this.#groups.get(messageGroup | 0);
     if (known !== undefined) return known;
     const owner = this.#progress.owners?.ownerOf(messageGroup);
     const isOwned = owner !== undefined && this.#context.clients.mayBeAlive(owner, this.#nowMs);
@@ -85,7 +86,7 @@ export class GroupPlan {
       hasAvailable: false,
       hasReturned: false,
     };
-    this.#groups.set(messageGroup, group);
+    this.#groups.set(messageGroup | 0, group);
     return group;
   }
 
