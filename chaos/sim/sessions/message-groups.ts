@@ -4,6 +4,7 @@ import { ack, giveBackLeases, receive } from '../../../src/gateway/operations/re
 import { send } from '../../../src/gateway/operations/send.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
 import { prepareEncoded } from '../../../src/gateway/validate/prepare-encoded.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
 import { encodeMessage } from '../../../src/model/message/encode-message.ts';
 import { encodeJmsGroup } from '../../../src/model/message/jms-group.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
@@ -35,8 +36,14 @@ export class SimMessageGroups {
 
   /** Creates the topics and starts their consumer group, so that retention keeps every message. */
   async prepare(): Promise<void> {
-    for (const [name, queues] of [[source, 2], [journal, 1]] as const) {
-      await this.#calls.done(createTopic, () => ({ name, type: 'NORMAL', queues, permission: 'READ_WRITE' }) as const);
+    for (const [name, queues] of [
+      [source, 2],
+      [journal, 1],
+    ] as const) {
+      await this.#calls.done(
+        createTopic,
+        () => ({ name, type: 'NORMAL', queues, permission: 'READ_WRITE' }) as const,
+      );
       await receiveFrom(this.#calls, name, 1);
     }
   }
@@ -54,7 +61,10 @@ export class SimMessageGroups {
     return this.#isStopped && this.#committed === this.#payments;
   }
 
+  /** Like a front, the producer sends no grouped message before the broker group's data format supports it. */
   async #produce(): Promise<void> {
+    const format = (): number => this.#cluster.leader?.replica?.node.format ?? 0;
+    while (!this.#isStopped && format() < dataFormats.messageGroups) await this.#calls.sleep(300);
     while (!this.#isStopped) {
       const number = this.#payments++;
       await this.#calls.done(send, () => paymentOf(number));
@@ -78,7 +88,10 @@ export class SimMessageGroups {
   async #commit(calls: Calls, held: readonly Delivery[]): Promise<boolean> {
     if (held.length === 0) return true;
     const id = messageIdOf('entry', this.#commits.size);
-    this.#commits.set(id, held.map(({ record }) => Number(messageView.messageId(record, 0))));
+    this.#commits.set(
+      id,
+      held.map(({ record }) => Number(messageView.messageId(record, 0))),
+    );
     const request = { key: Buffer.from(id), sends: [sendOf(journal, id)], acks: [ackOf(source, held)] };
     for (;;) {
       const outcome = await calls.attempt(commit, request);
@@ -93,7 +106,8 @@ export class SimMessageGroups {
     const expected = Array.from({ length: accounts }, (_, account) => account);
     for (let offset = 0; !this.#isOver;) {
       const deliveries = await receiveFrom(this.#calls, journal, 32);
-      for (const { record } of deliveries) entries.set(messageView.queueOffset(record, 0), messageView.messageId(record, 0));
+      for (const { record } of deliveries)
+        entries.set(messageView.queueOffset(record, 0), messageView.messageId(record, 0));
       if (deliveries.length > 0) await this.#calls.done(ack, () => ackOf(journal, deliveries));
       for (; entries.has(offset); offset++)
         for (const number of this.#commits.get(entries.get(offset) ?? '') ?? []) {
@@ -117,7 +131,12 @@ async function receiveTwice(calls: Calls, clientId: string, round: number): Prom
   const held: Delivery[] = [];
   const wanted = { group, topic: source, filter: { kind: 'tag', expression: '*' }, batchSize: 4 } as const;
   for (const pollMs of [1000, 0]) {
-    const lease = { invisibleMs: 60_000, autoRenew: true, clientId, attemptId: `${clientId}/${round}/${pollMs}` };
+    const lease = {
+      invisibleMs: 60_000,
+      autoRenew: true,
+      clientId,
+      attemptId: `${clientId}/${round}/${pollMs}`,
+    };
     const outcome = await calls.attempt(receive, { pollMs, ...wanted, ...lease });
     if (outcome.kind === 'unknown') return undefined;
     if (outcome.kind === 'done') held.push(...outcome.value);
@@ -128,5 +147,12 @@ async function receiveTwice(calls: Calls, clientId: string, round: number): Prom
 
 async function rollBack(calls: Calls, held: readonly Delivery[]): Promise<void> {
   for (const { handle } of held)
-    await calls.done(giveBackLeases, () => ({ group, topic: source, handle, count: 1, invisibleMs: 0, isUntouched: true }));
+    await calls.done(giveBackLeases, () => ({
+      group,
+      topic: source,
+      handle,
+      count: 1,
+      invisibleMs: 0,
+      isUntouched: true,
+    }));
 }

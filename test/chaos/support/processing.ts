@@ -48,7 +48,12 @@ export function processingHistory(random: RunRandom): HistoryEvent[] {
       outcome: random.pick(['fail', 'info'] as const),
       stored: [],
     })),
-    { inputs, outcome: random.pick(['ok', 'info', 'open'] as const), stored: [0, 1], owner: { consumer: 'A', messageGroups: inputs.map(() => 'g') } },
+    {
+      inputs,
+      outcome: random.pick(['ok', 'info', 'open'] as const),
+      stored: [0, 1],
+      owner: { consumer: 'A', messageGroups: inputs.map(() => 'g') },
+    },
   ]);
   return processing(...attempts).build();
 }

@@ -10,11 +10,14 @@ test('groups keep their order and owner in a multi-group topic, although respons
   const groups = await startGroups(t, 'g0', 'g1');
   const { front, backend, faults } = startFront(t, groups);
   const app = await front.connect();
-  valueOf(await backend.call(createTopic, { ...plain, placement: placed(['g0', 'g1'], 1) }, detachedLimits(waitMs)));
+  valueOf(
+    await backend.call(createTopic, { ...plain, placement: placed(['g0', 'g1'], 1) }, detachedLimits(waitMs)),
+  );
   const owner = await app.open(plain.name);
   const other = await (await startFront(t, groups).front.connect()).open(plain.name);
   const ids = numbered(10);
-  const send = (text: string) => app.send(plain.name, ...ids.map((messageGroup) => ({ body: Buffer.from(text), messageGroup })));
+  const send = (text: string) =>
+    app.send(plain.name, ...ids.map((messageGroup) => ({ body: Buffer.from(text), messageGroup })));
   await send('first');
   await owner.take(ids.length);
   for (const name of ['send', 'receive']) faults.loses.add(name);
@@ -26,7 +29,8 @@ test('groups keep their order and owner in a multi-group topic, although respons
       owner.seen.messages.filter(({ messageGroup }) => messageGroup === id).map(({ body }) => String(body)),
       ['first', ...numbered(20)],
     );
-  for (const { store } of groups.worlds.values()) t.true(store.state.topics.get(plain.name)?.ends.some((end) => end > 0));
+  for (const { store } of groups.worlds.values())
+    t.true(store.state.topics.get(plain.name)?.ends.some((end) => end > 0));
 });
 
 test('an ordinary queue refuses a JMSXGroupID before data format 7', async (t) => {

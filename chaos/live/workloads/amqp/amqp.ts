@@ -45,7 +45,8 @@ const consumerPlans: readonly ConsumerPlan[] = [
 
 export const amqp: WorkloadKind = {
   name: 'amqp',
-  summary: 'AMQP 1.0 queues, message groups and durable subscriptions, with "receive, send, commit" over AMQP and the SDK',
+  summary:
+    'AMQP 1.0 queues, message groups and durable subscriptions, with "receive, send, commit" over AMQP and the SDK',
   topics: () =>
     Object.values(topics).map((name, firstQueue) => ({ name, type: 'NORMAL', queues: 1, firstQueue })),
   rate: 30,
@@ -133,7 +134,7 @@ class AmqpWorkload implements Workload {
     for (const { group, topic } of processorGroups) this.#declare(group, topic);
     for (const client of this.#clients) {
       for (const topic of [topics.orders, topics.payments])
-      this.#processors.start((schedule) => runAmqpProcessor(context, topic, schedule));
+        this.#processors.start((schedule) => runAmqpProcessor(context, topic, schedule));
       this.#processors.start((schedule) => runSdkProcessor(context, client, schedule));
     }
     for (const lostLeases of this.#lostLeases) this.#processors.start((schedule) => lostLeases.run(schedule));

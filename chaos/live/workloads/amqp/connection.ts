@@ -103,12 +103,19 @@ export class AmqpConnection {
 
   send({ topic, value, messageGroup }: Output, transaction?: Typed): Promise<Result> {
     const state = transaction && this.#extensions.described('transactionalState', transaction);
-    return this.#resultOf(this.#extensions.transfer(this.#senderTo(topic), bodyOf(value), state, messageGroup));
+    return this.#resultOf(
+      this.#extensions.transfer(this.#senderTo(topic), bodyOf(value), state, messageGroup),
+    );
   }
 
   receive(options: ReceiverOptions, onMessage: (received: Received) => void): Receiver {
     return this.#session.open_receiver(options).on('message', ({ message, delivery }: EventContext) => {
-      if (delivery !== undefined) onMessage({ value: valueOf(bodyText.parse(message?.body)), messageGroup: message?.group_id ?? '', delivery });
+      if (delivery !== undefined)
+        onMessage({
+          value: valueOf(bodyText.parse(message?.body)),
+          messageGroup: message?.group_id ?? '',
+          delivery,
+        });
     });
   }
 

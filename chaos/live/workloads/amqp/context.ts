@@ -5,7 +5,12 @@ import type { HistoryRecorder } from '../../../history/recorder.ts';
 import type { RunLedger } from '../../watch/ledger.ts';
 
 /** Processors turn orders and payments into invoices and events. A topic's name is also the kind of its values in the history. */
-export const topics = { orders: 'orders', invoices: 'invoices', events: 'events', payments: 'payments' } as const;
+export const topics = {
+  orders: 'orders',
+  invoices: 'invoices',
+  events: 'events',
+  payments: 'payments',
+} as const;
 const bodyBytes = 128;
 
 export interface AmqpEndpoint {

@@ -31,24 +31,27 @@ export function runAmqpProcessor(context: AmqpContext, topic: string, schedule: 
     const processNext = async (): Promise<void> => {
       const messages = waiting.splice(0, 1 + random.below(inputsMax));
       if (messages.length === 0 || !connection.isOpen) return;
-      const owner = hasGroups ? { consumer, messageGroups: messages.map(({ messageGroup }) => messageGroup) } : undefined;
-      const result = await runTransaction(context, { owner, ...amqpInputs(connection, messages) }, {
-        group,
-        intent: intentOf(random),
-        random,
-      });
+      const owner = hasGroups
+        ? { consumer, messageGroups: messages.map(({ messageGroup }) => messageGroup) }
+        : undefined;
+      const result = await runTransaction(
+        context,
+        { owner, ...amqpInputs(connection, messages) },
+        {
+          group,
+          intent: intentOf(random),
+          random,
+        },
+      );
       // The prefetched messages would overtake those that were rolled back.
       if (hasGroups && result.kind !== 'done') await leave(connection, random);
       else receiver.add_credit(messages.length);
     };
-    const receiver = connection.receive(
-      { source: topic, autoaccept: false, credit_window: 0 },
-      (message) => {
-        recordDelivery(context, group, message.value);
-        waiting.push(message);
-        processed = processed.then(processNext);
-      },
-    );
+    const receiver = connection.receive({ source: topic, autoaccept: false, credit_window: 0 }, (message) => {
+      recordDelivery(context, group, message.value);
+      waiting.push(message);
+      processed = processed.then(processNext);
+    });
     receiver.add_credit(prefetch);
     await connection.closed;
     await processed;

@@ -89,7 +89,12 @@ export class RheaSession {
   }
 
   /** Sends a message and resolves with its outcome. The promise stays pending if the connection closes first. */
-  transfer(sender: Sender, body: string | Typed, state?: Typed, messageGroup?: string): Promise<DeliveryState> {
+  transfer(
+    sender: Sender,
+    body: string | Typed,
+    state?: Typed,
+    messageGroup?: string,
+  ): Promise<DeliveryState> {
     const { id } =
       typeof body === 'string'
         ? sender.send({ durable: true, body, ...(messageGroup !== undefined && { group_id: messageGroup }) })

@@ -38,12 +38,11 @@ export function findExpiredLeases(context: SessionContext, { topic, progress, ma
   return offsets;
 }
 
-  /** Clears each queue's cached time of the next lease expiry, because that time depends on which clients are connected. */
-  export function forgetExpiries({ state }: SessionContext): void {
-    for (const topic of state.topics.all()) {
-      for (const byQueue of topic.groups.values()) {
-        for (const progress of byQueue) if (progress !== undefined) progress.nextExpiryMs = 0;
-      }
+/** Clears each queue's cached time of the next lease expiry, because that time depends on which clients are connected. */
+export function forgetExpiries({ state }: SessionContext): void {
+  for (const topic of state.topics.all()) {
+    for (const byQueue of topic.groups.values()) {
+      for (const progress of byQueue) if (progress !== undefined) progress.nextExpiryMs = 0;
     }
   }
-
+}
