@@ -50,3 +50,15 @@ export const flag = z.preprocess((value) => {
   const text = lowerCase(value);
   return text === 'true' ? true : text === 'false' ? false : value;
 }, z.boolean('expected true or false'));
+
+/**
+ * Returns a schema preprocessor that splits a string into a list at the separators. A repeated flag arrives as an array of
+ * strings. The preprocessor splits each of those strings too, and returns one flat list.
+ */
+export function wordsOf(separators: RegExp): (value: unknown) => unknown {
+  const split = (value: unknown): unknown[] =>
+    typeof value === 'string' ? value.split(separators).filter((word) => word !== '') : [value];
+  return (value) =>
+    Array.isArray(value) ? value.flatMap(split) : typeof value === 'string' ? split(value) : value;
+}
+

@@ -4,7 +4,7 @@ import { standardPorts, type OptionalProtocol } from '../net/optional-ports.ts';
 import { avoidTable, formatAvoidTable } from './avoid-table.ts';
 import { dashboardKeys } from './dashboard-config.ts';
 import { classicBrokerKeys, classicRouteKeys } from './classic-config.ts';
-import { flag, key, lowerCase, type Key } from './key.ts';
+import { flag, key, lowerCase, type Key, wordsOf } from './key.ts';
 import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
 import { consumerGroupKeys } from './consumer-group-keys.ts';
@@ -28,17 +28,6 @@ const ADDRESS: z.ZodType<string> = z.string().transform((text, context) => {
 /** Whether the text is a valid name for a broker, broker group or cluster. */
 export function isName(text: string): boolean {
   return NAME.safeParse(text).success;
-}
-
-/**
- * Returns a schema preprocessor that splits a string into a list at the separators. A repeated flag arrives as an array of
- * strings. The preprocessor splits each of those strings too, and returns one flat list.
- */
-function wordsOf(separators: RegExp): (value: unknown) => unknown {
-  const split = (value: unknown): unknown[] =>
-    typeof value === 'string' ? value.split(separators).filter((word) => word !== '') : [value];
-  return (value) =>
-    Array.isArray(value) ? value.flatMap(split) : typeof value === 'string' ? split(value) : value;
 }
 
 function optionalPort(protocol: OptionalProtocol, clients: string): Key<string | undefined> {

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { flag, key, type Key } from './key.ts';
+import { isSubnet } from '../net/subnets.ts';
+import { flag, key, wordsOf, type Key } from './key.ts';
 import { duration } from './quantity.ts';
 import { formatDuration } from './units.ts';
 
@@ -14,6 +15,9 @@ const keyFileContents = /^[^/\\]{2,}:|^[0-9a-f]{64}(?:\s|$)|-----BEGIN/i;
 function secretFile(about: string): Key<string | undefined> {
   return { ...file(about), show: (path = '') => (keyFileContents.test(path) ? '(hidden)' : path) };
 }
+
+const subnet = z.string().refine(isSubnet, 'expected an IP address or a CIDR range, for example 10.0.0.0/24');
+const subnets: z.ZodType<readonly string[]> = z.preprocess(wordsOf(/[,;\s]+/), z.array(subnet));
 
 /** Keys that apply to both brokers and NameServers (docs/security.md). */
 export const securityKeys = {
@@ -49,6 +53,12 @@ export const securityKeys = {
   'tls.caFile': file(
     'CA certificates (PEM) used to verify NameServers and the client ports of brokers. Setting this key enables TLS for connections to them. Default: plaintext.',
   ),
+  'proxyProtocol.from': key(subnets, {
+    type: 'list of IP addresses or CIDR ranges',
+    about: "Load balancers that may report a client's address with the PROXY protocol (version 1 or 2), on every port except the peer port. They must send the header on all the ports that they forward, or clients can send their own.",
+    fallback: '',
+    show: (list) => list.join(','),
+  }),
   'peerTls.certFile': file(
     'Certificate chain (PEM) that this process presents on peer connections, as both server and client. Set it on all brokers and NameServers or on none.',
   ),

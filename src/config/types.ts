@@ -104,6 +104,8 @@ export interface SecuritySettings {
   readonly namesrvCaFile: string | undefined;
   /** TLS for incoming and outgoing peer connections. Undefined means plaintext. */
   readonly peerTls: PeerTlsSettings | undefined;
+  /** The IP addresses and CIDR ranges from which the PROXY protocol is accepted. @default none */
+  readonly trustedProxies?: readonly string[];
 }
 
 export interface AuthSettings {

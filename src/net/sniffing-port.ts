@@ -7,6 +7,7 @@ import {
 } from 'node:tls';
 import { toError } from '../errors/flotilla-error.ts';
 import { handshakeCause } from './connection-causes.ts';
+import { readHead, setRemoteAddress } from './connection-head.ts';
 import { generatedCertificate } from './generated-certificate.ts';
 import type { TlsFiles } from './tls-files.ts';
 
@@ -17,6 +18,10 @@ export interface PortTls {
   readonly required: boolean;
   /** Whether clients must present a certificate issued by an authority in the CA file. */
   readonly clientCertificates: boolean;
+  /** Whether the port does not serve TLS at all. @default false */
+  readonly plaintextOnly?: boolean;
+  /** Whether connections from this IP address may start with a PROXY protocol header. @default none may */
+  readonly isTrustedProxy?: ((host: string) => boolean) | undefined;
   readonly onRejected?: (host: string, cause: string) => void;
 }
 
@@ -73,23 +78,15 @@ export class SniffingPort {
     // Ignore socket errors until another handler is attached, because an unhandled error would crash the process.
     const ignore = (): void => undefined;
     socket.on('error', ignore);
-    socket.once('readable', () => {
-      const first: unknown = socket.read(1);
-      if (!Buffer.isBuffer(first)) {
-        socket.destroy();
-        return;
-      }
-      socket.unshift(first);
-      if (first[0] === tlsHandshake) {
-        void this.#startHandshake(socket).then(decided);
-        return;
-      }
-      decided();
-      if (this.#tls.required) this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
-      else {
+    readHead(socket, this.#tls.isTrustedProxy?.(socket.remoteAddress ?? '') === true, {
+      onRejected: (cause) => this.#reject(socket, cause),
+      onHead: ([first]) => {
+        if (first === tlsHandshake && this.#tls.plaintextOnly !== true) return void this.#startHandshake(socket).then(decided);
+        decided();
+        if (this.#tls.required) return this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
         socket.removeListener('error', ignore);
         this.#accept(socket);
-      }
+      },
     });
   }
 
@@ -112,7 +109,10 @@ export class SniffingPort {
       rejectUnauthorized: clientCertificates,
       handshakeTimeout: handshakeMs,
     })
-      .on('secureConnection', (socket: TLSSocket) => this.#accept(socket))
+      .on('secureConnection', (socket: TLSSocket) => {
+if (this.#tls.isTrustedProxy !== undefined) setRemoteAddress(socket, underlyingSocket(socket));
+this.#accept(socket);
+})
       .on('tlsClientError', (error, socket) => this.#onHandshakeError(error, socket));
   }
 
@@ -121,16 +121,20 @@ export class SniffingPort {
    * closed, so this method reads the real cause from the socket.
    */
   #onHandshakeError(error: Error, socket: TLSSocket): void {
-    const plain: unknown = Reflect.get(socket, '_parent');
     const certificateFault: unknown = socket.authorizationError;
     const cause = handshakeCause(typeof certificateFault === 'string' ? certificateFault : error);
     const advice = this.#tls.files === undefined ? generatedAdvice : '';
     socket.destroy();
-    this.#reject(plain instanceof Socket ? plain : socket, cause + advice);
+    this.#reject(underlyingSocket(socket), cause + advice);
   }
 
   #reject(socket: Socket, cause: string): void {
     socket.destroy();
-    this.#tls.onRejected?.(this.#hosts.get(socket) ?? 'an unknown host', cause);
+    this.#tls.onRejected?.(socket.remoteAddress ?? this.#hosts.get(socket) ?? 'an unknown host', cause);
   }
+}
+
+function underlyingSocket(socket: TLSSocket): Socket {
+  const parent: unknown = Reflect.get(socket, '_parent');
+  return parent instanceof Socket ? parent : socket;
 }

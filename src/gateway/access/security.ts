@@ -10,6 +10,7 @@ import { validityFaults, type CertificateStatus, type Diagnostics } from '../../
 import { plainDialer, signingDialer, type Dialer } from '../../net/dialer.ts';
 import { SniffingPort, type PortTls } from '../../net/sniffing-port.ts';
 import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
+import { subnetMatcher } from '../../net/subnets.ts';
 import { TlsFiles } from '../../net/tls-files.ts';
 import type { TlsPaths } from '../../net/tls-material.ts';
 import type { GatewayLogger } from '../logger.ts';
@@ -63,7 +64,7 @@ export class Security {
       stack.use(
         await TlsFiles.open({ paths, section, onChange: (problem) => report(logger, paths, problem) }),
       );
-    const { auth, tls, namesrvCaFile, peerTls } = settings;
+    const { auth, tls, namesrvCaFile, peerTls, trustedProxies } = settings;
     const authentication = auth && (await readAuthentication(auth));
     const client = await watch('tls', tls && { certFile: tls.certFile, keyFile: tls.keyFile });
     const peer = await watch('peerTls', peerTls);
@@ -82,6 +83,7 @@ export class Security {
         files: client,
         required: tls?.required === true,
         clientCertificates: false,
+isTrustedProxy: trustedProxies && subnetMatcher(trustedProxies),
         onRejected: rejected('clientPort'),
       },
       peerPort: peer && {
@@ -125,13 +127,14 @@ export class Security {
   }
 
   /**
-   * A factory for the TLS layer of the HTTP admin port, or undefined if no certificate is configured. The admin port uses the
+   * A factory for the TLS and PROXY protocol layer of the HTTP admin port, or undefined if it needs neither. The admin port uses the
    * client port's certificate, but still accepts plaintext for health probes and metrics scrapes.
    */
   get adminFront(): ((accept: (socket: Socket) => void) => SniffingPort) | undefined {
     const { clientPort } = this.#parts;
-    const tls = clientPort.files && { ...clientPort, required: false };
-    return tls && ((accept) => new SniffingPort(tls, accept, ['http/1.1']));
+    const plaintextOnly = clientPort.files === undefined;
+    if (plaintextOnly && clientPort.isTrustedProxy === undefined) return undefined;
+    return (accept) => new SniffingPort({ ...clientPort, required: false, plaintextOnly }, accept, ['http/1.1']);
   }
 
   get peerPort(): PortTls | undefined {
