@@ -19,6 +19,7 @@ import { clientLimits } from '../../dist/src/model/classic/clients.js';
 import { classicLimits } from '../../dist/src/model/classic/queues.js';
 import { nameLimits } from '../../dist/src/model/mqtt/names.js';
 import { sharedLimits } from '../../dist/src/model/mqtt/shared-groups.js';
+import { clientEventLimits } from '../../dist/src/model/sessions/client-events.js';
 import { claimLimits } from '../../dist/src/model/sessions/claims.js';
 import { sessionLimits } from '../../dist/src/model/sessions/session.js';
 import { maxFrameBytes, maxFields } from '../../dist/src/proto/remoting/command.js';
@@ -88,6 +89,14 @@ export const protocolSections = [
     parts: [
       [limits, { bodyBytes: 'Payload' }],
       [{ propertiesMax }, { propertiesMax: 'Properties per packet' }],
+      [
+        clientEventLimits,
+        {
+          events: 'Client events that wait for a subscriber',
+          clients: 'Clients whose last disconnect is kept',
+          textChars: 'Explanation of a disconnect or refusal',
+        },
+      ],
       [nameLimits, { bytes: 'Topic name or filter', levels: 'Levels of a topic name or filter' }],
       [
         { clientIdBytesMax, willBytesMax },

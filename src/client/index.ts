@@ -97,5 +97,6 @@ export type {
   RetainedMessages,
 } from '../model/mqtt/inspection.ts';
 export type { BrokerGroupRemains, RemainingBacklog } from '../model/remains.ts';
+export type { MqttClientEvent, MqttLastEvents } from '../model/sessions/client-events.ts';
 export type { Consumption, MessageTrace, TraceStep } from '../model/message-trace.ts';
 export type { TopicConfig, TopicStatus, TopicType, TopicUpdate } from '../model/topics.ts';

@@ -61,4 +61,3 @@ export function wordsOf(separators: RegExp): (value: unknown) => unknown {
   return (value) =>
     Array.isArray(value) ? value.flatMap(split) : typeof value === 'string' ? split(value) : value;
 }
-

@@ -4,7 +4,10 @@ import type { AuthSettings, PeerTlsSettings, SecuritySettings, TlsSettings } fro
 
 type SecurityValues = Pick<
   Values<typeof namesrvKeys>,
-  Extract<keyof typeof namesrvKeys, `auth.${string}` | `tls.${string}` | `peerTls.${string}` | 'proxyProtocol.from'>
+  Extract<
+    keyof typeof namesrvKeys,
+    `auth.${string}` | `tls.${string}` | `peerTls.${string}` | 'proxyProtocol.from'
+  >
 >;
 
 /**
@@ -12,13 +15,13 @@ type SecurityValues = Pick<
  * @throws FlotillaError CONFIG_INVALID if a key is set without another key that it requires
  */
 export function readSecurity(values: SecurityValues): SecuritySettings {
-const trustedProxies = values['proxyProtocol.from'];
+  const trustedProxies = values['proxyProtocol.from'];
   return {
     auth: readAuth(values),
     tls: readTls(values),
     namesrvCaFile: values['tls.caFile'],
     peerTls: readPeerTls(values),
-...(trustedProxies.length > 0 && { trustedProxies }),
+    ...(trustedProxies.length > 0 && { trustedProxies }),
   };
 }
 

@@ -55,7 +55,8 @@ export const securityKeys = {
   ),
   'proxyProtocol.from': key(subnets, {
     type: 'list of IP addresses or CIDR ranges',
-    about: "Load balancers that may report a client's address with the PROXY protocol (version 1 or 2), on every port except the peer port. They must send the header on all the ports that they forward, or clients can send their own.",
+    about:
+      "Load balancers that may report a client's address with the PROXY protocol (version 1 or 2), on every port except the peer port. They must send the header on all the ports that they forward, or clients can send their own.",
     fallback: '',
     show: (list) => list.join(','),
   }),

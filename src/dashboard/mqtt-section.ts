@@ -1,6 +1,6 @@
 import { mqttThrough } from '../client/admin/mqtt.ts';
 import { asFlotillaError, FlotillaError } from '../errors/flotilla-error.ts';
-import { defaultMqttTopic, sessionStates } from '../model/mqtt/inspection.ts';
+import { defaultMqttTopic, missingSessionText, sessionStates } from '../model/mqtt/inspection.ts';
 import { deleteRetainedPage, mqttPath, retainedPage, sessionPage, sessionsPage } from './pages/mqtt-pages.ts';
 import { textOf, type Section } from './visit.ts';
 
@@ -19,7 +19,10 @@ export const mqtt: Section = {
     if (path.length === 0 && name !== null) {
       const session = await admin.session(name, { topic });
       if (session === undefined)
-        throw new FlotillaError('SESSION_NOT_FOUND', `session "${name}" does not exist`);
+        throw new FlotillaError(
+          'SESSION_NOT_FOUND',
+          missingSessionText(name, await admin.lastEvents(name, { topic })),
+        );
       return sessionPage(view, session);
     }
     if (path.length === 0) {

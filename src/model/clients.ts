@@ -25,7 +25,7 @@ export interface ConnectedClient {
 export interface ClientConnection {
   /** The name of the broker, or the address of the NameServer. */
   readonly server: string;
-  /** The client's host:port as the server sees it. Behind a proxy, this is the proxy's address. */
+  /** The client's host:port as the server sees it. Behind a proxy without the PROXY protocol, this is the proxy's address. */
   readonly address: string;
   /** When the client started to use the connection, in ms since 1970. */
   readonly sinceMs: number;

@@ -11,8 +11,10 @@ interface HeadListener {
 const jmsAdvice = 'which Flotilla does not serve; use an AMQP 1.0 client, such as Qpid JMS, on the AMQP port';
 const causes = {
   malformed: 'the PROXY protocol header is malformed',
-  untrusted: "the connection starts with a PROXY protocol header; add the load balancer's address to proxyProtocol.from",
-  repeated: 'the connection has two PROXY protocol headers; configure the last load balancer to accept the first one',
+  untrusted:
+    "the connection starts with a PROXY protocol header; add the load balancer's address to proxyProtocol.from",
+  repeated:
+    'the connection has two PROXY protocol headers; configure the last load balancer to accept the first one',
   openWire: `the client uses ActiveMQ's OpenWire protocol, ${jmsAdvice}`,
   artemis: `the client uses the Artemis Core protocol, ${jmsAdvice}`,
 } as const;

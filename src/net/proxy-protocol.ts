@@ -42,7 +42,9 @@ function parseText(head: Buffer): ProxyHeader {
     [host, destination].every((address) => isIP(address) !== 0) &&
     ports.length === 2 &&
     ports.every((port) => /^\d{1,5}$/.test(port) && Number(port) <= 0xffff);
-  return isValid ? { kind: 'complete', bytes, source: { host, port: Number(ports[0]) } } : { kind: 'malformed' };
+  return isValid
+    ? { kind: 'complete', bytes, source: { host, port: Number(ports[0]) } }
+    : { kind: 'malformed' };
 }
 
 /** Skips the optional type-length-value fields that follow the addresses. */

@@ -79,11 +79,15 @@ export class SniffingPort {
     const ignore = (): void => undefined;
     socket.on('error', ignore);
     readHead(socket, this.#tls.isTrustedProxy?.(socket.remoteAddress ?? '') === true, {
-      onRejected: (cause) => this.#reject(socket, cause),
+      // HAProxy resets its health checks at once, and a socket that was reset before it was accepted has no address.
+      onRejected: (cause) =>
+        socket.remoteAddress === undefined ? void socket.destroy() : this.#reject(socket, cause),
       onHead: ([first]) => {
-        if (first === tlsHandshake && this.#tls.plaintextOnly !== true) return void this.#startHandshake(socket).then(decided);
+        if (first === tlsHandshake && this.#tls.plaintextOnly !== true)
+          return void this.#startHandshake(socket).then(decided);
         decided();
-        if (this.#tls.required) return this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
+        if (this.#tls.required)
+          return this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
         socket.removeListener('error', ignore);
         this.#accept(socket);
       },
@@ -110,9 +114,9 @@ export class SniffingPort {
       handshakeTimeout: handshakeMs,
     })
       .on('secureConnection', (socket: TLSSocket) => {
-if (this.#tls.isTrustedProxy !== undefined) setRemoteAddress(socket, underlyingSocket(socket));
-this.#accept(socket);
-})
+        if (this.#tls.isTrustedProxy !== undefined) setRemoteAddress(socket, underlyingSocket(socket));
+        this.#accept(socket);
+      })
       .on('tlsClientError', (error, socket) => this.#onHandshakeError(error, socket));
   }
 

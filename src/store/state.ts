@@ -29,6 +29,7 @@ import { messageType } from '../model/message/fields.ts';
 import { OpenTransactions } from './delays-and-transactions/open-transactions.ts';
 import { PendingMessages } from './delays-and-transactions/pending-messages.ts';
 import type { QueueProgress } from './consumers/progress.ts';
+import { EventJournal } from './sessions/event-journal.ts';
 import { RetainedTable } from './sessions/retained-table.ts';
 import { applySessionCommand } from './sessions/session-state.ts';
 import { SessionTable } from './sessions/session-table.ts';
@@ -59,6 +60,7 @@ export class ReplicatedState {
   readonly audit = new AuditTable();
   readonly sessions = new SessionTable();
   readonly retained = new RetainedTable();
+  readonly clientEvents = new EventJournal();
   readonly ids: DedupWindow;
   /** The delayed messages that have not been delivered yet. */
   readonly delays = new PendingMessages();
@@ -253,6 +255,7 @@ export class ReplicatedState {
     else if (hasSubject(command, 'floor')) this.#applyRetention(command);
     else if (hasSubject(command, 'pending')) applyPendingCommand(this, command);
     else if (hasSubject(command, 'classic')) this.#applyClassic(command);
+    else if (hasSubject(command, 'clientEvents')) this.clientEvents.apply(command, batch);
     else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, nowMs);
     else if (hasSubject(command, 'sweeps')) this.sessions.saved.apply(command);
     else this.#changeTopic(command, batch.offset + at, nowMs);

@@ -16,6 +16,8 @@ test('sessions move between brokers, and outlive a drain and the death of the le
   const leader = cluster.brokers.find(({ name }) => name === leaderName);
   const watcher = await connectClient(t, addressOf(t, survivor));
   await watcher.mqtt.subscribeAsync('status', { qos: 1 });
+  const monitor = await connectClient(t, addressOf(t, survivor));
+  await monitor.mqtt.subscribeAsync('$SYS/brokers/+/clients/device/+');
 
   const device = { clientId: 'device', ...persistent };
   const will = (payload: string) => ({ topic: 'status', payload: Buffer.from(payload), qos: 1 }) as const;
@@ -27,7 +29,7 @@ test('sessions move between brokers, and outlive a drain and the death of the le
   t.is(await first.closed, 0x8e);
   t.deepEqual(await watcher.take(1), ['status taken over']);
 
-  const visitor = await connectClient(t, addressOf(t, drained));
+  const visitor = await connectClient(t, addressOf(t, drained), { clientId: 'visitor' });
   await using flotilla = await connect({
     addresses: cluster.brokers.map(({ clientAddress }) => clientAddress),
   });
@@ -44,6 +46,19 @@ test('sessions move between brokers, and outlive a drain and the death of the le
   t.deepEqual(await watcher.take(1), ['status broker died']);
   const third = await connectClient(t, addressOf(t, survivor), device);
   t.true(third.connack.sessionPresent);
+  t.deepEqual(
+    (await monitor.take(5)).map(
+      (line) => `${line.split('/')[2]} ${/"reason":"(\w+)"/.exec(line)?.[1] ?? 'connected'}`,
+    ),
+    [
+      `${drained?.name} connected`,
+      `${drained?.name} takeover`,
+      `${leaderName} connected`,
+      `${leaderName} broker_lost`,
+      `${survivor?.name} connected`,
+    ],
+  );
+  t.like(await flotilla.admin.mqtt.lastEvents('visitor'), { lastDisconnect: { reason: 'broker_drained' } });
   t.deepEqual(
     await third.take(commands.length),
     commands.map((command) => `commands ${command}`),

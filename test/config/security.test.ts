@@ -39,6 +39,8 @@ for (const [at, read] of processes.entries()) {
     });
     t.is(read(auth.slice(0, 3)).auth?.clockSkewMs, 15 * 3_600_000);
     t.false(read(tls.slice(0, 2)).tls?.required);
+    t.deepEqual(read(['proxyProtocol.from=10.0.0.0/8, ::1']).trustedProxies, ['10.0.0.0/8', '::1']);
+    t.throws(() => read(['proxyProtocol.from=lb']), { message: /CIDR/ });
   });
 
   test(`${name}: a key without its required companion is refused, and the missing key is named`, (t) => {

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { pino } from 'pino';
+import { pino, type Logger } from 'pino';
 import { Broker } from '../../src/broker/broker.ts';
 import { connect, type Flotilla } from '../../src/client/index.ts';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
@@ -22,6 +22,7 @@ export interface TestBrokerOptions extends Partial<Record<OptionalProtocol, bool
   readonly hasUsers?: boolean;
   /** Additional `KEY=VALUE` settings. */
   readonly sets?: readonly string[];
+  readonly logger?: Logger;
   readonly parts?: Parameters<typeof Broker.start>[2];
 }
 
@@ -62,7 +63,7 @@ export async function startBroker(
     ],
   });
   await held.release(ports);
-  const logger = pino({ level: process.env['FLOTILLA_TEST_LOG'] ?? 'silent' });
+  const logger = options.logger ?? pino({ level: process.env['FLOTILLA_TEST_LOG'] ?? 'silent' });
   let broker = await Broker.start(config, logger, options.parts);
   t.teardown(() => broker.close());
   const flotilla = await connect({ addresses: clientAddress, ...(hasUsers && { credentials: root }) });

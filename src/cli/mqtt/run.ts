@@ -2,7 +2,12 @@ import type { MqttAdmin, MqttPage, SessionFilter } from '../../client/admin/type
 import { mqttThrough } from '../../client/admin/mqtt.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { bytes, count, span } from '../../model/figures.ts';
-import type { MqttSession, RetainedMessage } from '../../model/mqtt/inspection.ts';
+import {
+  describeEvent,
+  missingSessionText,
+  type MqttSession,
+  type RetainedMessage,
+} from '../../model/mqtt/inspection.ts';
 import { listedRowsMax } from '../../model/sessions/listing.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
@@ -83,9 +88,13 @@ export async function listSessions(
 }
 
 export async function describeSession(clientId: string, options: MqttOptions): Promise<void> {
-  const session = await withMqtt(options, (mqtt) => mqtt.session(clientId, { topic: options.topic }));
-  if (session === undefined)
-    throw new FlotillaError('SESSION_NOT_FOUND', `session "${clientId}" does not exist`);
+  const { topic } = options;
+  const session = await withMqtt(options, async (mqtt) => {
+    const found = await mqtt.session(clientId, { topic });
+    if (found !== undefined) return found;
+    const text = missingSessionText(clientId, await mqtt.lastEvents(clientId, { topic }));
+    throw new FlotillaError('SESSION_NOT_FOUND', escapeLine(text));
+  });
   if (formatOf(options) !== 'table') return printObject(options, { ...session }, clientId);
   const { user, broker, expiryMs, expiresAtMs, lag, subscriptions, will } = session;
   const filters = subscriptions.map(({ filter, qos }) => `${filter} (QoS ${qos})`).join(', ') || 'none';
@@ -100,6 +109,8 @@ export async function describeSession(clientId: string, options: MqttOptions): P
     subscriptions: expiryMs === 0 ? 'not stored, because the session ends with its connection' : filters,
     will:
       will === undefined ? 'none' : `${will.name}${will.delayMs > 0 ? `, after ${span(will.delayMs)}` : ''}`,
+    'last disconnect': describeEvent(session.lastDisconnect),
+    'last refusal': describeEvent(session.lastRefusal),
   };
   return printObject(options, facts, clientId);
 }

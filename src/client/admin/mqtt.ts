@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { defaultMqttTopic, sessionStates } from '../../model/mqtt/inspection.ts';
+import type { MqttClientEvent, MqttLastEvents } from '../../model/sessions/client-events.ts';
 import { listedRowsMax } from '../../model/sessions/listing.ts';
 import { expect, named, oneOf, optional, options, text, whole } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
@@ -35,12 +36,16 @@ export function mqttOf(call: CallAdmin): MqttAdmin {
     },
     session: async (clientId, { topic: inTopic, ...limits } = {}) => {
       const request = nameOf('clientId', clientId, inTopic);
-      const { session, subscriptions, will } = await supported(limits, (client) =>
+      const { session, subscriptions, will, ...events } = await supported(limits, (client) =>
         client.call('DescribeSession', request),
       );
       return session === null
         ? undefined
-        : { ...withExpiry(session), subscriptions, will: will ?? undefined };
+        : { ...withExpiry(session), subscriptions, will: will ?? undefined, ...eventsOf(events) };
+    },
+    lastEvents: async (clientId, { topic: inTopic, ...limits } = {}) => {
+      const request = nameOf('clientId', clientId, inTopic);
+      return eventsOf(await supported(limits, (client) => client.call('DescribeSession', request)));
     },
     deleteSession: async (clientId, { topic: inTopic, ...limits } = {}) => {
       const request = nameOf('clientId', clientId, inTopic);
@@ -61,6 +66,13 @@ export function mqttOf(call: CallAdmin): MqttAdmin {
 /** Returns the MQTT calls of an open client. */
 export function mqttThrough(client: AdminClient): MqttAdmin {
   return mqttOf((limits, use) => use(limits === undefined ? client : client.within(limits)));
+}
+
+function eventsOf({
+  lastDisconnect,
+  lastRefusal,
+}: Record<keyof MqttLastEvents, MqttClientEvent | null>): MqttLastEvents {
+  return { ...(lastDisconnect && { lastDisconnect }), ...(lastRefusal && { lastRefusal }) };
 }
 
 function pageOf(filter: SessionFilter | RetainedFilter): object {

@@ -2,6 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { bytes, count, several, span } from '../../model/figures.ts';
 import {
   defaultMqttTopic,
+  describeEvent,
   sessionStates,
   type MqttSession,
   type MqttSessionDetails,
@@ -121,6 +122,8 @@ export function sessionPage(view: View, session: MqttSessionDetails): Page {
       'Will',
       will === undefined ? 'none' : `${will.name}${will.delayMs > 0 ? `, after ${span(will.delayMs)}` : ''}`,
     ],
+    ['Last disconnect', describeEvent(session.lastDisconnect)],
+    ['Last refusal', describeEvent(session.lastRefusal)],
   ]);
   const deletion = markup`<section><h2>Delete</h2><p class="effect">Deleting the session closes its connection, publishes its will, and discards its subscriptions and undelivered messages.</p>
 <form method="post" class="line"><label><input type="checkbox" required> I want to delete this session</label> <button class="danger">Delete permanently</button></form></section>`;

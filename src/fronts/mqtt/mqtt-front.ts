@@ -17,6 +17,8 @@ import { problems } from './connection/problems.ts';
 import { SendEncoder } from './connection/sends.ts';
 import { serveWithoutSession } from './connection/sessionless.ts';
 import { createSubscribers } from './delivery/subscribers.ts';
+import { ClientLog } from './events/client-log.ts';
+import { withClientEvents } from './events/event-feed.ts';
 import { withSabotage } from './sabotage.ts';
 import { Shares } from './shared/shares.ts';
 import type { Link, LinkListener } from './wire/link.ts';
@@ -58,15 +60,21 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
     const login = logIn(context, caller, connect);
     if ('code' in login) {
       context.metrics.refused.connect += 1;
+      // The user name is not logged, because it may be a secret that was entered in the wrong field.
+      const client = { clientId: connect.clientId, user: '', address: link.remoteAddress };
+      context.clientLog.refused('connect', client, login);
       queueMicrotask(() => link.close(login));
       return refusedListener;
     }
-    if (login.caller.authorizeMessaging() !== undefined) return serveWithoutSession(link, connect, login);
+    if (login.caller.authorizeMessaging() !== undefined)
+      return serveWithoutSession(link, connect, login, context.clientLog);
     if (holder === undefined || holder.hasEnded) holder = new ConnectionHolder(context);
     return new Connection({ context, holder, link, connect, login });
   }
 
-  const port = await listenMqtt(options.listen, authenticating(gateway, onConnect));
+  const port = await listenMqtt(options.listen, authenticating(gateway, onConnect), (address, problem) =>
+    context.clientLog.refused('connect', { clientId: '', user: '', address }, problem),
+  );
   const drain = watchDrain(() => holder?.connections);
   return {
     address: port.address,
@@ -92,6 +100,7 @@ function createContext(
 ): FrontContext {
   const { topic, brokerName, maxSessionExpiryMs, logger, metrics } = options;
   const store = gateway.trusted(topic).sessions;
+  const warn = throttledWarnings(logger, 'MQTT subscribers may miss client events');
   return {
     gateway,
     store,
@@ -101,15 +110,14 @@ function createContext(
     maxRetainedBytes: options.maxRetainedBytes,
     maxKeepAliveSeconds: options.maxKeepAliveSeconds,
     logger,
-    warnRefused: throttledWarnings(logger, 'refused an MQTT publish'),
+    clientLog: new ClientLog({ store, logger, brokerName, signal }),
     metrics,
     signal,
     createSubscribers: () =>
       createSubscribers(store, {
         wallMs: gateway.wallMs,
-        shared,
+        shared: withClientEvents(shared, { store, warn }),
         maxSubscriptions: options.maxSubscriptions,
-        onRefused: () => void (metrics.refused.subscribe += 1),
         onDelivered: (qos) => void (metrics.sent[qos] += 1),
         onDropped: (cause) => void (metrics.dropped[cause] += 1),
         onWarning: (text) => logger.warn({ topic }, text),

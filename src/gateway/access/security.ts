@@ -83,7 +83,7 @@ export class Security {
         files: client,
         required: tls?.required === true,
         clientCertificates: false,
-isTrustedProxy: trustedProxies && subnetMatcher(trustedProxies),
+        isTrustedProxy: trustedProxies && subnetMatcher(trustedProxies),
         onRejected: rejected('clientPort'),
       },
       peerPort: peer && {
@@ -134,7 +134,8 @@ isTrustedProxy: trustedProxies && subnetMatcher(trustedProxies),
     const { clientPort } = this.#parts;
     const plaintextOnly = clientPort.files === undefined;
     if (plaintextOnly && clientPort.isTrustedProxy === undefined) return undefined;
-    return (accept) => new SniffingPort({ ...clientPort, required: false, plaintextOnly }, accept, ['http/1.1']);
+    return (accept) =>
+      new SniffingPort({ ...clientPort, required: false, plaintextOnly }, accept, ['http/1.1']);
   }
 
   get peerPort(): PortTls | undefined {

@@ -1,4 +1,4 @@
-import { mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import {
   previewBytes,
   sessionStates,
@@ -20,13 +20,15 @@ import type {
   SessionDescription,
   SessionSummary,
 } from '../../model/sessions/listing.ts';
+import type { MqttLastEvents } from '../../model/sessions/client-events.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
+import { lastClientEvents } from '../operations/client-events.ts';
 import * as rows from '../operations/session-rows.ts';
 
 /** The methods that only read. `Caller.change` provides the others, so that every deletion is audited. */
-export type MqttQueries = Pick<MqttAdmin, 'sessions' | 'session' | 'retained'>;
+export type MqttQueries = Pick<MqttAdmin, 'sessions' | 'session' | 'lastEvents' | 'retained'>;
 
 /** Lists and deletes the MQTT sessions and retained messages of a topic. */
 export class MqttAdmin {
@@ -62,6 +64,14 @@ export class MqttAdmin {
       authorize(this.#rights, 'admin', 'topic', request.topic) ??
       (await this.#backend.call(rows.describeSession, request, limits));
     return mapDone(outcome, (session) => session && detailsOf(session));
+  }
+
+  /** Requires the right `admin` on the topic. A leader of an older release has no events. */
+  async lastEvents(request: RowName, limits: CallLimits): Promise<Outcome<MqttLastEvents>> {
+    const outcome =
+      authorize(this.#rights, 'admin', 'topic', request.topic) ??
+      (await this.#backend.call(lastClientEvents, request, limits));
+    return outcome.kind === 'refused' && outcome.code === 'UNSUPPORTED' ? done({}) : outcome;
   }
 
   /** Requires the right `sub` on the topic, because the result contains payloads. */

@@ -20,6 +20,7 @@ import * as relocations from './relocations.ts';
 import * as remains from './remains.ts';
 import * as send from './send.ts';
 import * as sessions from './sessions.ts';
+import * as clientEvents from './client-events.ts';
 import * as sessionRows from './session-rows.ts';
 import * as sharedGroups from './shared-groups.ts';
 import * as topics from './topics.ts';
@@ -48,6 +49,7 @@ const subjects = [
   claims,
   imports,
   sessionRows,
+  clientEvents,
   classicClients,
   classicQueues,
   sessions,

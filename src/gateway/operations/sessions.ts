@@ -15,6 +15,7 @@ import type {
   WatchSessionsRequest,
   WatchSessionsResult,
 } from '../../model/sessions/requests.ts';
+import type { ClientCause } from '../../model/sessions/client-events.ts';
 import type { Session } from '../../model/sessions/session.ts';
 import type { SessionReadRequest } from '../../store/leader/sessions/sessions.ts';
 import { bytesOf } from '../../store/leader/sessions/steps.ts';
@@ -53,16 +54,33 @@ const closes = [null, 'publishWill', 'discardWill'] as const;
 const ref = struct<SessionRef>({ name: text, epoch: varint });
 const refs = listOf(ref);
 
-const opens = listOf<SessionOpen>(
-  struct({
-    name: text,
-    user: text,
-    connection: varint,
-    expiryMs: varint,
-    isClean: flag,
-    will: { write: writeWill, read: readWill },
-  }),
-);
+/** From data format 7 on, this bit of an open's flags or of a change's close announces the fields of a client event. */
+const eventBit = 0x80;
+const cleanBit = 1;
+const clientCause = struct<ClientCause>({ address: text, reason: text, detail: text });
+
+const openHead = struct<Omit<SessionOpen, 'isClean' | 'will' | 'address'>>({
+  name: text,
+  user: text,
+  connection: varint,
+  expiryMs: varint,
+});
+
+const opens = listOf<SessionOpen>({
+  write(writer, open, format = dataFormats.retention) {
+    const address = format < dataFormats.retention ? undefined : open.address;
+    openHead.write(writer, open);
+    writer.u8((open.isClean ? cleanBit : 0) | (address === undefined ? 0 : eventBit));
+    writeWill(writer, open.will);
+    if (address !== undefined) writer.string(address);
+  },
+  read(reader, brokerGroup) {
+    const head = openHead.read(reader, brokerGroup);
+    const flags = reader.u8();
+    const open = { isClean: (flags & cleanBit) !== 0, will: readWill(reader), ...head };
+    return (flags & eventBit) === 0 ? open : { address: reader.string(), ...open };
+  },
+});
 
 const openedSession = struct<Session>({
   name: text,
@@ -103,15 +121,23 @@ const sends = listOf<StepSend>(
 );
 
 const changes = listOf<SessionChange>({
-  write(writer, change) {
+  write(writer, change, format = dataFormats.retention) {
+    const cause = format < dataFormats.retention ? undefined : change.cause;
     ref.write(writer, change);
     writeSessionUpdate(writer, change);
-    writer.u8(closes.indexOf(change.close ?? null));
+    writer.u8(closes.indexOf(change.close ?? null) | (cause === undefined ? 0 : eventBit));
+    if (cause !== undefined) clientCause.write(writer, cause);
   },
   read(reader, brokerGroup) {
     const change = { ...ref.read(reader, brokerGroup), ...readSessionUpdate(reader) };
-    const close = pick(closes, reader.u8());
-    return close === null ? change : { ...change, close };
+    const flags = reader.u8();
+    const close = pick(closes, flags & ~eventBit);
+    if (close === null) return change;
+    return {
+      close,
+      ...change,
+      ...((flags & eventBit) !== 0 && { cause: clientCause.read(reader, brokerGroup) }),
+    };
   },
 });
 

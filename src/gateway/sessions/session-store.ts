@@ -11,6 +11,7 @@ import type {
   WatchSessionsRequest,
   WatchSessionsResult,
 } from '../../model/sessions/requests.ts';
+import type { EventPage, MqttClientEvent, ReadEventsRequest } from '../../model/sessions/client-events.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { PreparedMessages } from '../validate/prepare.ts';
 
@@ -43,5 +44,7 @@ export interface SessionStore {
     queries: ReadRetainedRequest['queries'],
     limits: CallLimits,
   ): Promise<Outcome<ReadRetainedResult>>;
+  readEvents(request: Omit<ReadEventsRequest, 'topic'>, limits: CallLimits): Promise<Outcome<EventPage>>;
+  reportRefusals(refusals: readonly MqttClientEvent[], limits: CallLimits): Promise<Outcome<null>>;
   read(request: SessionRead, limits: CallLimits): Promise<Outcome<SessionMessages>>;
 }

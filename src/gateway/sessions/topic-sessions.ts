@@ -8,6 +8,7 @@ import { sessionTopicProblem } from '../../store/leader/sessions/topic-check.ts'
 import { onceReady } from '../view/once-ready.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
+import { readClientEvents, reportRefusals } from '../operations/client-events.ts';
 import { openSessions, readSessionMessages, step, watchSessions } from '../operations/sessions.ts';
 import { readRetained } from '../operations/session-rows.ts';
 import { createTopic, describeTopic } from '../operations/topics.ts';
@@ -71,6 +72,12 @@ export class TopicSessions implements SessionStore {
 
   readonly readRetained: SessionStore['readRetained'] = (queries, limits) =>
     this.#state.backend.call(readRetained, { topic: this.topic, queries }, limits);
+
+  readonly readEvents: SessionStore['readEvents'] = (request, limits) =>
+    this.#state.backend.call(readClientEvents, { ...request, topic: this.topic }, limits);
+
+  readonly reportRefusals: SessionStore['reportRefusals'] = (refusals, limits) =>
+    this.#state.backend.call(reportRefusals, { topic: this.topic, refusals }, limits);
 
   readonly read: SessionStore['read'] = ({ from, filters = [], maxBytes, pollMs }, limits) =>
     this.#state.backend.call(

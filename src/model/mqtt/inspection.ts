@@ -1,3 +1,5 @@
+import type { MqttClientEvent, MqttLastEvents } from '../sessions/client-events.ts';
+
 /** The topic that holds MQTT messages, sessions and retained messages, unless the brokers set `mqtt.topic`. */
 export const defaultMqttTopic = 'mqtt';
 export const sessionStates = ['connected', 'disconnected'] as const;
@@ -18,7 +20,7 @@ export interface MqttSession {
   readonly lag: number;
 }
 
-export interface MqttSessionDetails extends MqttSession {
+export interface MqttSessionDetails extends MqttSession, MqttLastEvents {
   /** The stored subscriptions. A session that ends with its connection stores none. */
   readonly subscriptions: readonly { readonly filter: string; readonly qos: number }[];
   /** The topic name and delay of the will, or undefined if the session has none. */
@@ -57,4 +59,22 @@ export interface RetainedMessages {
   readonly next: string | undefined;
   /** The number of the topic's retained messages, regardless of the filter. */
   readonly total: number;
+}
+
+/** Describes a client's last disconnect or refusal in one line. */
+export function describeEvent(event: MqttClientEvent | undefined): string {
+  if (event === undefined) return 'none recorded';
+  const { atMs, broker, address, reason, detail } = event;
+  return `${new Date(atMs).toISOString()} on ${broker}${address && ` from ${address}`}: ${detail} (${reason})`;
+}
+
+/** A clean session ends with its connection, and a refused client has none, so this message includes the client's last events. */
+export function missingSessionText(
+  clientId: string,
+  { lastDisconnect, lastRefusal }: MqttLastEvents,
+): string {
+  const parts = [`session "${clientId}" does not exist`];
+  if (lastDisconnect !== undefined) parts.push(`last disconnect: ${describeEvent(lastDisconnect)}`);
+  if (lastRefusal !== undefined) parts.push(`last refusal: ${describeEvent(lastRefusal)}`);
+  return parts.join('; ');
 }

@@ -1,4 +1,5 @@
 import type { Refusal } from '../../errors/outcome.ts';
+import type { ClientCause } from './client-events.ts';
 import type { Retention, Session, Will } from './session.ts';
 
 /** Names one connection of a session. It is stale once the session has been closed, taken over, deleted or its holder has ended. */
@@ -16,6 +17,8 @@ export interface SessionOpen {
   readonly isClean: boolean;
   readonly expiryMs: number;
   readonly will: Will | undefined;
+  /** The client's `host:port`, for its connect event. */
+  readonly address?: string;
 }
 
 /** Opens sessions independently of each other. If a session is connected, the leader first asks its holder to close it. */
@@ -42,6 +45,8 @@ export interface SessionChange extends SessionRef {
   readonly expiryMs?: number;
   /** Disconnects the session, and says what happens to its will. A session whose expiry is 0 is deleted. */
   readonly close?: 'publishWill' | 'discardWill';
+  /** Why the connection ended, for its disconnect event. It is set only with `close`. */
+  readonly cause?: ClientCause;
 }
 
 export interface StepSend {

@@ -58,3 +58,8 @@ export interface Session {
    */
   readonly fields: readonly Buffer[];
 }
+
+/** Returns the broker's name in a session's `holder`. */
+export function brokerOf(holder: string): string {
+  return holder.replace(/\/[^/]*$/, '');
+}

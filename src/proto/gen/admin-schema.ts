@@ -936,10 +936,21 @@ export const adminMessages = {
     { name: 'name', number: 1, type: 'string', label: 'single' },
     { name: 'delayMs', number: 2, type: 'uint64', label: 'single' },
   ],
+  MqttClientEvent: [
+    { name: 'clientId', number: 1, type: 'string', label: 'single' },
+    { name: 'user', number: 2, type: 'string', label: 'single' },
+    { name: 'broker', number: 3, type: 'string', label: 'single' },
+    { name: 'address', number: 4, type: 'string', label: 'single' },
+    { name: 'reason', number: 5, type: 'string', label: 'single' },
+    { name: 'detail', number: 6, type: 'string', label: 'single' },
+    { name: 'atMs', number: 7, type: 'uint64', label: 'single' },
+  ],
   DescribeSessionResponse: [
     { name: 'session', number: 1, type: 'MqttSession', label: 'single' },
     { name: 'subscriptions', number: 2, type: 'MqttSubscription', label: 'repeated' },
     { name: 'will', number: 3, type: 'MqttWill', label: 'single' },
+    { name: 'lastDisconnect', number: 4, type: 'MqttClientEvent', label: 'single' },
+    { name: 'lastRefusal', number: 5, type: 'MqttClientEvent', label: 'single' },
   ],
   ListRetainedRequest: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },

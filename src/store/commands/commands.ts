@@ -3,6 +3,7 @@ import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { readAuditCommand, writeAuditCommand, type AuditCommand } from './audit.ts';
 import { readClassicCommand, writeClassicCommand, type ClassicCommand } from './classic.ts';
+import { readClientEvent, writeClientEvent, type ClientEventCommand } from './client-events.ts';
 import { readClockCommand, writeClockCommand, type ClockCommand } from './clock.ts';
 import { readFloorCommand, writeFloorCommand, type FloorCommand } from './floor.ts';
 import { readLeasingCommand, writeLeasingCommand, type LeasingCommand } from './leases.ts';
@@ -27,6 +28,7 @@ interface Commands {
   readonly relocations: RelocationCommand;
   readonly pending: PendingCommand;
   readonly classic: ClassicCommand;
+  readonly clientEvents: ClientEventCommand;
   readonly clock: ClockCommand;
   readonly audit: AuditCommand;
   readonly sessions: SessionCommand;
@@ -94,6 +96,7 @@ export const commandKinds: KindTable = {
   correctClock: { code: 54, subject: 'clock' },
   setOwner: { code: 56, subject: 'owners' },
   changeDevices: { code: 60, subject: 'settings' },
+  clientEvent: { code: 64, subject: 'clientEvents' },
   bindTopic: { code: 77, subject: 'relocations' },
   freezeTopic: { code: 78, subject: 'relocations' },
   leaveTopic: { code: 79, subject: 'relocations' },
@@ -124,6 +127,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   relocations: { write: writeRelocationCommand, read: readRelocationCommand },
   pending: { write: writePendingCommand, read: readPendingCommand },
   classic: { write: writeClassicCommand, read: readClassicCommand },
+  clientEvents: { write: writeClientEvent, read: readClientEvent },
   clock: { write: writeClockCommand, read: readClockCommand },
   audit: { write: writeAuditCommand, read: readAuditCommand },
   sessions: { write: writeSessionCommand, read: readSessionCommand },

@@ -1,4 +1,5 @@
 import type { MqttSessionDetails, MqttSessions, RetainedMessages } from '../../../model/mqtt/inspection.ts';
+import type { MqttLastEvents } from '../../../model/sessions/client-events.ts';
 import type { CallOptions } from '../../arguments/options.ts';
 
 export interface MqttTarget {
@@ -32,6 +33,8 @@ export interface MqttAdmin {
   sessions(filter?: SessionFilter, options?: CallOptions): Promise<MqttSessions>;
   /** Returns undefined if the session does not exist. */
   session(clientId: string, options?: MqttTarget & CallOptions): Promise<MqttSessionDetails | undefined>;
+  /** Returns why a client was last disconnected and refused, even if it has no session. */
+  lastEvents(clientId: string, options?: MqttTarget & CallOptions): Promise<MqttLastEvents>;
   /**
    * Deletes a session, closes its connection and publishes its will. Returns whether the session existed. The result is also false
    * if the call had to be retried after the deletion.

@@ -89,7 +89,9 @@ export class Connection implements WireListener {
 
   onTimeout(): void {
     const text = `the connection timed out; an open connection must send a frame at least every ${limits.idleMs / 2} ms`;
-    this.#abort(new AmqpError('amqp:resource-limit-exceeded', text));
+    const error = new AmqpError('amqp:resource-limit-exceeded', text);
+    this.#options.warn(this.#wire.remoteAddress, error);
+    this.#abort(error);
   }
 
   onOverload(refusal: Refusal): void {

@@ -7,6 +7,8 @@ import {
   type Subscriber,
   type Subscribers,
 } from '../delivery/contracts.ts';
+import { causeOf, clientCauses, disconnectCause, type Cause } from '../events/causes.ts';
+import type { LoggedClient } from '../events/client-log.ts';
 import type { Link, LinkListener } from '../wire/link.ts';
 import {
   reason,
@@ -63,6 +65,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   #pending = 0;
   #pendingBytes = 0;
   #closing: Save['change'] = { close: 'publishWill' };
+  #cause: Cause = clientCauses.lost;
 
   constructor({ context, holder, link, connect, login: { will, ...login } }: ConnectionOptions) {
     const requestedMs = connect.sessionExpirySeconds * 1000;
@@ -85,6 +88,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
       isClean: connect.isClean,
       expiryMs,
       will,
+      address: link.remoteAddress,
     });
   }
 
@@ -123,7 +127,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     const isAccepted = this.#tracked !== undefined;
     if (!isAccepted) this.#context.metrics.refused.connect += 1;
     this.link.close(isAccepted || problem === undefined ? problem : beforeConnack(problem));
-    this.onClose();
+    this.#end(problem);
   }
 
   /** Reports that the client uses this broker, and disconnects it if the broker is drained. */
@@ -150,15 +154,12 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   onClose(problem?: Problem): void {
     if (this.#isClosed) return;
     if (problem !== undefined && isViolation(problem)) this.#context.metrics.refused.packet += 1;
-    else if (this.link.hasPendingDisconnect) this.#closing = { close: 'discardWill' };
-    this.#isClosed = true;
-    for (const unwatch of this.#watches) unwatch();
-    if (this.#tracked === undefined) return this.#holder.remove(this);
-    this.#tracked.close();
-    this.#context.metrics.connections -= 1;
-    const progress = this.#subscriber?.detach();
-    this.#subscriber = undefined;
-    this.#release(progress ?? {});
+    this.#end(problem);
+  }
+
+  onSubscribeRefused(filter: string, problem: Problem): void {
+    this.#context.metrics.refused.subscribe += 1;
+    this.#context.clientLog.refused('subscribe', this.#client, problem, filter);
   }
 
   maySubscribe(filter: string): boolean {
@@ -205,6 +206,28 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     this.close(problems.stale);
   }
 
+  get #client(): LoggedClient {
+    return { clientId: this.clientId, user: this.#login.rights.user, address: this.link.remoteAddress };
+  }
+
+  #end(problem: Problem | undefined): void {
+    if (problem !== undefined) this.#cause = causeOf(problem);
+    if (this.link.hasPendingDisconnect && (problem === undefined || !isViolation(problem)))
+      this.#closing = { close: 'discardWill' };
+    const { clientLog } = this.#context;
+    if (this.#tracked === undefined && problem !== undefined)
+      clientLog.refused('connect', this.#client, problem);
+    else clientLog.disconnected(this.#client, this.#cause);
+    this.#isClosed = true;
+    for (const unwatch of this.#watches) unwatch();
+    if (this.#tracked === undefined) return this.#holder.remove(this);
+    this.#tracked.close();
+    this.#context.metrics.connections -= 1;
+    const progress = this.#subscriber?.detach();
+    this.#subscriber = undefined;
+    this.#release(progress ?? {});
+  }
+
   #watchLogin(): readonly Unwatch[] {
     const { caller } = this.#login;
     return [
@@ -237,7 +260,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     // A retransmitted QoS 2 message is already stored, even if the client has since lost the right to publish it.
     if (this.#isDuplicate(packet)) return this.#stored(packet);
     this.#context.metrics.refused.publish += 1;
-    this.#context.warnRefused(String(problem.code), { clientId: this.clientId, reason: problem.text });
+    this.#context.clientLog.refused('publish', this.#client, problem, packet.name);
     if (this.closesOnRefusal(packet)) this.halt(problem);
     else this.link.acknowledge(packet.qos === 1 ? 'puback' : 'pubrec', packet.id, problem);
   }
@@ -262,6 +285,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
       close: code === reason.success ? 'discardWill' : 'publishWill',
       ...(seconds !== undefined && { expiryMs: Math.min(seconds * 1000, this.#context.maxSessionExpiryMs) }),
     };
+    this.#cause = disconnectCause(code);
     this.close();
   }
 
@@ -269,7 +293,8 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     if (this.#willName !== undefined && !this.#login.rights.mayPublish(this.#willName))
       this.#closing = { ...this.#closing, close: 'discardWill' };
     this.#holder.remove(this);
-    this.#submit({ type: 'save', change: { ...this.#closing, ...progress }, onSaved: undefined });
+    const cause = { address: this.link.remoteAddress, ...this.#cause };
+    this.#submit({ type: 'save', change: { cause, ...this.#closing, ...progress }, onSaved: undefined });
   }
 
   #submit(work: Work): void {

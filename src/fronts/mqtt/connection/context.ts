@@ -1,7 +1,7 @@
 import type { Gateway, GatewayLogger, SessionStore } from '../../../gateway/api.ts';
 import type { MqttMetrics } from '../../../metrics/mqtt.ts';
-import type { Warn } from '../../transport/warnings.ts';
 import type { Subscribers } from '../delivery/contracts.ts';
+import type { ClientLog } from '../events/client-log.ts';
 import type { SendEncoder } from './sends.ts';
 
 /** What all connections of a broker's MQTT front share. */
@@ -15,8 +15,7 @@ export interface FrontContext {
   readonly maxKeepAliveSeconds?: number | undefined;
   readonly maxRetainedBytes: number;
   readonly logger: GatewayLogger;
-  /** Logs a refused publish, because MQTT 3.1.1 cannot report the reason to the client. */
-  readonly warnRefused: Warn;
+  readonly clientLog: ClientLog;
   /** Aborted when the front has stopped. */
   readonly signal: AbortSignal;
   readonly createSubscribers: () => Subscribers;

@@ -1,3 +1,4 @@
+import type { ClientLog } from '../events/client-log.ts';
 import type { Link, LinkListener } from '../wire/link.ts';
 import { reason, type ClientPacket, type Connect, type Problem } from '../wire/packets.ts';
 import type { Login } from './login.ts';
@@ -7,7 +8,13 @@ import { closeProblem, problems } from './problems.ts';
  * Serves a client whose user may neither publish nor subscribe, such as a load balancer's health check. It gets no session, because
  * even a clean session is written to the log (S43).
  */
-export function serveWithoutSession(link: Link, connect: Connect, { caller, clientId }: Login): LinkListener {
+export function serveWithoutSession(
+  link: Link,
+  connect: Connect,
+  { caller, clientId, rights }: Login,
+  log: ClientLog,
+): LinkListener {
+  const client = { clientId, user: rights.user, address: link.remoteAddress };
   const watches = [
     caller.bindConnection((refusal) => link.close(closeProblem(refusal))),
     caller.onRightsChange(() => {
@@ -21,8 +28,10 @@ export function serveWithoutSession(link: Link, connect: Connect, { caller, clie
   return {
     onPacket(packet) {
       const refusal = caller.authorizeMessaging();
-      if (refusal === undefined) link.close(problems.rightsGranted);
-      else refuse(link, packet, { code: reason.notAuthorized, text: refusal.message });
+      if (refusal === undefined) return link.close(problems.rightsGranted);
+      const problem = { code: reason.notAuthorized, text: refusal.message };
+      if (packet.type === 'publish' || packet.type === 'subscribe') log.refused(packet.type, client, problem);
+      refuse(link, packet, problem);
     },
     onDrain: () => undefined,
     onClose() {

@@ -18,6 +18,7 @@ export interface Recipient {
   readonly receiveMaximum: number;
   maySubscribe(filter: string): boolean;
   mayReceive(name: string): boolean;
+  onSubscribeRefused(filter: string, problem: Problem): void;
   /**
    * Stores progress, in the order of the calls. Calls `then` once it is committed, or with `isStored` false if the session would
    * be too large. If the progress cannot be stored for another reason, the connection closes and `then` is never called.
@@ -67,8 +68,6 @@ export interface SubscribersOptions {
   /** Called for each PUBLISH packet that is sent. */
   readonly onDelivered?: (qos: Qos) => void;
   readonly onDropped?: (cause: DropCause) => void;
-  /** Called for each topic filter that a SUBACK refuses. */
-  readonly onRefused?: () => void;
   /** Called when clients are disconnected because reads keep failing, or because retention has deleted their messages. */
   readonly onWarning?: (text: string) => void;
   /** How much of the end of the topic stays in memory. As much again is cached for clients that are further behind. @default 16 MiB */
@@ -96,7 +95,7 @@ export interface Membership {
 export interface SharedSubscriptions {
   /**
    * Called for a SUBSCRIBE, before the subscription is stored, and when a session resumes. The promise never rejects.
-   * @param filter the whole valid filter, `$share/NAME/FILTER`
+   * @param filter the whole valid filter, `$share/NAME/FILTER`, or a filter that matches client events
    */
   join(filter: string, member: SharedMember): Promise<Membership | Problem>;
 }

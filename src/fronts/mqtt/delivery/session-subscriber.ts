@@ -27,6 +27,7 @@ import {
   type Grant,
   isGrant,
   isShared,
+  needsMembership,
   type SubscriptionLimits,
 } from './subscribe-plan.ts';
 import { type SubscriptionChanges, SubscriptionTable } from './subscription-table.ts';
@@ -230,7 +231,7 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     if (end === undefined) return this.fail('unreadable');
     this.#cursor.connectedAt = end;
     for (const { filter } of this.subscriptions.all()) {
-      const problem = isShared(filter) ? await this.#join(filter) : undefined;
+      const problem = needsMembership(filter) ? await this.#join(filter) : undefined;
       if (problem !== undefined) return this.recipient.link.close(problem);
     }
   }
@@ -251,14 +252,17 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
   async #subscribeBatch(requests: Subscribe['subscriptions']): Promise<(number | Problem)[] | undefined> {
     const decisions = decide(requests, this.subscriptions, this.recipient, this.#context);
     for (const [index, each] of decisions.entries())
-      if (isGrant(each) && isShared(each.filter)) decisions[index] = (await this.#join(each.filter)) ?? each;
+      if (isGrant(each) && needsMembership(each.filter))
+        decisions[index] = (await this.#join(each.filter)) ?? each;
     const grants = decisions.filter(isGrant);
     const filters = grants.filter((each) => each.sendsRetained).map(({ filter }) => filter);
     const read = await this.#context.retained.firstPages(filters);
     if (read === undefined) return undefined;
     const isStored = grants.length === 0 || (await this.#grant(grants, read));
     const results = decisions.map((each) => (isGrant(each) ? (isStored ? each.qos : problems.full) : each));
-    for (const result of results) if (typeof result !== 'number') this.options.onRefused?.();
+    for (const [index, result] of results.entries())
+      if (typeof result !== 'number')
+        this.recipient.onSubscribeRefused(requests[index]?.filter ?? '', result);
     return results;
   }
 

@@ -1,4 +1,5 @@
 import { dataFormats } from '../../../model/data-formats.ts';
+import { receivesEvents } from '../../../model/mqtt/event-messages.ts';
 import { filterProblem, parseShared } from '../../../model/mqtt/names.ts';
 import {
   pageCapacity,
@@ -25,6 +26,11 @@ export interface Grant extends SubscriptionRequest {
 
 export function isShared(filter: string): boolean {
   return parseShared(filter) !== undefined;
+}
+
+/** Whether the subscription receives messages that the session's cursor does not read. */
+export function needsMembership(filter: string): boolean {
+  return isShared(filter) || receivesEvents(filter);
 }
 
 export function isGrant(decision: Grant | Problem): decision is Grant {

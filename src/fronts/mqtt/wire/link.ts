@@ -68,3 +68,6 @@ export interface LinkListener {
 
 /** Called when a connection has sent a well-formed CONNECT. It must not call `accept` or `close` before it returns. */
 export type OnConnect = (link: Link, connect: Connect) => LinkListener;
+
+/** Called when a connection is refused before it has sent a well-formed CONNECT. */
+export type OnInvalidConnect = (remoteAddress: string, problem: Problem) => void;

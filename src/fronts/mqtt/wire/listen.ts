@@ -2,7 +2,7 @@ import { listen, type ListenOptions, type Port } from '../../transport/listen.ts
 import type { WebSocketOptions } from '../../transport/websocket.ts';
 import { Wire } from '../../transport/wire.ts';
 import { limits } from './limits.ts';
-import type { OnConnect } from './link.ts';
+import type { OnConnect, OnInvalidConnect } from './link.ts';
 import { StreamLink } from './stream-link.ts';
 
 export const mqttWebSocket: WebSocketOptions = {
@@ -17,11 +17,15 @@ export const mqttWebSocket: WebSocketOptions = {
  * Serves MQTT over TCP, TLS and WebSocket on one port.
  * @throws FlotillaError PORT_IN_USE
  */
-export function listenMqtt(options: ListenOptions, onConnect: OnConnect): Promise<Port> {
+export function listenMqtt(
+  options: ListenOptions,
+  onConnect: OnConnect,
+  onInvalid?: OnInvalidConnect,
+): Promise<Port> {
   return listen(options, {
     name: 'MQTT',
     alpn: 'mqtt',
     webSocket: mqttWebSocket,
-    open: (channel, set) => new Wire(channel, set, (wire) => new StreamLink(wire, onConnect)),
+    open: (channel, set) => new Wire(channel, set, (wire) => new StreamLink(wire, onConnect, onInvalid)),
   });
 }

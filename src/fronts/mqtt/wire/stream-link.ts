@@ -14,7 +14,7 @@ import {
 } from './encode-responses.ts';
 import { Framer, packetsPerTurn } from './framer.ts';
 import { limits } from './limits.ts';
-import type { Acceptance, DeliveryOptions, Link, LinkListener, OnConnect } from './link.ts';
+import type { Acceptance, DeliveryOptions, Link, LinkListener, OnConnect, OnInvalidConnect } from './link.ts';
 import { reason, type Acknowledgement, type Problem, type Version } from './packets.ts';
 import { malformed, PacketError } from './reader.ts';
 import { nextTurn } from '../../../runtime/map-in-turns.ts';
@@ -29,6 +29,7 @@ const timeoutMsPerSecond = 1500;
 export class StreamLink implements Link, WireListener {
   readonly #wire: Wire;
   readonly #onConnect: OnConnect;
+  readonly #onInvalid: OnInvalidConnect | undefined;
   readonly #framer = new Framer();
   /** A link is `new` until CONNECT has arrived, and then `connecting` until it is accepted. */
   #state: 'new' | 'connecting' | 'open' | 'closed' = 'new';
@@ -48,9 +49,10 @@ export class StreamLink implements Link, WireListener {
   #isYielding = false;
   #hasInputEnded = false;
 
-  constructor(wire: Wire, onConnect: OnConnect) {
+  constructor(wire: Wire, onConnect: OnConnect, onInvalid?: OnInvalidConnect) {
     this.#wire = wire;
     this.#onConnect = onConnect;
+    this.#onInvalid = onInvalid;
   }
 
   get remoteAddress(): string {
@@ -206,6 +208,7 @@ export class StreamLink implements Link, WireListener {
 
   #report(problem: Problem): void {
     this.#wire.logger.debug({ client: this.remoteAddress, ...problem }, 'closing an MQTT connection');
+    if (this.#state === 'new') this.#onInvalid?.(this.remoteAddress, problem);
     const packet = (this.#state === 'open' ? encodeDisconnect : encodeRefusal)(this.#peer, problem);
     if (packet !== undefined && packet.length <= this.#peer.maximumPacketBytes) this.#wire.write(packet);
   }

@@ -11,13 +11,15 @@ export function mqttMethods(gateway: Gateway): UntypedServiceImplementation {
     ListSessions: unaryMethod(gateway, ({ mqtt }, request: ListSessionsRequest__Output, limits) =>
       mqtt.stored.sessions(request, limits),
     ),
-    DescribeSession: unaryMethod(gateway, async ({ mqtt }, request: RowName, limits) =>
-      mapDone(await mqtt.stored.session(request, limits), (details) => {
-        if (details === null) return {};
-        const { subscriptions, will, ...session } = details;
-        return { session, subscriptions, will };
-      }),
-    ),
+    DescribeSession: unaryMethod(gateway, async ({ mqtt }, request: RowName, limits) => {
+      const found = await mqtt.stored.session(request, limits);
+      if (found.kind !== 'done') return found;
+      return mapDone(await mqtt.stored.lastEvents(request, limits), (events): object => {
+        if (found.value === null) return events;
+        const { subscriptions, will, ...session } = found.value;
+        return { session, subscriptions, will, ...events };
+      });
+    }),
     DeleteSession: unaryMethod(gateway, ({ change }, request: RowName, limits) =>
       change.mqtt('session', request, limits, (admin) => admin.deleteSession(request, limits)),
     ),

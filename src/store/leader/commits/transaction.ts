@@ -2,7 +2,9 @@ import type { Failure, Refusal } from '../../../errors/outcome.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 import type { StepSend } from '../../../model/sessions/requests.ts';
-import type { Retention } from '../../../model/sessions/session.ts';
+import { claimsTopic } from '../../../model/sessions/claims.ts';
+import type { ClientCause } from '../../../model/sessions/client-events.ts';
+import { brokerOf, type Retention } from '../../../model/sessions/session.ts';
 import type { Reply, SendRequest, SendResult } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import type { AckCommand, QueueRef } from '../../commands/leases.ts';
@@ -100,6 +102,20 @@ export class Transaction {
 
   sweep(command: SweepCommand): void {
     addRecord(this.#draft, encodeCommand(command));
+    this.#hasRecords = true;
+  }
+
+  /** Records that a session's connection starts or ends. A connect has an empty reason. */
+  recordEvent(
+    { topic, name, user, holder }: Pick<SessionRow, 'topic' | 'name' | 'user' | 'holder'>,
+    cause: ClientCause,
+  ): void {
+    if (holder === '' || topic === claimsTopic || this.#deps.context.format() < dataFormats.retention) return;
+    const broker = brokerOf(holder);
+    addRecord(
+      this.#draft,
+      encodeCommand({ kind: 'clientEvent', topic, clientId: name, user, broker, ...cause }),
+    );
     this.#hasRecords = true;
   }
 

@@ -1,4 +1,5 @@
 import { done, type Outcome } from '../../../errors/outcome.ts';
+import { leaderCauses } from '../../../model/sessions/client-events.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { Holders } from './holders.ts';
@@ -93,7 +94,10 @@ export class SessionExpiry {
       const current = transaction.session(name);
       if (current?.epoch !== epoch) return done(false);
       if (current.holder === '') settle(transaction, name);
-      else if (this.#holders.isSilent(current)) disconnect(transaction, name);
+      else if (this.#holders.isSilent(current)) {
+        transaction.recordEvent(current, leaderCauses.brokerLost);
+        disconnect(transaction, name);
+      }
       return done(transaction.hasRecords);
     };
     transact(this.#deps, { topic, bytes: endBytes(row), run }, (outcome) => {

@@ -2,9 +2,12 @@ import { willBytes, type SessionRow } from '../../codecs/session-rows.ts';
 import { commandBytes } from '../commits/transact.ts';
 import type { Transaction } from '../commits/transaction.ts';
 
+/** An upper bound on the size of a client event, apart from its client id and a front's explanation. */
+export const eventBytes = 768;
+
 /** Returns an upper bound on the log bytes that ending a session needs. A retained will is written twice. */
 export function endBytes(row: SessionRow | undefined): number {
-  return commandBytes + 4 * Buffer.byteLength(row?.name ?? '') + 2 * willBytes(row?.will);
+  return commandBytes + eventBytes + 5 * Buffer.byteLength(row?.name ?? '') + 2 * willBytes(row?.will);
 }
 
 export function isExpired(row: SessionRow, nowMs: number): boolean {

@@ -8,6 +8,7 @@ import {
   type SessionSummary,
   type SessionTotals,
 } from '../../../model/sessions/listing.ts';
+import { brokerOf } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import { oldestSession } from '../../sessions/oldest-session.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
@@ -59,7 +60,7 @@ export class SessionListing {
     return {
       name,
       user,
-      broker: holder.replace(/\/[^/]*$/, ''),
+      broker: brokerOf(holder),
       expiryMs,
       expiresAtMs: holder === '' ? this.#context.time.storeMs(closedMs + expiryMs) : undefined,
       position,

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { done, refused, unknown, type Outcome, type Refusal } from '../../../errors/outcome.ts';
+import { leaderCauses } from '../../../model/sessions/client-events.ts';
 import type {
   OpenedSession,
   OpenSessionsRequest,
@@ -11,7 +12,7 @@ import { willBytes, type RowKey, type SessionRow } from '../../codecs/session-ro
 import { resumableFrom } from '../../sessions/oldest-session.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { Holders } from './holders.ts';
-import { dueMs, endBytes, isExpired } from './lifecycle.ts';
+import { dueMs, endBytes, eventBytes, isExpired } from './lifecycle.ts';
 import { textOf } from '../commits/projection.ts';
 import { pendingTopicProblem } from './topic-check.ts';
 import { forAll, transact } from '../commits/transact.ts';
@@ -76,7 +77,10 @@ export class OpenProcessor {
   /** @param overdue the epoch of a connection that has had its time to close */
   #attempt(open: Open, overdue: number | undefined, reply: Reply<Refusal | undefined>): void {
     const bytes =
-      endBytes(this.#deps.projection.sessions.get(open)) + willBytes(open.will) + 3 * open.name.length;
+      endBytes(this.#deps.projection.sessions.get(open)) +
+      willBytes(open.will) +
+      eventBytes +
+      6 * open.name.length;
     const run = (transaction: Transaction): Outcome<Attempt> => {
       const attempt = this.#run(transaction, open, overdue);
       if (attempt.kind === 'refused') transaction.rollBack();
@@ -117,7 +121,9 @@ export class OpenProcessor {
       const failure = transaction.publishWill(old);
       if (failure?.kind === 'refused') return failure;
     }
-    const { isClean: _isClean, ...opened } = open;
+    const { isClean: _isClean, address = '', ...opened } = open;
+    if (old !== undefined) transaction.recordEvent(old, leaderCauses.takeover);
+    transaction.recordEvent(open, { address, reason: '', detail: '' });
     const epoch = this.#deps.projection.nextEpoch();
     return transaction.write({ kind: 'openSession', ...opened, epoch, isResumed })
       ? undefined

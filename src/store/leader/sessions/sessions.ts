@@ -1,4 +1,5 @@
 import { done, mapDone, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { leaderCauses } from '../../../model/sessions/client-events.ts';
 import type {
   OpenSessionsRequest,
   OpenSessionsResult,
@@ -17,6 +18,7 @@ import { CommitProcessor } from '../commits/commits.ts';
 import { readSaved } from '../session-backlogs/saved-read.ts';
 import { SessionBacklogs } from '../session-backlogs/session-backlogs.ts';
 import { ClaimProcessor } from './claims.ts';
+import { ClientEventProcessor } from './client-events.ts';
 import { SessionExpiry } from './expiry.ts';
 import { Holders } from './holders.ts';
 import { disconnect, endBytes, isExpired, settle } from './lifecycle.ts';
@@ -42,6 +44,7 @@ export class SessionProcessors {
   readonly holders: Holders;
   readonly claims: ClaimProcessor;
   readonly retained: RetainedProcessor;
+  readonly events: ClientEventProcessor;
   readonly listing: SessionListing;
   readonly commits: CommitProcessor;
   readonly backlogs: SessionBacklogs;
@@ -63,13 +66,14 @@ export class SessionProcessors {
     sends.onTopicDeleted = (topic) => this.holders.topicDeleted(topic);
     this.claims = new ClaimProcessor(this.#deps, this.holders);
     this.retained = new RetainedProcessor(this.#deps);
+    this.events = new ClientEventProcessor(context);
     this.listing = new SessionListing(context);
     this.commits = new CommitProcessor(this.#deps);
     this.backlogs = new SessionBacklogs(this.#deps, pause);
     this.#opens = new OpenProcessor(this.#deps, this.holders);
     this.#steps = new StepProcessor(this.#deps);
     this.#expiry = new SessionExpiry(this.#deps, this.holders);
-    this.processors = [this.holders, this.#opens, this.#expiry, this.retained, this.backlogs];
+    this.processors = [this.holders, this.#opens, this.#expiry, this.retained, this.backlogs, this.events];
   }
 
   open(request: OpenSessionsRequest, reply: Reply<OpenSessionsResult>): void {
@@ -140,6 +144,7 @@ export class SessionProcessors {
     const run = (transaction: Transaction): Outcome<boolean> => {
       row = transaction.session(key.name);
       if (row === undefined) return done(false);
+      transaction.recordEvent(row, leaderCauses.deleted);
       // Expire the session instead of removing its row, so that its will survives a critically full disk.
       transaction.write({ kind: 'changeSession', ...key, expiryMs: 0 });
       if (row.holder === '') settle(transaction, key.name);

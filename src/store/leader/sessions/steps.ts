@@ -9,7 +9,7 @@ import type {
 import type { Reply } from '../../api.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import { noTopic } from '../refusals.ts';
-import { disconnect, endBytes } from './lifecycle.ts';
+import { disconnect, endBytes, eventBytes } from './lifecycle.ts';
 import { pendingTopicProblem } from './topic-check.ts';
 import { transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
@@ -96,13 +96,14 @@ function isCurrent(transaction: Transaction, holder: string, { name, epoch }: Se
 
 /** Returns false if the change would exceed a bound. */
 function applyChange(transaction: Transaction, change: SessionChange, defersWill: boolean): boolean {
-  const { name, epoch: _epoch, close, ...update } = change;
+  const { name, epoch: _epoch, close, cause, ...update } = change;
   const key = transaction.keyOf(name);
   const row = transaction.session(name);
   // An earlier change in the same step may have closed the session.
   if (row === undefined || row.holder === '') return true;
   if (Object.keys(update).length > 0 && !transaction.write({ kind: 'changeSession', ...key, ...update }))
     return false;
+  if (cause !== undefined) transaction.recordEvent(row, cause);
   if (close === 'discardWill' && row.will !== undefined) transaction.write({ kind: 'dropWill', ...key });
   if (close !== undefined && defersWill) transaction.write({ kind: 'closeSession', ...key });
   else if (close !== undefined) disconnect(transaction, name);
@@ -140,6 +141,7 @@ export function bytesOf({ topic, sends, changes }: StepRequest): number {
     retain.length === 0 ? 0 : records.length + sum(retain, ({ name }) => command(name) + command(''));
   return (
     command('') +
+    sum(changes, ({ name, cause }) => (cause ? eventBytes + 3 * (name.length + cause.detail.length) : 0)) +
     sum(sends, (send) => send.records.length + retained(send)) +
     sum(changes, ({ name, fields = [] }) => command(name) + sum(fields, (field) => 4 + (field?.length ?? 0)))
   );

@@ -1,4 +1,5 @@
 import { done, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { leaderCauses } from '../../../model/sessions/client-events.ts';
 import { claimsTopic } from '../../../model/sessions/claims.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
@@ -22,11 +23,12 @@ export function deleteSessionsOfUser(
   reply: Reply<number>,
 ): void {
   const deleteOne = (row: SessionRow, then: Reply<boolean>): void => {
-    const run = (transaction: Transaction): Outcome<boolean> =>
-      done(
-        transaction.session(row.name)?.epoch === row.epoch &&
-          transaction.write({ kind: 'deleteSession', ...transaction.keyOf(row.name) }),
-      );
+    const run = (transaction: Transaction): Outcome<boolean> => {
+      const current = transaction.session(row.name);
+      if (current?.epoch !== row.epoch) return done(false);
+      transaction.recordEvent(current, leaderCauses.userDeleted);
+      return done(transaction.write({ kind: 'deleteSession', ...transaction.keyOf(row.name) }));
+    };
     transact(deps, { topic: row.topic, bytes: endBytes(row), run }, (outcome) => {
       if (outcome.kind === 'done' && outcome.value && row.holder !== '') holders.revoke(row, 'deleted');
       then(outcome);

@@ -8,6 +8,7 @@ import { logIn } from '../../../../src/fronts/mqtt/connection/login.ts';
 import { problems } from '../../../../src/fronts/mqtt/connection/problems.ts';
 import { SendEncoder } from '../../../../src/fronts/mqtt/connection/sends.ts';
 import type { Subscribers } from '../../../../src/fronts/mqtt/delivery/contracts.ts';
+import { ClientLog } from '../../../../src/fronts/mqtt/events/client-log.ts';
 import type { Link } from '../../../../src/fronts/mqtt/wire/link.ts';
 import type { Connect, Problem, Publish } from '../../../../src/fronts/mqtt/wire/packets.ts';
 import type { CallLimits } from '../../../../src/gateway/call-limits.ts';
@@ -112,6 +113,8 @@ export class ScriptedFront implements Disposable {
       readRetained: unused,
       read: unused,
       formatGap: () => undefined,
+      readEvents: unused,
+      reportRefusals: unused,
     };
     const subscribers: Subscribers = {
       attach: () => ({
@@ -133,7 +136,12 @@ export class ScriptedFront implements Disposable {
       maxSessionExpiryMs: 60_000,
       maxRetainedBytes: Infinity,
       logger: { warn: ignore, error: ignore },
-      warnRefused: (_kind, fields) => void this.warnings.push(fields),
+      clientLog: new ClientLog({
+        store,
+        logger: { warn: (fields) => void this.warnings.push(fields), error: ignore },
+        brokerName: 'a',
+        signal: this.#stopped.signal,
+      }),
       signal: this.#stopped.signal,
       createSubscribers: () => subscribers,
     };

@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import test from 'ava';
 import { done, refused, unknown } from '../../../../src/errors/outcome.ts';
 import { decodePacketIds, encodePacketIds } from '../../../../src/fronts/mqtt/connection/packet-ids.ts';
+import { clientCauses } from '../../../../src/fronts/mqtt/events/causes.ts';
 import { problems } from '../../../../src/fronts/mqtt/connection/problems.ts';
 import { retry } from '../../../../src/fronts/retry.ts';
 import { namesIn, publish, ScriptedFront, stepResult } from './scripted-front.ts';
@@ -51,9 +52,14 @@ test('a refusal after an unknown outcome closes the connections, and their close
   t.true(front.holder.hasEnded);
   const { request } = await front.steps.next();
   t.deepEqual(request.sends, []);
+  const address = a.link.remoteAddress;
   t.deepEqual(request.changes, [
-    { ...b.connection.ref, close: 'discardWill' },
-    { ...a.connection.ref, close: 'publishWill' },
+    { ...b.connection.ref, close: 'discardWill', cause: { address, ...clientCauses.normal } },
+    {
+      ...a.connection.ref,
+      close: 'publishWill',
+      cause: { address, reason: 'broker_unavailable', detail: problems.unavailable.text },
+    },
   ]);
 });
 
@@ -184,7 +190,9 @@ test('a session whose client left before the CONNACK is closed', async (t) => {
   using front = new ScriptedFront();
   front.apply('a').connection.onClose();
   await front.grant();
-  t.deepEqual((await front.steps.next()).request.changes, [{ name: 'a', epoch: 1, close: 'publishWill' }]);
+  t.deepEqual((await front.steps.next()).request.changes, [
+    { name: 'a', epoch: 1, close: 'publishWill', cause: { address: '127.0.0.1:1', ...clientCauses.lost } },
+  ]);
 });
 
 test('a step that is too large for the log is split, so that only a message that is too large by itself is refused', async (t) => {

@@ -75,6 +75,7 @@ export class FakeClient {
   wireLimit = Infinity;
   maxPayload = Infinity;
   isSessionFull = false;
+  readonly refusedFilters: string[] = [];
   saves = 0;
   mostInFlight = 0;
   problem: Problem | undefined;
@@ -105,6 +106,7 @@ export class FakeClient {
         isPersistent: this.isPersistent,
         receiveMaximum: this.receiveMaximum,
         maySubscribe: (filter) => !filter.startsWith('secret'),
+        onSubscribeRefused: (filter) => void this.refusedFilters.push(filter),
         mayReceive: (name) => !name.startsWith('secret'),
         save: (progress, then) => {
           this.saves += 1;

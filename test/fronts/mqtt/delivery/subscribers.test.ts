@@ -319,8 +319,7 @@ test('expired, oversized and forbidden messages are counted and do not occupy th
 });
 
 test('a SUBACK refuses each invalid, forbidden or excess filter, and a subscription that cannot be stored', async (t) => {
-  let refusals = 0;
-  const { store, connect } = setUp(t, { maxSubscriptions: 256, onRefused: () => void (refusals += 1) });
+  const { store, connect } = setUp(t, { maxSubscriptions: 256 });
   const client = connect('c');
   await client.subscribe(['a#', 'secret', 'a']);
   t.deepEqual(codes(client), [reason.topicFilterInvalid, reason.notAuthorized, 1]);
@@ -330,7 +329,7 @@ test('a SUBACK refuses each invalid, forbidden or excess filter, and a subscript
   client.isSessionFull = false;
   await client.subscribe([...range(256).map(String), 'a']);
   t.deepEqual(codes(client)?.slice(-3), [1, reason.quotaExceeded, 1]);
-  t.is(refusals, 4);
+  t.is(client.refusedFilters.length, 4);
   store.publish('b');
   store.publish('a');
   await drain(client);
