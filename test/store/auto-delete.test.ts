@@ -1,4 +1,5 @@
 import test from 'ava';
+import { dataFormats } from '../../src/model/data-formats.ts';
 import { messageType } from '../../src/model/message/fields.ts';
 import { placed } from '../../src/model/placement.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
@@ -83,6 +84,15 @@ test('the default idle expiry discards the backlog of an abandoned auto-delete q
   send(world);
   t.deepEqual([await survives(world, 59), await survives(world, 20)], [true, false]);
   t.like(world.store.discards.totals, [{ reason: 'idle-expiry', count: 1 }]);
+});
+
+test('an older data format cannot store an auto-delete topic', async (t) => {
+  await using world = await World.open();
+  world.format = dataFormats.sessions;
+  const config = { ...permanent, autoDeleteMs: 10_000 };
+  t.like(await world.request((reply) => world.session.topics.create(config, reply)), {
+    code: 'CHANGE_PENDING',
+  });
 });
 
 test('a multi-group topic is kept', async (t) => {

@@ -52,16 +52,23 @@ function changeOf(message: Message, name: string, value: string, nowMs: number):
     case 'AMQ_SCHEDULED_TIME':
     case '_AMQ_SCHED_DELIVERY':
       return schedule(message, name, value, 0);
+    default:
+      return refusalOf(name, value) ?? done({});
+  }
+}
+
+function refusalOf(name: string, value: string): Refusal | undefined {
+  switch (name) {
     case 'AMQ_SCHEDULED_REPEAT':
     case 'AMQ_SCHEDULED_PERIOD':
     case 'AMQ_SCHEDULED_CRON':
-      return value === '0' ? done({}) : unsupported(name, 'send one delayed message for each delivery');
+      return value === '0' ? undefined : unsupported(name, 'send one delayed message for each delivery');
     case 'AMQ_SCHEDULER_ACTION':
       return unsupported(name, 'manage delayed messages with the flotilla command');
     case '_AMQ_LVQ_NAME':
       return unsupported(name, 'let the consumer skip outdated values, or use retained MQTT messages');
     default:
-      return done({});
+      return undefined;
   }
 }
 
