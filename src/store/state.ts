@@ -6,7 +6,7 @@ import { packRecord } from '../model/message/pack/layout.ts';
 import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { AccessTable } from './settings/access.ts';
-import { DeviceTable } from './settings/device-table.ts';
+import { DeviceTable } from './device-table.ts';
 import { applyOffsetsCommand } from './topics/apply-offsets-command.ts';
 import { applyRetentionCommand } from './topics/apply-retention-command.ts';
 import { applyTopicCommand } from './topics/apply-topic-command.ts';

@@ -53,12 +53,12 @@ function detectFormat(lines: string[], path: string): { lines: readonly string[]
 
 function parsePasswordLine(line: string): ReturnType<LineParser> {
   if (/^\s*(#|$)/.test(line)) return undefined;
-  const colon = line.lastIndexOf(':');
-  if (colon < 0) return 'expected NAME:PASSWORD, or CSV with the columns "username" and "password"';
-  const [name, secret] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
-  if (name.includes(':') && !hashPrefix.test(secret))
+  const fields = line.split(':');
+  const secret = fields.pop()?.trim() ?? '';
+  if (fields.length === 0) return 'expected NAME:PASSWORD, or CSV with the columns "username" and "password"';
+  if (fields.length > 1 && !hashPrefix.test(secret))
     return 'the line has several colons, so the name is ambiguous; use CSV with the columns "username" and "password"';
-  return credentialsOf(name, secret);
+  return credentialsOf(fields.join(':').trim(), secret);
 }
 
 function credentialsOf(name: string, secret: string, passwordHash = ''): DeviceCredentials | string {

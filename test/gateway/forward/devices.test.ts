@@ -7,7 +7,7 @@ import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { AccessChange } from '../../../src/store/settings/access-codec.ts';
 import { AccessTable } from '../../../src/store/settings/access.ts';
 import { tombstoneOf } from '../../../src/store/settings/device-record.ts';
-import { DeviceTable, tombstonesPerBucket } from '../../../src/store/settings/device-table.ts';
+import { DeviceTable, tombstonesPerBucket } from '../../../src/store/device-table.ts';
 import { partOf } from '../../../src/store/settings/record-sums.ts';
 import type { ReplicatedState } from '../../../src/store/state.ts';
 import { copyThroughImage, dumpState } from '../../store/state-dump.ts';
@@ -15,7 +15,7 @@ import { World } from '../../store/support.ts';
 import { BrokerGroups } from './broker-groups.ts';
 import { within } from './harness.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
-import { valueOf, type Outcome } from '../../../src/errors/outcome.ts';
+import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { ClusterAdmin } from '../../../src/gateway/admin/cluster-admin.ts';
 
 const [oldKey, newKey] = ['a'.repeat(64), 'b'.repeat(64)];
@@ -154,7 +154,8 @@ test('a broker group without data format 7 gets neither devices nor the mqtt rul
   const { devices, access } = joining.store.state;
   joining.format = dataFormats.sessions;
   const gateway = new Gateway({ backend: groups.gateway(t).router, local: { secrets } });
-  const caller = valueOf(gateway.authenticate(undefined, { protocol: 'native', address: '127.0.0.1:1' }));
+  const caller = gateway.authenticate(undefined, { protocol: 'native', address: '127.0.0.1:1' });
+  if (caller.kind !== 'done') throw new Error(caller.message);
   const unaudited = { action: 'acl.set', kind: 'user', name: user, isExempt: true } as const;
   const attempts: ((admin: ClusterAdmin) => Promise<Outcome<unknown>>)[] = [
     (admin) => admin.changeAccess({ kind: 'setRule', user, rule }, limits()),
@@ -164,7 +165,7 @@ test('a broker group without data format 7 gets neither devices nor the mqtt rul
       admin.importDevices({ user, devices: [{ name: 'b', password: 'x' }], dryRun: false }, limits()),
   ];
   const outcomes = Promise.all(
-    attempts.map((attempt) => caller.change.cluster(unaudited, limits(), attempt)),
+    attempts.map((attempt) => caller.value.change.cluster(unaudited, limits(), attempt)),
   );
   for (const outcome of await groups.complete(outcomes)) t.like(outcome, { code: 'CHANGE_PENDING' });
   for (const [format, counts] of [

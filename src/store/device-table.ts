@@ -1,9 +1,15 @@
-import { Writer } from '../../bytes/bytes.ts';
-import type { RowFormat, RowKey } from '../codecs/session-rows.ts';
-import { RowTable } from '../sessions/row-table.ts';
-import type { AccessTable } from './access.ts';
-import { isTombstone, readDevice, supersedes, writeDevice, type DeviceRecord } from './device-record.ts';
-import { partOf, RecordSums } from './record-sums.ts';
+import { Writer } from '../bytes/bytes.ts';
+import type { RowFormat, RowKey } from './codecs/session-rows.ts';
+import { RowTable } from './sessions/row-table.ts';
+import type { AccessTable } from './settings/access.ts';
+import {
+  isTombstone,
+  readDevice,
+  supersedes,
+  writeDevice,
+  type DeviceRecord,
+} from './settings/device-record.ts';
+import { partOf, RecordSums } from './settings/record-sums.ts';
 
 /** The row's `topic` names its hash bucket, and is never the name of a real topic. */
 export type DeviceRow = DeviceRecord & RowKey;
