@@ -95,6 +95,14 @@ test('an older data format cannot store an auto-delete topic', async (t) => {
   });
 });
 
+test('a topic is kept while a decommission moves it', async (t) => {
+  await using world = await open();
+  for (const phase of ['frozen', 'arriving', 'bound'] as const) {
+    world.store.state.relocations.update(topic, { phase });
+    t.is(await survives(world, 15), phase !== 'bound');
+  }
+});
+
 test('a multi-group topic is kept', async (t) => {
   await using world = await World.open();
   await create(world, { placement: placed(['g0', 'g1'], 1) });

@@ -111,11 +111,13 @@ export class AutoDelete {
     );
   }
 
-  /** Whether the topic has a use beyond its queue, or a part in another broker group, whose use this leader cannot see. */
+  /** Whether the topic has a use beyond its queue, or a part or copy in another broker group, whose use this leader cannot see. */
   #isPinned(topic: TopicState, group: string): boolean {
+    const { groups, relocations } = this.#context.state;
     return (
+      (relocations.rowOf(topic.config.name)?.phase ?? 'bound') !== 'bound' ||
       topic.groups.size > (topic.groups.has(group) ? 1 : 0) ||
-      this.#context.state.groups.isPaused(group) ||
+      groups.isPaused(group) ||
       (topic.config.placement?.groups.length ?? 1) > 1
     );
   }
