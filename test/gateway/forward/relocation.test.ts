@@ -8,13 +8,14 @@ import { step } from '../../../src/gateway/operations/sessions.ts';
 import { deleteTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
-import { askFormerMs } from '../../../src/model/placement.ts';
+import { askFormerMs, homeOf } from '../../../src/model/placement.ts';
 import { decodeImage, encodeImage } from '../../../src/store/checkpoint/state-image.ts';
+import { applyItems, encodeItems } from '../../../src/store/relocation/state-items.ts';
 import { ReplicatedState } from '../../../src/store/state.ts';
 import { sendOf, stepOf, will } from '../../store/sessions/session-world.ts';
 import { bodyOf, receiveRequest, sendGroup } from '../../store/support.ts';
 import { commitOf, orders, Scene } from './relocation-scene.ts';
-import { setMode } from './topic-groups.ts';
+import { openJoinedGroups, setMode } from './topic-groups.ts';
 
 const topic = orders.name;
 
@@ -218,4 +219,41 @@ test('nothing is relocated before both broker groups use data format 7', async (
     t.deepEqual([scene.source.log.last, scene.target.log.last], before);
     world.format = dataFormats.newest;
   }
+});
+
+test('the copy is discarded if the source has been restored, because its offsets may hold other messages', async (t) => {
+  const scene = await Scene.open(t);
+  await scene.freeze();
+  t.is(scene.target.store.state.topics.live.size, 2);
+  scene.source.store.state.topics.history = { id: 5, beganMs: scene.source.nowMs };
+  await scene.round();
+  t.is(scene.target.store.state.topics.live.size, 0);
+});
+
+test("session expiries and lease deadlines are converted to the target leader's clock", async (t) => {
+  const scene = await Scene.open(t);
+  const { name, epoch } = await scene.connect('away');
+  await scene.call(step, stepOf({ changes: [{ name, epoch, close: 'discardWill' }] }));
+  await scene.call(receive, receiveRequest({ invisibleMs: 10_000 }));
+  const { store, nowMs, queues } = scene.source;
+  const copy = new ReplicatedState(queues, 1024);
+  const copied = copy.topics.create(orders);
+  applyItems(copy, Buffer.concat([...encodeItems(store.state, [...store.state.topics.all()], 500)]), 0);
+  t.is(copy.sessions.get(topic, name)?.closedMs, nowMs + 500);
+  t.is(copied.progress('workers', 0)?.leases.get(0)?.deadlineMs, nowMs + 10_500);
+});
+
+test('a drain moves all topics that commits have used to one broker group', async (t) => {
+  const groups = await openJoinedGroups(t, orders, 'g0', 'g1', 'g2');
+  const source = groups.world('g0');
+  const names = Array.from({ length: 8 }, (_, at) => `queue${at}`);
+  for (const name of names) {
+    await source.value((reply) => source.session.topics.create({ ...orders, name }, reply));
+    await source.value((reply) => source.session.run(commit, commitOf('a', [], name), reply));
+  }
+  await setMode(groups, 'g0', 'draining');
+  using _reconciler = groups.reconciler('g0');
+  const placements = () => names.flatMap((name) => source.store.topics.get(name)?.placement ?? []);
+  await groups.until(() => placements().length === names.length);
+  t.is(new Set(placements().map(homeOf)).size, 1);
 });

@@ -83,9 +83,10 @@ export class RelocationSource {
     const sources = { queues: this.#context.queues, reader: new QueueReader(this.#context) };
     for (const [name, next] of this.#copied) {
       const topic = this.#context.state.topics.get(name);
-      const ends = [...(topic?.ends ?? [])];
+if (topic === undefined) continue;
+const ends = [...topic.ends];
       while (
-        topic?.deleted === false &&
+        
         [...next].some(([queueId, offset]) => offset < (ends[queueId] ?? 0))
       ) {
         const read = new ReadScan(sources, {
