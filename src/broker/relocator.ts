@@ -28,7 +28,7 @@ export async function relocate(
   session: LeaderSession,
   isLeader: () => boolean,
 ): Promise<boolean> {
-  const { relocationSource: source, remains } = session;
+  const { relocationSource: source } = session;
   await session.relocationTarget.discardAbandoned();
   await source.endCooldowns(session.letters);
   const { target } = source;
@@ -37,9 +37,9 @@ export async function relocate(
       const attempt = new Attempt({ ...deps, isLeader }, source, target);
       await (session.brokerGroups.known.isGone(target) ? attempt.resolveWithoutTarget() : attempt.run());
     }
-    remains.relocationProblem = '';
+    source.problem = '';
   } catch (error) {
-    remains.relocationProblem = `topics have not moved to broker group "${target ?? ''}" yet: ${toError(error).message}`;
+    source.problem = `topics have not moved to broker group "${target ?? ''}" yet: ${toError(error).message}`;
   }
   return source.frozen.length > 0;
 }
@@ -124,6 +124,7 @@ class Attempt {
         if (read > sent && read - sent + record.length > plan.stepBytes) {
           await this.#step(plan, { records: waiting.splice(0) });
           sent = read;
+          this.#source.problem = '';
         }
         waiting.push(record);
         read += record.length;

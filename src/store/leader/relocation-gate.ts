@@ -16,7 +16,8 @@ export interface Routed<Req> {
 }
 
 const movingText = 'the topic is moving to another broker group; retry later';
-const frozen = refused('NO_LEADER', movingText);
+/** Makes the gateway retry until the freeze has ended. */
+export const frozen = refused('NO_LEADER', movingText);
 const leaving = refused(
   'OVERLOADED',
   'the topics of this broker group are moving to another one; retry later',

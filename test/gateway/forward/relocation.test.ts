@@ -111,6 +111,10 @@ test('neither broker group changes a frozen topic, and both store their phases',
     sendGroup({ id: 'later', type: messageType.DELAY, deliveryMs: scene.source.nowMs + 5000 }),
   );
   await scene.freeze();
+  t.like(
+    await scene.source.request((reply) => scene.source.session.sessions.deleteOfUser({ user: 'u' }, reply)),
+    { code: 'NO_LEADER' },
+  );
   for (const ms of [1000, 11_000]) await scene.pass(ms);
   for (const [world, phase] of [
     [scene.source, 'frozen'],

@@ -33,8 +33,6 @@ export class RemainsProcessor {
   readonly #processors: Processors;
   /** Why the most recent attempt to migrate messages to another broker group failed, or '' if it succeeded. */
   problem = '';
-  /** Why the most recent attempt to relocate topics failed, or ''. */
-  relocationProblem = '';
 
   constructor(context: SessionContext, processors: Processors) {
     this.#context = context;
@@ -88,6 +86,7 @@ export class RemainsProcessor {
       return reason === undefined ? [] : [{ topic: config.name, reason }];
     });
     const backlogs = topics.flatMap((topic) => this.#backlogsOf(topic));
+    const { problem } = this.#processors.relocationSource;
     const moved = state.relocations.inPhase('moved');
     for (const { name, target } of moved)
       held.push({ topic: name, reason: `it is in the 60-second cooldown after its move to ${target}` });
@@ -105,7 +104,7 @@ export class RemainsProcessor {
       backlogs: backlogs.toSorted((a, b) => b.messages - a.messages).slice(0, remainsLimits.backlogs),
       backlogCount: backlogs.length,
       stored,
-      problem: this.relocationProblem === '' ? this.problem : this.relocationProblem,
+      problem: problem === '' ? this.problem : problem,
     };
   }
 

@@ -25,6 +25,8 @@ const scan = {
 
 /** The steps of a relocation at the broker group that is being decommissioned. `src/broker/relocator.ts` drives them. */
 export class RelocationSource {
+  /** Why the relocation is not making progress, or ''. */
+  problem = '';
   readonly #context: SessionContext;
   readonly #sends: SendProcessor;
   readonly #kinds: readonly PendingRecords[];
@@ -83,12 +85,9 @@ export class RelocationSource {
     const sources = { queues: this.#context.queues, reader: new QueueReader(this.#context) };
     for (const [name, next] of this.#copied) {
       const topic = this.#context.state.topics.get(name);
-if (topic === undefined) continue;
-const ends = [...topic.ends];
-      while (
-        
-        [...next].some(([queueId, offset]) => offset < (ends[queueId] ?? 0))
-      ) {
+      if (topic === undefined) continue;
+      const ends = [...topic.ends];
+      while ([...next].some(([queueId, offset]) => offset < (ends[queueId] ?? 0))) {
         const read = new ReadScan(sources, {
           request: { topic: name, ...scan },
           topic,

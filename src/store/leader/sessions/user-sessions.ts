@@ -5,6 +5,7 @@ import type { Reply } from '../../api.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
 import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
+import { frozen } from '../relocation-gate.ts';
 import type { Holders } from './holders.ts';
 import { endBytes } from './lifecycle.ts';
 import { sessionOwner, userOfOwner, type SessionOwners } from '../../../model/devices.ts';
@@ -34,7 +35,9 @@ export function deleteSessionsOfUser(
       then(outcome);
     });
   };
-  forAll(nextRound(deps, owners), deleteOne, (outcomes) => {
+  const rows = nextRound(deps, owners);
+  if (rows.some(({ topic }) => deps.context.state.relocations.isFenced(topic))) return reply(frozen);
+  forAll(rows, deleteOne, (outcomes) => {
     const failure = outcomes.find((outcome) => outcome.kind !== 'done');
     if (failure === undefined) deps.context.reads.read(reply, () => done(outcomes.length));
     else reply(outcomes.every(({ kind }) => kind === 'refused') ? failure : unknown(failure.message));
