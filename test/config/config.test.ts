@@ -113,6 +113,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
   );
   t.deepEqual(config, {
     classic: { address: ['g0=h:4'], aliases: false, autoCreateTopics: false, vipPort: true },
+    mqtt: undefined,
     maxOfflineMessages: 50,
     quotas: defaultQuotas,
     amqpListen: 'h:6',
