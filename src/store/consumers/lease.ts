@@ -41,6 +41,33 @@ export const neverDelivered = {
   attemptId: '',
 } as const satisfies Partial<Lease>;
 
+/** Lists the fields instead of spreading them, so that the copy has the same object shape as a granted lease. */
+export function withGroup(lease: Lease, messageGroup: number): Lease {
+  const {
+    attempt,
+    generation,
+    deadlineMs,
+    leasedAtMs,
+    autoRenew,
+    doubtful,
+    clientId,
+    attemptId,
+    operationId,
+  } = lease;
+  return {
+    attempt,
+    generation,
+    deadlineMs,
+    leasedAtMs,
+    autoRenew,
+    doubtful,
+    clientId,
+    attemptId,
+    operationId,
+    messageGroup,
+  };
+}
+
 /** The flag bits of an encoded lease. */
 const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4 } as const;
 

@@ -14,7 +14,7 @@ import type {
 import { earliestEndMs } from './lease-limits.ts';
 import { LeaseTable } from './lease-table.ts';
 import { GroupOwners } from './group-owners.ts';
-import { neverDelivered, noMessageGroup, readLease, writeLease, type Lease } from './lease.ts';
+import { neverDelivered, noMessageGroup, readLease, withGroup, writeLease, type Lease } from './lease.ts';
 
 export type { Lease };
 
@@ -149,12 +149,16 @@ export class QueueProgress {
   }
 
   #setGroups({ members }: Grouping): void {
+    let shared: Lease | undefined;
     for (let i = 0; i + 1 < members.length; i += 2) {
       const offset = members[i] ?? 0;
       const lease = this.leases.get(offset);
       assert(lease?.messageGroup === noMessageGroup, 'message group of a message that is not new');
       if (lease.attempt === 0) this.skipped -= 1;
-      this.leases.set(offset, { ...lease, messageGroup: members[i + 1] ?? 0 });
+      const messageGroup = members[i + 1] ?? 0;
+      if (shared?.messageGroup !== messageGroup || shared.attempt !== lease.attempt)
+        shared = withGroup(lease, messageGroup);
+      this.leases.set(offset, shared);
     }
   }
 

@@ -62,6 +62,7 @@ export class GroupPick {
   available(max: number): number[] | undefined {
     if (this.#plan === undefined) return undefined;
     const offsets: number[] = [];
+    if (!this.#plan.hasMessagesFor(this.#receiver.request.clientId)) return offsets;
     for (const offset of this.#plan.available) {
       if (offsets.length === max) break;
       const lease = this.#receiver.progress?.leases.get(offset);

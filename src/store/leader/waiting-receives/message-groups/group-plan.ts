@@ -40,7 +40,14 @@ export class GroupPlan {
     this.#nowMs = context.clock();
     this.#validUntilMs = this.#nowMs + recheckMs;
     const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
+    let waiting: Lease | undefined;
     progress.leases.each((offset, lease) => {
+      // The backlog of a busy group consists of runs that share a lease, and only a run's first message affects the group's state.
+      if (lease === waiting) {
+        this.available.push(offset);
+        return;
+      }
+      if (lease.leasedAtMs === 0 && lease.attempt === 0 && lease.deadlineMs === 0) waiting = lease;
       const group = this.#stateOf(lease.messageGroup);
       const endMs = context.clients.leaseEnd(lease);
       if (endMs > this.#nowMs) {
