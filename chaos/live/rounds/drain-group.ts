@@ -96,6 +96,10 @@ async function empty(admin: AdminClient, name: string): Promise<void> {
 /** Decommissions the broker group and resolves when it has left the cluster. */
 export async function leave(admin: AdminClient, group: string): Promise<void> {
   await setMode(admin, group, 'leaving');
+  await untilLeft(admin, group);
+}
+
+export async function untilLeft(admin: AdminClient, group: string): Promise<void> {
   await waitFor(
     `broker group ${group} to leave the cluster`,
     async () => (await admin.clusterStatus()).groups.every(({ name }) => name !== group),
@@ -104,7 +108,7 @@ export async function leave(admin: AdminClient, group: string): Promise<void> {
 }
 
 /** Retries the command until the cluster status shows the new mode, because a leader may die before it responds. */
-async function setMode(admin: AdminClient, name: string, mode: BrokerGroupMode): Promise<void> {
+export async function setMode(admin: AdminClient, name: string, mode: BrokerGroupMode): Promise<void> {
   let refusal = 'the status does not show the mode yet';
   await waitFor(
     () => `broker group ${name} to be ${mode} (${refusal})`,
