@@ -39,8 +39,11 @@ async function relocate(admin: AdminClient, host: string): Promise<void> {
   await setMode(admin, host, 'leaving');
   await waitFor(
     `the topics of broker group ${host} to move`,
-    async () =>
-      (await admin.brokerGroupRemains(host)).held.every(({ reason }) => reason.includes('cooldown')),
+    async () => {
+      // The request can time out while the broker group elects a leader.
+      const remains = await admin.brokerGroupRemains(host).catch(() => undefined);
+      return remains?.held.every(({ reason }) => reason.includes('cooldown'));
+    },
     { timeoutMs: moveMs, everyMs: 200 },
   );
 }
