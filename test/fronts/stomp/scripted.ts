@@ -133,7 +133,10 @@ export class Scripted {
     return {
       setCredit: (credit) => void (this.credit = credit),
       resume: () => void this.calls.push('resume'),
-      settle: ({ id }, settlement) => void this.calls.push(`${number} ${settlement} ${id}`),
+      settle: ({ id }, settlement) =>
+        void this.calls.push(
+          `${number} ${typeof settlement === 'string' ? settlement : settlement.error} ${id}`,
+        ),
       flush: () => this.#await('flush'),
       close: (unsettled) => this.#record(`${number} close ${unsettled}`),
       drain: unused,

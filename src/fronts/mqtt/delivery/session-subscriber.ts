@@ -299,9 +299,13 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     if (this.#isDetached) return false;
     const old = new Map(Array.from(changes.keys(), (filter) => [filter, this.subscriptions.get(filter)]));
     const isStored = await this.#savePages(this.#apply(changes));
-    if (!isStored && !this.#isDetached) this.#apply(old);
+    if (!isStored) this.#restore(old);
     this.#memberships?.prune();
     return isStored;
+  }
+
+  #restore(old: SubscriptionChanges): void {
+    if (!this.#isDetached) this.#apply(old);
   }
 
   /** Returns the pages of subscriptions that have changed. */

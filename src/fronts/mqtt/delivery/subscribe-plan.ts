@@ -78,7 +78,8 @@ function limitProblem(
   if (budget.freeBytes <= 0)
     return 'this broker has no memory for more subscriptions; use wildcards, or connect to another broker';
   const gap = isPersistent ? store.formatGap(dataFormats.retention) : undefined;
-  return gap && `a persistent session can have at most ${pageCapacity(0)} subscriptions, because ${gap}`;
+  if (gap === undefined) return undefined;
+  return `a persistent session can have at most ${pageCapacity(0)} subscriptions, because ${gap}`;
 }
 
 /**

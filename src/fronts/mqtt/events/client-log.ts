@@ -46,7 +46,7 @@ export class ClientLog {
     const { address } = client;
     const [clientId, user] = [truncate(client.clientId), truncate(client.user)];
     const { reason, detail } = causeOf(problem);
-    const mqttTopic = name && truncate(name);
+    const mqttTopic = name === undefined ? undefined : truncate(name);
     this.#warn[request](reason, { clientId, user, client: address, mqttTopic, code: reason, reason: detail });
     if (clientId === '' || this.#unreported.size >= reportClients) return;
     const broker = this.#options.brokerName;

@@ -39,7 +39,7 @@ export class ClientEventProcessor {
   read(request: ReadEventsRequest, reply: Reply<EventPage>): (() => void) | undefined {
     const { reads, state, clock, groupName: brokerGroup } = this.#context;
     if (request.after === undefined)
-      return void reads.read(reply, () => done(emptyPage({ brokerGroup, index: state.appliedIndex })));
+      return reads.read(reply, () => done(emptyPage({ brokerGroup, index: state.appliedIndex })));
     // If the topic has moved here from another broker group, all its events in this log are new to the reader.
     const after = request.after.brokerGroup === brokerGroup ? request.after : { brokerGroup, index: 0 };
     const poll = { request, after, reply, untilMs: clock() + Math.min(request.pollMs, pollMsMax) };
