@@ -161,7 +161,8 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   for (const { probe } of groups) await waitForLeader(probe, { timeoutMs: settleMs });
   const topics = options.workload.topics(run);
   const host = options.workload.isColocated === true && groups.length > 1 ? groups.at(-1)?.name : undefined;
-  for (const topic of topics) await deployment.createTopic(topic, host);
+  const internal = host === undefined ? [] : (options.workload.internalTopics ?? []);
+  for (const topic of [...topics, ...internal]) await deployment.createTopic(topic, host);
   await findQueues(groups, topics, { timeoutMs: settleMs });
   const names = topics.map(({ name }) => name).join(', ');
   options.log(`${brokers.length} brokers are running; ${rate} messages/s to ${names}`);
@@ -246,6 +247,7 @@ async function drain(
   const joined = (deployment.growth?.brokers ?? []).map((broker) =>
     resources.use(GroupWatch.ofJoined(broker, { recorder, ledger })),
   );
+  if (workload.isColocated === true) for (const group of groups) group.forgetQueues();
   await findQueues(groups, topics, { timeoutMs: settleMs, joined });
   const read = [];
   for (const group of [...groups, ...joined]) {

@@ -67,6 +67,11 @@ export class GroupWatch implements AsyncDisposable {
     this.#isUsed = isUsed;
   }
 
+  /** Forgets the queues that were found, because a topic that moves whole leaves no messages behind. */
+  forgetQueues(): void {
+    this.#queues.clear();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#elections?.[Symbol.asyncDispose]();
     await this.#outages?.[Symbol.asyncDispose]();

@@ -60,6 +60,8 @@ export interface WorkloadKind {
   readonly hidesQueues?: boolean;
   /** Whether all topics must be in one broker group. They start in the last one. @default false */
   readonly isColocated?: boolean;
+  /** The topics that brokers would create on first use, but that must start with the colocated ones. @default none */
+  readonly internalTopics?: readonly NewTopic[];
   /** How long a lost consumer can keep messages from the rest of its group. @default the lifetime of an unrenewed lease */
   readonly redeliveryMs?: number;
   /** The optional protocols that the brokers must serve. @default none */

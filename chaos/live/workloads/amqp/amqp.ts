@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { connect, FlotillaError, type Flotilla } from '../../../../src/client/index.ts';
+import { claimsTopic } from '../../../../src/model/sessions/claims.ts';
 import { RunRandom } from '../../../history/random.ts';
 import { waitFor } from '../../../host/wait.ts';
 import type { DeployedBroker } from '../../deployment/deployment.ts';
@@ -52,6 +53,7 @@ export const amqp: WorkloadKind = {
   rate: 30,
   hidesQueues: true,
   isColocated: true,
+  internalTopics: [{ name: claimsTopic, type: 'MIXED', queues: 1 }],
   fronts: { amqp: true },
   async create(deps) {
     const endpoints = deps.brokers.map(endpointOf);
