@@ -57,6 +57,8 @@ export interface StoreLimits {
   /** @default 10,000 */
   readonly maxUsers: number;
   readonly maxDevices: number;
+  /** The total size of the sessions that one request may resume. Its response must fit in a message between brokers. @default 32 MiB */
+  readonly maxResumedBytes: number;
   /** The maximum number of access rules per user. @default 1,000 */
   readonly maxRulesPerUser: number;
   /**
@@ -95,6 +97,7 @@ export const defaultLimits: StoreLimits = {
   maxConfiguredGroups: 100_000,
   maxUsers: 10_000,
   maxDevices: 250_000,
+  maxResumedBytes: 32 * 1024 * 1024,
   maxRulesPerUser: 1000,
   avoid: defaultAvoidTable,
 };

@@ -19,6 +19,8 @@ import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
+const responseFull = refused('OVERLOADED', 'too many large sessions are resuming at once; connect again');
+
 type Open = SessionOpen & RowKey & { readonly holder: string };
 
 /** An open that waits for the holder of the connection `epoch` to close it. */
@@ -54,9 +56,10 @@ export class OpenProcessor {
   open({ topic, holder, opens }: OpenSessionsRequest, reply: Reply<OpenSessionsResult>): void {
     if (holder === '') return reply(refused('INVALID_ARGUMENT', 'a session needs a holder'));
     const all = opens.map((open) => ({ ...open, topic, holder }));
+    const excess = this.#excess(all);
     return forAll<Open, Refusal | undefined>(
       all,
-      (open, opened) => this.#attempt(open, undefined, opened),
+      (open, opened) => excess.has(open) ? opened(done(responseFull)) : this.#attempt(open, undefined, opened),
       (outcomes) => reply(this.#resultOf(all, outcomes)),
     );
   }
@@ -72,6 +75,20 @@ export class OpenProcessor {
 
   resign(): void {
     this.#takeovers.resign();
+  }
+
+  /** Returns the opens whose sessions do not fit in the response, except those that an earlier attempt has already opened. */
+  #excess(opens: readonly Open[]): ReadonlySet<Open> {
+    const excess = new Set<Open>();
+    let room = this.#deps.context.limits.maxResumedBytes;
+    for (const open of opens) {
+      const row = this.#deps.projection.sessions.get(open);
+      if (row === undefined || open.isClean || row.user !== open.user) continue;
+      const bytes = row.fields.reduce((sum, { length }) => sum + length, 0);
+      if (bytes <= room || (row.holder === open.holder && row.connection === open.connection)) room -= bytes;
+      else excess.add(open);
+    }
+    return excess;
   }
 
   /** @param overdue the epoch of a connection that has had its time to close */
