@@ -29,7 +29,11 @@ export interface Target {
   readonly sentTo: number;
   /** Whether the topic's data format can store the types of properties. */
   readonly storesTypes: boolean;
+  readonly recreate?: Recreate | undefined;
 }
+
+/** Creates an auto-delete topic again. The cluster view still lists a topic for a moment after its deletion. */
+export type Recreate = () => Promise<Outcome<TopicConfig>>;
 
 const neededPermission = { pub: 'WRITE', sub: 'READ' } as const;
 
@@ -45,7 +49,7 @@ export async function findTarget(context: ClientContext, destination: Destinatio
   const { caller, store, retry } = context;
   if (!isTemporary(destination))
     return mapDone(await openTopic(context, destination, 'pub'), (topic) =>
-      targetOf(context, destination, topic),
+      ({ recreate: recreatorOf(context, destination, topic), ...targetOf(context, destination, topic) }),
     );
   const { name } = destination;
   if (name.length > destinationLimits.nameChars) return noTemporary(name);
@@ -54,6 +58,19 @@ export async function findTarget(context: ClientContext, destination: Destinatio
   return claim.value === null
     ? noTemporary(name)
     : done({ tag: name, ...targetOf(context, destination, { name: store.topic, type: 'MIXED' }) });
+}
+
+/** Returns undefined if the topic is permanent. */
+export function recreatorOf(
+  context: ClientContext,
+  destination: Destination,
+  { name, autoDeleteMs = destination.autoDeleteMs }: TopicConfig,
+): Recreate | undefined {
+  return autoDeleteMs === undefined ? undefined : () => create(context, name, { autoDeleteMs, ...destination });
+}
+
+export function isTopicMissing(outcome: Outcome<unknown>): boolean {
+  return outcome.kind === 'refused' && outcome.code === 'TOPIC_NOT_FOUND';
 }
 
 function targetOf(
@@ -78,7 +95,7 @@ export async function openTopic(
   const topic = named.value;
   let found =
     caller.authorize(action, 'topic', topic) ?? (await retry((limits) => caller.topic(topic, limits)));
-  if (found.kind === 'refused' && found.code === 'TOPIC_NOT_FOUND')
+  if (isTopicMissing(found))
     found = await create(context, topic, destination);
   if (found.kind !== 'done' || found.value.permission.includes(neededPermission[action])) return found;
   return refused(

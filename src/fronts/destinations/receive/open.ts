@@ -7,11 +7,10 @@ import { isTemporary } from '../address.ts';
 import type { ConsumerListener, ConsumerOptions, NamedSubscription } from '../contracts.ts';
 import type { ClientScope, OpenedConsumer } from '../scope.ts';
 import { joinSubscription } from '../subscriptions.ts';
-import { openTopic } from '../targets.ts';
 import type { Temporaries } from '../temporaries.ts';
 import { BrowseCursor, TopicCursor } from './cursors.ts';
 import { GroupConsumer } from './group-consumer.ts';
-import { keepTopic } from './keep-topic.ts';
+import { keepTopic, openConsumedTopic } from './keep-topic.ts';
 import { LocalConsumer } from './local-consumer.ts';
 import { LocalQueue } from './local-queue.ts';
 import { Selection } from './selection.ts';
@@ -41,7 +40,7 @@ export async function openConsumer(
       new Selection(scope, options, scope.store.topic).compile(),
       listener,
     );
-  const topic = await openTopic(scope, destination, 'sub');
+  const topic = await openConsumedTopic(scope, destination);
   if (topic.kind !== 'done') return topic;
   const request = { scope, options, listener, selection: new Selection(scope, options, topic.value.name) };
   if (destination.kind === 'queue') return openQueue(request, topic.value);

@@ -5,6 +5,7 @@ import { RecordEncoder } from '../../../model/message/record-encoder.ts';
 import type { ClientContext } from '../context.ts';
 import type { SendCallback } from '../contracts.ts';
 import type { Storable } from '../stored/encode.ts';
+import { isTopicMissing, type Recreate, type Target } from '../targets.ts';
 import { takeBatches } from './batches.ts';
 
 /**
@@ -14,12 +15,14 @@ import { takeBatches } from './batches.ts';
 export class TopicWriter {
   readonly #context: ClientContext;
   readonly #encoder: RecordEncoder;
+  readonly #recreate: Recreate | undefined;
   #callbacks: SendCallback[] = [];
   #running: Promise<void> | undefined;
   /** Refuses the waiting messages after an outage, because each batch would otherwise wait for a timeout of its own. */
   #outage: Refusal | undefined;
 
-  constructor(context: ClientContext, topic: string) {
+  constructor(context: ClientContext, { topic, recreate }: Target) {
+    this.#recreate = recreate;
     this.#context = context;
     this.#encoder = new RecordEncoder(topic);
   }
@@ -60,7 +63,7 @@ export class TopicWriter {
   async #send(messages: PreparedMessages, mayBeDuplicate: boolean): Promise<Outcome<null>> {
     const { caller, retry } = this.#context;
     let attempts = 0;
-    const outcome = await retry(({ deadlineMs, signal }) => {
+    const send = (): Promise<Outcome<unknown>> => retry(({ deadlineMs, signal }) => {
       const isFirstAttempt = (attempts += 1) === 1;
       return caller.sender.send(
         isFirstAttempt ? messages : forRetry(messages),
@@ -68,6 +71,8 @@ export class TopicWriter {
         { isApart: true },
       );
     }, messages.records.length);
+    let outcome = await send();
+    if (isTopicMissing(outcome) && (await this.#recreate?.())?.kind === 'done') outcome = await send();
     if (outcome.kind === 'done') return done(null);
     if (isTransient(outcome))
       this.#outage =
