@@ -48,9 +48,10 @@ export function noTemporary(name: string): Refusal {
 export async function findTarget(context: ClientContext, destination: Destination): Promise<Outcome<Target>> {
   const { caller, store, retry } = context;
   if (!isTemporary(destination))
-    return mapDone(await openTopic(context, destination, 'pub'), (topic) =>
-      ({ recreate: recreatorOf(context, destination, topic), ...targetOf(context, destination, topic) }),
-    );
+    return mapDone(await openTopic(context, destination, 'pub'), (topic) => ({
+      recreate: recreatorOf(context, destination, topic),
+      ...targetOf(context, destination, topic),
+    }));
   const { name } = destination;
   if (name.length > destinationLimits.nameChars) return noTemporary(name);
   const claim = caller.authorizeMessaging() ?? (await retry((limits) => store.findClaim(name, limits)));
@@ -66,7 +67,9 @@ export function recreatorOf(
   destination: Destination,
   { name, autoDeleteMs = destination.autoDeleteMs }: TopicConfig,
 ): Recreate | undefined {
-  return autoDeleteMs === undefined ? undefined : () => create(context, name, { autoDeleteMs, ...destination });
+  return autoDeleteMs === undefined
+    ? undefined
+    : () => create(context, name, { autoDeleteMs, ...destination });
 }
 
 export function isTopicMissing(outcome: Outcome<unknown>): boolean {
@@ -95,8 +98,7 @@ export async function openTopic(
   const topic = named.value;
   let found =
     caller.authorize(action, 'topic', topic) ?? (await retry((limits) => caller.topic(topic, limits)));
-  if (isTopicMissing(found))
-    found = await create(context, topic, destination);
+  if (isTopicMissing(found)) found = await create(context, topic, destination);
   if (found.kind !== 'done' || found.value.permission.includes(neededPermission[action])) return found;
   return refused(
     'TOPIC_FORBIDDEN',

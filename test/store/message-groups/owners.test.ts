@@ -153,6 +153,62 @@ test('a retried receive recovers its whole batch, even after many other receives
   t.is(await receive('A', { attemptId: 'lost', batchSize: 50 }), batch);
 });
 
+for (const state of ['applied', 'in flight'])
+  test(`a retry does not overtake a part of its batch whose give-back is ${state}`, async (t) => {
+    const { send, receive, giveBack } = await setUp(t);
+    await send('a1 b1 a2');
+    await receive('A', { attemptId: 'lost' });
+    await send('a3');
+    const givenBack = giveBack('a1');
+    if (state === 'applied') await givenBack;
+    const [retried] = await Promise.all([receive('A', { attemptId: 'lost' }), givenBack]);
+    t.deepEqual([retried, await receive('A')], ['b1', 'a1 a2 a3']);
+  });
+
+test('a duplicate receive gets nothing once its consumer has requested a later batch', async (t) => {
+  const { world, send, receive } = await setUp(t);
+  start(world, requestOf('A', { attemptId: 'feed.9', pollMs: 5000 }));
+  await receive('A', { attemptId: 'feed.10' });
+  await send('a1');
+  t.is(await receive('A', { attemptId: 'feed.9' }), '');
+  t.is(await receive('A', { attemptId: 'feed.10' }), 'a1');
+  await send('a2');
+  t.is(await receive('A', { attemptId: 'other.1' }), 'a2');
+});
+
+test('a selective retry waits for its original instead of using another queue', async (t) => {
+  const { send, receive } = await setUp(t, {}, { queues: 2 });
+  const filter = { kind: 'jms', expression: "text <> ''" } as const;
+  const request = { isSelective: true, filter, attemptId: 'lost' };
+  await send('a1 b1');
+  const [original, retried] = await Promise.all([receive('A', request), receive('A', request)]);
+  t.regex(original, /^[ab]1$/);
+  t.is(retried, original);
+});
+
+test('a retry waits for its original instead of taking a new message of another queue', async (t) => {
+  const { world, send, receive, accept } = await setUp(t, {}, { queues: 2 });
+  await send('1 2');
+  for (const text of (await receive('A')).split(' ')) await accept(text);
+  await send('a1');
+  const request = { attemptId: 'lost', pollMs: 5000 };
+  const polls = [start(world, requestOf('A', request)), start(world, requestOf('A', request))];
+  await send('3 4');
+  t.deepEqual(
+    polls.map(([outcome]) => outcome?.kind === 'done' && heldOf(outcome.value)[0]?.text),
+    ['a1', 'a1'],
+  );
+});
+
+test('a retry that is ended while its queue is locked still recovers its batch', async (t) => {
+  const { world, send, receive } = await setUp(t);
+  await send('a1 b1');
+  await receive('A', { attemptId: 'lost', batchSize: 1 });
+  const receives = [receive('B'), receive('A', { attemptId: 'lost', pollMs: 5000 })];
+  world.session.receives.endReceives({ ...keys, attemptIds: ['lost'] }, () => undefined);
+  t.deepEqual(await Promise.all(receives), ['b1', 'a1']);
+});
+
 test('a queue has no owners before its first group, or after its last owner has left', async (t) => {
   const { world, send, receive, accept, progress } = await setUp(t);
   await send('1 a1 2');

@@ -8,11 +8,16 @@ const intervalTicks = 3;
 const start = [{ queueId: 0, queueOffset: 0 }];
 
 /** Opens a consumer's topic. It reads an auto-delete topic, which restarts the idle time or reveals that the topic must be recreated. */
-export async function openConsumedTopic(scope: ClientScope, destination: Destination): Promise<Outcome<TopicConfig>> {
+export async function openConsumedTopic(
+  scope: ClientScope,
+  destination: Destination,
+): Promise<Outcome<TopicConfig>> {
   const topic = await openTopic(scope, destination, 'sub');
   if (topic.kind !== 'done') return topic;
   const recreate = recreatorOf(scope, destination, topic.value);
-  return recreate !== undefined && isTopicMissing(await scope.reads.histories(topic.value.name, start)) ? recreate() : topic;
+  return recreate !== undefined && isTopicMissing(await scope.reads.histories(topic.value.name, start))
+    ? recreate()
+    : topic;
 }
 
 /**
@@ -26,8 +31,7 @@ export function keepTopic(
   let ticks = 0;
   const ticker = {
     tick(): void {
-      if (++ticks % intervalTicks === 0)
-        reads.histories(topic, start).catch(onInternalError);
+      if (++ticks % intervalTicks === 0) reads.histories(topic, start).catch(onInternalError);
     },
   };
   tickers.add(ticker);

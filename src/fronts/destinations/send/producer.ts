@@ -132,7 +132,8 @@ export class Producer {
     const stored = withDuplicateId(storable.value, destination, message.duplicateId);
     if (transaction !== undefined) return callback(transaction.add(topic, stored, bytes));
     let writer = this.#writers.get(topic);
-    if (writer === undefined) this.#writers.set(topic, (writer = new TopicWriter(this.#context, target.value)));
+    if (writer === undefined)
+      this.#writers.set(topic, (writer = new TopicWriter(this.#context, target.value)));
     return writer.add(stored, callback);
   }
 

@@ -63,14 +63,15 @@ export class TopicWriter {
   async #send(messages: PreparedMessages, mayBeDuplicate: boolean): Promise<Outcome<null>> {
     const { caller, retry } = this.#context;
     let attempts = 0;
-    const send = (): Promise<Outcome<unknown>> => retry(({ deadlineMs, signal }) => {
-      const isFirstAttempt = (attempts += 1) === 1;
-      return caller.sender.send(
-        isFirstAttempt ? messages : forRetry(messages),
-        { deadlineMs, signal, isFirstAttempt: isFirstAttempt && !mayBeDuplicate },
-        { isApart: true },
-      );
-    }, messages.records.length);
+    const send = (): Promise<Outcome<unknown>> =>
+      retry(({ deadlineMs, signal }) => {
+        const isFirstAttempt = (attempts += 1) === 1;
+        return caller.sender.send(
+          isFirstAttempt ? messages : forRetry(messages),
+          { deadlineMs, signal, isFirstAttempt: isFirstAttempt && !mayBeDuplicate },
+          { isApart: true },
+        );
+      }, messages.records.length);
     let outcome = await send();
     if (isTopicMissing(outcome) && (await this.#recreate?.())?.kind === 'done') outcome = await send();
     if (outcome.kind === 'done') return done(null);

@@ -23,6 +23,18 @@ interface Client {
   untilMs: number;
   /** When a client with this id last signed off. */
   goodbyeMs: number;
+  /** The attempt id of the newest batch that a sticky consumer has requested. */
+  attemptId?: string;
+}
+
+/** Compares attempt ids of the form `STREAM.NUMBER`. The batches of different streams have no order. */
+export function isEarlierBatch(attemptId: string, other: string): boolean {
+  const at = attemptId.lastIndexOf('.') + 1;
+  return (
+    at > 0 &&
+    other.startsWith(attemptId.slice(0, at)) &&
+    Number(attemptId.slice(at)) < Number(other.slice(at))
+  );
 }
 
 /** Tracks which clients are connected, which determines how long auto-renewed leases last. This state is not replicated. */
@@ -65,6 +77,14 @@ export class ClientLiveness {
   /** Records that a front holds the lease's message, so that the lease is renewed even if it is doubtful or old (S64). */
   confirm(lease: Lease, nowMs: number): void {
     this.#confirmedAtMs.set(lease, nowMs);
+  }
+
+  /** Records the attempt id of a receive, and returns that of the client's newest batch. */
+  recordAttempt(clientId: string, attemptId: string): string {
+    const client = this.#clients.get(clientId);
+    if (client !== undefined && !isEarlierBatch(attemptId, client.attemptId ?? ''))
+      client.attemptId = attemptId;
+    return client?.attemptId ?? attemptId;
   }
 
   gone(clientId: string, nowMs: number): void {

@@ -59,7 +59,8 @@ export class OpenProcessor {
     const excess = this.#excess(all);
     return forAll<Open, Refusal | undefined>(
       all,
-      (open, opened) => excess.has(open) ? opened(done(responseFull)) : this.#attempt(open, undefined, opened),
+      (open, opened) =>
+        excess.has(open) ? opened(done(responseFull)) : this.#attempt(open, undefined, opened),
       (outcomes) => reply(this.#resultOf(all, outcomes)),
     );
   }

@@ -66,7 +66,7 @@ export class ArrivalLeases {
     for (const { queues, records } of this.#arrivalsIn(draft)) {
       for (const queue of queues) {
         for (const poll of queue.polls) {
-          if (!isIdle(poll)) continue;
+          if (!isIdle(poll) || queue.attempts.has(poll.request.attemptId)) continue;
           if (roomBytes < (works.length + 1) * leaseRoomBytes) return works;
           const found = this.#pick(queue, poll, records);
           if (found.length === 0) break;

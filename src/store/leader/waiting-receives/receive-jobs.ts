@@ -2,6 +2,7 @@ import { done, type Outcome } from '../../../errors/outcome.ts';
 import type { Delivery, ReceiveRequest } from '../../api.ts';
 import { Allowance } from '../../queues/allowance.ts';
 import type { SessionContext } from '../context.ts';
+import { handleOf } from '../leases/acks.ts';
 import { deliveriesOf } from './deliveries.ts';
 import { LeaseWork, type LeaseEnd } from './lease-work.ts';
 import type { Picked, Selected } from './picked.ts';
@@ -62,9 +63,7 @@ export class ReceiveJobs {
   start(queue: PollQueue, poll: Poll, { from, open }: { from: readonly number[]; open: Set<number> }): void {
     const job: Job = { queue, poll, open, held: new Set(), found: [] };
     for (const queueId of from) hold(job, queueId);
-    poll.active = true;
-    const { attemptId } = poll.request;
-    if (attemptId !== '' && this.#keepsOrder(job)) queue.attempts.add(attemptId);
+    this.#activate(job);
     this.#run(job, this.#pick(job));
   }
 
@@ -73,7 +72,7 @@ export class ReceiveJobs {
     const job: Job = { queue, poll, open: new Set(), held: new Set(), found: [] };
     const { queueId } = selected;
     hold(job, queueId);
-    poll.active = true;
+    this.#activate(job);
     const source = this.#sourceOf(job, queueId, new Allowance(poll.request));
     this.#run(
       job,
@@ -81,6 +80,13 @@ export class ReceiveJobs {
         .pickSelected(poll, source, selected)
         .then((picked) => (hasEffect(picked) ? [picked] : [])),
     );
+  }
+
+  #activate(job: Job): void {
+    const { queue, poll } = job;
+    poll.active = true;
+    const { attemptId } = poll.request;
+    if (attemptId !== '' && this.#keepsOrder(job)) queue.attempts.add(attemptId);
   }
 
   #sourceOf({ queue, poll }: Job, queueId: number, allowance: Allowance): Source {
@@ -181,9 +187,11 @@ export class ReceiveJobs {
   }
 
   #applied(job: Job): void {
-    const { queue, poll, found } = job;
-    for (const picked of found) queue.ahead.passed(picked);
+    const { queue, poll } = job;
+    for (const picked of job.found) queue.ahead.passed(picked);
     release(job);
+    const found =
+      job.isRetry === true ? job.found.map((picked) => this.#giveBackBlocked(job, picked)) : job.found;
     const receiver = { request: poll.request, brokerGroup: this.#context.groupName };
     const deliveries = found.flatMap((picked) => {
       const leases = queue.topic.progress(queue.group, picked.queueId)?.leases;
@@ -198,6 +206,24 @@ export class ReceiveJobs {
       if (this.#keepsOrder(job)) markRetries(queue, poll, found);
     }
     this.#continue(queue, poll, false);
+  }
+
+  /**
+   * Gives back the messages of a retry that would overtake an earlier message of their group, and returns the others. This is
+   * necessary if only a part of the original batch has been given back.
+   */
+  #giveBackBlocked({ queue, poll: { request } }: Job, picked: Picked): Picked {
+    const { queueId, progress, grouping } = picked;
+    const plan = grouping && this.#parts.groups.planOf(queue.topic, progress);
+    if (plan === undefined) return picked;
+    const picks = picked.picks.filter(({ offset, attempt, record }) => {
+      const lease = progress?.leases.get(offset);
+      if (lease?.attemptId !== request.attemptId || !plan.isBlocked(lease.messageGroup, offset)) return true;
+      const handle = handleOf(this.#context.groupName, { queueId, offset }, lease);
+      this.#parts.giveBack(request, { handle, attempt, record, invisibleMs: 0 });
+      return false;
+    });
+    return { ...picked, picks };
   }
 
   /**

@@ -91,6 +91,8 @@ export class ReceiveProcessor {
     poll.retryQueues = this.#findRetryQueues(request, queue.topic);
     queue.notified.arrived();
     this.#table.add(queue, poll);
+    for (const stale of this.#groups.staleReceives(queue, request))
+      this.#table.finish(queue, stale, done([]));
     this.pump(queue);
     if (request.pollMs <= 0 && !isDraining(request) && !poll.active && !queue.beginning)
       this.#table.finish(queue, poll, done([]));
@@ -366,7 +368,8 @@ export class ReceiveProcessor {
     if (queue.beginning) return;
     const nowMs = this.#context.clock();
     for (const poll of queue.polls)
-      if (!poll.active && queue.hasWaitedEnough(poll, nowMs)) this.#table.finish(queue, poll, done([]));
+      if (!poll.active && !poll.isRecovering && queue.hasWaitedEnough(poll, nowMs))
+        this.#table.finish(queue, poll, done([]));
     for (const peek of queue.peeks)
       if (queue.hasWaitedEnough(peek, nowMs)) this.#table.endPeek(queue, peek, done(nothing));
   }

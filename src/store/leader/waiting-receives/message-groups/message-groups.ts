@@ -6,7 +6,8 @@ import { isHosted } from '../../../consumers/lease-limits.ts';
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { SessionContext } from '../../context.ts';
-import type { PollQueue } from '../waiting-receives.ts';
+import { isEarlierBatch } from '../../leases/clients.ts';
+import type { Poll, PollQueue } from '../waiting-receives.ts';
 import { GroupPick } from './group-pick.ts';
 import { GroupPlan } from './group-plan.ts';
 
@@ -52,6 +53,20 @@ export class MessageGroups {
     if (!this.isSticky(request)) return undefined;
     const progress = queue.topic.progress(queue.group, queueId);
     return new GroupPick(this.#context, { queue, request, progress }, this.planOf(queue.topic, progress));
+  }
+
+  /**
+   * Records a receive, and returns its consumer's waiting receives for earlier batches. A sticky consumer requests one batch at a
+   * time, so those are delayed duplicates. It would never see their messages, and later messages would overtake them.
+   */
+  staleReceives({ polls }: PollQueue, request: ReceiveRequest): readonly Poll[] {
+    if (!this.isSticky(request)) return [];
+    const { clientId, attemptId } = request;
+    const newest = this.#context.clients.recordAttempt(clientId, attemptId);
+    return [...polls].filter(
+      ({ active, request: other }) =>
+        !active && other.clientId === clientId && isEarlierBatch(other.attemptId, newest),
+    );
   }
 
   clientGone(): void {

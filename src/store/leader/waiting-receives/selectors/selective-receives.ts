@@ -67,6 +67,7 @@ export class SelectiveReceives {
     for (const poll of queue.polls) {
       const { request, selector } = poll;
       if (selector === undefined || poll.active || poll.retryQueues.length > 0) continue;
+      if (queue.attempts.has(request.attemptId)) continue;
       this.#servePoll(queue, poll, this.#find(queue, { request, selector, discards }, nowMs));
       discards = false;
     }
