@@ -25,6 +25,7 @@ import type { HeldConnection, ConnectionHolder } from './holder.ts';
 import { messageProblem, type Login } from './login.ts';
 import { decodePacketIds } from './packet-ids.ts';
 import { beforeConnack, closeProblem, isViolation, problems } from './problems.ts';
+import { applyBatches, takeBatches } from './subscription-batches.ts';
 import { workBytes, type Save, type Submitter, type Work } from './work.ts';
 
 /** A connection is paused while this much of its work is waiting to be stored. */
@@ -273,10 +274,9 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
 
   /** Pauses the link meanwhile, so that a PUBLISH that follows a SUBSCRIBE matches the new subscription. */
   #changeSubscriptions(packet: Subscribe | Unsubscribe): void {
-    const then = (): void => this.#holdPackets(false);
+    if (this.#subscriber === undefined) return;
     this.#holdPackets(true);
-    if (packet.type === 'subscribe') this.#subscriber?.subscribe(packet, then);
-    else this.#subscriber?.unsubscribe(packet, then);
+    applyBatches(this.#subscriber, takeBatches(packet, this.link), () => this.#holdPackets(false));
   }
 
   #disconnect({ code, sessionExpirySeconds: seconds }: Disconnect): void {

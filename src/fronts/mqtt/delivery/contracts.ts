@@ -29,11 +29,11 @@ export interface Recipient {
 /** Delivers the messages of one connection's subscriptions. */
 export interface Subscriber {
   /**
-   * Subscribes, sends the SUBACK, and calls `then` in a later microtask or turn. The caller must hold back the client's packets until
+   * Subscribes, sends each SUBACK, and calls `then` in a later microtask or turn. The caller must hold back the client's packets until
    * then, so that they take effect in order and a PUBLISH that follows the SUBSCRIBE reaches the new subscription.
    */
-  subscribe(packet: Subscribe, then?: () => void): void;
-  unsubscribe(packet: Unsubscribe, then?: () => void): void;
+  subscribe(packets: readonly Subscribe[], then?: () => void): void;
+  unsubscribe(packets: readonly Unsubscribe[], then?: () => void): void;
   /** Handles PUBACK, PUBREC and PUBCOMP. */
   acknowledge(packet: Acknowledgement): void;
   drained(): void;

@@ -112,14 +112,18 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     return this.recipient.isPersistent && this.#memberships === undefined;
   }
 
-  subscribe(packet: Subscribe, then?: () => void): void {
-    if (packet.subscriptions.some(({ filter, noLocal }) => noLocal && isShared(filter)))
+  subscribe(packets: readonly Subscribe[], then?: () => void): void {
+    if (
+      packets
+        .flatMap((packet) => packet.subscriptions)
+        .some(({ filter, noLocal }) => noLocal && isShared(filter))
+    )
       this.recipient.link.close(problems.noLocal);
-    else this.#change(() => this.#subscribe(packet), then);
+    else this.#change(() => this.#subscribe(packets), then);
   }
 
-  unsubscribe(packet: Unsubscribe, then?: () => void): void {
-    this.#change(() => this.#unsubscribe(packet), then);
+  unsubscribe(packets: readonly Unsubscribe[], then?: () => void): void {
+    this.#change(() => this.#unsubscribe(packets), then);
   }
 
   acknowledge(packet: Acknowledgement): void {
@@ -236,7 +240,8 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     }
   }
 
-  async #subscribe({ id, subscriptions }: Subscribe): Promise<void> {
+  async #subscribe(packets: readonly Subscribe[]): Promise<void> {
+    const subscriptions = packets.flatMap((packet) => packet.subscriptions);
     const results: (number | Problem)[] = [];
     while (results.length < subscriptions.length) {
       const requests = subscriptions.slice(results.length, results.length + deliveryLimits.filtersPerChange);
@@ -245,7 +250,8 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
       if (batch === undefined) return this.fail('unreadable');
       results.push(...batch);
     }
-    this.recipient.link.respond('suback', id, results);
+    for (const packet of packets)
+      this.recipient.link.respond('suback', packet.id, results.splice(0, packet.subscriptions.length));
   }
 
   /** Returns the result of each request, or undefined if the leader cannot be read. */
@@ -275,7 +281,8 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     return isStored;
   }
 
-  async #unsubscribe({ id, filters }: Unsubscribe): Promise<void> {
+  async #unsubscribe(packets: readonly Unsubscribe[]): Promise<void> {
+    const filters = packets.flatMap((packet) => packet.filters);
     const removed = new Map<string, undefined>();
     const results = filters.map((filter) => {
       if (removed.has(filter) || this.subscriptions.get(filter) === undefined)
@@ -291,7 +298,8 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
       return this.recipient.link.close(problems.full);
     }
     for (const filter of filters) this.#replay?.delete(filter);
-    this.recipient.link.respond('unsuback', id, results);
+    for (const packet of packets)
+      this.recipient.link.respond('unsuback', packet.id, results.splice(0, packet.filters.length));
   }
 
   /** Changes and stores the subscriptions. If the session would be too large, it keeps the old ones and returns false. */

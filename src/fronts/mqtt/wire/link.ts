@@ -1,5 +1,14 @@
 import type { Qos, StoredMqttMessage } from '../../../model/mqtt/message.ts';
-import type { Acknowledgement, ClientPacket, Connect, Problem, Protocol, Version } from './packets.ts';
+import type {
+  Acknowledgement,
+  ClientPacket,
+  Connect,
+  Problem,
+  Protocol,
+  Subscribe,
+  Unsubscribe,
+  Version,
+} from './packets.ts';
 
 export interface Acceptance {
   readonly isSessionPresent: boolean;
@@ -47,6 +56,11 @@ export interface Link {
   acknowledge(type: Acknowledgement['type'], id: number, problem?: Problem): void;
   /** Each result is the granted QoS, the reason code of an UNSUBACK, or a problem. */
   respond(type: 'suback' | 'unsuback', id: number, results: readonly (number | Problem)[]): void;
+  /**
+   * Consumes the next packet if it is a SUBSCRIBE or UNSUBSCRIBE that has fully arrived. Only `onPacket` may call this, because a
+   * malformed packet throws an error that the link must catch.
+   */
+  takeSubscriptionChange(): Subscribe | Unsubscribe | undefined;
   /** Stops passing on packets, which also suspends the keep-alive check. The link still responds to PINGREQ. */
   pause(): void;
   resume(): void;

@@ -15,7 +15,14 @@ import {
 import { Framer, packetsPerTurn } from './framer.ts';
 import { limits } from './limits.ts';
 import type { Acceptance, DeliveryOptions, Link, LinkListener, OnConnect, OnInvalidConnect } from './link.ts';
-import { reason, type Acknowledgement, type Problem, type Version } from './packets.ts';
+import {
+  reason,
+  type Acknowledgement,
+  type Problem,
+  type Subscribe,
+  type Unsubscribe,
+  type Version,
+} from './packets.ts';
 import { malformed, PacketError } from './reader.ts';
 import { nextTurn } from '../../../runtime/map-in-turns.ts';
 
@@ -128,6 +135,17 @@ export class StreamLink implements Link, WireListener {
       if (failure !== undefined) return this.close(failure);
     }
     this.#respond(encodeResults(this.#peer, type, id, results));
+  }
+
+  takeSubscriptionChange(): Subscribe | Unsubscribe | undefined {
+    if (!this.#framer.readHeader()) return undefined;
+    const { first, packetBytes } = this.#framer;
+    if (first !== firstByte.subscribe && first !== firstByte.unsubscribe) return undefined;
+    checkSize(first, packetBytes);
+    const reader = this.#framer.take();
+    const packet = reader && this.#decoder?.decode(first, reader);
+    if (typeof packet !== 'object') return undefined;
+    return packet.type === 'subscribe' || packet.type === 'unsubscribe' ? packet : undefined;
   }
 
   pause(): void {

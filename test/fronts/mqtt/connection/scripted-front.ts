@@ -68,6 +68,7 @@ export class RecordingLink implements Link {
   publish = (): boolean => true;
   acknowledge = (type: string, id: number, problem?: Problem): void => this.#record(`${type} ${id}`, problem);
   respond = (type: string): void => this.#record(type);
+  takeSubscriptionChange = (): undefined => undefined;
   pause = (): void => void (this.isPaused = true);
   resume = (): void => void (this.isPaused = false);
 

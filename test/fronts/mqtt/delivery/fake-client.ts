@@ -145,13 +145,13 @@ export class FakeClient {
     } as const;
     const subscriptions = filters.map((filter) => ({ ...defaults, filter, ...options }));
     return new Promise((resolve) =>
-      this.subscriber?.subscribe({ type: 'subscribe', id: 1, subscriptions }, resolve),
+      this.subscriber?.subscribe([{ type: 'subscribe', id: 1, subscriptions }], resolve),
     );
   }
 
   unsubscribe(...filters: string[]): Promise<void> {
     return new Promise((resolve) =>
-      this.subscriber?.unsubscribe({ type: 'unsubscribe', id: 1, filters }, resolve),
+      this.subscriber?.unsubscribe([{ type: 'unsubscribe', id: 1, filters }], resolve),
     );
   }
 
@@ -197,6 +197,7 @@ export class FakeClient {
       remoteAddress: '',
       transport: 'tcp',
       hasPendingDisconnect: false,
+      takeSubscriptionChange: () => undefined,
       admit: () => true,
       get isFull() {
         return isFull();
