@@ -34,6 +34,7 @@ test('the processors resign once, starting with the work queue', async (t) => {
     'ClientProcessor',
     'Holders',
     'OpenProcessor',
+    'ClientEventProcessor',
     'ResetProcessor',
     'HistoryProcessor',
     'ReadProcessor',
