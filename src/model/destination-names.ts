@@ -12,6 +12,8 @@ const folderBytesMax = 255;
 /** How much of a long name is kept: at most this many characters, and this many bytes of the percent-encoded folder name. */
 const kept = { chars: 96, folderBytes: 220 } as const;
 const digestChars = 16;
+/** Clients write the prefix before the queue's whole name, whereas a topic name has it after the namespace. */
+const deadLetterAddress = /^%DLQ%queue-(.+)/;
 
 /** Replaces each dot with `|`, and each other invalid character with `_xHEX_`. A prefix maps to a prefix, which access rules need. */
 export function escapeName(name: string): string {
@@ -30,7 +32,7 @@ export function keptPart(escaped: string): string {
 /** Returns the topic that stores a destination's messages. If the name is too long, a hash replaces its end. */
 export function topicOfDestination(kind: DestinationKind, name: string): string {
   const topic = escapeName(name);
-  const queue = queueOfDeadLetters(topic);
+  const queue = deadLetterAddress.exec(topic)?.[1] ?? queueOfDeadLetters(topic);
   if (queue !== undefined) return deadLetterKey(queueGroup(topicOfDestination('queue', queue)));
   return isPerBrokerGroup(topic) || fits(kind, topic)
     ? topic

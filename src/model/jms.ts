@@ -14,9 +14,9 @@ export function queueGroup(topic: string): string {
 /** Returns the topic of the queue that owns a dead-letter topic, or undefined for any other topic. */
 export function queueOfDeadLetters(topic: string): string | undefined {
   const { namespace, name } = splitKey(groupOfDeadLetters(topic) ?? '');
-  return name.startsWith(queuePrefix)
-    ? resourceKey({ namespace, name: name.slice(queuePrefix.length) })
-    : undefined;
+  if (name.startsWith(queuePrefix)) return resourceKey({ namespace, name: name.slice(queuePrefix.length) });
+  // The group of the queue `%x` is `queue-%x`, in which the prefix is parsed as a namespace.
+  return namespace === queuePrefix ? `%${name}` : undefined;
 }
 
 /** Whether the consumer group belongs to a JMS queue or subscription, whose consumers skip expired messages. */

@@ -48,6 +48,11 @@ export function nameProblem(name: string): string | undefined {
   return undefined;
 }
 
+/** Returns the topic whose messages ActiveMQ would copy to this queue, if any. */
+export function virtualTopicOf({ kind, name }: Destination): string | undefined {
+  return kind === 'queue' ? /^Consumer\.[^.]+\.(VirtualTopic\..+)/.exec(name)?.[1] : undefined;
+}
+
 export function formatAddress({ kind, name }: Destination): string {
   return `/${kind}/${name}`;
 }

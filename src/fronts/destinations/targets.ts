@@ -14,7 +14,7 @@ import { queueGroup, queueOfDeadLetters } from '../../model/jms.ts';
 import { destinationHash } from '../../model/message/jms-envelope.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { TopicConfig, TopicType } from '../../model/topics.ts';
-import { isTemporary, nameProblem } from './address.ts';
+import { isTemporary, nameProblem, virtualTopicOf } from './address.ts';
 import type { ClientContext } from './context.ts';
 import type { Destination } from './contracts.ts';
 import { destinationLimits } from './limits.ts';
@@ -121,8 +121,9 @@ function topicOf({ kind, name }: Destination, reserved: string): Checked<string>
 async function create(
   context: ClientContext,
   topic: string,
-  { kind, autoDeleteMs }: Destination,
+  destination: Destination,
 ): Promise<Outcome<TopicConfig>> {
+  const { kind, autoDeleteMs } = destination;
   const { caller, retry, createTopicsOnUse } = context;
   const queue = queueOfDeadLetters(topic);
   if (queue !== undefined) return retry((limits) => caller.jms.createDeadLetterTopic(topic, queue, limits));
@@ -130,6 +131,12 @@ async function create(
     return refused(
       'TOPIC_NOT_FOUND',
       `topic ${topic} does not exist; the broker creates it with its first message`,
+    );
+  const virtualTopic = virtualTopicOf(destination);
+  if (virtualTopic !== undefined)
+    return refused(
+      'UNSUPPORTED',
+      `virtual topics are not supported; use a shared durable subscription to the topic ${shorten(virtualTopic)} (in STOMP, x-queue-name and durable:true)`,
     );
   if (!createTopicsOnUse)
     return refused(

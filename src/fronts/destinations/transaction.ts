@@ -33,6 +33,10 @@ const timedOut = refused(
   'TRANSACTION_INVALID',
   'the transaction was rolled back because it was open for longer than consumerGroups.ackTimeout; commit sooner, or raise that setting',
 );
+const repeatedId = refused(
+  'INVALID_ARGUMENT',
+  'the transaction was rolled back because two of its messages have the same _AMQ_DUPL_ID; give each message its own value',
+);
 const hasEnded = refused('TRANSACTION_INVALID', 'the transaction has already ended; begin a new one');
 
 /** Collects sends and settlements in memory, and stores them with one atomic request. */
@@ -41,6 +45,8 @@ export class OpenTransaction implements Transaction {
   readonly #onEnd: () => void;
   readonly #encoders = new Map<string, RecordEncoder>();
   readonly #participants = new Set<Participant>();
+  /** The ids derived from `_AMQ_DUPL_ID`. The leader would report a repeated one as if an earlier commit had stored it. */
+  readonly #messageIds = new Set<string>();
   #sends = 0;
   #settlements = 0;
   #bytes = 0;
@@ -70,7 +76,9 @@ export class OpenTransaction implements Transaction {
   add(topic: string, { content, envelope }: Storable, bytes: number): Checked<null> {
     if (this.#refusal !== undefined) return this.#refusal;
     if (this.#sends === transactionMessages || this.#bytes + bytes > transactionBytes) return tooLarge;
+    if (content.id !== undefined && this.#messageIds.has(content.id)) return repeatedId;
     if (!memoryBudget.tryAdd('transactions', bytes)) return brokerFull;
+    if (content.id !== undefined) this.#messageIds.add(content.id);
     const encoder = this.#encoders.get(topic) ?? new RecordEncoder(topic);
     this.#encoders.set(topic, encoder);
     this.#sends += 1;
@@ -161,5 +169,6 @@ export class OpenTransaction implements Transaction {
     memoryBudget.add('transactions', -this.#bytes);
     this.#bytes = 0;
     this.#encoders.clear();
+    this.#messageIds.clear();
   }
 }

@@ -48,7 +48,7 @@ export function toMessage({ head, body }: Frame, nowMs: number, temporaryReplyTo
     if (temporaryReplyTo !== undefined || replyTo.startsWith('/exchange/'))
       properties['JMSReplyTo'] = formatAddress(destination);
   }
-  const delayMs = integerHeader(head, 'x-delay') ?? 0;
+  const delayMs = delayOf(head);
   const message = {
     body,
     properties,
@@ -59,6 +59,11 @@ export function toMessage({ head, body }: Frame, nowMs: number, temporaryReplyTo
   };
   const extended = applyExtensions(message, head.headers, nowMs, String);
   return 'code' in extended ? invalid(extended.message) : extended;
+}
+
+/** As in RabbitMQ, a negative delay means no delay. */
+function delayOf(head: Head): number {
+  return /^-\d+$/.test(head.headers.get('x-delay') ?? '') ? 0 : (integerHeader(head, 'x-delay') ?? 0);
 }
 
 /** Returns the earliest of ActiveMQ's expiry time and RabbitMQ's two times to live. */

@@ -7,6 +7,7 @@ const setUp = sharedGateway();
 test.serial('queues with ordinary names keep their own messages and dead letters', async (t) => {
   const { app } = await setUp(t);
   const names = ['orders/eu', 'orders:eu', 'ann@shop #1', '订单'.repeat(40), `${'订单'.repeat(40)}2`];
+  names.push('50%off', '100%', '%x', 'a%b%c');
   for (const name of names) await app.send(`queue://${name}`, name);
   for (const name of names) {
     const [receiver, dead] = [await app.open(`/amq/queue/${name}`), await app.open(`%DLQ%queue-${name}`)];
@@ -92,3 +93,14 @@ test.serial(
     t.deepEqual(await replaced.drain(), ['new']);
   },
 );
+
+test.serial("a virtual topic's queue is refused, unless it exists as an ordinary queue", async (t) => {
+  const { app, flotilla } = await setUp(t);
+  const address = 'queue://Consumer.A.VirtualTopic.o';
+  await app.send('topic://VirtualTopic.o', 'published');
+  t.like(await app.tryOpen(address), { code: 'UNSUPPORTED' });
+  t.deepEqual(await app.trySend(address, ['refused']), ['UNSUPPORTED']);
+  await flotilla.admin.createTopic({ name: 'Consumer|A|VirtualTopic|o', type: 'MIXED', queues: 1 });
+  await app.send(address, 'direct');
+  t.deepEqual(await (await app.open(address)).take(1), ['direct']);
+});

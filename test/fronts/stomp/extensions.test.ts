@@ -167,3 +167,20 @@ test('browser:true lists a queue beyond the prefetch limit, marks the end and co
   t.like(await client.next(), { browser: 'end', subscription: '1' });
   t.deepEqual(await client.send('SUBSCRIBE', { destination: 'browsed', id: 2 }).bodies(3), ['a', 'b', 'c']);
 });
+
+test('an _AMQ_DUPL_ID that is repeated within a transaction has its own error, and stays unused', async (t) => {
+  const [first, second] = [await connect(t), await connect(t)];
+  const transaction = 't';
+  const headers = { destination: 'twice', _AMQ_DUPL_ID: 'a' };
+  first.send('BEGIN', { transaction });
+  for (const body of 'ab') first.send('SEND', { transaction, ...headers }, body);
+  t.regex((await first.send('COMMIT', { transaction }).next('ERROR')).body, /two of its messages/);
+  second.send('SEND', headers, 'c').send('SUBSCRIBE', { destination: 'twice', id: 1 });
+  t.like(await second.next(), { body: 'c' });
+});
+
+test('a negative x-delay neither delays a message nor shortens its time to live', async (t) => {
+  const client = await connect(t);
+  client.send('SEND', { destination: 'overdue', 'x-delay': -7_200_000, expiration: 3_600_000 }, 'now');
+  t.like(await client.send('SUBSCRIBE', { destination: 'overdue', id: 1 }).next(), { body: 'now' });
+});

@@ -120,3 +120,10 @@ test('a comparison of unlike types is false, unless the properties are untyped',
     "s = '7' AND s <> word AND n * 2 > JMSPriority AND yes AND yes <> FALSE AND DLQ_ATTEMPTS > 1 AND (none = 1) IS NULL";
   t.true(compileSelector(alike)(values, nonStrings));
 });
+
+test('a selector compares infinite numbers', (t) => {
+  const selector = compileSelector('high > 1E9 AND low < -1E9 AND high <> 7 AND -low = high');
+  const values = { high: 'Infinity', low: '-Infinity' };
+  t.true(selector(values, ['high', 'low']));
+  t.false(selector(values, []));
+});

@@ -4,7 +4,7 @@ import type { Dialect } from './lexer.ts';
 import { compileLike } from './like.ts';
 import { FALSE, not, toTruth, TRUE, UNKNOWN, type Truth } from './truth.ts';
 import { mismatchChecks, type TypeSource } from './type-check.ts';
-import { booleanOf, equalNumbers, numberOf, type NumericValue } from './values.ts';
+import { booleanOf, equalNumbers, jmsNumberOf, numberOf, type NumericValue } from './values.ts';
 
 /** Provides a message's properties to a compiled condition. */
 export interface PropertySource extends TypeSource {
@@ -154,9 +154,10 @@ class Compiler {
     }
     if (node.kind !== 'property') return constant(undefined);
     const slot = this.#slot(node.name);
+    const parse = this.#dialect === 'jms' ? jmsNumberOf : numberOf;
     return (source) => {
       const text = source.text(slot);
-      return text === undefined ? undefined : numberOf(text);
+      return text === undefined ? undefined : parse(text);
     };
   }
 

@@ -20,6 +20,11 @@ export function numberOf(text: string): NumericValue | undefined {
   return Number.isFinite(value) ? value : undefined;
 }
 
+/** Parses a property for a JMS selector, in which a floating-point value can be infinite. */
+export function jmsNumberOf(text: string): NumericValue | undefined {
+  return text === 'Infinity' || text === '-Infinity' ? Number(text) : numberOf(text);
+}
+
 /** Compares by numeric value, so that a number can equal a bigint. */
 export function equalNumbers(a: NumericValue, b: NumericValue): boolean {
   return !(a < b) && !(a > b);
