@@ -12,6 +12,7 @@ export interface MqttSettings {
   readonly maxRetainedBytes: number;
   /** Undefined if there is no limit. */
   readonly maxKeepAliveSeconds: number | undefined;
+  readonly onDenied: 'refuse' | 'discard';
 }
 
 const topicName = z.string().regex(/^[\w-]{1,127}$/, 'expected 1..127 letters, digits, "_" or "-"');
@@ -37,7 +38,7 @@ export const mqttKeys = {
   }),
   'mqtt.maxRetainedBytes': key(bytes('16KiB', '4MiB', '1MiB'), {
     type: 'size',
-    about: 'Maximum payload size of a retained MQTT message.',
+    about: 'Maximum payload size of a retained MQTT message, from 16KiB to 4MiB.',
     fallback: '4MiB',
     show: formatBytes,
   }),
@@ -47,6 +48,12 @@ export const mqttKeys = {
       'Server Keep Alive for MQTT 5 clients that request a longer keep-alive interval or none, rounded up to seconds. Older clients keep their own interval. 0s means no limit.',
     fallback: '0s',
     show: formatDuration,
+  }),
+  'mqtt.onDenied': key(z.enum(['refuse', 'discard']), {
+    type: 'refuse|discard',
+    about:
+      'How to handle an MQTT publish, subscription or will that the access rules deny. With discard, the broker accepts it and discards the denied messages, as Mosquitto does, so an MQTT 3 PUBACK no longer proves that a message is stored (docs/mqtt.md).',
+    fallback: 'refuse',
   }),
   'mqtt.maxOfflineMessages': key(z.coerce.number().int().min(0).max(1_000_000), {
     type: 'number',
@@ -63,6 +70,7 @@ interface MqttValues {
   readonly 'mqtt.maxSubscriptions': number;
   readonly 'mqtt.maxRetainedBytes': number;
   readonly 'mqtt.maxKeepAlive': number;
+  readonly 'mqtt.onDenied': MqttSettings['onDenied'];
 }
 
 /** Returns undefined if MQTT is off. */
@@ -76,5 +84,6 @@ export function readMqtt(values: MqttValues): MqttSettings | undefined {
     maxSubscriptions: values['mqtt.maxSubscriptions'],
     maxRetainedBytes: values['mqtt.maxRetainedBytes'],
     maxKeepAliveSeconds: maxKeepAliveMs === 0 ? undefined : Math.ceil(maxKeepAliveMs / 1000),
+    onDenied: values['mqtt.onDenied'],
   };
 }

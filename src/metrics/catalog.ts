@@ -295,7 +295,7 @@ export const mqttMetrics = {
   },
   flotilla_mqtt_messages_dropped_total: {
     kind: 'counter',
-    help: "Matching messages that were not sent to an MQTT subscriber. The reasons are expired, tooLarge (for the client's Maximum Packet Size) and notAuthorized.",
+    help: "Matching messages that were not sent to an MQTT subscriber. The reasons are expired, tooLarge (for the client's Maximum Packet Size) and notAuthorized. With mqtt.onDenied=discard, deniedPublish and deniedWill count the messages that were not stored.",
     labels: ['reason'],
   },
   flotilla_mqtt_refused_total: {

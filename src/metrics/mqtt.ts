@@ -12,8 +12,8 @@ export class MqttMetrics {
   /** The PUBLISH packets sent to subscribers, indexed by QoS. */
   readonly sent: [number, number, number] = [0, 0, 0];
   readonly refused: Record<MqttRefusal, number> = { connect: 0, publish: 0, subscribe: 0, packet: 0 };
-  /** The matching messages that were not sent to a subscriber. */
-  readonly dropped = { expired: 0, tooLarge: 0, notAuthorized: 0 };
+  /** The matching messages that were not sent to a subscriber, and the publishes and wills that `mqtt.onDenied` discarded. */
+  readonly dropped = { expired: 0, tooLarge: 0, notAuthorized: 0, deniedPublish: 0, deniedWill: 0 };
 
   observe(metrics: Metrics): void {
     metrics.observe('flotilla_mqtt_connections', () => this.connections);

@@ -18,19 +18,30 @@ test('MQTT is off until mqtt.listen is set', (t) => {
     maxSubscriptions: 20_000,
     maxRetainedBytes: 4 << 20,
     maxKeepAliveSeconds: undefined,
+    onDenied: 'refuse',
   });
 });
 
 test('each MQTT setting is read', (t) => {
   const limits = ['mqtt.maxSubscriptions=9', 'mqtt.maxRetainedBytes=16KiB', 'mqtt.maxKeepAlive=1500ms'];
-  t.deepEqual(mqttOf('mqtt.listen=h:5', 'mqtt.topic=fleet', 'mqtt.maxSessionExpiry=1m', ...limits), {
-    listen: 'h:5',
-    topic: 'fleet',
-    maxSessionExpiryMs: 60_000,
-    maxSubscriptions: 9,
-    maxRetainedBytes: 16_384,
-    maxKeepAliveSeconds: 2,
-  });
+  t.deepEqual(
+    mqttOf(
+      'mqtt.listen=h:5',
+      'mqtt.topic=fleet',
+      'mqtt.maxSessionExpiry=1m',
+      'mqtt.onDenied=discard',
+      ...limits,
+    ),
+    {
+      listen: 'h:5',
+      topic: 'fleet',
+      maxSessionExpiryMs: 60_000,
+      maxSubscriptions: 9,
+      maxRetainedBytes: 16_384,
+      maxKeepAliveSeconds: 2,
+      onDenied: 'discard',
+    },
+  );
 });
 
 test('an invalid MQTT setting is refused by name', (t) => {
@@ -42,6 +53,7 @@ test('an invalid MQTT setting is refused by name', (t) => {
     'mqtt.maxSubscriptions=0',
     'mqtt.maxRetainedBytes=5MiB',
     'mqtt.maxKeepAlive=1d',
+    'mqtt.onDenied=allow',
   ])
     t.throws(() => mqttOf(set), { message: new RegExp(set.slice(0, set.indexOf('='))) });
 });

@@ -60,11 +60,17 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
     const login = logIn(context, caller, connect);
     if ('code' in login) {
       context.metrics.refused.connect += 1;
-      // The user name is not logged, because it may be a secret that was entered in the wrong field.
-      const client = { clientId: connect.clientId, user: '', address: link.remoteAddress };
+      // An unauthenticated user name is not logged, because it may be a secret that was entered in the wrong field.
+      const user = caller.kind === 'done' ? caller.value.mqtt.rights(connect.clientId).user : '';
+      const client = { clientId: connect.clientId, user, address: link.remoteAddress };
       context.clientLog.refused('connect', client, login);
       queueMicrotask(() => link.close(login));
       return refusedListener;
+    }
+    if (connect.will !== undefined && login.will === undefined) {
+      const client = { clientId: login.clientId, user: login.rights.user, address: link.remoteAddress };
+      context.metrics.dropped.deniedWill += 1;
+      context.clientLog.discarded('will', client, connect.will.name);
     }
     if (login.caller.authorizeMessaging() !== undefined)
       return serveWithoutSession(link, connect, login, context.clientLog);
@@ -108,6 +114,7 @@ function createContext(
     brokerName,
     maxSessionExpiryMs,
     maxRetainedBytes: options.maxRetainedBytes,
+    discardsDenied: options.onDenied === 'discard',
     maxKeepAliveSeconds: options.maxKeepAliveSeconds,
     logger,
     clientLog: new ClientLog({ store, logger, brokerName, signal }),

@@ -95,8 +95,7 @@ export class Batch {
         else if (work.isOversized !== true) addChange(submitter, work.change, index);
       } else if (draft.isHalted) return;
       else if (work.type === 'refused')
-        draft.isHalted =
-          !isDuplicate(work.packet, submitter, draft) && submitter.closesOnRefusal(work.packet);
+        draft.isHalted = !isDuplicate(work.packet, submitter, draft) && submitter.closesOnRefusal(work);
       else if (work.type !== 'publish') changeIncoming(submitter, draft).delete(work.id);
       else if (!isDuplicate(work, submitter, draft)) {
         if (work.qos === 2) changeIncoming(submitter, draft).add(work.id);

@@ -7,6 +7,7 @@ import {
   type Subscriber,
   type Subscribers,
 } from '../delivery/contracts.ts';
+import { isShared } from '../delivery/subscribe-plan.ts';
 import { causeOf, clientCauses, disconnectCause, type Cause } from '../events/causes.ts';
 import type { LoggedClient } from '../events/client-log.ts';
 import type { Link, LinkListener } from '../wire/link.ts';
@@ -26,7 +27,7 @@ import { messageProblem, type Login } from './login.ts';
 import { decodePacketIds } from './packet-ids.ts';
 import { beforeConnack, closeProblem, isViolation, problems } from './problems.ts';
 import { applyBatches, takeBatches } from './subscription-batches.ts';
-import { workBytes, type Save, type Submitter, type Work } from './work.ts';
+import { workBytes, type RefusedPublish, type Save, type Submitter, type Work } from './work.ts';
 
 /** A connection is paused while this much of its work is waiting to be stored. */
 export const pendingMax = 256;
@@ -164,21 +165,25 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   }
 
   maySubscribe(filter: string): boolean {
-    const isAllowed = this.#login.rights.maySubscribe(filter);
+    // A shared subscription always needs the right, because a member without it would take messages from the others.
+    const isAllowed =
+      (this.#context.discardsDenied && !isShared(filter)) || this.#login.rights.maySubscribe(filter);
     if (isAllowed) this.#tracked?.consumes(this.#context.store.topic, '');
     return isAllowed;
   }
 
   mayReceive(name: string): boolean {
-    return this.#login.rights.mayReceive(name);
+    if (this.#login.rights.mayReceive(name)) return true;
+    if (this.#context.discardsDenied) this.#context.clientLog.discarded('delivery', this.#client, name);
+    return false;
   }
 
   save(progress: Progress, then?: (isStored: boolean) => void): void {
     if (!this.#isClosed) this.#submit({ type: 'save', change: progress, onSaved: then });
   }
 
-  closesOnRefusal({ qos }: Publish): boolean {
-    return qos === 0 || this.link.version === 4;
+  closesOnRefusal(refused: RefusedPublish): boolean {
+    return this.#responseTo(refused) === 'close';
   }
 
   complete(work: Work): void {
@@ -188,7 +193,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     if (work.type === 'save') this.#saved(work);
     else if (this.isHalted) return;
     else if (work.type === 'publish') this.#stored(work);
-    else if (work.type === 'refused') this.#refuse(work.packet, work.problem);
+    else if (work.type === 'refused') this.#refuse(work);
     else {
       // An unknown id is a repeated PUBREL. The message is stored, so the optional reason code 0x92 would report a false failure.
       this.incoming?.delete(work.id);
@@ -257,12 +262,27 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     if (qos > 0) this.link.acknowledge(qos === 1 ? 'puback' : 'pubrec', id);
   }
 
-  #refuse(packet: Publish, problem: Problem): void {
+  /** Only an MQTT 5 acknowledgement can report a refusal. */
+  #responseTo({ packet, problem }: RefusedPublish): 'report' | 'discard' | 'close' {
+    if (packet.qos > 0 && this.link.version === 5) return 'report';
+    return problem.isDenial === true && this.#context.discardsDenied ? 'discard' : 'close';
+  }
+
+  #discard({ name, qos, id }: Publish): void {
+    this.#context.metrics.dropped.deniedPublish += 1;
+    this.#context.clientLog.discarded('publish', this.#client, name);
+    if (qos > 0) this.link.acknowledge(qos === 1 ? 'puback' : 'pubrec', id);
+  }
+
+  #refuse(refused: RefusedPublish): void {
+    const { packet, problem } = refused;
     // A retransmitted QoS 2 message is already stored, even if the client has since lost the right to publish it.
     if (this.#isDuplicate(packet)) return this.#stored(packet);
+    const response = this.#responseTo(refused);
+    if (response === 'discard') return this.#discard(packet);
     this.#context.metrics.refused.publish += 1;
     this.#context.clientLog.refused('publish', this.#client, problem, packet.name);
-    if (this.closesOnRefusal(packet)) this.halt(problem);
+    if (response === 'close') this.halt(problem);
     else this.link.acknowledge(packet.qos === 1 ? 'puback' : 'pubrec', packet.id, problem);
   }
 

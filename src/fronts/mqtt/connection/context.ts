@@ -14,6 +14,8 @@ export interface FrontContext {
   readonly maxSessionExpiryMs: number;
   readonly maxKeepAliveSeconds?: number | undefined;
   readonly maxRetainedBytes: number;
+  /** Whether `mqtt.onDenied` is `discard`. */
+  readonly discardsDenied: boolean;
   readonly logger: GatewayLogger;
   readonly clientLog: ClientLog;
   /** Aborted when the front has stopped. */

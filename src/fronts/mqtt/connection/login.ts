@@ -18,6 +18,7 @@ export interface Login {
   readonly caller: Caller;
   readonly rights: MqttRights;
   readonly clientId: string;
+  /** Undefined if the client has no will, or if its will is denied and discarded. */
   readonly will: Will | undefined;
 }
 
@@ -41,7 +42,8 @@ export function logIn(
   if (Buffer.byteLength(will.name) + will.payload.length + will.properties.length > willBytesMax)
     return { code: reason.packetTooLarge, text: `the will is larger than ${willBytesMax} bytes` };
   const problem = messageProblem(will, login.rights);
-  if (problem !== undefined) return { code: problem.code, text: `the will is refused: ${problem.text}` };
+  if (problem?.isDenial === true && context.discardsDenied) return login;
+  if (problem !== undefined) return { ...problem, text: `the will is refused: ${problem.text}` };
   const encoded = context.encoder.encode([withSender(will, clientId)]);
   if (encoded.kind !== 'done') return connectProblem(encoded);
   const [send] = encoded.value;
@@ -65,7 +67,11 @@ export function messageProblem(
       text: "a bridge's state must have at most one byte and no properties",
     };
   if (rights.mayPublish(name)) return undefined;
-  return { code: reason.notAuthorized, text: `user ${rights.user} may not publish to ${name}` };
+  return {
+    code: reason.notAuthorized,
+    text: `user ${rights.user} may not publish to ${name}`,
+    isDenial: true,
+  };
 }
 
 function clientIdProblem({ clientId, version, isClean }: Connect): string | undefined {

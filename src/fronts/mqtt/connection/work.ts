@@ -30,7 +30,7 @@ export interface Submitter {
   /** Whether a refusal has closed the connection. Its later messages are not stored, so that a retry keeps their order. */
   readonly isHalted: boolean;
   /** Whether the connection must close to report that this PUBLISH was refused. */
-  closesOnRefusal(packet: Publish): boolean;
+  closesOnRefusal(refused: RefusedPublish): boolean;
   /** Called in order for each piece of work, after its step has been committed. */
   complete(work: Work): void;
   halt(problem: Problem): void;

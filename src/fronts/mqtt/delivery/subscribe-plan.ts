@@ -53,6 +53,7 @@ export function decide(
       return {
         code: reason.notAuthorized,
         text: `no access rule allows this user to subscribe to "${filter}"`,
+        isDenial: !isShared(filter),
       };
     const isNew = existing.get(filter) === undefined && !added.has(filter);
     if (isNew) {

@@ -8,6 +8,8 @@ import { causeOf, truncate, type Cause } from './causes.ts';
 /** A broker reports the refusals of at most this many clients in each interval. */
 const reportClients = 250;
 const reportIntervalMs = 250;
+const denialRemedy =
+  'change the access rules with `flotilla acl`, or set mqtt.onDenied=discard to keep the client connected and discard denied messages';
 
 /** The client id and user are '' if they are unknown. */
 export type LoggedClient = Pick<MqttClientEvent, 'clientId' | 'user' | 'address'>;
@@ -26,7 +28,7 @@ interface ClientLogOptions {
  */
 export class ClientLog {
   readonly #options: ClientLogOptions;
-  readonly #warn: Readonly<Record<Request | 'close', Warn>>;
+  readonly #warn: Readonly<Record<Request | 'close' | 'discard', Warn>>;
   readonly #unreported = new Map<string, MqttClientEvent>();
   #isReporting = false;
 
@@ -37,6 +39,7 @@ export class ClientLog {
       connect: throttledWarnings(logger, 'refused an MQTT connection'),
       subscribe: throttledWarnings(logger, 'refused an MQTT subscription'),
       publish: throttledWarnings(logger, 'refused an MQTT publish'),
+      discard: throttledWarnings(logger, 'discarded a denied MQTT message'),
       close: throttledWarnings(logger, 'an MQTT connection ended abnormally'),
     };
   }
@@ -47,11 +50,29 @@ export class ClientLog {
     const [clientId, user] = [truncate(client.clientId), truncate(client.user)];
     const { reason, detail } = causeOf(problem);
     const mqttTopic = name === undefined ? undefined : truncate(name);
-    this.#warn[request](reason, { clientId, user, client: address, mqttTopic, code: reason, reason: detail });
+    const advice = problem.isDenial === true && { remedy: denialRemedy };
+    this.#warn[request](reason, {
+      clientId,
+      user,
+      client: address,
+      mqttTopic,
+      code: reason,
+      reason: detail,
+      ...advice,
+    });
     if (clientId === '' || this.#unreported.size >= reportClients) return;
     const broker = this.#options.brokerName;
     this.#unreported.set(clientId, { clientId, user, broker, address, reason, detail, atMs: Date.now() });
     if (!this.#isReporting) void this.#report();
+  }
+
+  discarded(
+    code: 'publish' | 'will' | 'delivery',
+    { clientId, user, address }: LoggedClient,
+    name: string,
+  ): void {
+    const reason = 'the access rules deny this topic name, and mqtt.onDenied is discard';
+    this.#warn.discard(code, { clientId, user, client: address, mqttTopic: truncate(name), code, reason });
   }
 
   disconnected({ clientId, user, address }: LoggedClient, { reason, detail }: Cause): void {

@@ -44,6 +44,8 @@ export const reason = {
 export interface Problem {
   readonly code: number;
   readonly text: string;
+  /** Set if the access rules deny the request, and `mqtt.onDenied` applies to it. */
+  readonly isDenial?: boolean;
 }
 
 /** A CONNECT packet. Properties that the client omitted have the defaults of the standard. */

@@ -136,6 +136,7 @@ export class ScriptedFront implements Disposable {
       brokerName: 'a',
       maxSessionExpiryMs: 60_000,
       maxRetainedBytes: Infinity,
+      discardsDenied: false,
       logger: { warn: ignore, error: ignore },
       clientLog: new ClientLog({
         store,
