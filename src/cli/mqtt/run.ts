@@ -17,6 +17,8 @@ import type { ClusterOptions } from '../shared/options.ts';
 import type { Column } from '../shared/table.ts';
 import { noteLiteralStar, prune, type PruneOptions } from '../shared/prune.ts';
 
+const shownSubscriptions = 10;
+
 interface MqttOptions extends ClusterOptions, OutputOptions {
   readonly topic: string;
 }
@@ -97,7 +99,10 @@ export async function describeSession(clientId: string, options: MqttOptions): P
   });
   if (formatOf(options) !== 'table') return printObject(options, { ...session }, clientId);
   const { user, broker, expiryMs, expiresAtMs, lag, subscriptions, will } = session;
-  const filters = subscriptions.map(({ filter, qos }) => `${filter} (QoS ${qos})`).join(', ') || 'none';
+  const shown = subscriptions.slice(0, shownSubscriptions).map(({ filter, qos }) => `${filter} (QoS ${qos})`);
+  const omitted = subscriptions.length - shown.length;
+  if (omitted > 0) shown.push(`and ${count(omitted)} more (-o json lists all)`);
+  const filters = shown.join(', ') || 'none';
   const facts = {
     'client id': clientId,
     user: user || '-',

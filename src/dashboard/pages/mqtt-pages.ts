@@ -18,6 +18,8 @@ import { command, flags } from './shell.ts';
 import { table, type Column } from './table.ts';
 import { factList, moment } from './words.ts';
 
+const shownSubscriptions = 100;
+
 interface View {
   readonly topic: string;
   readonly query: URLSearchParams;
@@ -109,6 +111,10 @@ export function sessionPage(view: View, session: MqttSessionDetails): Page {
     { header: 'Filter', value: ({ filter }) => filter },
     { header: 'QoS', value: ({ qos }) => qos },
   ];
+  const omitted = subscriptions.length - shownSubscriptions;
+  const more =
+    omitted > 0 &&
+    markup`<p>The session has ${count(omitted)} more. To list all, run <code>flotilla session describe</code> with <code>-o json</code>.</p>`;
   const none =
     expiryMs === 0
       ? 'Subscriptions are not stored, because this session ends with its connection.'
@@ -134,7 +140,7 @@ export function sessionPage(view: View, session: MqttSessionDetails): Page {
     ),
     isLive: false,
     main: markup`<p class="path"><a href="${mqttPath('/mqtt', view.topic)}">MQTT sessions</a></p><h1>${clientId}</h1>${facts}
-<section><h2>Subscriptions</h2>${subscriptions.length === 0 ? markup`<p class="empty">${none}</p>` : table(subscriptions, { columns, id: ({ filter }) => encodeURIComponent(filter) })}</section>
+<section><h2>Subscriptions</h2>${subscriptions.length === 0 ? markup`<p class="empty">${none}</p>` : table(subscriptions.slice(0, shownSubscriptions), { columns, id: ({ filter }) => encodeURIComponent(filter) })}${more}</section>
 ${view.mayChange && deletion}`,
   };
 }

@@ -45,6 +45,7 @@ export const leaderCauses = {
     detail: "the client's broker crashed or lost contact with the leader",
   },
   deleted: { address: '', reason: 'administrative_action', detail: 'the session was deleted' },
+  deviceDeleted: { address: '', reason: 'not_authorized', detail: "the session's device was deleted" },
   userDeleted: { address: '', reason: 'not_authorized', detail: "the session's user was deleted" },
 } as const satisfies Record<string, ClientCause>;
 

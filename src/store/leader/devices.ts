@@ -67,7 +67,7 @@ export class DeviceProcessor {
       const other = records.find((record) => record.user !== user);
       if (other === undefined) return done({ userCreatedMs: owner.stamp.ms, records });
       return refused(
-        'CHANGE_REFUSED',
+        'INVALID_ARGUMENT',
         `device ${other.name} belongs to user ${other.user}; delete it from that user first`,
       );
     });

@@ -185,6 +185,25 @@ test.serial('the dashboard and the metrics show sessions and retained messages',
   t.is((await flotilla.admin.mqtt.retained()).total, 1);
 });
 
+test.serial('the CLI and the dashboard shorten a long list of subscriptions', async (t) => {
+  const { mqttAddress, clientAddress, get } = await startWithDashboard(t, 'read');
+  const home = await device(t, mqttAddress, { clientId: 'home', protocolVersion: 4, clean: false });
+  await home.subscribeAsync(Array.from({ length: 130 }, (_, index) => `entity/${index}`));
+  const { stdout } = await cli([
+    'session',
+    'describe',
+    'home',
+    '--namesrv',
+    clientAddress,
+    '--timeout',
+    '60s',
+  ]);
+  t.regex(stdout, /entity\/9 \(QoS 0\), and 120 more/);
+  const page = wordsOf(await get('/mqtt?name=home'));
+  t.regex(page, /entity\/99.*has 30 more/);
+  t.notRegex(page, /entity\/100/);
+});
+
 test.serial('a read-only dashboard neither offers nor makes a deletion', async (t) => {
   const { mqttAddress, flotilla, get, post } = await startWithDashboard(t, 'read');
   await populate(t, mqttAddress);

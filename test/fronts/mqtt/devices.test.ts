@@ -129,6 +129,7 @@ test('replacing or deleting a device closes only its own connections', async (t)
   t.true(await mayPublish(kept, 'sp/1/kept'));
   t.like(await mqtt.session('replaced'), { user: 'change/replaced' });
   t.is(await mqtt.session('deleted'), undefined);
+  t.regex((await mqtt.lastEvents('deleted')).lastDisconnect?.detail ?? '', /device/);
   for (const name of ['replaced', 'deleted']) await logIn(t, name, wrongPassword);
   await logIn(t, 'replaced', 0, { password: Buffer.from('new') });
 });
@@ -154,10 +155,10 @@ test('an import reports whether it was refused or partly stored', async (t) => {
   const { users } = await fleet('second');
   const taken = { name: 'taken', password: 'x' };
   await t.throwsAsync(users.importDevices('second', [taken]), {
-    code: 'CHANGE_REFUSED',
+    code: 'INVALID_ARGUMENT',
     message: /user first/,
   });
-  await t.throwsAsync(users.deleteDevices('second', ['taken']), { code: 'CHANGE_REFUSED' });
+  await t.throwsAsync(users.deleteDevices('second', ['taken']), { code: 'INVALID_ARGUMENT' });
   await t.throwsAsync(users.importDevices('missing', [taken]), { code: 'USER_NOT_FOUND' });
   const many = Array.from({ length: 3000 }, (_, at) => ({ name: `many-${at}`, password: 'x' }));
   await t.throwsAsync(users.importDevices('second', [...many, { name: 'no password' }]), {

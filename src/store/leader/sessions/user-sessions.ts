@@ -23,11 +23,12 @@ export function deleteSessionsOfUser(
   owners: SessionOwners,
   reply: Reply<number>,
 ): void {
+  const cause = owners.devices === undefined ? leaderCauses.userDeleted : leaderCauses.deviceDeleted;
   const deleteOne = (row: SessionRow, then: Reply<boolean>): void => {
     const run = (transaction: Transaction): Outcome<boolean> => {
       const current = transaction.session(row.name);
       if (current?.epoch !== row.epoch) return done(false);
-      transaction.recordEvent(current, leaderCauses.userDeleted);
+      transaction.recordEvent(current, cause);
       return done(transaction.write({ kind: 'deleteSession', ...transaction.keyOf(row.name) }));
     };
     transact(deps, { topic: row.topic, bytes: endBytes(row), run }, (outcome) => {
