@@ -107,6 +107,7 @@ export const generalSections = [
         store,
         {
           maxUsers: 'Users',
+          maxResumedBytes: 'Total size of the sessions that one request resumes',
           maxDevices: '[MQTT devices](../mqtt-devices.md)',
           maxRulesPerUser: 'Access rules per user',
           maxConfiguredGroups: 'Consumer groups with their own settings',
