@@ -111,8 +111,13 @@ export class Holder<Owner> {
     const ready = await this.ready;
     if (ready.kind !== 'done') return this.fail(ready);
     for (let cursor = ''; !this.hasEnded;) {
-      const request = { holder: this.id, cursor, pollMs };
-      const outcome = await retry((limits) => store.watch(request, limits), isolation);
+      const request = { holder: this.id, cursor };
+      let attempts = 0;
+      // A retry does not wait at the leader. Otherwise, separate short outages could add up to the isolation timeout.
+      const outcome = await retry(
+        (limits) => store.watch({ ...request, pollMs: attempts++ === 0 ? pollMs : 0 }, limits),
+        isolation,
+      );
       if (outcome.kind !== 'done') return this.fail(outcome);
       cursor = outcome.value.cursor;
       for (const missed of this.#acquiring) missed.push(outcome.value);

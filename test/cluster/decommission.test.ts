@@ -1,4 +1,5 @@
 import test from 'ava';
+import { reason as reasonCode } from '../../src/fronts/mqtt/wire/packets.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { flotilla as run } from '../cli/flotilla.ts';
 import { eventually, within } from '../support/wait.ts';
@@ -85,6 +86,10 @@ test('sessions, subscriptions and queues move to another broker group while thei
     stompAddress = '',
   } = cluster.brokers.find(({ group }) => group === 'g0') ?? {};
   await storeMqttState(t, mqttAddress);
+  const { mqttAddress: leavingMqtt = '', stompAddress: leavingStomp = '' } =
+    cluster.brokers.find(({ group }) => group === 'g1') ?? {};
+  const leftDevice = await connectClient(t, leavingMqtt);
+  const leftClient = await StompClient.connect(t, leavingStomp);
   const persistent = { clientId: 'offline', clean: false, properties: { sessionExpiryInterval: 3600 } };
   const offline = await connectClient(t, mqttAddress, persistent);
   await offline.mqtt.subscribeAsync('n', { qos: 2 });
@@ -143,6 +148,10 @@ test('sessions, subscriptions and queues move to another broker group while thei
   for (let more = 0; more < 3; more++) await work();
   const hasLeft = async (): Promise<boolean> => (await admin.cluster()).groups.length === 1;
   await eventually(180_000, hasLeft, 'the broker group has left');
+  t.is(await leftDevice.closed, reasonCode.useAnotherServer);
+  await t.throwsAsync(connectClient(t, leavingMqtt), { code: reasonCode.useAnotherServer });
+  t.regex((await leftClient.next('ERROR')).body, /group has left the cluster/);
+  await t.throwsAsync(StompClient.connect(t, leavingStomp), { message: /group has left the cluster/ });
   for (const { name } of cluster.brokers) if (name !== staying) await cluster.kill(name);
   await work();
   const published = sent.map((body) => `n ${body}`);

@@ -1,4 +1,4 @@
-import type { MemberMode } from '../../model/members.ts';
+import type { ServingMode } from '../../model/members.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { Rejected } from '../validate/rejected.ts';
 import { BusyClientTable } from './busy-clients.ts';
@@ -20,7 +20,7 @@ export interface ClientLimits {
 
 interface ClientsOptions extends ClientLimits {
   /** Returns this broker's mode, which says whether the broker is drained. @default always `open` */
-  readonly mode?: () => MemberMode;
+  readonly mode?: () => ServingMode;
   readonly busyClients?: BusyClientTable;
 }
 
@@ -119,16 +119,16 @@ export class Clients {
     this.#checks.start();
   }
 
-  /** Returns a refusal if this broker is in the mode `closed`, in which clients may not send or receive messages through it. */
+  /** Returns a refusal if this broker is closed or retired, so that clients may not send or receive messages through it. */
   closedRefusal(): Rejected | undefined {
-    if (!this.#drainPolicy.isClosed) return undefined;
-    return new Rejected('drained', 'this broker is drained and refuses clients; retry on another broker');
+    const reason = this.#drainPolicy.closedReason;
+    return reason === undefined ? undefined : new Rejected('drained', reason);
   }
 
   /** Returns a refusal if this broker is drained and the client should move its produce or consume stream to another broker now. */
   streamRefusal(clientId: string): Rejected | undefined {
     return this.#drainPolicy.shouldLeave(clientId)
-      ? new Rejected('drained', 'this broker is drained')
+      ? new Rejected('drained', this.#drainPolicy.closedReason ?? 'this broker is drained')
       : undefined;
   }
 

@@ -1,5 +1,7 @@
 import { crc32 } from 'node:zlib';
 import type { Reader, Writer } from '../../bytes/bytes.ts';
+import { defaultMqttTopic } from '../../model/mqtt/inspection.ts';
+import { claimsTopic } from '../../model/sessions/claims.ts';
 
 const buckets = 4096;
 const filterBits = 48;
@@ -8,6 +10,11 @@ interface Bucket {
   readonly offset: number;
   /** A Bloom filter of the bucket's names. Other names start at 0, which an import of their original offsets requires. */
   readonly filter: bigint;
+}
+
+/** These topics can leave a broker group only with their offsets, so a hash collision at the target would block a decommission. */
+export function keepsTombstone(topic: string): boolean {
+  return topic === defaultMqttTopic || topic === claimsTopic;
 }
 
 /**
@@ -22,6 +29,7 @@ export class StartOffsets {
   }
 
   of(topic: string): number {
+    if (keepsTombstone(topic)) return 0;
     const { index, bits } = hashOf(topic);
     const bucket = this.#offsets.get(index);
     return bucket !== undefined && (bucket.filter & bits) === bits ? bucket.offset : 0;

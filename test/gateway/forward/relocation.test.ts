@@ -1,7 +1,7 @@
 import test from 'ava';
 import { commit } from '../../../src/gateway/operations/commit.ts';
 import { changeGroup } from '../../../src/gateway/operations/consumer-groups.ts';
-import { receive } from '../../../src/gateway/operations/receive.ts';
+import { confirmLeases, receive } from '../../../src/gateway/operations/receive.ts';
 import { describeRemains } from '../../../src/gateway/operations/remains.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { step } from '../../../src/gateway/operations/sessions.ts';
@@ -10,6 +10,7 @@ import { dataFormats } from '../../../src/model/data-formats.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
 import { askFormerMs, homeOf } from '../../../src/model/placement.ts';
 import { decodeImage, encodeImage } from '../../../src/store/checkpoint/state-image.ts';
+import { hostedPrefix } from '../../../src/store/consumers/lease-limits.ts';
 import { applyItems, encodeItems } from '../../../src/store/relocation/state-items.ts';
 import { ReplicatedState } from '../../../src/store/state.ts';
 import { sendOf, stepOf, will } from '../../store/sessions/session-world.ts';
@@ -138,6 +139,25 @@ test('a waiting receive continues at the target, without a lease that the source
   await scene.round();
   await scene.call(commit, commitOf('done', await waiting));
   t.is(scene.target.store.state.topics.get(topic)?.progress('workers', 0)?.committed, 1);
+});
+
+test('the target renews only the leases that a front confirms', async (t) => {
+  const scene = await Scene.open(t);
+  const clientId = `${hostedPrefix}worker`;
+  const request = receiveRequest({ clientId, autoRenew: true });
+  const entries = (await scene.call(receive, request)).map(({ handle }) => ({ handle, messageId: '' }));
+  await scene.call(send, sendGroup({ id: 'lost' }));
+  t.is((await scene.call(receive, receiveRequest({ clientId, autoRenew: true }))).length, 1);
+  await scene.round();
+  for (let round = 0; round < 14; round++) {
+    scene.target.session.clientAlive(clientId);
+    await scene.call(confirmLeases, { group: 'workers', topic, entries });
+    await scene.pass(5000);
+  }
+  t.deepEqual(
+    (await scene.receive()).map(({ record }) => bodyOf(record)),
+    ['lost'],
+  );
 });
 
 test('the copy follows trims, new settings and deletions at the source', async (t) => {

@@ -354,3 +354,21 @@ test('a broker group that is new to a topic keeps its messages until the move is
   apply(world, { kind: 'placeTopic', config: { ...config, placement: settled(placement) }, part: 0 });
   t.is(await trim(world), 4);
 });
+
+test('S28 the tombstones of mqtt and amqp are never removed', async (t) => {
+  await using world = await open();
+  const oldest = ['mqtt', 'amqp', 'other'];
+  for (const each of [...oldest, ...Array.from({ length: tombstoneLimits.kept }, (_, at) => `t${at}`)]) {
+    create(world, { name: each });
+    apply(world, { kind: 'deleteTopic', name: each });
+  }
+  for (let round = 0; round < 2; round++) {
+    world.nowMs += tombstoneLimits.minAgeMs;
+    world.session.tick();
+    await world.settle();
+  }
+  t.deepEqual(
+    oldest.filter((each) => world.store.state.topics.isDeleted(each)),
+    ['mqtt', 'amqp'],
+  );
+});

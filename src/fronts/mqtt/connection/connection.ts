@@ -137,7 +137,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     if (this.#isClosed) return;
     const { clients } = this.#login.caller;
     if (clients.streamRefusal(this.clientId) === undefined) clients.markBusy(this.clientId);
-    else this.close(problems.drained);
+    else this.close({ ...problems.drained, text: clients.closedRefusal()?.message ?? problems.drained.text });
   }
 
   onPacket(packet: ClientPacket): void {

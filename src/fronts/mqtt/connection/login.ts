@@ -30,7 +30,8 @@ export function logIn(
 ): Login | Problem {
   if (authenticated.kind !== 'done') return connectProblem(authenticated);
   const caller = authenticated.value;
-  if (caller.clients.closedRefusal() !== undefined) return problems.drained;
+  const closed = caller.clients.closedRefusal();
+  if (closed !== undefined) return { ...problems.drained, text: closed.message };
   const refusal = sessionRefusal(caller, connect);
   if (refusal !== undefined) return connectProblem(refusal);
   const text = clientIdProblem(connect);

@@ -1,6 +1,8 @@
 import { encodeCommand } from '../../commands/commands.ts';
 import type { DoubtLeasesCommand } from '../../commands/leases.ts';
+import { confirmsLeases } from '../../consumers/lease-limits.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 
@@ -41,6 +43,11 @@ export class DoubtfulLeases {
     }
   }
 
+  /** A relocation can lose a give-back or a doubt of the source, so the fronts must confirm the leases that they hold. */
+  adopt(topic: TopicState): void {
+    this.#scan(({ clientId }) => confirmsLeases(clientId), [topic]);
+  }
+
   tick(): void {
     const nowMs = this.#context.clock();
     if (this.#doubts.size > 0 && nowMs - this.#scannedMs >= checkIntervalMs) {
@@ -55,8 +62,11 @@ export class DoubtfulLeases {
     for (const command of this.#unlogged.splice(0)) this.#log(command);
   }
 
-  #scan(isDoubtful: (lease: Lease) => boolean): void {
-    for (const topic of this.#context.state.topics.all())
+  #scan(
+    isDoubtful: (lease: Lease) => boolean,
+    topics: Iterable<TopicState> = this.#context.state.topics.all(),
+  ): void {
+    for (const topic of topics)
       for (const byQueue of topic.groups.values())
         for (const progress of byQueue) if (progress !== undefined) this.#find(progress, isDoubtful);
   }

@@ -1,6 +1,7 @@
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import { encodeCommand } from '../../commands/commands.ts';
+import { keepsTombstone } from '../../topics/start-offsets.ts';
 import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import { commandsInFlight } from './in-flight.ts';
@@ -27,7 +28,7 @@ export class Tombstones {
     if (nowMs < this.#checkAtMs || format() < dataFormats.retention) return;
     this.#checkAtMs = nowMs + checkIntervalMs;
     const tombstones = [...state.topics.all()]
-      .filter(({ deleted }) => deleted)
+      .filter(({ deleted, config }) => deleted && !keepsTombstone(config.name))
       .map((topic) => ({ topic, seenMs: this.#seenMs.get(topic.config) ?? nowMs }));
     for (const { topic, seenMs } of tombstones) this.#seenMs.set(topic.config, seenMs);
     const removable = tombstones
