@@ -164,11 +164,7 @@ test('sessions, subscriptions and queues move to another broker group while thei
 
   await cluster.kill(staying);
   cluster.restart(staying);
-  await eventually(
-    60_000,
-    async () => (await admin.topic('mqtt')).config.name === 'mqtt',
-    'the broker has restarted',
-  );
+  await cluster.waitReady({ name: staying });
   await checkMqttState(t, mqttAddress);
   t.deepEqual(await (await connectClient(t, mqttAddress, persistent)).take(sent.length), published);
   const reader = await StompClient.connect(t, stompAddress, { 'client-id': 'app' });
