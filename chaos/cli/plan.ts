@@ -116,7 +116,7 @@ export function sized(
   const least = Math.max(...rounds.map(({ brokersMin = 1 }) => brokersMin));
   const leastGroups = Math.max(...rounds.map(({ groupsMin = 1 }) => groupsMin));
   const brokers = requested.brokers ?? (least > 3 && !skipsUnsupported ? 5 : 3);
-  const groups = requested.groups ?? profile.groups ?? (skipsUnsupported ? 1 : leastGroups);
+  const groups = requested.groups ?? (skipsUnsupported ? 1 : leastGroups);
   if (brokers < least && !skipsUnsupported)
     throw new FlotillaError('USAGE', `${name} needs ${least} brokers`);
   if (groups < leastGroups && !skipsUnsupported)

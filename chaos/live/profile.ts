@@ -23,8 +23,6 @@ export interface Profile {
   readonly workload: string;
   /** The default rate in messages per second. @default the workload's rate */
   readonly rate?: number;
-  /** The default number of broker groups. @default what the rounds need, or 1 with `skipsUnsupported` */
-  readonly groups?: number;
   readonly rounds: readonly Round[];
   /** The sabotage that the profile must detect. @default no-dedup, which stores retried sends again */
   readonly notices?: Sabotage;

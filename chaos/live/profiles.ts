@@ -116,7 +116,6 @@ export const profiles: readonly Profile[] = [
   ),
   profile('mqtt', 'MQTT clients under every fault that this host supports', sessionRounds, {
     workload: 'mqtt',
-    groups: 2,
     proofs: [
       { sabotage: 'mark-ahead', check: 'C30', profile: 'kill-leader' },
       { sabotage: 'release-early', check: 'C31', profile: 'kill-leader' },
@@ -130,7 +129,6 @@ export const profiles: readonly Profile[] = [
   }),
   profile('amqp', 'AMQP clients and transactions under every fault that this host supports', sessionRounds, {
     workload: 'amqp',
-    groups: 2,
     proofs: [
       {
         sabotage: 'unchecked-leases',

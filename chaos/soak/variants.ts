@@ -61,7 +61,7 @@ function profileNamed(name: string): Profile {
 }
 
 function plansOf(profile: Profile, counts: readonly number[]): readonly ReturnType<typeof sized>[] {
-  const least = profile.skipsUnsupported === true ? 1 : sized(profile, {}).groups;
+  const { groups: least } = sized(profile, {});
   const allowed = counts.filter((groups) => groups >= least);
   if (allowed.length === 0)
     throw new FlotillaError('USAGE', `${profile.name} needs at least ${least} broker groups; raise --groups`);

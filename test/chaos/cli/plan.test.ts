@@ -64,8 +64,8 @@ test('a profile gets as many broker groups as it needs, and mix leaves out what 
   t.false(roundsOfMix().includes('lose-group'));
   t.true(roundsOfMix('--groups', '2').includes('lose-group'));
   for (const name of ['mqtt', 'amqp']) {
-    t.true(roundsOf(of(name).profile).includes('decommission'));
-    t.false(roundsOf(of(name, '--groups', '1').profile).includes('decommission'));
+    t.false(roundsOf(of(name).profile).includes('decommission'));
+    t.true(roundsOf(of(name, '--groups', '2').profile).includes('decommission'));
   }
   t.true(roundsOfMix('--groups', '2').includes('groups-apart'));
   t.true(roundsOfMix('--groups', '2').includes('drain-and-kill'));
