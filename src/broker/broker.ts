@@ -22,7 +22,7 @@ import { observeGateway, type QueueDepths } from '../gateway/observe.ts';
 import { ClientPort } from '../fronts/client-port.ts';
 import { channelOptions } from '../net/channel.ts';
 import { DeviceAuthenticator } from '../gateway/access/device-authenticator.ts';
-import type { ServingMode } from '../model/members.ts';
+import type { MemberMode } from '../model/members.ts';
 import { GrpcServer } from '../net/grpc-server.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { AdminHttp } from '../metrics/admin-http.ts';
@@ -223,10 +223,8 @@ export class Broker {
     const accounts = accountsOf(config.group, replica, directory);
     const authenticator = security.authenticator(accounts.users);
     const busyClients = new BusyClientTable();
-    const mode = (): ServingMode => {
-      if (replica.store.state.brokerGroups.modeOf(config.group) === 'retired') return 'retired';
-      return replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
-    };
+    const mode = (): MemberMode =>
+      replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
     const gateway = new Gateway({
       backend: router,
       authenticator,
@@ -236,6 +234,7 @@ export class Broker {
       refusals,
       busyClients,
       mode,
+      isRetired: () => replica.store.state.brokerGroups.modeOf(config.group) === 'retired',
       delayMsMax: config.maxDelayMs,
       wallMs: () => replica.time.clock.wallMs(),
       local: {

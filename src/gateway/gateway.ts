@@ -2,7 +2,7 @@ import { ClassicState } from './classic/classic-state.ts';
 import { done, type Checked, type Refusal } from '../errors/outcome.ts';
 import { Refusals } from '../metrics/refusals.ts';
 import { FilterCache } from '../model/filter/filter-cache.ts';
-import type { ServingMode } from '../model/members.ts';
+import type { MemberMode } from '../model/members.ts';
 import {
   noAuthentication,
   passwordCredentials,
@@ -42,7 +42,9 @@ export interface GatewayOptions extends ClientLimits {
   /** Returns the current time in ms since 1970, against which delivery times are checked. @default the system clock */
   readonly wallMs?: () => number;
   /** Returns this broker's mode, which says whether the broker is drained. @default always `open` */
-  readonly mode?: () => ServingMode;
+  readonly mode?: () => MemberMode;
+  /** Returns whether this broker's group has left the cluster. @default always false */
+  readonly isRetired?: () => boolean;
   readonly busyClients?: BusyClientTable;
   readonly local?: LocalProcess;
 }

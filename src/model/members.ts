@@ -7,8 +7,6 @@
  */
 export const memberModes = ['open', 'drained', 'closed'] as const;
 export type MemberMode = (typeof memberModes)[number];
-/** How a broker treats its clients. `retired` acts like `closed`, and means that its broker group has left the cluster. */
-export type ServingMode = MemberMode | 'retired';
 
 /** A member of a broker group, with its replication state as seen by the leader. */
 export interface GroupMember {

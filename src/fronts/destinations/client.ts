@@ -191,7 +191,8 @@ export class ConnectedClient implements Client {
   }
 
   checkDrain(): void {
-    const refusal = this.#scope.caller.clients.streamRefusal(this.#scope.clientId);
+    const { clients } = this.#scope.caller;
+    const refusal = clients.retiredRefusal() ?? clients.streamRefusal(this.#scope.clientId);
     if (refusal !== undefined) this.fail(refusal);
   }
 

@@ -68,7 +68,9 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
   }
 
   async function connect(client: ClientOptions, listener: ClientListener): Promise<Outcome<Client>> {
-    const refusal = isStopping ? stopping : client.caller.clients.closedRefusal();
+    const refusal = isStopping
+      ? stopping
+      : (client.caller.clients.retiredRefusal() ?? client.caller.clients.closedRefusal());
     if (refusal !== undefined) return refusal;
     if (client.clientId.length > destinationLimits.nameChars) return longClientId;
     if (current === undefined || current.holder.hasEnded)

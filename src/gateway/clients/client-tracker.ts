@@ -46,6 +46,10 @@ export class ClientTracker {
     return this.#clients.streamRefusal(clientKey(this.#user, clientId));
   }
 
+  retiredRefusal(): Rejected | undefined {
+    return this.#clients.retiredRefusal();
+  }
+
   closedRefusal(): Rejected | undefined {
     return this.#clients.closedRefusal();
   }

@@ -1,4 +1,4 @@
-import type { ServingMode } from '../../model/members.ts';
+import type { MemberMode } from '../../model/members.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { Rejected } from '../validate/rejected.ts';
 import { BusyClientTable } from './busy-clients.ts';
@@ -20,7 +20,9 @@ export interface ClientLimits {
 
 interface ClientsOptions extends ClientLimits {
   /** Returns this broker's mode, which says whether the broker is drained. @default always `open` */
-  readonly mode?: () => ServingMode;
+  readonly mode?: () => MemberMode;
+  /** Returns whether this broker's group has left the cluster. @default always false */
+  readonly isRetired?: () => boolean;
   readonly busyClients?: BusyClientTable;
 }
 
@@ -38,6 +40,7 @@ export class Clients {
   readonly #backend: ClusterBackend;
   readonly #busy: BusyClientTable;
   readonly #drainPolicy: DrainPolicy;
+  readonly #isRetired: () => boolean;
   readonly #checks: TransactionCheckDispatcher;
 
   constructor(backend: ClusterBackend, options: ClientsOptions, onFailed: (error: unknown) => void) {
@@ -49,6 +52,7 @@ export class Clients {
     this.unread = new UnreadBytes(options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024);
     this.#busy = options.busyClients ?? new BusyClientTable();
     this.#drainPolicy = new DrainPolicy(options.mode);
+    this.#isRetired = options.isRetired ?? (() => false);
     this.#checks = new TransactionCheckDispatcher({
       backend,
       publishers: this.sessions.publishers,
@@ -119,16 +123,25 @@ export class Clients {
     this.#checks.start();
   }
 
-  /** Returns a refusal if this broker is closed or retired, so that clients may not send or receive messages through it. */
+  /** Returns a refusal if this broker is in the mode `closed`, in which clients may not send or receive messages through it. */
   closedRefusal(): Rejected | undefined {
-    const reason = this.#drainPolicy.closedReason;
-    return reason === undefined ? undefined : new Rejected('drained', reason);
+    if (!this.#drainPolicy.isClosed) return undefined;
+    return new Rejected('drained', 'this broker is drained and refuses clients; retry on another broker');
+  }
+
+  /** Returns a refusal if this broker's group has left the cluster. It is for clients that do not follow routes to other brokers. */
+  retiredRefusal(): Rejected | undefined {
+    if (!this.#isRetired()) return undefined;
+    return new Rejected(
+      'drained',
+      "this broker's group has left the cluster; connect to a broker of another group",
+    );
   }
 
   /** Returns a refusal if this broker is drained and the client should move its produce or consume stream to another broker now. */
   streamRefusal(clientId: string): Rejected | undefined {
     return this.#drainPolicy.shouldLeave(clientId)
-      ? new Rejected('drained', this.#drainPolicy.closedReason ?? 'this broker is drained')
+      ? new Rejected('drained', 'this broker is drained')
       : undefined;
   }
 

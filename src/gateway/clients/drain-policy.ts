@@ -1,4 +1,4 @@
-import type { ServingMode } from '../../model/members.ts';
+import type { MemberMode } from '../../model/members.ts';
 
 const clientsMax = 100_000;
 
@@ -8,34 +8,29 @@ const clientsMax = 100_000;
  * the broker's mode is `closed`. Official RocketMQ clients leave on their own when the broker disappears from their routes.
  */
 export class DrainPolicy {
-  readonly #mode: () => ServingMode;
+  readonly #mode: () => MemberMode;
   readonly #asked = new Set<string>();
 
   /**
    * @param mode returns this broker's mode. If no other broker in the broker group can serve clients, it must return `open`,
    * because the clients would have nowhere to go
    */
-  constructor(mode: () => ServingMode = () => 'open') {
+  constructor(mode: () => MemberMode = () => 'open') {
     this.#mode = mode;
   }
 
-  /** Why all clients must retry their calls on another broker, or undefined if this broker serves them. */
-  get closedReason(): string | undefined {
-    const mode = this.#mode();
-    if (mode === 'retired')
-      return "this broker's group has left the cluster; connect to a broker of another group";
-    return mode === 'closed'
-      ? 'this broker is drained and refuses clients; retry on another broker'
-      : undefined;
+  /** Whether this broker is in the mode `closed`, in which all clients must retry their calls on another broker. */
+  get isClosed(): boolean {
+    return this.#mode() === 'closed';
   }
 
   /**
-   * Whether the client should move to another broker now. In the modes `closed` and `retired`, the result is always true.
-   * Otherwise, each client is asked to move only once during a drain.
+   * Whether the client should move to another broker now. In the mode `closed`, the result is always true. Otherwise, each client
+   * is asked to move only once during a drain.
    */
   shouldLeave(clientId: string): boolean {
     const mode = this.#mode();
-    if (mode === 'closed' || mode === 'retired') return true;
+    if (mode === 'closed') return true;
     if (mode === 'open') {
       this.#asked.clear();
       return false;

@@ -136,8 +136,9 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   checkDrain(): void {
     if (this.#isClosed) return;
     const { clients } = this.#login.caller;
-    if (clients.streamRefusal(this.clientId) === undefined) clients.markBusy(this.clientId);
-    else this.close({ ...problems.drained, text: clients.closedRefusal()?.message ?? problems.drained.text });
+    const refusal = clients.retiredRefusal() ?? clients.streamRefusal(this.clientId);
+    if (refusal === undefined) clients.markBusy(this.clientId);
+    else this.close({ ...problems.drained, text: refusal.message });
   }
 
   onPacket(packet: ClientPacket): void {

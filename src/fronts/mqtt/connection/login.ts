@@ -30,7 +30,7 @@ export function logIn(
 ): Login | Problem {
   if (authenticated.kind !== 'done') return connectProblem(authenticated);
   const caller = authenticated.value;
-  const closed = caller.clients.closedRefusal();
+  const closed = caller.clients.retiredRefusal() ?? caller.clients.closedRefusal();
   if (closed !== undefined) return { ...problems.drained, text: closed.message };
   const refusal = sessionRefusal(caller, connect);
   if (refusal !== undefined) return connectProblem(refusal);
