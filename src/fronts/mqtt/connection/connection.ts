@@ -136,9 +136,10 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   checkDrain(): void {
     if (this.#isClosed) return;
     const { clients } = this.#login.caller;
-    const refusal = clients.retiredRefusal() ?? clients.streamRefusal(this.clientId);
-    if (refusal === undefined) clients.markBusy(this.clientId);
-    else this.close({ ...problems.drained, text: refusal.message });
+    const retired = clients.retiredRefusal();
+    if (retired !== undefined) this.close({ ...problems.drained, text: retired.message });
+    else if (clients.streamRefusal(this.clientId) === undefined) clients.markBusy(this.clientId);
+    else this.close(problems.drained);
   }
 
   onPacket(packet: ClientPacket): void {
