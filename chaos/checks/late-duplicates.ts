@@ -69,6 +69,7 @@ function copiesInSeveralGroups(
   const first = new Map<string, Copy>();
   const several = new Map<string, Copy[]>();
   for (const [value, copy] of observedCopies(events, sends)) {
+    if (copy.queue < 0) continue;
     const known = getOrInsert(first, value, () => copy);
     const isElsewhere = (other: Copy): boolean => groupOf.get(other.queue) !== groupOf.get(copy.queue);
     if (!isElsewhere(known)) continue;
@@ -83,10 +84,7 @@ function* observedCopies(
   events: readonly HistoryEvent[],
   sends: ReadonlyMap<string, Send>,
 ): Generator<readonly [value: string, Copy]> {
-  for (const [value, send] of sends) {
-    const reported = reportedCopyOf(send, value);
-    if (reported.queue >= 0) yield [value, reported];
-  }
+  for (const [value, send] of sends) yield [value, reportedCopyOf(send, value)];
   for (const event of events) {
     if (event.f !== 'drain' && event.f !== 'poll') continue;
     const { v = [], off = [] } = event.r ?? {};

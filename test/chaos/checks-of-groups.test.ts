@@ -76,8 +76,26 @@ const divided = (fields: { readonly due?: number }, inG1: readonly string[]): Hi
     .inGroup('g1')
     .drain(['m1', 'm2'], 1, ['z', ...inG1]);
 
+/** `a` is sent during an outage of g1, and received through a protocol that does not report its queue. */
+const withoutQueue = (stored: readonly string[]): HistoryBuilder =>
+  start()
+    .phase('heal')
+    .begin('p1', 'a')
+    .wait(12_000)
+    .add({ p: 'outage-watch', ph: 'info', f: 'outage', bg: 'g1', r: { ms: 12_000 } })
+    .ack('p1', [-1, -1])
+    .poll('g', 'a', [-1, -1])
+    .inGroup('g0')
+    .drain(['n1', 'n2'], 0, stored);
+
 /** A message is on all replicas of its broker group, and on no other. */
 const cases: readonly Case[] = [
+  {
+    id: 'C1',
+    name: 'a value from an unknown queue is lost during an outage of another broker group',
+    bad: withoutQueue([]),
+    nearMiss: withoutQueue(['a']),
+  },
   {
     id: 'C29',
     name: 'a broker group retires with a message that a consumer group has not acknowledged',
