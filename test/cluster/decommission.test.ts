@@ -80,14 +80,17 @@ test('sessions, subscriptions and queues move to another broker group while thei
   const { admin } = flotilla;
   // The topics mqtt and amqp are created in the broker group with the fewest topics.
   for (const name of ['a', 'b', 'c']) await admin.createTopic({ name, queues: 1, brokerGroups: ['g0'] });
-  const {
-    name: staying = '',
-    mqttAddress = '',
-    stompAddress = '',
-  } = cluster.brokers.find(({ group }) => group === 'g0') ?? {};
+  const brokerOf = (wanted: string): Record<'name' | 'mqttAddress' | 'stompAddress', string> => {
+    const {
+      name = '',
+      mqttAddress = '',
+      stompAddress = '',
+    } = cluster.brokers.find(({ group }) => group === wanted) ?? {};
+    return { name, mqttAddress, stompAddress };
+  };
+  const { name: staying, mqttAddress, stompAddress } = brokerOf('g0');
   await storeMqttState(t, mqttAddress);
-  const { mqttAddress: leavingMqtt = '', stompAddress: leavingStomp = '' } =
-    cluster.brokers.find(({ group }) => group === 'g1') ?? {};
+  const { mqttAddress: leavingMqtt, stompAddress: leavingStomp } = brokerOf('g1');
   const leftDevice = await connectClient(t, leavingMqtt);
   const leftClient = await StompClient.connect(t, leavingStomp);
   const persistent = { clientId: 'offline', clean: false, properties: { sessionExpiryInterval: 3600 } };

@@ -38,14 +38,17 @@ export function logIn(
   if (text !== undefined) return { code: reason.clientIdNotValid, text };
   const clientId = connect.clientId === '' ? `auto-${randomBytes(12).toString('hex')}` : connect.clientId;
   const login = { caller, rights: caller.mqtt.rights(clientId), clientId, will: undefined };
-  const { will } = connect;
+  return withWill(context, login, connect);
+}
+
+function withWill(context: FrontContext, login: Login, { will }: Connect): Login | Problem {
   if (will === undefined) return login;
   if (Buffer.byteLength(will.name) + will.payload.length + will.properties.length > willBytesMax)
     return { code: reason.packetTooLarge, text: `the will is larger than ${willBytesMax} bytes` };
   const problem = messageProblem(will, login.rights);
   if (problem?.isDenial === true && context.discardsDenied) return login;
   if (problem !== undefined) return { ...problem, text: `the will is refused: ${problem.text}` };
-  const encoded = context.encoder.encode([withSender(will, clientId)]);
+  const encoded = context.encoder.encode([withSender(will, login.clientId)]);
   if (encoded.kind !== 'done') return connectProblem(encoded);
   const [send] = encoded.value;
   if (send === undefined) throw new Error('a will was encoded to no record');

@@ -38,8 +38,10 @@ export class ClientEventProcessor {
   /** Starts a poll, and returns a function that ends it early. */
   read(request: ReadEventsRequest, reply: Reply<EventPage>): (() => void) | undefined {
     const { reads, state, clock, groupName: brokerGroup } = this.#context;
-    if (request.after === undefined)
-      return reads.read(reply, () => done(emptyPage({ brokerGroup, index: state.appliedIndex })));
+    if (request.after === undefined) {
+      reads.read(reply, () => done(emptyPage({ brokerGroup, index: state.appliedIndex })));
+      return undefined;
+    }
     // If the topic has moved here from another broker group, all its events in this log are new to the reader.
     const after = request.after.brokerGroup === brokerGroup ? request.after : { brokerGroup, index: 0 };
     const poll = { request, after, reply, untilMs: clock() + Math.min(request.pollMs, pollMsMax) };
