@@ -50,5 +50,6 @@ export function groupOf({ topic, clientId }: Login, sharing: Sharing): string {
 }
 
 export function destinationOf({ topic }: Login, sharing: Sharing): string {
-  return `/${sharing === 'shared' ? 'queue' : 'topic'}/${topic}`;
+  // A bare address is a queue that also receives the messages of the JMS topic with its name (S66).
+  return sharing === 'shared' ? topic : `/topic/${topic}`;
 }
