@@ -356,6 +356,7 @@ export class FakeBackend implements ClusterBackend {
     Promise.resolve(done({ sessions: [], next: undefined, totals: { sessions: 0, connected: 0 } }));
   readonly describeSession = (): Promise<unknown> => Promise.resolve(done(null));
   readonly lastClientEvents = (): Promise<unknown> => Promise.resolve(done({}));
+  readonly listDevices = (): Promise<unknown> => Promise.resolve(done({ devices: [], next: 0 }));
   readonly deleteSession = (): Promise<unknown> => Promise.resolve(done({ existed: false }));
   readonly listRetained = (): Promise<unknown> =>
     Promise.resolve(done({ retained: [], next: undefined, total: 0 }));
