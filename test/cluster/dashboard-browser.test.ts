@@ -31,7 +31,7 @@ for (const [place, field] of [
       await using browser = await openBrowser(path);
       const { page } = await openPage(browser);
       await page.goto(`http://${pages.http.address}${place}`);
-      const notice = page.getByText('has not responded');
+      const notice = page.getByText('The leader of g1 has not responded');
       await notice.waitFor();
       for (const summary of await page.locator('summary').all()) await summary.click();
       const input = page.locator(`input[name=${field}]`);
