@@ -43,7 +43,7 @@ import { attemptCounts } from './c40-attempt-counts.ts';
 import { backlogKept } from './c41-backlog-kept.ts';
 import { consumedAccepted } from './c47-consumed-accepted.ts';
 import { diskBounded } from './c48-disk-bounded.ts';
-import { ownedGroups } from './c49-owned-groups.ts';
+import { ownedGroups } from './c52-owned-groups.ts';
 import type { HistoryCheck, CheckLimits, HistoryCheckResult } from './check.ts';
 import { factsOf, type Facts } from './facts.ts';
 

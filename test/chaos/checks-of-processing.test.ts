@@ -55,13 +55,13 @@ function owned(consumer: string, input: string, messageGroup = 'g'): Attempt {
 
 testCases([
   {
-    id: 'C49',
+    id: 'C52',
     name: 'a message overtakes a rolled-back message of its group',
     bad: processing(rolledBack, owned('A', 'b'), owned('A', 'a')),
     nearMiss: processing(rolledBack, owned('A', 'b', 'other'), owned('A', 'a')),
   },
   {
-    id: 'C49',
+    id: 'C52',
     name: 'two consumers take turns in a message group',
     bad: processing(owned('A', 'a'), owned('B', 'b'), owned('A', 'c')),
     nearMiss: processing(owned('A', 'a'), owned('B', 'b'), owned('B', 'c')),

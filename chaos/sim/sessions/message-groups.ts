@@ -19,7 +19,7 @@ const source = 'payments';
 const journal = 'journal';
 const accounts = 5;
 
-/** Sticky consumers that commit the payments of each account in order, although they roll back, stall and crash (C49). */
+/** Sticky consumers that commit the payments of each account in order, although they roll back, stall and crash (C52). */
 export class SimMessageGroups {
   readonly #cluster: SimCluster;
   readonly #calls: Calls;
@@ -112,7 +112,7 @@ export class SimMessageGroups {
       for (; entries.has(offset); offset++)
         for (const number of this.#commits.get(entries.get(offset) ?? '') ?? []) {
           const next = expected[number % accounts];
-          assert(number === next, `payment ${number} was committed instead of ${next} (C49)`);
+          assert(number === next, `payment ${number} was committed instead of ${next} (C52)`);
           expected[number % accounts] = number + accounts;
           this.#committed += 1;
         }

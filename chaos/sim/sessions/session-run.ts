@@ -17,7 +17,7 @@ export function withSessions(plan: SimPlan): SimPlan {
   return { ...plan, further: [], sessions: true };
 }
 
-/** The session workload of a run: fronts that publish and take over sessions, a subscriber, atomic transfers and message groups (C30 to C35, C49). */
+/** The session workload of a run: fronts that publish and take over sessions, a subscriber, atomic transfers and message groups (C30 to C35, C52). */
 export class SessionRun {
   /** Whether the work that `begin` or `finish` started has ended. */
   isIdle = true;

@@ -19,7 +19,7 @@ test('AMQP transactions and atomic steps take effect exactly once when the leade
   const counts = result.report.results.find(({ id }) => id === 'C35')?.counts;
   for (const name of ['amqpCommitted', 'amqpLostLeases', 'sdkCommitted', 'sdkLostLeases'])
     t.true((counts?.[name] ?? 0) > 0, name);
-  t.true((result.report.results.find(({ id }) => id === 'C49')?.counts['messages'] ?? 0) > 0);
+  t.true((result.report.results.find(({ id }) => id === 'C52')?.counts['messages'] ?? 0) > 0);
   t.is(result.missing, 0);
   await rm(result.outDir, { recursive: true });
 });

@@ -60,7 +60,7 @@ export function processingHistory(random: RunRandom): HistoryEvent[] {
 
 export const corruptorsOfProcessing: readonly Corruptor[] = [
   {
-    id: 'C49',
+    id: 'C52',
     name: 'a transaction processes a message group in reverse order',
     corrupt: (events) => {
       for (const event of events) if (event.tx !== undefined) event.v = event.v?.toReversed();

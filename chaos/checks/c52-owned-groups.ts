@@ -15,7 +15,7 @@ interface Effect {
 
 /** Transactions process each JMS message group in the order of its queue, and a group never returns to a consumer that lost it. */
 export const ownedGroups: HistoryCheck = {
-  id: 'C49',
+  id: 'C52',
   title: 'a JMS message group stays in order and with one consumer',
   run(facts) {
     const list = new ViolationList();
