@@ -1,4 +1,5 @@
 import { assert } from '../../../src/errors/flotilla-error.ts';
+import { clientEventLimits } from '../../../src/model/sessions/client-events.ts';
 import { defaultLimits } from '../../../src/store/limits.ts';
 import { partCount } from '../../../src/store/settings/record-sums.ts';
 import { tombstoneLimits } from '../../../src/store/leader/retention/tombstones.ts';
@@ -27,6 +28,10 @@ const limits: Readonly<Record<string, number>> = {
   'Forecast.#samples': 360,
   'ClockFence.#samples': 1024,
   'Discards.#totals': 1000,
+  'EventJournal.#entries': clientEventLimits.events,
+  'LastEvents.#events': clientEventLimits.clients,
+  // The constructor fills this list.
+  'LeaderSession.processors': 64,
 };
 
 const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;
