@@ -291,7 +291,8 @@ test('the files of a deleted topic are removed once a checkpoint covers the dele
   /** Captures what a power loss would leave on disk now. */
   const image = (): string => {
     const copy = join(tempDir(t), 'd');
-    cpSync(dir, copy, { recursive: true });
+    // Another thread removes the folders that were set aside, so they can vanish during the copy.
+    cpSync(dir, copy, { recursive: true, filter: (path) => !path.includes('.dropped-') });
     return copy;
   };
   const opened = await open(dir);

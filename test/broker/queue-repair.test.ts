@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { QueueRepair } from '../../src/broker/queue-repair/queue-repair.ts';
+import { caughtUp } from '../../src/broker/queue-repair/repaired-replica.ts';
 import { truncateQueueFiles } from '../../src/broker/queue-repair/truncate.ts';
 import { silentSink } from '../../src/commitlog/log-sink.ts';
 import { queueFilePath } from '../../src/commitlog/queue-files/queue-file.ts';
@@ -10,8 +11,10 @@ import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import { decodeFetch, encodeFetch } from '../../src/raft/driver/transport/fetch-wire.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { addFile, flipLastBit, openFiles, orders, rangesOf } from '../commitlog/queue-transfer.ts';
+import { FakeClock } from '../support/fake-clock.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
+import { FakeNode } from './fake-node.ts';
 
 const waitMs = 30_000;
 const { signal } = new AbortController();
@@ -171,4 +174,16 @@ test('R61 a recovery removes the records whose offsets new messages will get', a
   await truncateQueueFiles(files, new Map([['orders', { maxOffset: () => 14 }]]));
   t.is(stored(), '0-10 10-14');
   t.deepEqual(files.list('later', 0), []);
+});
+
+test('a restored leader replays its log before it looks for missing files', async (t) => {
+  const clock = new FakeClock();
+  const node = Object.assign(new FakeNode([]), { floor: 4, commit: 4, last: 10 });
+  const store = { appliedIndex: 4, state: { floor: { index: 0 } } };
+  const replayed = caughtUp({ clock, store, node }, signal);
+  t.is(clock.pending, 1);
+  node.last = 20;
+  store.appliedIndex = 10;
+  clock.advance(1000);
+  await replayed;
 });

@@ -15,6 +15,15 @@ interface ReplicaParts {
   readonly node: RaftNode;
 }
 
+interface Replay {
+  readonly clock: Clock;
+  readonly store: {
+    readonly appliedIndex: number;
+    readonly state: { readonly floor: { readonly index: number } };
+  };
+  readonly node: Pick<RaftNode, 'status' | 'leaderCommit'>;
+}
+
 export function repairedReplica(parts: ReplicaParts): RepairedReplica {
   const { log, store, node } = parts;
   return {
@@ -36,15 +45,16 @@ export function repairPeers(node: RaftNode): NodeId[] {
 
 /**
  * The snapshot at a floor predates the trims that allowed that floor, so a seeded, rebuilt or restored state lists deleted messages
- * until the log has been replayed. The target index never rises, because a busy replica would never reach it.
+ * until the log has been replayed. A new leader's commit index is stale until its first entry commits, so a leader waits for its
+ * last entry. The target index never rises, because a busy replica would never reach it.
  */
-async function caughtUp({ clock, store, node }: ReplicaParts, signal: AbortSignal): Promise<void> {
+export async function caughtUp({ clock, store, node }: Replay, signal: AbortSignal): Promise<void> {
   for (let target = Infinity; !signal.aborted; await delay(clock, pollMs, signal)) {
-    const { role, leader, commit, floor, seeding } = node.status();
+    const { role, leader, commit, last, floor, seeding } = node.status();
     const leads = role === 'leader';
     if (seeding !== undefined || (!leads && store.state.floor.index < floor)) target = Infinity;
-    else
-      target = Math.min(target, leads || leader === undefined ? commit : Math.max(commit, node.leaderCommit));
+    else if (leads) target = Math.min(target, last);
+    else target = Math.min(target, leader === undefined ? commit : Math.max(commit, node.leaderCommit));
     if (store.appliedIndex >= target) return;
   }
 }
