@@ -97,8 +97,13 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
 
 /** Encodes a produce request. The caller supplies either encoded protobuf `Message`s in `messages`, or a pack in `header.pack`. */
 export function encodeProduceRequest(header: ProduceHeader, messages: readonly Uint8Array[]): Buffer {
+  return Buffer.concat(produceRequestParts(header, messages));
+}
+
+/** Like `encodeProduceRequest`, but returns the request in parts, so that a pack is not copied. */
+export function produceRequestParts(header: ProduceHeader, messages: readonly Uint8Array[]): Buffer[] {
   const { pack, sentMs = 0 } = header;
-  let capacity = 40 + (pack?.length ?? 0);
+  let capacity = 48;
   for (const message of messages) capacity += message.length + 6;
   const writer = new Writer({ capacity });
   writer.varint(requestTag.sequence).varint(header.sequence);
@@ -107,8 +112,8 @@ export function encodeProduceRequest(header: ProduceHeader, messages: readonly U
   if (header.isApart === true) writer.varint(requestTag.apart).varint(1);
   if (sentMs > 0) writer.varint(requestTag.sentMs).varint(sentMs);
   for (const message of messages) writer.varint(requestTag.message).bytes(message);
-  if (pack !== undefined) writer.varint(requestTag.pack).bytes(pack);
-  return writer.finish();
+  if (pack === undefined) return [writer.finish()];
+  return [writer.varint(requestTag.pack).varint(pack.length).finish(), pack];
 }
 
 export function encodeProduceResponse(
