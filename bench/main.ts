@@ -2,7 +2,6 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { cpus, tmpdir, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
-import { relaxHeapGrowth } from '../src/cli/service/heap.ts';
 import { LocalCluster } from '../src/local-cluster/local-cluster.ts';
 import { FlotillaError } from '../src/errors/flotilla-error.ts';
 import { cases } from './cases/all.ts';
@@ -49,7 +48,6 @@ const program = new Command('bench')
 const stop = new AbortController();
 
 async function main(flags: Flags): Promise<void> {
-  relaxHeapGrowth();
   const interrupt = (): void => stop.abort();
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   const chosen = cases.filter(({ name, onDemand }) =>
@@ -127,13 +125,13 @@ function interrupted(): Promise<never> {
 }
 
 function printTable(results: readonly CaseResult[]): void {
-  console.log(`\n${'TARGET'.padEnd(15)}${'CASE'.padEnd(22)}${'VERDICT'.padEnd(9)}${'GOAL'.padEnd(36)}RESULT`);
+  console.log(`\n${'TARGET'.padEnd(15)}${'CASE'.padEnd(30)}${'VERDICT'.padEnd(9)}${'GOAL'.padEnd(36)}RESULT`);
   for (const { name, numbers, targets } of results) {
     const rows = targets.length === 0 ? [{ id: '-', text: '', met: undefined }] : targets;
     rows.forEach(({ id, text, met }, at) => {
       const verdict = met === undefined ? '-' : met ? 'met' : 'missed';
       const numbersText = at === 0 ? formatNumbers(numbers) : '';
-      console.log(`${id.padEnd(15)}${name.padEnd(22)}${verdict.padEnd(9)}${text.padEnd(36)}${numbersText}`);
+      console.log(`${id.padEnd(15)}${name.padEnd(30)}${verdict.padEnd(9)}${text.padEnd(36)}${numbersText}`);
     });
   }
 }

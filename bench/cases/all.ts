@@ -1,5 +1,6 @@
 import { amqpQueue } from './amqp-queue.ts';
-import { classic, classicFailover, classicIdle, rocketmq } from './classic.ts';
+import { classicFailover, classicIdle } from './classic.ts';
+import { classic, rocketmq } from './classic-throughput.ts';
 import type { BenchCase } from '../support/case.ts';
 import { consumeBacklog, consumeTail, endToEnd } from './consume.ts';
 import { consumeStream, sdkConsume, sdkRead } from './consume-stream.ts';

@@ -4,78 +4,10 @@ import { pullMessages } from '../../src/classic-client/requests/consume.ts';
 import { heartbeat } from '../../src/classic-client/requests/membership.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { ClassicLoad } from '../rocketmq/classic-load.ts';
-import { RocketMqCluster } from '../rocketmq/rocketmq-cluster.ts';
 import { Balancer } from '../support/balancer.ts';
 import type { BenchCase } from '../support/case.ts';
 import { processUse } from '../support/proc.ts';
 import { target, type CaseResult, type Numbers } from '../support/result.ts';
-
-/** How much load the JVMs need to reach their steady rate. With RocketMQ, five of them compile on the same cores. */
-const warmUpMs = { classic: 30_000, rocketmq: 150_000 } as const;
-
-/** How many consumer groups read the backlog in turn. The fastest one counts, so the others serve as warm-up. */
-const consumePasses = 6;
-
-/** Sends from 128 threads, and then consumes everything that was sent. */
-async function sendAndConsume(
-  name: keyof typeof warmUpMs,
-  nameServer: string,
-  measureMs: number,
-  cpuMicros: () => number,
-): Promise<CaseResult[]> {
-  await using load = await ClassicLoad.start(nameServer);
-  const [warmUp = 0] = await load.run('send', warmUpMs[name]);
-  const beforeSends = cpuMicros();
-  const [sent = 0, failed = 0, sendMs = 0] = await load.run('send', measureMs);
-  const sends = {
-    'msg/s': (1000 * sent) / sendMs,
-    failed,
-    'servers us/msg': (cpuMicros() - beforeSends) / sent,
-  };
-  const backlog = warmUp + sent;
-  let pulls = { 'msg/s': 0, backlog, 'servers us/msg': 0 };
-  for (let pass = 0; pass < consumePasses; pass++) {
-    const beforePulls = cpuMicros();
-    const [consumeMs = 0] = await load.run('consume', backlog);
-    const rate = (1000 * backlog) / consumeMs;
-    if (rate > pulls['msg/s'])
-      pulls = { 'msg/s': rate, backlog, 'servers us/msg': (cpuMicros() - beforePulls) / backlog };
-  }
-  return [
-    {
-      name: `${name}-send`,
-      title: `${name}: 128 threads of synchronous sends, 1 KiB`,
-      numbers: sends,
-      targets: [],
-    },
-    {
-      name: `${name}-consume`,
-      title: `${name}: a push consumer on a backlog, 1 KiB`,
-      numbers: pulls,
-      targets: [],
-    },
-  ];
-}
-
-export const classic: BenchCase = {
-  name: 'classic',
-  title: 'the classic Java client 5.5.0: sends and a backlog (needs Java and Maven)',
-  onDemand: true,
-  run: ({ cluster, measureMs }) =>
-    sendAndConsume('classic', cluster.namesrvAddresses.join(';'), measureMs, () =>
-      cluster.brokers.reduce((sum, { pid }) => sum + (pid === undefined ? 0 : processUse(pid).cpuMicros), 0),
-    ),
-};
-
-export const rocketmq: BenchCase = {
-  name: 'rocketmq',
-  title: 'the load of the case classic against RocketMQ 5.5.0 with DLedger, no fsync (needs Java and Maven)',
-  onDemand: true,
-  async run({ measureMs }) {
-    await using cluster = await RocketMqCluster.start();
-    return await sendAndConsume('rocketmq', cluster.nameServer, measureMs, () => cluster.cpuMicros);
-  },
-};
 
 /** Kills the leader of a new cluster under a steady load. Without a balancer, the run must outlast a route refresh and a pull. */
 async function failover(version: string, hasBalancer: boolean): Promise<Numbers> {

@@ -74,7 +74,7 @@ export const nats: BenchCase = {
 function oneInFlight({ name, servers, send }: Sender, ms: number): Contender {
   return {
     name,
-    warmUpTurns: 0,
+    warmUpTurns: 3,
     turn: () =>
       measureTransfer(servers, async () => {
         const load = await closedLoad(1, ms, () => send().then(() => 1));

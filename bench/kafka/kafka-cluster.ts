@@ -39,6 +39,7 @@ export async function startKafka(parent: string): Promise<KafkaCluster> {
         'kafka.tools.StorageTool',
         'format',
         clusterId,
+        '--feature=share.version=1',
         '-c',
         config,
       ]);
@@ -72,6 +73,13 @@ function propertiesOf(node: number, folder: string, ports: readonly number[]): s
     `controller.quorum.fetch.timeout.ms=${pauseMsMax}`,
     `broker.session.timeout.ms=${pauseMsMax}`,
     `replica.lag.time.max.ms=${pauseMsMax}`,
+    // Share groups get the largest window that Kafka allows, and a new member gets its partitions within a second.
+    'group.share.partition.max.record.locks=10000',
+    'group.share.min.heartbeat.interval.ms=500',
+    'group.share.heartbeat.interval.ms=500',
+    // Fewer internal partitions make the followers' fetches cheaper.
+    'offsets.topic.num.partitions=1',
+    'share.coordinator.state.topic.num.partitions=3',
     // Free the disk space of a deleted topic after a second instead of a minute.
     'log.segment.delete.delay.ms=1000',
     'log.initial.task.delay.ms=1000',

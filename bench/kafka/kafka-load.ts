@@ -14,9 +14,9 @@ export class KafkaLoad implements AsyncDisposable {
     return new KafkaLoad(await Jvm.start('kafka', 'KafkaLoad', [address]));
   }
 
-  /** Creates a topic with 8 partitions and 3 replicas. */
-  async createTopic(name: string): Promise<void> {
-    await this.#jvm.run('create', name);
+  /** Creates a topic with 8 partitions and 3 replicas. With `fsync`, each replica syncs every batch. */
+  async createTopic(name: string, { fsync = false } = {}): Promise<void> {
+    await this.#jvm.run('create', name, String(fsync));
   }
 
   async deleteTopic(name: string): Promise<void> {
@@ -31,6 +31,11 @@ export class KafkaLoad implements AsyncDisposable {
   /** Reads a backlog from its oldest message. The measured time starts at the first message. */
   read(topic: SizedTopic, limits: Limits): Promise<Transfer> {
     return this.#transfer('read', topic, limits);
+  }
+
+  /** Like `read`, but acquires and acknowledges the messages in a new share group. */
+  share(topic: SizedTopic, limits: Limits): Promise<Transfer> {
+    return this.#transfer('share', topic, limits);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts, kill } from '../support/child.ts';
-import { processUse } from '../support/proc.ts';
+import type { Servers } from '../support/servers.ts';
 import { classPathOf } from './jars.ts';
 
 /** RocketMQ stores its files in memory if possible, so that its background flushes cannot slow it down. */
@@ -80,12 +80,8 @@ export class RocketMqCluster implements AsyncDisposable {
     return new RocketMqCluster(nameServer, folder, servers);
   }
 
-  /** The total CPU time of all servers, in microseconds. */
-  get cpuMicros(): number {
-    return this.#servers.reduce(
-      (sum, { pid }) => sum + (pid === undefined ? 0 : processUse(pid).cpuMicros),
-      0,
-    );
+  get servers(): Servers {
+    return this.#servers;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

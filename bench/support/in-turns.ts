@@ -3,7 +3,7 @@ import { formatNumbers, type Numbers } from './result.ts';
 /** One of the systems or clients in a comparison. */
 export interface Contender {
   readonly name: string;
-  /** The number of turns to run and discard before the first round. */
+  /** The minimum number of turns to discard. If they report `msg/s`, the warm-up continues until three turns agree. */
   readonly warmUpTurns: number;
   /** Runs one measurement, and leaves the system idle so that it does not disturb the next contender. */
   turn(): Promise<Numbers>;
@@ -13,6 +13,11 @@ export interface Contender {
 export type Turns = ReadonlyMap<string, readonly Numbers[]>;
 
 const rounds = 5;
+const warmUpTurnsMax = 10;
+/** Turns agree if the fastest exceeds the slowest by at most this factor. */
+const spreadMax = 1.2;
+/** A contender is still warming up if its last turn exceeds all earlier ones by this factor. */
+const gainMax = 1.03;
 
 /**
  * Warms up the contenders, and then gives each of them one turn per round. Every other round runs in reverse order, so that a
@@ -25,10 +30,28 @@ export async function inTurns(contenders: readonly Contender[], log: (line: stri
     return numbers;
   };
   for (const contender of contenders)
-    for (let turn = 0; turn < contender.warmUpTurns; turn++) await run(contender, 'warm-up');
+    if (!(await warmUp(contender.warmUpTurns, () => run(contender, 'warm-up'))))
+      log(`    warning: the rate of ${contender.name} is not steady after ${warmUpTurnsMax} turns`);
   const turns = new Map(contenders.map(({ name }): [string, Numbers[]] => [name, []]));
   for (let round = 1; round <= rounds; round++)
     for (const contender of round % 2 === 1 ? contenders : contenders.toReversed())
       turns.get(contender.name)?.push(await run(contender, `round ${round}`));
   return turns;
+}
+
+/** Returns false if the rate did not become steady. */
+async function warmUp(turnsMin: number, turn: () => Promise<Numbers>): Promise<boolean> {
+  const rates: number[] = [];
+  for (let turns = 0; turns < turnsMin || (rates.length > 0 && !isSteady(rates)); turns++) {
+    if (turns === warmUpTurnsMax) return false;
+    const rate = (await turn())['msg/s'];
+    if (rate !== undefined) rates.push(rate);
+  }
+  return true;
+}
+
+function isSteady(rates: readonly number[]): boolean {
+  const recent = rates.slice(-3);
+  const isRising = (rates.at(-1) ?? 0) > gainMax * Math.max(...rates.slice(0, -1));
+  return recent.length === 3 && !isRising && Math.max(...recent) <= spreadMax * Math.min(...recent);
 }

@@ -40,6 +40,7 @@ export async function consumeBacklog(
   flotilla: Flotilla,
   topic: SizedTopic,
   limits: Limits,
+  handler: 'sync' | 'async' = 'sync',
 ): Promise<Transfer> {
   const meter = new TransferMeter(limits);
   const stop = new AbortController();
@@ -50,11 +51,14 @@ export async function consumeBacklog(
       group: `bench-${randomUUID()}`,
       signal: stop.signal,
     });
-    await consumer.run(({ value }) => {
+    const handle = ({ value }: { readonly value: Buffer }): void => {
       // Throwing here would only cause a redelivery.
       if (value.length !== topic.bodyBytes) error ??= wrongSize(topic, value);
       if (meter.count()) stop.abort();
-    });
+    };
+    await consumer.run(
+      handler === 'sync' ? handle : async (message) => handle(await Promise.resolve(message)),
+    );
   } finally {
     clearTimeout(timer);
   }

@@ -11,10 +11,10 @@ export type Servers = readonly { readonly pid?: number | undefined }[];
 const sampleMs = 200;
 /** Servers count as idle if together they use at most this fraction of a core. */
 const idleCores = 0.2;
-const settleMsMax = 3000;
+const settleMsMax = 1000;
 
 /**
- * Flushes the page cache to disk, and waits up to three seconds for the servers to finish their background work. Without the
+ * Flushes the page cache to disk, and waits up to a second for the servers to finish their background work. Without the
  * flush, the writeback of a system that does not sync would stall the syncs of the system that is measured next.
  */
 export async function settle(servers: Servers): Promise<void> {
@@ -36,6 +36,14 @@ export async function measureTransfer(servers: Servers, work: () => Promise<Tran
     'servers us/msg': (cpuMicrosOf(servers) - before) / messages,
     seconds: ms / 1000,
   };
+}
+
+/** Runs a turn, and adds to its result how many cores the other system's idle servers used meanwhile. */
+export async function besideIdle(servers: Servers, turn: () => Promise<Numbers>): Promise<Numbers> {
+  const [startedAt, before] = [performance.now(), cpuMicrosOf(servers)];
+  const numbers = await turn();
+  const cores = (cpuMicrosOf(servers) - before) / 1000 / (performance.now() - startedAt);
+  return { ...numbers, 'cores of the idle system': cores };
 }
 
 /** Stops the servers while `work` runs, then resumes them and lets them settle. Their timeouts must be longer than the pause. */

@@ -32,6 +32,19 @@ test('contenders run one at a time in alternating order, and warm-up turns are d
   t.deepEqual(counts('b'), [3, 4, 5, 6, 7]);
 });
 
+test('the warm-up continues until three turns agree, and warns if they never do', async (t) => {
+  const warmUp = async (rates: number[]): Promise<{ turns: number; warned: boolean }> => {
+    const lines: string[] = [];
+    const turn = async (): Promise<{ 'msg/s': number }> => ({ 'msg/s': rates.shift() ?? 1 });
+    await inTurns([{ name: 'a', warmUpTurns: 1, turn }], (line) => void lines.push(line));
+    const count = (word: string): number => lines.filter((line) => line.includes(word)).length;
+    return { turns: count('warm-up'), warned: count('not steady') > 0 };
+  };
+  t.deepEqual(await warmUp([100, 95, 101]), { turns: 3, warned: false });
+  t.deepEqual(await warmUp([30, 60, 100, 105, 110, 108]), { turns: 6, warned: false });
+  t.deepEqual(await warmUp([1, 2, 1, 2, 1, 2, 1, 2, 1, 2]), { turns: 10, warned: true });
+});
+
 test('a comparison reports the ratios within rounds, not the ratio of the medians', (t) => {
   const { numbers, targets } = compare(turnsOf([10, 20, 90], [5, 40, 30]), pair);
   t.deepEqual(numbers, {
