@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../../bytes/crc32.ts';
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { type EntryKind, type Index, type Term, toIndex, toTerm } from '../../raft/core/types.ts';
 import type { BatchDraft, BatchInfo } from '../../raft/driver/raft-log.ts';

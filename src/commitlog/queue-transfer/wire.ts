@@ -1,4 +1,4 @@
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../../bytes/crc32.ts';
 import { DecodeError, pick, Reader, Writer } from '../../bytes/bytes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { queueFileName, type QueueFile, type QueueName } from '../queue-files/queue-file.ts';

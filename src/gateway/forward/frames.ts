@@ -1,4 +1,4 @@
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../../bytes/crc32.ts';
 import { isErrorCode, type ErrorCode } from '../../errors/codes.ts';
 import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError, Reader, type Writer } from '../../bytes/bytes.ts';

@@ -1,4 +1,4 @@
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../../../bytes/crc32.ts';
 
 /**
  * The byte offsets of the header fields in a pack. A pack is a producer batch: many messages of one topic in one CommitLog
