@@ -18,7 +18,7 @@ export type { Consumed, Telemetry } from './telemetry/telemetry.ts';
 export { FlotillaError } from '../errors/flotilla-error.ts';
 export type { ErrorCode } from '../errors/codes.ts';
 export { fileProgress } from './reader/file-progress.ts';
-export type { Progress, PullOptions, Reader, ReaderOptions, Start } from './reader/reader.ts';
+export type { BatchMessage, Progress, PullOptions, Reader, ReaderOptions, Start } from './reader/reader.ts';
 export type { Admin } from './admin/admin.ts';
 export type { AuditFilter } from './admin/types/audit.ts';
 export type {

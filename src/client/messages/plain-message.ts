@@ -6,7 +6,8 @@ import type { Message } from './message.ts';
 export interface MessagePlace {
   readonly deliveryBatch: MessageRun;
   readonly index: number;
-  readonly fields: MessageFields;
+  /** May be undefined for a packed message that has only a body. */
+  readonly fields: MessageFields | undefined;
 }
 
 /**
@@ -32,12 +33,12 @@ export class PlainMessage<out Out> implements Message<Out> {
     this.topic = topic;
     this.id = deliveryBatch.idOf(index, fields);
     this.value = value;
-    this.tag = fields.tag;
-    this.keys = fields.keys;
-    this.properties = fields.properties;
-    this.messageGroup = fields.messageGroup;
-    this.priority = fields.priority;
-    this.traceContext = fields.traceContext;
+    this.tag = fields?.tag;
+    this.keys = fields?.keys ?? [];
+    this.properties = fields?.properties ?? {};
+    this.messageGroup = fields?.messageGroup;
+    this.priority = fields?.priority;
+    this.traceContext = fields?.traceContext;
     this.bornAt = deliveryBatch.bornAtOf(fields);
     this.queueId = deliveryBatch.run.queueId;
     this.offset = deliveryBatch.run.queueOffset + index;

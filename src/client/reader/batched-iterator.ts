@@ -29,7 +29,7 @@ export class BatchedIterator<T> implements AsyncGenerator<T, void> {
     if (this.#waiting > 0) return this.#enqueue(() => this.#advance(this.#take()));
     const value = this.#take();
     if (value === undefined || value instanceof Promise) return this.#enqueue(() => this.#advance(value));
-    return Promise.resolve({ done: false, value });
+    return Promise.resolve({ value, done: false });
   }
 
   return(): Promise<IteratorResult<T, void>> {

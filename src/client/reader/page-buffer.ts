@@ -4,8 +4,8 @@ import type { ReadPage } from '../wire/consume/read-messages.ts';
 const aheadMax = 2;
 
 /**
- * Prefetches a reader's pages. Each request needs the positions from the previous response, so the requests run one at a time.
- * The next request starts as soon as a response arrives, even if the application is still processing an earlier page.
+ * Prefetches a reader's pages. It calls `fetch` again as soon as the previous call has returned a page, even if
+ * the application is still processing an earlier page.
  */
 export class PageBuffer {
   readonly #fetch: () => Promise<ReadPage | undefined>;

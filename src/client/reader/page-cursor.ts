@@ -2,6 +2,7 @@ import { performance } from 'node:perf_hooks';
 import type { Message } from '../messages/message.ts';
 import type { MessageRun } from '../wire/message-run.ts';
 import type { Batch } from './batched-iterator.ts';
+import type { MessageDecoder } from './message-decoder.ts';
 
 /** A reader's progress in one queue. */
 export interface Queue {
@@ -15,16 +16,25 @@ export interface Queue {
 
 export interface PageHost<Out> {
   readonly queues: ReadonlyMap<number, Queue>;
-  /** Decodes a message. Returns undefined if the message is unreadable and must be skipped. */
-  readonly read: (run: MessageRun, index: number) => Message<Out> | Promise<Message<Out>> | undefined;
+  readonly decoder: MessageDecoder<Out>;
   isStopped: boolean;
+}
+
+/**
+ * Passes one page to the application. `take` counts the previous item as read, and returns the next one. It returns undefined at
+ * the end of the page or time slice, and if the reader has stopped.
+ */
+export interface Cursor<Item> extends Batch<Item> {
+  /** Whether the application has processed all messages of the page. */
+  readonly isDone: boolean;
+  startSlice(): this;
 }
 
 /**
  * How long the application's loop may run before the reader lets the event loop run. Otherwise a loop that never awaits I/O would
  * block timers, signals and the reader's own prefetching.
  */
-const sliceMs = 2;
+export const sliceMs = 2;
 /**
  * The maximum number of messages between two readings of the clock, which would otherwise be a large part of the cost per
  * message. The number starts at one in each time slice and doubles, so that a slow loop is still checked after every message.
@@ -32,7 +42,7 @@ const sliceMs = 2;
 const strideMax = 16;
 
 /** Passes the messages of one page to the application, in time slices. */
-export class PageCursor<Out> implements Batch<Message<Out>> {
+export class PageCursor<Out> implements Cursor<Message<Out>> {
   readonly #runs: readonly MessageRun[];
   readonly #host: PageHost<Out>;
   #nextRun = 0;
@@ -43,7 +53,6 @@ export class PageCursor<Out> implements Batch<Message<Out>> {
   #untilMs = 0;
   #stride = 1;
   #unchecked = 0;
-  /** Whether the application has processed all messages of the page. */
   isDone = false;
 
   constructor(runs: readonly MessageRun[], host: PageHost<Out>) {
@@ -58,10 +67,6 @@ export class PageCursor<Out> implements Batch<Message<Out>> {
     return this;
   }
 
-  /**
-   * Counts the previous message as read, and returns the next one. Returns undefined at the end of the page or time slice, and if
-   * the reader has stopped.
-   */
   take(): Message<Out> | Promise<Message<Out>> | undefined {
     for (;;) {
       const run = this.#run;
@@ -72,7 +77,7 @@ export class PageCursor<Out> implements Batch<Message<Out>> {
       } else {
         if (this.#host.isStopped || this.#isSliceOver()) return undefined;
         this.#index += 1;
-        const message = this.#host.read(run, this.#index - 1);
+        const message = this.#host.decoder.message(run, this.#index - 1);
         if (message !== undefined) return message;
       }
     }

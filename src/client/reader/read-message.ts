@@ -1,37 +1,37 @@
 import type { Message } from '../messages/message.ts';
 import { PlainMessage, type MessagePlace } from '../messages/plain-message.ts';
-import type { Decoder } from '../messages/topic.ts';
 
-/**
- * Decodes a message for a reader. Returns a promise if the codec is asynchronous. If the codec fails, the message is still
- * returned, and accessing its `value` throws the codec's error.
- * @throws FlotillaError INVALID_ARGUMENT if the body cannot be decompressed
- */
+/** Decodes a message for a reader. If the codec fails, the message is still returned, and accessing its `value` throws the error. */
 export function readMessage<Out>(
   topic: string,
   place: MessagePlace,
-  decode: Decoder<Out>,
-): Message<Out> | Promise<Message<Out>> {
-  const body = place.fields.body();
+  body: Buffer,
+  decode: (body: Buffer) => Out,
+): Message<Out> {
   try {
-    if (decode.async === undefined) return new PlainMessage(topic, place, body, decode.sync(body));
-    return readAsync(topic, place, body, decode.async(body));
+    return new PlainMessage(topic, place, body, decode(body));
   } catch (error) {
     return undecodable(topic, place, body, error);
   }
 }
 
-function readAsync<Out>(
+/** Like `readMessage`, for a codec that may return a promise. */
+export function readAsync<Out>(
   topic: string,
   place: MessagePlace,
   body: Buffer,
-  value: Out | Promise<Out>,
+  decode: (body: Buffer) => Out | Promise<Out>,
 ): Message<Out> | Promise<Message<Out>> {
-  if (!(value instanceof Promise)) return new PlainMessage(topic, place, body, value);
-  return value.then(
-    (decoded: Out) => new PlainMessage(topic, place, body, decoded),
-    (error: unknown) => undecodable(topic, place, body, error),
-  );
+  try {
+    const value = decode(body);
+    if (!(value instanceof Promise)) return new PlainMessage(topic, place, body, value);
+    return value.then(
+      (decoded: Out) => new PlainMessage(topic, place, body, decoded),
+      (error: unknown) => undecodable(topic, place, body, error),
+    );
+  } catch (error) {
+    return undecodable(topic, place, body, error);
+  }
 }
 
 /** Creates a message whose `value` throws the codec's error. */

@@ -44,6 +44,12 @@ export interface PullOptions extends CallOptions {
   readonly waitMs?: number | undefined;
 }
 
+/** A message from `Reader.batches`. Its fields are getters, which object spread and `structuredClone` do not copy. */
+export interface BatchMessage<out Out = Buffer> extends Message<Out> {
+  /** Returns a copy whose fields are ordinary properties. */
+  toJSON(): Message<Out>;
+}
+
 /**
  * Reads a topic without a consumer group. A reader receives all messages and changes nothing in the cluster. It reads each queue
  * in order, and interleaves the queues. A message counts as read once your `for await` loop requests the next message.
@@ -52,11 +58,16 @@ export interface Reader<out Out = Buffer> extends AsyncIterable<Message<Out>>, A
   /** The position in each queue from which a new `for await` loop would resume. Empty until the first loop has started. */
   readonly positions: readonly Position[];
   /**
+   * Yields the same messages as a loop over the reader, in arrays of 1 to 1,024, which costs less CPU. The reader never waits to
+   * fill a batch. A batch counts as read once your loop requests the next batch.
+   */
+  batches(): AsyncIterable<readonly BatchMessage<Out>[]>;
+  /**
    * Reads messages from one queue, starting at the given position. The reader's `filter` option does not apply. Returns an empty
    * array at the end of the queue. If retention has deleted the message at the position, reading starts at the oldest remaining
    * message.
    */
   pull(from: Position, options?: PullOptions): Promise<readonly Message<Out>[]>;
-  /** Closes the reader. A running `for await` loop ends after its current message. */
+  /** Closes the reader. A running `for await` loop ends after its current message or batch. */
   close(): Promise<void>;
 }

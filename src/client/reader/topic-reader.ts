@@ -9,20 +9,22 @@ import { position, pullOptions } from './rules.ts';
 import type { Filter, Message, Position } from '../messages/message.ts';
 import { expect } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
-import { decoderOf, type Decoder, type Of } from '../messages/topic.ts';
+import { decoderOf, type Of } from '../messages/topic.ts';
 import type { MessageRun } from '../wire/message-run.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
 import { LinkedSignal, sleep } from '../wire/aborts.ts';
+import { BatchCursor } from './batch-cursor.ts';
 import { BatchedIterator } from './batched-iterator.ts';
 import { PageBuffer } from './page-buffer.ts';
-import { PageCursor, type PageHost, type Queue } from './page-cursor.ts';
+import { PageCursor, type Cursor, type PageHost, type Queue } from './page-cursor.ts';
 import { PageSize } from './page-size.ts';
 import { Histories } from './histories.ts';
 import { ProgressSaver } from './progress-saver.ts';
-import { readMessage } from './read-message.ts';
-import type { PullOptions, Reader, ReaderOptions } from './reader.ts';
-import type { MessageSource, QueueRange } from './source.ts';
+import { MessageDecoder } from './message-decoder.ts';
+import { isBacklog, readHalves } from './read-halves.ts';
+import type { BatchMessage, PullOptions, Reader, ReaderOptions } from './reader.ts';
+import type { MessageSource, QueueRange, Wanted } from './source.ts';
 import { startOffsets } from './start.ts';
 
 const pullBytes = 1024 * 1024;
@@ -48,7 +50,7 @@ const readerTimeoutMs = 60_000;
 export class TopicReader<Out> implements Reader<Out> {
   readonly #source: MessageSource;
   readonly #options: ReaderOptions;
-  readonly #decode: Decoder<Out>;
+  readonly #decoder: MessageDecoder<Out>;
   readonly #closing = new AbortController();
   readonly #pageSize = new PageSize();
   #histories: Histories;
@@ -68,7 +70,7 @@ export class TopicReader<Out> implements Reader<Out> {
   constructor(source: MessageSource, topic: Of<Out>, options: ReaderOptions) {
     this.#source = source;
     this.#options = options;
-    this.#decode = decoderOf(topic);
+    this.#decoder = new MessageDecoder(source, decoderOf(topic));
     this.#histories = new Histories(source.topic, []);
   }
 
@@ -85,25 +87,31 @@ export class TopicReader<Out> implements Reader<Out> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<Message<Out>, void> {
-    return new BatchedIterator(this.#slices());
+    return new BatchedIterator(this.#slices<Message<Out>>((runs, host) => new PageCursor(runs, host)));
+  }
+
+  batches(): AsyncGenerator<readonly BatchMessage<Out>[], void> {
+    return new BatchedIterator(
+      this.#slices<readonly BatchMessage<Out>[]>((runs, host) => new BatchCursor(runs, host)),
+    );
   }
 
   /** Yields each page of messages once per time slice, until the application has processed the page. */
-  async *#slices(): AsyncGenerator<PageCursor<Out>, void> {
+  async *#slices<Item>(
+    open: (runs: readonly MessageRun[], host: PageHost<Out>) => Cursor<Item>,
+  ): AsyncGenerator<Cursor<Item>, void> {
     if (this.#isInLoop)
       throw new FlotillaError('INVALID_ARGUMENT', 'the reader is already in use by another loop');
     this.#isInLoop = true;
     using stop = this.#link();
     const { signal } = stop;
     const progress = new ProgressSaver(this.#options.progress, this.#source.topic, () => this.positions);
-    const read = (run: MessageRun, index: number): ReturnType<PageHost<Out>['read']> =>
-      this.#read(run, index);
-    const host: PageHost<Out> = { queues: this.#queues, read, isStopped: signal.aborted };
+    const host: PageHost<Out> = { queues: this.#queues, decoder: this.#decoder, isStopped: signal.aborted };
     signal.addEventListener('abort', () => (host.isStopped = true), { once: true });
     try {
       await this.#begin(progress, signal);
       for await (const { runs, positions } of this.#pages(progress, signal)) {
-        for (const cursor = new PageCursor(runs, host); ;) {
+        for (const cursor = open(runs, host); ;) {
           yield cursor.startSlice();
           if (progress.isDue) await progress.save();
           if (cursor.isDone) break;
@@ -147,7 +155,7 @@ export class TopicReader<Out> implements Reader<Out> {
       const response = await this.#source.read({ ...wanted, maxMessages: max }, limits);
       new Histories(this.#source.topic, [from]).verify(response);
       const read = response.runs.flatMap((run) =>
-        Array.from({ length: run.count }, async (_, index) => this.#read(run, index)),
+        Array.from({ length: run.count }, async (_, index) => this.#decoder.message(run, index)),
       );
       const messages = (await Promise.all(read)).filter((message) => message !== undefined);
       if (messages.length > 0 || (read.length === 0 && performance.now() >= untilMs)) return messages;
@@ -163,18 +171,6 @@ export class TopicReader<Out> implements Reader<Out> {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  /** Decodes a message. If the body cannot be decompressed, calls the `failed` hook and returns undefined. */
-  #read(deliveryBatch: MessageRun, index: number): Message<Out> | Promise<Message<Out>> | undefined {
-    const { topic, hooks } = this.#source;
-    const fields = deliveryBatch.fields(index);
-    try {
-      return readMessage(topic, { deliveryBatch, index, fields }, this.#decode);
-    } catch (error) {
-      hooks.failed?.({ topic, messageId: deliveryBatch.idOf(index, fields), attempt: 1, error });
-      return undefined;
-    }
   }
 
   /**
@@ -203,7 +199,8 @@ export class TopicReader<Out> implements Reader<Out> {
 
   /** Yields pages of messages, and fetches the next pages while the application processes the current one. */
   async *#pages(progress: ProgressSaver, signal: AbortSignal): AsyncGenerator<ReadPage, void> {
-    const pages = new PageBuffer(() => this.#nextPage(signal));
+    const fetched = this.#fetchPages(signal);
+    const pages = new PageBuffer(async () => (await fetched.next()).value);
     for (;;) {
       const next = pages.next();
       await progress.saveWhile(next);
@@ -211,6 +208,35 @@ export class TopicReader<Out> implements Reader<Out> {
       if (response === undefined) return;
       yield response;
     }
+  }
+
+  /** Fetches pages until all queues have been read to the end. */
+  async *#fetchPages(signal: AbortSignal): AsyncGenerator<ReadPage, undefined> {
+    for (;;) {
+      const page = await this.#nextPage(signal);
+      if (page === undefined) return undefined;
+      yield page;
+      if (isBacklog(page))
+        yield* readHalves(this.#found.filter(isOpen), (half) => this.#fetchHalf(half, signal));
+    }
+  }
+
+  /** Fetches a page without waiting for new messages. Returns undefined if the queues have ended or their list needs a refresh. */
+  async #fetchHalf(half: readonly Queue[], signal: AbortSignal): Promise<ReadPage | undefined> {
+    const open = half.filter(isOpen);
+    if (open.length === 0) return undefined;
+    const wanted = { positions: this.#inTurn(open, 1), waitMs: 0 };
+    const page = await this.#withRetries(signal, async (options) =>
+      this.#isRefreshDue ? undefined : this.#request(wanted, options),
+    );
+    if (page === undefined) return undefined;
+    this.#histories.verify(page);
+    this.#note(page);
+    return page;
+  }
+
+  get #isRefreshDue(): boolean {
+    return this.#options.follow === true && Date.now() - this.#refreshedMs >= checkIntervalMs;
   }
 
   /** Fetches the next page of messages. Resolves to undefined when all queues have been read to the end. */
@@ -228,9 +254,9 @@ export class TopicReader<Out> implements Reader<Out> {
    * @param empty the number of consecutive requests that returned nothing
    */
   async #fetch(empty: number, options: CallOptions): Promise<ReadPage | undefined> {
-    const { follow = false, filter } = this.#options;
-    if (follow && Date.now() - this.#refreshedMs >= checkIntervalMs) await this.#refreshQueues(options);
-    const open = this.#found.filter(({ fetchOffset, untilOffset }) => fetchOffset < untilOffset);
+    const { follow = false } = this.#options;
+    if (this.#isRefreshDue) await this.#refreshQueues(options);
+    const open = this.#found.filter(isOpen);
     if (open.length === 0) return undefined;
     // One request can cover at most `topicQueuesMax` queues.
     const calls = Math.ceil(open.length / topicQueuesMax);
@@ -239,11 +265,15 @@ export class TopicReader<Out> implements Reader<Out> {
       positions: this.#inTurn(open, calls),
       waitMs: follow && empty >= calls - 1 ? mostMs : 0,
     };
+    return this.#request(wanted, options);
+  }
+
+  async #request(wanted: Pick<Wanted, 'positions' | 'waitMs'>, options: CallOptions): Promise<ReadPage> {
     const startedMs = performance.now();
     let bytes = 0;
     try {
       const page = await this.#source.read(
-        { ...expressionOf(filter), ...this.#pageSize.limits, ...wanted },
+        { ...expressionOf(this.#options.filter), ...this.#pageSize.limits, ...wanted },
         options,
       );
       for (const { run } of page.runs) bytes += creditBytes(run);
@@ -319,6 +349,10 @@ export class TopicReader<Out> implements Reader<Out> {
       }
     }
   }
+}
+
+function isOpen({ fetchOffset, untilOffset }: Queue): boolean {
+  return fetchOffset < untilOffset;
 }
 
 function expressionOf(filter: Filter = ''): { readonly tags: string; readonly sql: string } {

@@ -120,7 +120,7 @@ export class MessageFields {
  * Returns where the body starts if the message has no other field and the body is shorter than 16 KiB, and -1 otherwise. Such
  * messages are common in packs, and need no parser.
  */
-function startOfLoneBody(bytes: Buffer, start: number, end: number): number {
+export function startOfLoneBody(bytes: Buffer, start: number, end: number): number {
   if (bytes[start] !== messageTag.body) return -1;
   const low = bytes[start + 1] ?? 0;
   if (low < 0x80) return start + 2 + low === end ? start + 2 : -1;

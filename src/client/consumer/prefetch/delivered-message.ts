@@ -46,13 +46,13 @@ export class DeliveredMessage<out Out> extends PlainMessage<Out> implements Deli
   }
 
   get isRequest(): boolean {
-    return returnAddressIn(this.#held.fields.classic) !== undefined;
+    return returnAddressIn(this.#held.fields?.classic) !== undefined;
   }
 
   get reply(): Delivery['reply'] {
     const { prefetcher, fields } = this.#held;
     return (value, options = {}) =>
-      sendReply(prefetcher.session, returnAddressIn(fields.classic), value, options);
+      sendReply(prefetcher.session, returnAddressIn(fields?.classic), value, options);
   }
 
   get ack(): Delivery['ack'] {
