@@ -313,7 +313,7 @@ export class ReplicatedState {
     if (topic === undefined || progress === undefined) return;
     // Wake waiting consumers, because changing a lease may unblock later messages of the same message group.
     if (isOrdered(topic.config.type) || progress.owners !== undefined) this.touched.add(topic);
-    if (command.kind === 'ack') progress.applyAck(command);
+    if (command.kind === 'ack' || command.kind === 'ackRanges') progress.applyAck(command);
     else if (command.kind === 'doubtLeases') progress.applyDoubt(command);
     else progress.applyChangeInvisible(command, this.generation);
     this.dirtyProgress.add(progress);

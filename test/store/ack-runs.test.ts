@@ -10,7 +10,7 @@ function entry(changes: Partial<ReceiptHandle>, count = 1): Parameters<typeof ru
 
 test('acks for consecutive messages of one lease are merged', (t) => {
   t.deepEqual(runsOf([entry({}), entry({ offset: 11 }, 3), entry({ offset: 14 })]), [
-    { handle: first, count: 5 },
+    { handle: first, position: 0, count: 5 },
   ]);
 });
 
@@ -25,8 +25,8 @@ test('an ack is not merged if its handle differs in anything but the next offset
   ];
   for (const change of changes)
     t.deepEqual(runsOf([entry({}), entry({ offset: 11, ...change })]), [
-      { handle: first, count: 1 },
-      { handle: { ...first, offset: 11, ...change }, count: 1 },
+      { handle: first, position: 0, count: 1 },
+      { handle: { ...first, offset: 11, ...change }, position: 1, count: 1 },
     ]);
 });
 

@@ -9,12 +9,17 @@ test('a lease table behaves like a map that is sorted by offset', (t) => {
     const model = new Map<number, { step: number }>();
     for (let step = 0; step < 1000; step++) {
       const [first, count, action] = [base + random(600), 1 + random(90), random(100)];
+      const lease = { step };
+      if (action < 40) table.set(first, lease, count);
+      else table.delete(first, count);
       for (let offset = first; offset < first + count; offset++)
-        for (const map of [table, model])
-          if (action < 40) map.set(offset, { step });
-          else map.delete(offset);
+        if (action < 40) model.set(offset, lease);
+        else model.delete(offset);
       if (action === 99) for (const map of [table, model]) map.clear();
       const probe = base + random(700);
+      let end = probe;
+      while (end < probe + count && model.get(end) === model.get(probe)) end += 1;
+      t.is(table.runEnd(probe, probe + count), end);
       const sorted = [...model].toSorted(([a], [b]) => a - b);
       t.is(
         JSON.stringify([table.size, table.get(probe), table.has(probe), [...table]]),

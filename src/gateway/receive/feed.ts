@@ -7,6 +7,7 @@ import type { Credit, Resume } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import { messagesIn } from '../../store/messages/runs.ts';
+import { maxRunBatch } from '../../store/queues/allowance.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { receivedRecords } from '../operations/records.ts';
 import { BatchNumbers } from './batch-numbers.ts';
@@ -44,6 +45,8 @@ export interface FeedOptions {
 
 /** The callbacks through which a `Feed` delivers messages and errors to the front that serves the client's stream. */
 export interface FeedHost {
+  /** Whether the front forwards packs without converting each message, so that a large batch cannot block it. @default false */
+  readonly takesLargeBatches?: boolean;
   /**
    * Whether too many responses are buffered because the client is not reading them. The feed leases no messages while this is
    * true.
@@ -62,9 +65,12 @@ export interface FeedHost {
 type FeedRequest = FeedOptions & Pick<ReceiveRequest, 'topic' | 'group' | 'isEarly'>;
 type AuthorizingHost = FeedHost & { readonly authorize: () => Refusal | undefined };
 
-/** The maximum number of messages, and their maximum total size, that one receive call requests. */
-const messagesMax = 8192;
-const bytesMax = 2 * 1024 * 1024;
+/** The most that one receive call requests. */
+const ordinaryMax: Credit = { messages: 8192, bytes: 2 * 1024 * 1024 };
+/** Replaces `ordinaryMax` on a backlog, so that one round of replication leases more messages. */
+const backlogMax: Credit = { messages: maxRunBatch, bytes: 8 * 1024 * 1024 };
+/** A batch is read before it is admitted, so it grows only to this fraction of the memory for deliveries. */
+const budgetShare = 1 / 16;
 /**
  * A credit of at least this many messages is not divided among concurrent receive calls. Such a client is working through a
  * backlog, and each additional call would cost a round of replication.
@@ -121,6 +127,7 @@ export class Feed {
   #leaderlessSinceMs: number | undefined;
   #receiving = 0;
   #flows = false;
+  #lastBatchBytes = 0;
   #isFinishing = false;
   #onIdle: (() => void) | undefined;
 
@@ -191,13 +198,7 @@ export class Feed {
     if (messages <= 0) return this.#endDrain();
     if (this.#admission.isWaiting) return;
     if (bytes <= 0 || this.#host.isFull()) return;
-    const isBulk = messages >= bulkMessages && this.#flows && !this.#mayHaveLostBatches;
-    // Use only part of the credit, and leave the rest for concurrent receive calls.
-    const parts = this.#isSerial ? 1 : receivesMax;
-    const share = {
-      messages: Math.min(messagesMax, isBulk ? messages : Math.ceil(messages / parts)),
-      bytes: Math.min(deliveryMemory.batchBytes(bytesMax), Math.ceil(bytes / parts)),
-    };
+    const share = this.#nextShare();
     this.#reserve(share);
     this.#receiving += 1;
     this.#receive(share)
@@ -208,6 +209,19 @@ export class Feed {
         this.pump();
       });
     this.pump();
+  }
+
+  /** Returns the part of the credit that the next receive call uses. The rest is left for concurrent calls. */
+  #nextShare(): Credit {
+    const { messages, bytes } = this.#credit;
+    const isBulk = messages >= bulkMessages && this.#flows && !this.#mayHaveLostBatches;
+    const parts = isBulk || this.#isSerial ? 1 : receivesMax;
+    const most =
+      isBulk && this.#host.takesLargeBatches === true ? grownMax(this.#lastBatchBytes) : ordinaryMax;
+    return {
+      messages: Math.min(most.messages, Math.ceil(messages / parts)),
+      bytes: Math.min(deliveryMemory.batchBytes(most.bytes), Math.ceil(bytes / parts)),
+    };
   }
 
   /**
@@ -320,6 +334,7 @@ export class Feed {
     this.#credit.messages -= messages;
     const bytes = this.#host.deliver(batch, (lost) => this.#backend.giveBack(receive, request, lost));
     this.#credit.bytes -= bytes;
+    this.#lastBatchBytes = bytes;
     return true;
   }
 
@@ -342,6 +357,13 @@ export class Feed {
       ...(this.#drain !== undefined && { pollMs: 0, isDrain: true }),
     };
   }
+}
+
+/** Lets each batch be four times as large as the previous one, so that only a backlog leads to large requests. */
+function grownMax(lastBatchBytes: number): Credit {
+  const affordable = Math.floor(deliveryMemory.budget.limitOf('deliveries') * budgetShare);
+  const bytes = Math.min(backlogMax.bytes, affordable, 4 * lastBatchBytes);
+  return { messages: backlogMax.messages, bytes: Math.max(ordinaryMax.bytes, bytes) };
 }
 
 /** Whether a receive call was refused with an error that no retry can fix. */

@@ -105,6 +105,7 @@ export const commandKinds: KindTable = {
   clearStaged: { code: 82, subject: 'relocations' },
   stageState: { code: 83, subject: 'relocations' },
   activateTopics: { code: 84, subject: 'relocations' },
+  ackRanges: { code: 85, subject: 'leases' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)

@@ -62,6 +62,13 @@ export interface AckCommand extends QueueRef {
   readonly entries: readonly number[];
 }
 
+/** Has the effect of an `ack` that lists every offset of its ranges (S72). It requires data format 7. */
+export interface AckRangesCommand extends QueueRef {
+  readonly kind: 'ackRanges';
+  /** The leases to acknowledge, as a flat array of (first offset, count, lease generation) triples. */
+  readonly entries: readonly number[];
+}
+
 /** Stops the automatic renewal of some leases, because their messages may never have reached the client. */
 export interface DoubtLeasesCommand extends QueueRef {
   readonly kind: 'doubtLeases';
@@ -79,7 +86,22 @@ export interface ChangeInvisibleCommand extends QueueRef {
 
 /** The commands that grant, change or end leases. */
 export type LeasingCommand =
-  LeaseCommand | FifoLeaseCommand | AckCommand | DoubtLeasesCommand | ChangeInvisibleCommand;
+  | LeaseCommand
+  | FifoLeaseCommand
+  | AckCommand
+  | AckRangesCommand
+  | DoubtLeasesCommand
+  | ChangeInvisibleCommand;
+
+/** Visits the leases that a command lists. A single offset counts as a range of one. */
+export function forEachRange(
+  { kind, entries }: AckCommand | AckRangesCommand | DoubtLeasesCommand,
+  visit: (first: number, count: number, generation: number) => void,
+): void {
+  const width = kind === 'ackRanges' ? 3 : 2;
+  for (let at = 0; at + width <= entries.length; at += width)
+    visit(entries[at] ?? 0, width === 3 ? (entries[at + 1] ?? 0) : 1, entries[at + width - 1] ?? 0);
+}
 
 export function writeLeasingCommand(writer: Writer, command: LeasingCommand): void {
   switch (command.kind) {
@@ -88,6 +110,7 @@ export function writeLeasingCommand(writer: Writer, command: LeasingCommand): vo
       writeLease(writer, command);
       break;
     case 'ack':
+    case 'ackRanges':
     case 'doubtLeases':
       writeRef(writer, command);
       writeNumbers(writer, command.entries);
@@ -108,6 +131,7 @@ export function readLeasingCommand(kind: LeasingCommand['kind'], reader: Reader)
     case 'leaseFifo':
       return readLease(kind, reader);
     case 'ack':
+    case 'ackRanges':
     case 'doubtLeases':
       return { kind, ...readRef(reader), entries: readNumbers(reader) };
     case 'changeInvisible':

@@ -37,26 +37,32 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
     return this.get(offset) !== undefined;
   }
 
-  set(offset: number, lease: T): void {
-    const page = this.#pageOf(offset) ?? this.#addPage(offset);
-    if (page.slots[offset - page.first] === undefined) {
-      page.used += 1;
-      this.#size += 1;
+  /**
+   * Returns where the run that starts at `offset` ends, at `limit` at the latest. The offsets of a run either share one lease
+   * object or all have no lease.
+   */
+  runEnd(offset: number, limit: number): number {
+    const lease = this.get(offset);
+    for (let first = pageStart(offset); first < limit; first += pageSlots) {
+      const slots = this.#pageOf(first)?.slots ?? emptySlots;
+      const end = Math.min(pageSlots, limit - first);
+      for (let slot = Math.max(0, offset - first); slot < end; slot++)
+        if (slots[slot] !== lease) return first + slot;
     }
-    page.slots[offset - page.first] = lease;
-    this.changes += 1;
+    return limit;
   }
 
-  delete(offset: number): void {
-    const page = this.#pageOf(offset);
-    if (page?.slots[offset - page.first] === undefined) return;
-    page.slots[offset - page.first] = undefined;
-    page.used -= 1;
-    this.#size -= 1;
-    this.changes += 1;
-    if (page.used > 0) return;
-    this.#pages.delete(page.first);
-    this.#recent = undefined;
+  /** Gives `count` consecutive offsets the same lease. */
+  set(offset: number, lease: T, count = 1): void {
+    for (let first = pageStart(offset); first < offset + count; first += pageSlots)
+      this.#fill(this.#pageOf(first) ?? this.#addPage(first), lease, offset, count);
+  }
+
+  delete(offset: number, count = 1): void {
+    for (let first = pageStart(offset); first < offset + count; first += pageSlots) {
+      const page = this.#pageOf(first);
+      if (page !== undefined) this.#fill(page, undefined, offset, count);
+    }
   }
 
   clear(): void {
@@ -90,17 +96,38 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
   #pageOf(offset: number): Page<T> | undefined {
     const recent = this.#recent;
     if (recent !== undefined && offset >= recent.first && offset < recent.first + pageSlots) return recent;
-    return (this.#recent = this.#pages.get(offset - (offset % pageSlots)));
+    return (this.#recent = this.#pages.get(pageStart(offset)));
   }
 
-  #addPage(offset: number): Page<T> {
-    const first = offset - (offset % pageSlots);
+  /** Overwrites the part of a range that lies in the page, and removes the page if it is then empty. */
+  #fill(page: Page<T>, lease: T | undefined, offset: number, count: number): void {
+    const { first, slots } = page;
+    const start = Math.max(0, offset - first);
+    const end = Math.min(pageSlots, offset + count - first);
+    let added = lease === undefined ? 0 : end - start;
+    for (let slot = start; slot < end; slot++) {
+      if (slots[slot] !== undefined) added -= 1;
+      slots[slot] = lease;
+    }
+    page.used += added;
+    this.#size += added;
+    this.changes += 1;
+    if (page.used > 0) return;
+    this.#pages.delete(first);
+    this.#recent = undefined;
+  }
+
+  #addPage(first: number): Page<T> {
     const page: Page<T> = { first, slots: emptySlots.slice(), used: 0 };
     this.#pages.set(first, page);
     if (first < this.#highest) this.#pages = new Map([...this.#pages].toSorted(([a], [b]) => a - b));
     this.#highest = first < this.#highest ? ([...this.#pages.keys()].at(-1) ?? first) : first;
     return (this.#recent = page);
   }
+}
+
+function pageStart(offset: number): number {
+  return offset - (offset % pageSlots);
 }
 
 const emptySlots: readonly undefined[] = Array.from({ length: pageSlots }, () => undefined);

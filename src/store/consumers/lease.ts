@@ -1,4 +1,5 @@
-import type { Reader, Writer } from '../../bytes/bytes.ts';
+import { Writer, type Reader } from '../../bytes/bytes.ts';
+import type { LeaseTable } from './lease-table.ts';
 
 /**
  * The state of a delivered, unacknowledged message. A message that waits for an earlier message or for the owner of its
@@ -71,7 +72,18 @@ export function withGroup(lease: Lease, messageGroup: number): Lease {
 /** The flag bits of an encoded lease. */
 const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4 } as const;
 
-export function writeLease(writer: Writer, lease: Lease): void {
+/** Writes the number of leases, and then each offset and its lease. A lease that many messages share is encoded once and copied. */
+export function writeLeases(writer: Writer, leases: LeaseTable<Lease>): void {
+  let last: { readonly lease: Lease; readonly bytes: Buffer } | undefined;
+  writer.varint(leases.size);
+  leases.each((offset, lease) => {
+    if (last?.lease !== lease) last = { lease, bytes: encodeLease(lease) };
+    writer.varint(offset).raw(last.bytes);
+  });
+}
+
+function encodeLease(lease: Lease): Buffer {
+  const writer = new Writer();
   writer.varint(lease.attempt).varint(lease.generation);
   const inGroup = lease.messageGroup !== noMessageGroup;
   writer.varint(lease.deadlineMs).varint(lease.leasedAtMs);
@@ -82,6 +94,7 @@ export function writeLease(writer: Writer, lease: Lease): void {
   );
   writer.string(lease.clientId).string(lease.attemptId).string(lease.operationId);
   if (inGroup) writer.varint(lease.messageGroup);
+  return writer.finish();
 }
 
 export function readLease(reader: Reader): Lease {

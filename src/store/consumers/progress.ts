@@ -2,19 +2,21 @@ import type { ReopenCommand, SetOffsetCommand } from '../commands/classic.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { pick, Reader, Writer } from '../../bytes/bytes.ts';
 import { addNumber, numbersOf } from '../../model/number-ranges.ts';
-import type {
-  AckCommand,
-  ChangeInvisibleCommand,
-  FifoLeaseCommand,
-  Grouping,
-  LeaseCommand,
-  QueueRef,
-  DoubtLeasesCommand,
+import {
+  forEachRange,
+  type AckCommand,
+  type AckRangesCommand,
+  type ChangeInvisibleCommand,
+  type FifoLeaseCommand,
+  type Grouping,
+  type LeaseCommand,
+  type QueueRef,
+  type DoubtLeasesCommand,
 } from '../commands/leases.ts';
 import { earliestEndMs } from './lease-limits.ts';
 import { LeaseTable } from './lease-table.ts';
 import { GroupOwners } from './group-owners.ts';
-import { neverDelivered, noMessageGroup, readLease, withGroup, writeLease, type Lease } from './lease.ts';
+import { neverDelivered, noMessageGroup, readLease, withGroup, writeLeases, type Lease } from './lease.ts';
 
 export type { Lease };
 
@@ -178,6 +180,7 @@ export class QueueProgress {
   }
 
   #leaseAgain(again: readonly number[], { grant, granted, held }: Granting): void {
+    let shared: Lease | undefined;
     for (let i = 0; i + 2 < again.length; i += 3) {
       const [offset = 0, replaced, attempt = 1] = again.slice(i, i + 3);
       const lease = this.leases.get(offset);
@@ -190,23 +193,27 @@ export class QueueProgress {
       if (lease.attempt === 0) this.#countWaiting(lease, -1);
       if (attempt === 0) this.waiting += 1;
       if (attempt > 1) this.recentlyRedelivered += 1;
-      this.leases.set(offset, grant(attempt, lease.messageGroup));
+      if (shared?.attempt !== attempt || shared.messageGroup !== lease.messageGroup)
+        shared = grant(attempt, lease.messageGroup);
+      this.leases.set(offset, shared);
       addNumber(granted, offset);
     }
   }
 
-  /** Removes each lease that the ack names, provided that the lease's generation still matches. */
-  applyAck(command: AckCommand): void {
-    for (let i = 0; i + 1 < command.entries.length; i += 2) {
-      const offset = command.entries[i] ?? 0;
-      const lease = this.leases.get(offset);
-      if (lease === undefined || lease.generation !== command.entries[i + 1]) continue;
-      this.leases.delete(offset);
-      this.recentlyConsumed += 1;
-      if (lease.attempt === 0) this.#countWaiting(lease, -1);
-      // The ack may have unblocked later messages of the same message group.
-      if (lease.messageGroup !== noMessageGroup) this.nextExpiryMs = 0;
-    }
+  /** Removes each lease that the ack names, provided that the lease's generation still matches (S72). */
+  applyAck(command: AckCommand | AckRangesCommand): void {
+    forEachRange(command, (first, count, generation) => {
+      for (let offset = first, end = first; offset < first + count; offset = end) {
+        const lease = this.leases.get(offset);
+        end = this.leases.runEnd(offset, first + count);
+        if (lease?.generation !== generation) continue;
+        this.leases.delete(offset, end - offset);
+        this.recentlyConsumed += end - offset;
+        if (lease.attempt === 0) this.#countWaiting(lease, offset - end);
+        // The ack may have unblocked later messages of the same message group.
+        if (lease.messageGroup !== noMessageGroup) this.nextExpiryMs = 0;
+      }
+    });
   }
 
   applyChangeInvisible(command: ChangeInvisibleCommand, generation: number): void {
@@ -284,7 +291,7 @@ export class QueueProgress {
       const count = command.fresh[i + 1] ?? 0;
       assert(first >= lowest && first + count <= command.next, 'lease outside of the offsets it consumes');
       lowest = first + count;
-      for (let offset = first; offset < lowest; offset++) this.leases.set(offset, lease);
+      this.leases.set(first, lease, count);
       if (count > 0) addNumber(granted, first, count);
     }
   }
@@ -323,8 +330,7 @@ export class QueueProgress {
   encode(): Buffer {
     const writer = new Writer();
     writer.string(this.ref.group).string(this.ref.topic).varint(this.ref.queueId).varint(this.next);
-    writer.varint(this.leases.size);
-    for (const [offset, lease] of this.leases) writeLease(writer.varint(offset), lease);
+    writeLeases(writer, this.leases);
     const hasIdleTime = this.idleMs > 0 || this.owners !== undefined;
     if (this.mode !== 'leases' || hasIdleTime) writer.u8(modes.indexOf(this.mode));
     if (hasIdleTime) writer.varint(this.idleMs);

@@ -5,7 +5,7 @@ import type { TraceStep } from '../../model/message-trace.ts';
 import { hasNumber } from '../../model/number-ranges.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { decodeCommand, type Command } from '../commands/commands.ts';
-import type { FifoLeaseCommand, LeaseCommand, QueueRef } from '../commands/leases.ts';
+import { forEachRange, type FifoLeaseCommand, type LeaseCommand, type QueueRef } from '../commands/leases.ts';
 
 /** One step in a message's trace, such as a delivery or an ack, as derived from a command in the log. */
 export type CommandStep = Pick<TraceStep, 'step' | 'group'> &
@@ -54,7 +54,7 @@ export class CommandSteps {
       case 'reopen':
         return undefined;
       default:
-        if (!names(command.entries, this.#message)) return undefined;
+        if (!names(command, this.#message)) return undefined;
         if (command.kind === 'doubtLeases') return { step: 'doubted', group };
         return { step: isReset(entry, command) ? 'reset' : 'acknowledged', group };
     }
@@ -98,10 +98,13 @@ function offsetStep(
   return { step: reason === 'commit' && offset > before ? 'acknowledged' : 'reset', group };
 }
 
-/** Whether `entries`, a flat array of (queue offset, lease generation) pairs, includes the message's offset. */
-function names(entries: readonly number[], { queueOffset }: QueuedMessage): boolean {
-  for (let i = 0; i < entries.length; i += 2) if (entries[i] === queueOffset) return true;
-  return false;
+/** Whether the command lists the message's offset. */
+function names(command: Parameters<typeof forEachRange>[0], { queueOffset }: QueuedMessage): boolean {
+  let found = false;
+  forEachRange(command, (first, count) => {
+    found ||= isBetween(queueOffset, first, first + count);
+  });
+  return found;
 }
 
 /**

@@ -4,7 +4,7 @@ import { packRecord } from '../../model/message/pack/layout.ts';
 import type { TopicIndex } from '../../model/topics.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { decodeCommand, type Command } from '../commands/commands.ts';
-import type { QueueRef } from '../commands/leases.ts';
+import { forEachRange, type QueueRef } from '../commands/leases.ts';
 import {
   hashesOfRun,
   idHash,
@@ -157,8 +157,11 @@ function offsetsOf(command: QueueCommand): readonly [first: number, last: number
     last = Math.max(last, offset);
   };
   if (command.kind === 'changeInvisible') widen(command.offset);
-  else if (command.kind === 'ack' || command.kind === 'doubtLeases')
-    for (let i = 0; i < command.entries.length; i += 2) widen(command.entries[i] ?? 0);
+  else if ('entries' in command)
+    forEachRange(command, (offset, count) => {
+      widen(offset);
+      widen(offset + count - 1);
+    });
   else {
     const { fromNext, next, again } =
       command.kind === 'setOffset' ? { fromNext: command.before, next: command.offset, again: [] } : command;

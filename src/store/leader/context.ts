@@ -97,6 +97,8 @@ export interface SessionContext extends StoreParts {
    * may be acknowledged or may expire, but must not change in any other way.
    */
   readonly resetting: Set<QueueProgress>;
+  /** The queues on which a receive has reached the lease limit, so that the next ack must wake the waiting receives. */
+  readonly atLeaseLimit: WeakSet<QueueProgress>;
   /** Whether the disk is almost full, in which case new messages are refused (S16). */
   diskFull: boolean;
   /**

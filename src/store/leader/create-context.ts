@@ -55,6 +55,7 @@ export function createContext(
     closed: false,
     relocation: new RelocationGate(state, groupName, format),
     deleting: new Deletions(),
+    atLeaseLimit: new WeakSet(),
     resetting: new Set(),
     diskFull: false,
     copiesBelow: Infinity,

@@ -3,11 +3,11 @@ import type { ReceiveRequest } from '../api.ts';
 /** The maximum number of messages in one receive response, unless the request enables large batches by setting `runBytes`. */
 export const maxBatch = 32;
 /** The maximum number of messages in one receive response if the request sets `runBytes`, which allows large batches. */
-const maxRunBatch = 8192;
+export const maxRunBatch = 32_768;
 const maxResponseBytes = 16 * 1024 * 1024;
 /**
  * The maximum number of ConsumeQueue entries that one receive scans for messages that match its filter. At this limit, the leader
- * writes the consumer group's progress to the Raft log before it scans further.
+ * writes the consumer group's progress to the Raft log before it scans further. A larger batch may scan one entry per message.
  */
 const maxScan = 8192;
 /**
@@ -22,7 +22,7 @@ const maxReadBytes = 16 * 1024 * 1024;
 export class Allowance {
   messages: number;
   /** How many more ConsumeQueue entries may be scanned. */
-  units = maxScan;
+  units: number;
   #reads = maxReads;
   #readBytes = maxReadBytes;
   #lastReadAt = -1;
@@ -35,6 +35,7 @@ export class Allowance {
     messagesMax: number = runBytes === undefined ? maxBatch : maxRunBatch,
   ) {
     this.messages = Math.max(1, Math.min(batchSize, messagesMax));
+    this.units = Math.max(maxScan, Math.min(this.messages, maxRunBatch));
     this.#bytes = Math.max(1, Math.min(runBytes ?? maxResponseBytes, maxResponseBytes));
   }
 

@@ -2,7 +2,8 @@ import { setImmediate } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { done, type Outcome } from '../../../src/errors/outcome.ts';
 import type { CallLimits } from '../../../src/gateway/call-limits.ts';
-import { Feed } from '../../../src/gateway/receive/feed.ts';
+import { Feed, type FeedHost } from '../../../src/gateway/receive/feed.ts';
+import { memoryBudget } from '../../../src/net/memory/budget.ts';
 import type { Resume } from '../../../src/proto/consume/requests.ts';
 import type { Delivery, ReceiveRequest } from '../../../src/store/api.ts';
 import { message, receiveRequest } from '../../store/support.ts';
@@ -21,7 +22,12 @@ class WaitingBackend extends FakeBackend {
 }
 
 /** Grants credit to a new stream, and returns the stream's receive calls in order. */
-async function receivesFor(t: ExecutionContext, messages: number, resume?: Resume) {
+async function receivesFor(
+  t: ExecutionContext,
+  messages: number,
+  resume?: Resume,
+  host: Partial<FeedHost> = {},
+) {
   const backend = new WaitingBackend([]);
   const { group, topic, filter, clientId } = receiveRequest();
   const feed = new Feed(
@@ -33,12 +39,13 @@ async function receivesFor(t: ExecutionContext, messages: number, resume?: Resum
       deliver: () => 0,
       failed: (failure) => t.fail(failure.message),
       threw: (error) => t.fail(String(error)),
+      ...host,
     },
   );
   t.teardown(() => feed.close());
   feed.grant({ messages, bytes: 32 * mebibyte });
   await setImmediate();
-  return { sizes: backend.requests.map(({ batchSize }) => batchSize), bytes: backend.requests[0]?.runBytes };
+  return { sizes: backend.requests.map(({ batchSize }) => batchSize), bytes: backend.requests[1]?.runBytes };
 }
 
 test('once messages arrive, a large credit is not divided among receive calls', async (t) => {
@@ -47,6 +54,16 @@ test('once messages arrive, a large credit is not divided among receive calls', 
 
 test('one receive call requests at most 8192 messages and 2 MiB', async (t) => {
   t.deepEqual(await receivesFor(t, 20_001), { sizes: [5001, 8192, 8192, 3616], bytes: 2 * mebibyte });
+});
+
+test('a front that forwards packs gets up to 32,768 messages, and up to 8 MiB after a large batch', async (t) => {
+  const after = (bytes: number) =>
+    receivesFor(t, 40_001, undefined, { takesLargeBatches: true, deliver: () => bytes });
+  memoryBudget.limitBytes = 512 * mebibyte;
+  t.deepEqual(await after(100), { sizes: [8192, 32_768, 7232], bytes: 2 * mebibyte });
+  t.like(await after(3 * mebibyte), { bytes: 8 * mebibyte });
+  memoryBudget.limitBytes = 128 * mebibyte;
+  t.like(await after(3 * mebibyte), { bytes: 4 * mebibyte });
 });
 
 test('a small credit is divided among concurrent receive calls', async (t) => {

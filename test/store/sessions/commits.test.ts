@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import test, { type ExecutionContext } from 'ava';
+import { laterHandle } from '../../../src/proto/consume/method.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import { commit } from '../../../src/gateway/operations/commit.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
@@ -88,6 +89,11 @@ const ignore = (): void => undefined;
 const rivals: Readonly<Record<string, (scene: Scene) => unknown>> = {
   'an ack': ({ world, handle }) =>
     world.session.acks.ack({ ...ref, entries: [{ handle, messageId: '' }] }, ignore),
+  'an ack of a range': ({ world, handle }) =>
+    world.session.acks.ack(
+      { ...ref, entries: [{ handle: laterHandle(handle, -1), messageId: '', count: 2 }] },
+      ignore,
+    ),
   'another commit': ({ commitOf }) => commitOf({ sends: [] })(ignore),
   'a give-back': ({ world, handle }) =>
     world.session.giveBacks.giveBack({ ...ref, handle, count: 1, invisibleMs: 0 }, ignore),

@@ -219,6 +219,7 @@ export class ConsumeSession {
 
   #feedHost(subscription: Subscription): FeedHost {
     return {
+      takesLargeBatches: true,
       isFull: () => this.#responses.isFull || this.#deps.caller.clients.unread.isFull(this.#call.getPeer()),
       deliver: (batch, giveBack) => this.#deliver(subscription, batch, giveBack),
       failed: (failure) => this.#fail(failure),

@@ -63,8 +63,10 @@ export class StreamSettler {
     }));
     const outcome = await this.#subscription[operation](entries, callLimits);
     let at = 0;
+    const isAllValid = outcome.kind === 'done' && !outcome.value.includes('invalid');
     return acks.map(({ sequence, first, count }) => {
       if (outcome.kind !== 'done') return { sequence, outcome };
+      if (isAllValid) return { sequence, outcome: done(nothingLost) };
       const lost: number[] = [];
       for (let index = 0; index < count; index += 1)
         if (outcome.value[at + index] !== 'ok') addNumber(lost, first + index);

@@ -2,8 +2,10 @@ import type { AckEntry } from '../../api.ts';
 import { parseHandle, type ReceiptHandle } from '../../consumers/handle.ts';
 
 /** Consecutive messages that were leased together. `handle` belongs to the first message, and is undefined if it is malformed. */
-interface AckRun {
+export interface AckRun {
   readonly handle: ReceiptHandle | undefined;
+  /** The index of the first message among all messages of the request. */
+  readonly position: number;
   count: number;
 }
 
@@ -17,9 +19,20 @@ export function runsOf(entries: readonly AckEntry[]): AckRun[] {
   for (const { handle: text, count = 1 } of entries) {
     const handle = parseHandle(text);
     if (last !== undefined && handle !== undefined && continues(last, handle)) last.count += count;
-    else runs.push((last = { handle, count }));
+    else runs.push((last = { handle, position: endOf(last), count }));
   }
   return runs;
+}
+
+/** Returns the initial result of a request, in which every message is invalid. */
+export function invalidResults(runs: readonly AckRun[]): ('ok' | 'invalid')[] {
+  const results: ('ok' | 'invalid')[] = [];
+  results.length = endOf(runs.at(-1));
+  return results.fill('invalid');
+}
+
+function endOf(run: AckRun | undefined): number {
+  return run === undefined ? 0 : run.position + run.count;
 }
 
 function continues({ handle, count }: AckRun, next: ReceiptHandle): boolean {

@@ -1,4 +1,5 @@
 import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
 import type { AckEntry, AckResult, Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import type { QueueRef } from '../../commands/leases.ts';
@@ -6,11 +7,12 @@ import { formatHandle, parseHandle, type ReceiptHandle } from '../../consumers/h
 import { leaseLimits } from '../../consumers/lease-limits.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { addRecord, commandWork } from '../command-work.ts';
-import { runsOf } from './ack-runs.ts';
+import { invalidResults, runsOf, type AckRun } from './ack-runs.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { notLeader, overloaded } from '../refusals.ts';
 
+/** The maximum number of ranges in one command. Before data format 7, each range is a single message. */
 const batchEntries = 256;
 const batchBytes = 4096;
 const { autoRenewMaxMs, invisibleMaxMs } = leaseLimits;
@@ -40,6 +42,16 @@ interface OpenAck {
   failure: Outcome<never> | undefined;
 }
 
+/** Consecutive messages of one ack request that share a lease. */
+interface AckRange {
+  readonly ack: OpenAck;
+  /** The index of the first message in the request's results. */
+  readonly position: number;
+  readonly first: number;
+  readonly count: number;
+  readonly generation: number;
+}
+
 /** Handles acks and changes to the invisible time. */
 export class AckProcessor {
   readonly #context: SessionContext;
@@ -59,34 +71,38 @@ export class AckProcessor {
       reply(notLeader);
       return;
     }
+    const runs = runsOf(request.entries);
     // `open` counts the unfinished acks. It starts at 1, so that the request cannot complete before the loop has queued all its
     // acks.
-    const ack: OpenAck = { results: [], reply, open: 1, effective: false, failure: undefined };
-    for (const { handle, count } of runsOf(request.entries)) {
-      const progress = handle === undefined ? undefined : this.#progress(request, handle);
-      if (handle !== undefined && progress !== undefined) this.#run(progress, { handle, count }, ack);
-      else for (let left = count; left > 0; left -= 1) ack.results.push('invalid');
-    }
+    const ack: OpenAck = {
+      results: invalidResults(runs),
+      reply,
+      open: 1,
+      effective: false,
+      failure: undefined,
+    };
+    for (const run of runs) this.#run(request, run, ack);
     close(ack, undefined);
   }
 
-  #run(
-    progress: QueueProgress,
-    { handle, count }: { readonly handle: ReceiptHandle; readonly count: number },
-    ack: OpenAck,
-  ): void {
+  #run(request: { group: string; topic: string }, { handle, position, count }: AckRun, ack: OpenAck): void {
+    const progress = handle === undefined ? undefined : this.#progress(request, handle);
+    if (handle === undefined || progress === undefined) return;
     const nowMs = this.#context.clock();
     const { generation } = handle;
+    const hasRanges = this.#context.format() >= dataFormats.ackRanges;
+    const limit = Math.min(handle.offset + count, progress.next);
+    const shift = position - handle.offset;
     let batch: AckBatch | undefined;
-    for (let offset = handle.offset; offset < handle.offset + count; offset += 1) {
-      const position = ack.results.push('invalid') - 1;
-      const lease = progress.leases.get(offset);
+    for (let first = handle.offset, end = first; first < limit; first = end) {
+      const lease = progress.leases.get(first);
+      end = hasRanges ? progress.leases.runEnd(first, limit) : first + 1;
       if (lease === undefined) {
-        if (offset < progress.next && this.#isAckRetry(handle, nowMs)) ack.results[position] = 'ok';
+        if (this.#isAckRetry(handle, nowMs)) ack.results.fill('ok', first + shift, end + shift);
       } else if (isLive(lease, handle, nowMs)) {
         if (batch === undefined || batch.size >= batchEntries) batch = this.#batch(progress);
         if (batch === undefined) ack.failure = overloaded;
-        else batch.add({ offset, generation }, ack, position);
+        else batch.add({ ack, position: first + shift, first, count: end - first, generation });
       }
     }
   }
@@ -224,10 +240,7 @@ class AckBatch implements Work {
   readonly #context: SessionContext;
   readonly #ref: QueueRef;
   readonly #gathered: (batch: AckBatch) => void;
-  /** The leases to acknowledge, as a flat array of (queue offset, lease generation) pairs. */
-  readonly #entries: number[] = [];
-  readonly #requests: OpenAck[] = [];
-  readonly #positions: number[] = [];
+  readonly #ranges: AckRange[] = [];
 
   constructor(context: SessionContext, ref: QueueRef, gathered: (batch: AckBatch) => void) {
     this.#context = context;
@@ -236,39 +249,49 @@ class AckBatch implements Work {
   }
 
   get size(): number {
-    return this.#requests.length;
+    return this.#ranges.length;
   }
 
-  add(lease: { offset: number; generation: number }, ack: OpenAck, position: number): void {
-    this.#entries.push(lease.offset, lease.generation);
-    this.#requests.push(ack);
-    this.#positions.push(position);
-    ack.open += 1;
+  add(range: AckRange): void {
+    this.#ranges.push(range);
+    range.ack.open += 1;
   }
 
   emit(draft: DraftBuilder): boolean {
     this.#gathered(this);
-    addRecord(draft, encodeCommand({ kind: 'ack', ...this.#ref, entries: this.#entries }));
+    const kind = this.#ranges.some(({ count }) => count > 1) ? 'ackRanges' : 'ack';
+    const entries: number[] = [];
+    for (const { first, count, generation } of this.#ranges) {
+      if (kind === 'ack') entries.push(first, generation);
+      else entries.push(first, count, generation);
+    }
+    addRecord(draft, encodeCommand({ kind, ...this.#ref, entries }));
     return true;
   }
 
   applied(): void {
     const { group, topic, queueId } = this.#ref;
-    const leases = this.#context.state.topics.get(topic)?.progress(group, queueId)?.leases;
-    for (let i = 0; i < this.#requests.length; i++) {
-      const ack = this.#requests[i];
-      if (ack === undefined) continue;
-      // If the message is still leased, the ack had no effect, because a new lease replaced the old one before the ack was
-      // applied.
-      const acked = leases?.has(this.#entries[i * 2] ?? 0) === false;
-      ack.results[this.#positions[i] ?? 0] = acked ? 'ok' : 'invalid';
-      ack.effective = true;
-      close(ack, undefined);
+    const progress = this.#context.state.topics.get(topic)?.progress(group, queueId);
+    if (progress !== undefined && this.#context.atLeaseLimit.delete(progress))
+      wakeReceives(this.#context, progress);
+    for (const range of this.#ranges) {
+      if (progress !== undefined) recordResults(progress, range);
+      range.ack.effective = true;
+      close(range.ack, undefined);
     }
   }
 
   failed(outcome: Outcome<never>): void {
     this.#gathered(this);
-    for (const ack of this.#requests) close(ack, outcome);
+    for (const { ack } of this.#ranges) close(ack, outcome);
+  }
+}
+
+/** A message that is still leased stays invalid, because a new lease replaced the old one before the ack was applied. */
+function recordResults({ leases }: QueueProgress, { ack, position, first, count }: AckRange): void {
+  const shift = position - first;
+  for (let offset = first, end = first; offset < first + count; offset = end) {
+    end = leases.runEnd(offset, first + count);
+    if (!leases.has(offset)) ack.results.fill('ok', offset + shift, end + shift);
   }
 }

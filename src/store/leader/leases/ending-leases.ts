@@ -1,6 +1,11 @@
 import { recordKind, recordPrefix } from '../../../commitlog/format/layout.ts';
 import { decodeCommand, type Command } from '../../commands/commands.ts';
-import type { QueueRef } from '../../commands/leases.ts';
+import {
+  forEachRange,
+  type AckCommand,
+  type AckRangesCommand,
+  type QueueRef,
+} from '../../commands/leases.ts';
 import type { DraftBuilder, WorkQueue } from '../work-queue.ts';
 
 /** The leases of one queue that one log entry ends or replaces. */
@@ -8,6 +13,8 @@ interface QueueEnds {
   isEveryLease: boolean;
   /** Maps each offset to the newest lease generation that a command names. */
   readonly generations: Map<number, number>;
+  /** The acknowledged ranges of more than one message, which `generations` omits. */
+  readonly ranges: { readonly first: number; readonly end: number; readonly generation: number }[];
 }
 
 interface EntryEnds {
@@ -36,7 +43,10 @@ export function endingLeases(
   );
   return (offset, generation) =>
     ends.some(
-      ({ isEveryLease, generations }) => isEveryLease || (generations.get(offset) ?? -1) >= generation,
+      ({ isEveryLease, generations, ranges }) =>
+        isEveryLease ||
+        (generations.get(offset) ?? -1) >= generation ||
+        ranges.some((range) => offset >= range.first && offset < range.end && range.generation >= generation),
     );
 }
 
@@ -51,12 +61,19 @@ function scan(parts: readonly Buffer[]): EntryEnds {
 }
 
 function addCommand(entry: EntryEnds, command: Command): void {
-  if (command.kind === 'ack') addLeases(queueOf(entry, command), command.entries, 2);
+  if (command.kind === 'ack' || command.kind === 'ackRanges') addAcks(queueOf(entry, command), command);
   else if (command.kind === 'lease' || command.kind === 'leaseFifo')
     addLeases(queueOf(entry, command), command.again, 3);
   else if (command.kind === 'changeInvisible')
     addLeases(queueOf(entry, command), [command.offset, command.generation], 2);
   else if (command.kind === 'setOffset') queueOf(entry, command).isEveryLease = true;
+}
+
+function addAcks(ends: QueueEnds, command: AckCommand | AckRangesCommand): void {
+  forEachRange(command, (first, count, generation) => {
+    if (count === 1) addLeases(ends, [first, generation], 2);
+    else ends.ranges.push({ first, end: first + count, generation });
+  });
 }
 
 /** @param tuples a flat array of tuples with `width` numbers each, which start with an offset and a generation */
@@ -69,7 +86,7 @@ function addLeases({ generations }: QueueEnds, tuples: readonly number[], width:
 
 function queueOf({ queues }: EntryEnds, ref: QueueRef): QueueEnds {
   const key = keyOf(ref);
-  const ends = queues.get(key) ?? { isEveryLease: false, generations: new Map<number, number>() };
+  const ends = queues.get(key) ?? { isEveryLease: false, generations: new Map<number, number>(), ranges: [] };
   queues.set(key, ends);
   return ends;
 }

@@ -1,9 +1,9 @@
 import { done } from '../../../errors/outcome.ts';
-import type { AckEntry, AckRequest, AckResult, Reply } from '../../api.ts';
-import { parseHandle } from '../../consumers/handle.ts';
+import type { AckRequest, AckResult, Reply } from '../../api.ts';
 import type { Lease } from '../../consumers/progress.ts';
 import type { SessionContext } from '../context.ts';
 import { notLeader } from '../refusals.ts';
+import { invalidResults, runsOf, type AckRun } from './ack-runs.ts';
 import { isLive } from './acks.ts';
 
 /** Serves the requests about leases that write nothing to the log. */
@@ -16,13 +16,13 @@ export class LeaseCheckProcessor {
 
   /** Reports which receipt handles are still valid. Consumers use this check to detect that their consumer group was reset. */
   check(request: AckRequest, reply: Reply<AckResult>): void {
-    this.#context.reads.read(reply, () =>
-      done(
-        request.entries
-          .flatMap((entry) => this.#find(request, entry))
-          .map((lease) => (lease === undefined ? 'invalid' : 'ok')),
-      ),
-    );
+    this.#context.reads.read(reply, () => {
+      const runs = runsOf(request.entries);
+      const results = invalidResults(runs);
+      for (const run of runs)
+        this.#forEachLive(request, run, (_lease, from, to) => results.fill('ok', from, to));
+      return done(results);
+    });
   }
 
   /** Records that a front holds these messages. */
@@ -30,22 +30,27 @@ export class LeaseCheckProcessor {
     const { clients, clock, closed } = this.#context;
     if (closed) return reply(notLeader);
     const nowMs = clock();
-    for (const entry of request.entries)
-      for (const lease of this.#find(request, entry)) if (lease !== undefined) clients.confirm(lease, nowMs);
+    for (const run of runsOf(request.entries))
+      this.#forEachLive(request, run, (lease) => clients.confirm(lease, nowMs));
     return reply(done(null));
   }
 
-  /** Returns each message's lease, or undefined if its receipt handle is no longer valid. */
-  #find({ group, topic }: AckRequest, { handle: text, count = 1 }: AckEntry): (Lease | undefined)[] {
+  /** Visits each lease for which the run's receipt handle is still valid, with the positions of its messages in the request. */
+  #forEachLive(
+    { group, topic }: AckRequest,
+    { handle, position, count }: AckRun,
+    visit: (lease: Lease, from: number, to: number) => void,
+  ): void {
     const { state, relocation, clock } = this.#context;
-    const handle = parseHandle(text);
-    const progress = relocation.owns(topic, handle)
-      ? state.topics.get(topic)?.progress(group, handle.queueId)
-      : undefined;
+    if (!relocation.owns(topic, handle)) return;
+    const leases = state.topics.get(topic)?.progress(group, handle.queueId)?.leases;
+    if (leases === undefined) return;
     const nowMs = clock();
-    return Array.from({ length: count }, (_, index) => {
-      const lease = handle && progress?.leases.get(handle.offset + index);
-      return handle !== undefined && lease !== undefined && isLive(lease, handle, nowMs) ? lease : undefined;
-    });
+    const shift = position - handle.offset;
+    for (let offset = handle.offset, end = offset; offset < handle.offset + count; offset = end) {
+      const lease = leases.get(offset);
+      end = leases.runEnd(offset, handle.offset + count);
+      if (lease !== undefined && isLive(lease, handle, nowMs)) visit(lease, offset + shift, end + shift);
+    }
   }
 }

@@ -11,6 +11,9 @@ import type { Picker } from './picker.ts';
 import type { Poll, PollQueue } from './waiting-receives.ts';
 import { hasGroups, type MessageGroups } from './message-groups/message-groups.ts';
 
+/** How long a stream's receive waits for an ack at the lease limit. A fast consumer reaches that limit in normal operation. */
+const ackWaitMs = 1000;
+
 export const nothing: PeekResult = { has: 'nothing', queueId: 0 };
 
 /** Whether the consumer group's receives must wait, because the group is paused or its classic consumers are running. */
@@ -70,8 +73,11 @@ export class Availability {
           : this.#availabilityFor(sticky, queue, queueId, growth);
       if (availability === 'nothing') continue;
       ready.isDrained = false;
-      if (availability === 'full') ready.full.add(queueId);
-      else if (sticky === undefined || (queue.isFree(queueId) && !queue.isHeld(queueId)))
+      if (availability === 'full') {
+        ready.full.add(queueId);
+        const progress = topic.progress(group, queueId);
+        if (progress !== undefined) this.#context.atLeaseLimit.add(progress);
+      } else if (sticky === undefined || (queue.isFree(queueId) && !queue.isHeld(queueId)))
         ready.open.add(queueId);
     }
     return ready;
@@ -160,12 +166,16 @@ export function choose(queue: PollQueue, poll: Poll, open: ReadonlySet<number>):
   return [];
 }
 
-/** Whether the receive can get no message until a consumer sends an ack, because the queues with messages are at the lease limit. */
+/** Whether to refuse the receive, because the queues with messages are at the lease limit. */
 export function isStuck(
   queue: PollQueue,
   poll: Poll,
   ready: { open: ReadonlySet<number>; full: ReadonlySet<number> },
+  nowMs: number,
 ): boolean {
   if (poll.retryQueues.length > 0 || ready.full.size === 0) return false;
+  const { runBytes, pollMs } = poll.request;
+  if (runBytes !== undefined && pollMs > ackWaitMs && nowMs < poll.deadlineMs - pollMs + ackWaitMs)
+    return false;
   return queue.isQuiescent && ready.open.size === 0;
 }

@@ -67,17 +67,11 @@ function isSameLease(one: Lease, other: Lease): boolean {
  * one range covers the whole pack.
  */
 function addPack(runs: Run[], pick: Pick, leases: Leases, request: ReceiveRequest): void {
-  let granted: Lease | undefined;
-  // Messages that were leased together share one `Lease` object, so it needs to be checked only once.
-  const isOurs = (lease: Lease | undefined): lease is Lease => {
-    if (lease !== granted && lease !== undefined && isGranted(lease, pick, request)) granted = lease;
-    return lease !== undefined && lease === granted;
-  };
-  for (let start = 0, end = 0; start < pick.count; start = end + 1) {
-    const lease = leases.get(pick.offset + start);
-    end = start;
-    if (!isOurs(lease)) continue;
-    while (end < pick.count && isOurs(leases.get(pick.offset + end))) end += 1;
-    runs.push({ offset: pick.offset + start, lease, records: [cutPack(pick.record, start, end - start)] });
+  const limit = pick.offset + pick.count;
+  for (let offset = pick.offset, end = offset; offset < limit; offset = end) {
+    const lease = leases.get(offset);
+    end = leases.runEnd(offset, limit);
+    if (lease !== undefined && isGranted(lease, pick, request))
+      runs.push({ offset, lease, records: [cutPack(pick.record, offset - pick.offset, end - offset)] });
   }
 }

@@ -13,6 +13,7 @@ import { growthAhead } from './growth-ahead.ts';
 import { MessageOrder, withoutOvertaking } from '../leases/message-order.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picked, Selected } from './picked.ts';
+import { Redeliveries } from './redeliveries.ts';
 import type { Poll } from './waiting-receives.ts';
 import type { ReceiveRequest } from '../../api.ts';
 import type { GroupPick } from './message-groups/group-pick.ts';
@@ -22,8 +23,8 @@ const scanStep = 256;
 /** The maximum number of ConsumeQueue entries fetched at once for whole packs, of which only the first entry is needed. */
 const runStep = 1024;
 /**
- * A receive that takes whole packs moves on to the next queue after this many bytes. The queues share log entries, so they must
- * advance together for the cache to serve them all from one disk read.
+ * A receive that takes whole packs moves on to the next queue after this many bytes, or after a quarter of its size if that is
+ * more. The queues share log entries, so they must advance together for the cache to serve them all from one disk read.
  */
 const runBytesPerQueue = 512 * 1024;
 
@@ -45,12 +46,14 @@ export interface Source {
 export class Picker {
   readonly #context: SessionContext;
   readonly #reader: QueueReader;
+  readonly #redeliveries: Redeliveries;
   readonly #groups: MessageGroups;
 
   constructor(context: SessionContext, groups: MessageGroups) {
     this.#context = context;
     this.#groups = groups;
     this.#reader = new QueueReader(context);
+    this.#redeliveries = new Redeliveries(context.queues, this.#reader);
   }
 
   /**
@@ -61,7 +64,7 @@ export class Picker {
     const picked = nothingOf(poll, source);
     const { progress } = picked;
     const offsets = progress === undefined ? [] : this.offsetsOfAttempt(poll.request, source.topic, progress);
-    if (progress !== undefined) await this.#pickAgain(progress, { ...source, offsets, step: 0 }, picked);
+    await this.#redeliveries.pick(source, { offsets, step: 0, inRuns: takesRuns(poll, source) }, picked);
     source.groups?.finish(picked);
     return picked;
   }
@@ -75,7 +78,8 @@ export class Picker {
     if (progress !== undefined && !ahead.hasAgain) {
       const offsets =
         inOrder ?? findExpiredLeases(this.#context, { topic, progress, max: allowance.messages });
-      if (offsets.length > 0) await this.#pickAgain(progress, { ...source, offsets, step: 1 }, picked);
+      if (offsets.length > 0)
+        await this.#redeliveries.pick(source, { offsets, step: 1, inRuns: takesRuns(poll, source) }, picked);
     }
     // A new message must not overtake an earlier message of its group that did not fit in the response.
     const remaining = picked.picks.length < (inOrder?.length ?? 0) ? 0 : this.#freshRoom(source, progress);
@@ -101,7 +105,7 @@ export class Picker {
       return lease === undefined ? [] : [offset, lease.generation];
     });
     if (discarded.length > 0) picked.discarded = discarded;
-    if (progress !== undefined) await this.#pickAgain(progress, { ...source, offsets, step: 1 }, picked);
+    await this.#redeliveries.pick(source, { offsets, step: 1, inRuns: false }, picked);
     if (picked.picks.length === offsets.length)
       await this.#pickFreshAt(matches.slice(offsets.length), source, picked);
     const taken = [...numbersOf(picked.fresh), ...expired.filter((offset) => offset >= start)];
@@ -171,41 +175,6 @@ export class Picker {
     return order;
   }
 
-  async #pickAgain(
-    { leases }: QueueProgress,
-    wanted: Source & { readonly offsets: readonly number[]; readonly step: number },
-    picked: Picked,
-  ): Promise<void> {
-    const { topic, queueId, allowance, offsets, step } = wanted;
-    // Capture the leases before any await. If a lease changes during the reads, the lease command must not replace the newer
-    // lease.
-    const seen = offsets.map((offset) => leases.get(offset));
-    for (let i = 0; i < offsets.length;) {
-      const first = offsets[i] ?? 0;
-      const read = this.#context.queues.read(topic.config.name, queueId, first, runLength(offsets, i));
-      const units = read instanceof Promise ? await read : read;
-      for (let k = 0; k < units.count; k++) {
-        const stored = this.#reader.record(topic, queueId, units, k);
-        const record = stored instanceof Promise ? await stored : stored;
-        if (record === undefined) continue;
-        if (!allowance.fits(record.length)) return;
-        const { generation = 0, attempt = 0 } = seen[i + k] ?? {};
-        picked.again.push(first + k, generation, attempt + step);
-        allowance.take(record.length);
-        picked.picks.push({
-          offset: first + k,
-          count: 1,
-          attempt: attempt + step,
-          replaced: generation,
-          record,
-        });
-      }
-      // A read may return fewer entries than requested. Continue with the first unread offset, so that no message is overtaken.
-      // An empty result means that the message is below the floor, so skip it.
-      i += Math.max(1, units.count);
-    }
-  }
-
   async #pickFresh(
     { filter, request }: Poll,
     at: Source & { readonly remaining: number },
@@ -221,7 +190,7 @@ export class Picker {
     const end = Math.min(open, start + allowance.units);
     const order = this.#orderOf(at, topic.progress(request.group, queueId), picked);
     const inRuns = request.runBytes !== undefined && filter === undefined && order === undefined;
-    const bytes = inRuns ? runBytesOf(topic) : Infinity;
+    const bytes = inRuns ? runBytesOf(topic, request) : Infinity;
     const room = { remaining: at.remaining, end, bytes, allowance, order, groups, inRuns };
     for (let cursor = start; room.remaining > 0 && room.bytes > 0 && cursor < end; cursor = picked.next) {
       const step = Math.min(stepOf(room, filter), end - cursor);
@@ -268,6 +237,11 @@ export class Picker {
   }
 }
 
+/** Whether a pack's messages are redelivered together. Message groups need a separate pick for each message. */
+function takesRuns({ request }: Poll, { topic, groups }: Source): boolean {
+  return request.runBytes !== undefined && groups === undefined && !isOrdered(topic.config.type);
+}
+
 function scanForAttempt({ leases }: QueueProgress, attemptId: string): number[] {
   const offsets: number[] = [];
   leases.each((offset, lease) => {
@@ -277,8 +251,10 @@ function scanForAttempt({ leases }: QueueProgress, attemptId: string): number[] 
 }
 
 /** Returns how many bytes of whole packs a receive may take from one queue. It visits only one queue of a PRIORITY topic. */
-function runBytesOf({ config }: TopicState): number {
-  return config.queues > 1 && config.type !== 'PRIORITY' ? runBytesPerQueue : Infinity;
+function runBytesOf({ config }: TopicState, { runBytes = 0 }: ReceiveRequest): number {
+  return config.queues > 1 && config.type !== 'PRIORITY'
+    ? Math.max(runBytesPerQueue, runBytes / 4)
+    : Infinity;
 }
 
 /** Returns how many ConsumeQueue entries to fetch at once. */
@@ -337,12 +313,4 @@ function takeFresh(picked: Picked, room: Room, offset: number, { record, count }
   room.remaining -= count;
   room.bytes -= record.length;
   return true;
-}
-
-/** Counts how many elements of `offsets`, starting at the index `start`, form an unbroken sequence such as 7, 8, 9. */
-function runLength(offsets: readonly number[], start: number): number {
-  const first = offsets[start] ?? 0;
-  let count = 1;
-  while (offsets[start + count] === first + count) count += 1;
-  return count;
 }
