@@ -1,3 +1,4 @@
+import { poisonSlabs } from '../../src/bytes/slabs.ts';
 import { askFormerMs } from '../../src/model/placement.ts';
 import type { Sabotage } from '../../src/config/types.ts';
 import { sessionTimes } from '../../src/model/sessions/session.ts';
@@ -94,6 +95,7 @@ export class Simulation {
 
   async run(): Promise<SimResult> {
     const marks = new Map<MarkName, number>();
+    poisonSlabs(true);
     listenToMarks((name) => marks.set(name, (marks.get(name) ?? 0) + 1));
     this.#makeRareChoices();
     try {

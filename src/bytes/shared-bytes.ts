@@ -1,3 +1,5 @@
+import { keep } from './slabs.ts';
+
 /** From this size, the recipients of a message share its bytes. Smaller messages are cheaper to copy. */
 export const largeBytes: number = 64 << 10;
 
@@ -13,7 +15,7 @@ interface WeakView {
 
 /**
  * Caches the large results of one conversion, such as decompression, so that all recipients of a message share one result. The
- * cache needs no limit, because it holds both the sources and the results weakly. Neither may be modified.
+ * cache needs no limit, because it holds both the sources and the results weakly. Neither may be modified, so their slabs are never reused.
  */
 export class ConversionCache {
   readonly #results = new WeakMap<ArrayBufferLike, Map<string, WeakView>>();
@@ -26,6 +28,8 @@ export class ConversionCache {
     if (known !== undefined && memory !== undefined) return Buffer.from(memory, known.start, known.length);
     const result = convert();
     if (result.length < largeBytes) return result;
+    keep(source);
+    keep(result);
     const view = { memory: new WeakRef(result.buffer), start: result.byteOffset, length: result.length };
     this.#results.set(source.buffer, (results ?? new Map<string, WeakView>()).set(rangeOf(source), view));
     return result;

@@ -8,7 +8,7 @@ import { assert } from '../errors/flotilla-error.ts';
 
 const slabBytesMin = 16 << 10;
 const slabBytesMax = 16 << 20;
-const freeBytesMax = 64 << 20;
+const freeBytesMax = 32 << 20;
 const poisonByte = 0xdb;
 
 interface Slab {
@@ -65,9 +65,9 @@ function slabOf(view: Uint8Array): Slab | undefined {
   return slab;
 }
 
-/** Rounds up to one of four sizes per power of two, so that less than a fifth of a slab is unused. */
+/** Rounds up to one of eight sizes per power of two, so that less than a ninth of a slab is unused. */
 function sizeClassOf(bytes: number): number {
-  const step = 1 << Math.max(0, 29 - Math.clz32(bytes));
+  const step = 1 << Math.max(0, 28 - Math.clz32(bytes));
   return Math.ceil(bytes / step) * step;
 }
 

@@ -1,3 +1,4 @@
+import { pin, unpin } from '../bytes/slabs.ts';
 import { assert } from '../errors/flotilla-error.ts';
 import {
   type EntryKind,
@@ -59,8 +60,8 @@ export class CommitLog implements RaftLog, AsyncDisposable {
   readonly #reads: LogReads;
   readonly #seals: SegmentSeals;
   readonly #floor: FloorMover;
-  /** The appends that are not durable yet. `seq` identifies the append, and `end` is the CommitLog position after its data. */
-  #unwritten: { readonly seq: number; end: number }[] = [];
+  /** The appends that are not durable yet. `data` is pinned for the writer, and `end` is the CommitLog position after it. */
+  #unwritten: { readonly seq: number; readonly data: Buffer; end: number }[] = [];
   #commit: Index;
   /** The index of the last entry that this broker acknowledged and then lost. It is kept to avoid logging the same loss twice. */
   #claimed: number;
@@ -256,6 +257,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     const offset = this.placer.placeOwn(draft.bytes + batchHeader.bytes);
     const batch = frameBatch(draft, { offset, previousChain: last.chain, ...at });
     this.#add(seq, batch, true);
+    unpin(batch.data);
     return batch;
   }
 
@@ -343,7 +345,8 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     facts.note(batch);
     this.#cache.push(batch);
     const end = batch.offset + batch.bytes;
-    this.#unwritten.push({ seq, end });
+    pin(batch.data);
+    this.#unwritten.push({ seq, data: batch.data, end });
     this.#writer.push({
       ...emptyOp,
       kind: opKind.data,
@@ -372,6 +375,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     for (const append of this.#unwritten) {
       if (append.seq > seq) break;
       this.#reads.wrote(append.end);
+      unpin(append.data);
       done += 1;
     }
     if (done > 0) this.#unwritten = this.#unwritten.slice(done);

@@ -80,7 +80,7 @@ const streamPaths = [
   ['call', 'call', 'child', 'underlyingCalls', 0, 'call', 'child', 'http2Stream'],
 ];
 
-function field(owner: unknown, key: string | number): unknown {
+export function field(owner: unknown, key: string | number): unknown {
   return typeof owner === 'object' && owner !== null ? Reflect.get(owner, key) : undefined;
 }
 

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { Metadata, status, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js';
+import { pin, unpin } from '../bytes/slabs.ts';
 import { sizeOf } from '../bytes/shared-bytes.ts';
 import { outboxOf, prefixOf, streamBelow } from './joined-messages.ts';
 
@@ -53,11 +54,14 @@ export function withPrefix(parts: readonly Buffer[]): Buffer[] {
 function writeMessage(stream: Duplex, parts: readonly Buffer[], onWritten: () => void): void {
   if (!stream.writable) return;
   const pieces = withPrefix(parts);
-  const last = pieces.pop();
+  for (const piece of pieces) pin(piece);
   stream.cork();
-  for (const piece of pieces) stream.write(piece);
-  stream.write(last, (error) => {
-    if (error === undefined || error === null) onWritten();
+  for (const piece of pieces.slice(0, -1)) stream.write(piece);
+  stream.write(pieces.at(-1), (error) => {
+    if (error !== undefined && error !== null) return;
+    // A destroyed stream also reports success for a write that its connection is still sending.
+    if (!stream.destroyed) for (const piece of pieces) unpin(piece);
+    onWritten();
   });
   stream.uncork();
 }

@@ -1,4 +1,5 @@
 import type { Metadata } from '@grpc/grpc-js';
+import { pin, unpin } from '../bytes/slabs.ts';
 import { DecodeError, Reader, varintBytes, writeVarint } from '../bytes/bytes.ts';
 import { messageBytesMax } from '../net/channel.ts';
 import { decodeFrame, encodeFrame } from './frame.ts';
@@ -56,11 +57,13 @@ export class PieceJoiner {
       this.#bytes += piece.length;
       if (reader.remaining > 0 || this.#bytes > messageBytesMax)
         throw new DecodeError('malformed piece of a frame');
+      pin(piece);
       this.#pieces.push(piece);
       return undefined;
     }
     if (message.length === 0 || this.#pieces.length === 0) return message;
     const frame = encodeFrame([...this.#pieces, decodeFrame(message)]);
+    for (const piece of this.#pieces) unpin(piece);
     this.#pieces = [];
     this.#bytes = 0;
     return frame;

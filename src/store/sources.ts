@@ -91,4 +91,6 @@ export interface EntryReader {
    * entry regardless of its size. The result is empty if the entry `from` is deleted or does not exist yet.
    */
   read(from: Index, to: Index, bytesMax: number): Promise<readonly BatchInfo[]>;
+  /** Returns the entries if all of them are cached. The caller borrows them (S71). */
+  recent(from: Index, to: Index): readonly BatchInfo[] | undefined;
 }

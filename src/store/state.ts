@@ -116,7 +116,7 @@ export class ReplicatedState {
       else if (kind === recordKind.pack) this.#applyPack(batch, at);
       else if (kind === recordKind.delayed) this.#applyDelayed(batch, at, bytes);
       else if (kind === recordKind.half) this.#applyHalf(batch, at, bytes);
-      else if (kind === recordKind.command) this.#applyCommand(decodeCommand(data, at), batch, at);
+      else if (kind === recordKind.command) this.#applyCommand(decodeCopy(data, at, bytes), batch, at);
       else assert(false, `batch ${batch.index} holds a record of kind ${kind}`);
       at += bytes;
     }
@@ -349,4 +349,9 @@ export class ReplicatedState {
     this.relocations.remove(name);
     this.#touch(topic);
   }
+}
+
+/** Decodes a command from a copy, because the state may retain its fields after the entry's slab is reused (S71). */
+function decodeCopy(data: Buffer, at: number, bytes: number): Command {
+  return decodeCommand(Buffer.from(data.subarray(at, at + bytes)), 0);
 }

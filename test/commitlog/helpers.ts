@@ -94,12 +94,14 @@ export class LogDriver {
 
   /** Appends one batch as leader. */
   own(body: BatchDraft, commit = 0): BatchInfo {
-    return this.log.appendOwn(this.next(), body, {
+    const batch = this.log.appendOwn(this.next(), body, {
       index: toIndex(this.last + 1),
       term: toTerm(this.term),
       kind: 'data',
       commit: toIndex(commit),
     });
+    // The test gets a copy, so that the log still releases its slab.
+    return { ...batch, data: Buffer.from(batch.data) };
   }
 
   truncate(from: number): void {

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { allocateSlab, unpin } from '../../src/bytes/slabs.ts';
 import { batchHeader, recordKind, recordPrefix } from '../../src/commitlog/format/layout.ts';
 import { encodeTermStartRecord, singleRecordDraft } from '../../src/commitlog/format/record.ts';
 import { BoundaryStates } from '../../src/commitlog/floor/boundary-states.ts';
@@ -181,6 +182,10 @@ export class FakeLog implements RecordReader, EntryReader {
     if (this.damaged) throw new FlotillaError('DATA_CORRUPT', `the record at ${offset} is damaged`);
     return this.#find(offset, bytes);
   }
+  recent(): undefined {
+    return undefined;
+  }
+
   entryNear(position: number): { readonly index: Index; readonly position: number } | undefined {
     const near = this.#holder(position);
     return near === undefined ? undefined : { index: near.index, position: near.offset };
@@ -320,7 +325,9 @@ export class World implements AsyncDisposable {
 
   applyTo(index: Index): void {
     for (const batch of this.log.batches.slice(this.store.appliedIndex, index)) {
-      this.store.apply(batch);
+      const data = allocateSlab(batch.data.length).fill(batch.data);
+      this.store.apply({ ...batch, data });
+      unpin(data);
       this.session.applied(batch.index);
     }
   }

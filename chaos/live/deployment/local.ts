@@ -114,6 +114,9 @@ export class LocalDeployment implements Deployment {
         // The default drain would outlast a fault.
         env: {
           FLOTILLA_DRAIN_TIMEOUT: '500ms',
+          FLOTILLA_TEST_POISON: '1',
+          // A run rarely fills the default cache, which would then never release a slab.
+          FLOTILLA_COMMIT_LOG__CACHE_BYTES: '4MiB',
           ...(sabotage !== '' && { FLOTILLA_TEST_SABOTAGE: sabotage }),
         },
         place: (name) => ({ ...places(name), env: envOf(name) }),

@@ -1,3 +1,4 @@
+import { allocateSlab, unpin } from '../../../src/bytes/slabs.ts';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import { encodeFrame, decodeFrame } from '../../../src/proto/frame.ts';
 import type { Member, Message, NodeId } from '../../../src/raft/core/types.ts';
@@ -92,15 +93,18 @@ export class SimTransport implements Transport {
     // A late message from the sender's previous disk must not overwrite its current disk id.
     const sender = this.#wiring.endpoint(link.from);
     if (sender?.self.diskId === link.fromDiskId) this.#disks.set(link.from, link.fromDiskId);
+    const slab = allocateSlab(bytes.length);
+    bytes.copy(slab);
     let parsed: ReturnType<typeof decodeRaftMessage>;
     try {
-      parsed = decodeRaftMessage(decodeFrame(bytes), link);
+      parsed = decodeRaftMessage(decodeFrame(slab), link);
     } catch {
       // Drop the frame. The real transport would close the stream.
       this.#wiring.network.onEffect('damaged frame refused');
       return;
     }
     events.message(parsed.message, parsed.frame);
+    unpin(slab);
   }
 
   async fetch(peer: NodeId, request: FetchRequest, signal: AbortSignal): Promise<Buffer> {

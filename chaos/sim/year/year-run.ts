@@ -1,3 +1,4 @@
+import { poisonSlabs } from '../../../src/bytes/slabs.ts';
 import { listenToMarks, type MarkName } from '../../../src/marks/marks.ts';
 import type { SimFailure } from '../oracles/judge.ts';
 import { failureOf, type SimResult, type SimulationOptions } from '../simulation.ts';
@@ -46,6 +47,7 @@ export class YearRun {
     const { loop, trace, effects } = this.#world.cluster;
     const marks = new Map<MarkName, number>();
     const fail = (error: unknown): void => this.#fail(error);
+    poisonSlabs(true);
     listenToMarks((name) => marks.set(name, (marks.get(name) ?? 0) + 1));
     this.#year().then(() => (this.#isOver = true), fail);
     await loop.runUntil(Infinity, () => !this.#isOver).catch(fail);

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { allocateSlab } from '../../bytes/slabs.ts';
 import { crc32 } from '../../bytes/crc32.ts';
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { type EntryKind, type Index, type Term, toIndex, toTerm } from '../../raft/core/types.ts';
@@ -57,11 +58,11 @@ interface FramePlace {
 
 /**
  * Encodes a batch as it is stored in the log: a header, followed by the records of `draft`. The records are copied once, into a
- * new Buffer.
+ * slab that the caller must unpin.
  */
 export function frameBatch(draft: BatchDraft, place: FramePlace): BatchInfo {
   const total = H.bytes + draft.bytes;
-  const data = Buffer.allocUnsafe(total);
+  const data = allocateSlab(total);
   data.fill(0, 0, H.bytes);
   let at: number = H.bytes;
   for (const part of draft.parts) at += part.copy(data, at);

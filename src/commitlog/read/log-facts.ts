@@ -125,7 +125,7 @@ export class LogFacts {
       index: batch.index,
       term: batch.term,
       end: batch.offset + batch.bytes,
-      chain: chainAt(batch.data),
+      chain: Buffer.from(chainAt(batch.data)),
     });
   }
 

@@ -1,3 +1,4 @@
+import { keep } from '../../bytes/slabs.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { isDiskError, storageError } from '../../runtime/disk-error.ts';
 import { type Index, type RestoredState, toIndex } from '../../raft/core/types.ts';
@@ -109,6 +110,7 @@ export class LogReads {
     this.#checkRange(from, until);
     if (until < from) return [];
     const cached = this.#cached(from, until, bytesMax);
+    for (const { data } of cached ?? []) keep(data);
     if (cached !== undefined) return cached;
     const cuts = this.#cuts;
     const found = await this.#fromDisk(from, until, bytesMax).catch((error: unknown) => {
@@ -237,7 +239,7 @@ export class LogReads {
 
   recordInMemory(offset: number, bytes: number): Buffer | undefined {
     const batch = this.#cache.at(offset) ?? this.#cold.at(offset);
-    return batch === undefined ? undefined : wholeRecord(batch, offset, bytes);
+    return batch === undefined ? undefined : keep(wholeRecord(batch, offset, bytes));
   }
 
   async loadRecord(offset: number, bytes: number): Promise<Buffer | undefined> {

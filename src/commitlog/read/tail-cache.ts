@@ -1,10 +1,12 @@
+import { pin, unpin } from '../../bytes/slabs.ts';
 import { buggify } from '../../marks/buggify.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 
 /**
  * Caches the newest batches, without gaps. When the cache exceeds its byte limit, the oldest batches are evicted. A batch that is
- * not on disk yet is never evicted, because the cache is the only place to read it from.
+ * not on disk yet is never evicted, because the cache is the only place to read it from. The cache pins its batches, and
+ * callers only borrow them (S71).
  */
 export class TailCache {
   readonly #bytesMax: number;
@@ -26,6 +28,7 @@ export class TailCache {
   }
 
   push(batch: BatchInfo): void {
+    pin(batch.data);
     this.#batches.push(batch);
     this.#bytes += batch.data.length;
   }
@@ -39,7 +42,7 @@ export class TailCache {
     while (this.#bytes > bytesMax) {
       const oldest = this.#batches[this.#start];
       if (oldest === undefined || oldest.offset + oldest.bytes > onDisk) break;
-      this.#bytes -= oldest.data.length;
+      this.#release(oldest);
       this.#batches[this.#start] = undefined;
       this.#start += 1;
     }
@@ -52,24 +55,30 @@ export class TailCache {
   /** Evicts the batches whose Raft index is less than or equal to `last`. */
   cutBelow(last: Index): void {
     for (let first = this.first; first !== undefined && first <= last; first = this.first) {
-      this.#bytes -= this.#batches[this.#start]?.data.length ?? 0;
+      this.#release(this.#batches[this.#start]);
       this.#batches[this.#start] = undefined;
       this.#start += 1;
     }
   }
 
   clear(): void {
+    for (const batch of this.#batches) this.#release(batch);
     this.#batches = [];
     this.#start = 0;
-    this.#bytes = 0;
   }
 
   cut(from: Index): void {
     for (let last = this.#batches.at(-1); this.#size > 0 && last !== undefined && last.index >= from;) {
-      this.#bytes -= last.data.length;
+      this.#release(last);
       this.#batches.pop();
       last = this.#batches.at(-1);
     }
+  }
+
+  #release(batch: BatchInfo | undefined): void {
+    if (batch === undefined) return;
+    this.#bytes -= batch.data.length;
+    unpin(batch.data);
   }
 
   get(index: Index): BatchInfo | undefined {

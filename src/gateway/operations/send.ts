@@ -1,3 +1,4 @@
+import { keep } from '../../bytes/slabs.ts';
 import type { RecallRequest, SendRequest, SendResult } from '../../store/api.ts';
 import { idHash, nothing, numbers, struct, text } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
@@ -68,7 +69,8 @@ const sendCodecs: Pick<
     },
   },
   extraBytes: ({ records }) => records.length,
-  again: (request) => ({ ...request, records: unassigned(request.records) }),
+  // An abandoned attempt may still use the records after the retry has succeeded.
+  again: (request) => ({ ...request, records: unassigned(keep(request.records)) }),
   // A leader checks for duplicates before it refuses with SLICE_MOVED or SEND_ELSEWHERE. Either code therefore proves that the
   // broker group did not store an earlier attempt.
   repeated: (code) => [sliceMoved, sendElsewhere].find((refusal) => refusal.code === code),

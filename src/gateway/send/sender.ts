@@ -82,7 +82,10 @@ export class Sender {
       : refused('UNSUPPORTED', `a JMSXGroupID needs a FIFO topic, because ${gap}`);
   }
 
-  /** Stores the messages on a majority of the replicas. Takes ownership of `records`, so the caller must not read them afterwards. */
+  /**
+   * Stores the messages on a majority of the replicas. Takes ownership of `records`, so the caller must not read them afterwards.
+   * The caller may unpin their slab only if the outcome is `done`, because a leader may still hold a send that timed out.
+   */
   send(
     { topic, records, count, types }: PreparedMessages,
     limits: CallLimits,

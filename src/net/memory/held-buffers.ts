@@ -1,3 +1,4 @@
+import { pin, unpin } from '../../bytes/slabs.ts';
 import { ConversionCache, isSame, largeBytes, sampleOf } from '../../bytes/shared-bytes.ts';
 
 interface Allocation {
@@ -8,7 +9,7 @@ interface Allocation {
 
 /**
  * Counts the references to buffers. A view keeps its whole allocation alive, so the allocation is what counts, and it counts once
- * however many clients hold views of it.
+ * however many clients hold views of it. A held slab is pinned, because `deduplicate` can return it.
  */
 export class HeldBuffers {
   readonly #allocations = new Map<ArrayBufferLike, Allocation>();
@@ -38,16 +39,19 @@ export class HeldBuffers {
       (allocation.samples ??= []).push(sample);
     }
     if ((allocation.references += 1) > 1) return 0;
+    pin(bytes);
     this.#allocations.set(memory, allocation);
     return memory.byteLength;
   }
 
   /** Returns the number of bytes by which the held memory shrinks. */
-  remove({ buffer: memory }: Buffer): number {
+  remove(bytes: Buffer): number {
+    const memory = bytes.buffer;
     const allocation = this.#allocations.get(memory);
     if (allocation === undefined || (allocation.references -= 1) > 0) return 0;
     this.#allocations.delete(memory);
     for (const sample of allocation.samples ?? []) this.#large.delete(sample);
+    unpin(bytes);
     return memory.byteLength;
   }
 }

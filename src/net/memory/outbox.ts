@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import { pin, unpin } from '../../bytes/slabs.ts';
 import { largeBytes } from '../../bytes/shared-bytes.ts';
 import { Account } from './account.ts';
 import { deliveryMemory } from './delivery-memory.ts';
@@ -52,7 +53,10 @@ export class Outbox {
     let left = chunks.length;
     for (const chunk of chunks) {
       left -= 1;
-      this.#queue.push({ chunk: this.account.share(chunk), onWritten: left === 0 ? onWritten : undefined });
+      const shared = this.account.share(chunk);
+      // The account's pin is not enough, because an eviction closes the account during a write.
+      pin(shared);
+      this.#queue.push({ chunk: shared, onWritten: left === 0 ? onWritten : undefined });
       this.#setQueued(this.#queuedBytes + chunk.length);
     }
   }
@@ -115,6 +119,8 @@ export class Outbox {
     this.account.progressed(bytes);
     for (const { chunk, onWritten } of finished) {
       this.account.release(chunk);
+      // A destroyed stream also reports success for a write that its connection is still sending.
+      if (!this.#stream.destroyed) unpin(chunk);
       onWritten?.();
     }
     this.#owner.onWritten?.();

@@ -89,7 +89,7 @@ export interface RaftLog extends LogSizes {
    * reports the loss until the entry is stored again (S14).
    */
   claim(seq: Seq, entry: { index: Index; term: Term }): void;
-  /** Builds the batch for a new entry at the end of the log, queues the write, and returns the batch. */
+  /** Builds the batch for a new entry at the end of the log, queues the write, and returns the batch, which the caller borrows. */
   appendOwn(
     seq: Seq,
     draft: BatchDraft,
@@ -117,11 +117,11 @@ export interface RaftLog extends LogSizes {
   /** Installs a seed by replacing the whole log with an empty log that starts at the floor that `payload` encodes. */
   installFloor(seq: Seq, floor: Floor, payload: Buffer): void;
 
-  /** Returns entries [from, to] from memory, or undefined if some of them are only on disk. */
+  /** Returns entries [from, to] from memory, or undefined if some of them are only on disk. The caller borrows them (S71). */
   recent(from: Index, to: Index): readonly BatchInfo[] | undefined;
   /**
    * Reads the entries [from, to] from memory or disk, but stops early after about `bytesMax` bytes. Returns an empty list only if
-   * entry `from` is at or below the floor, or was removed during the read.
+   * entry `from` is at or below the floor, or was removed during the read. The entries stay valid indefinitely.
    */
   read(from: Index, to: Index, bytesMax: number): Promise<readonly BatchInfo[]>;
 

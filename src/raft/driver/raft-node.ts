@@ -1,4 +1,5 @@
 import { BehaviorSubject, type Observable } from 'rxjs';
+import { keep } from '../../bytes/slabs.ts';
 import { RaftCore } from '../core/core.ts';
 import { leaseGuardMs } from '../core/leader/read-index.ts';
 import type { RecoveryRefusal } from '../core/membership/recovery.ts';
@@ -19,7 +20,7 @@ import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { Applier } from './applier.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { RaftNodeDeps, RaftNodeOptions } from './node-setup.ts';
-import { configProposal, dataProposal } from './payloads.ts';
+import { configProposal, dataProposal, releaseReceived } from './payloads.ts';
 import { PeerSender } from './peer-sender.ts';
 import { PendingChanges, type ChangeOutcome } from './pending-changes.ts';
 import { PendingReads, type ReadReply } from './pending-reads.ts';
@@ -240,7 +241,7 @@ export class RaftNode implements AsyncDisposable {
     }
     try {
       if (message.kind === 'installFloor') {
-        const floor = this.#deps.log.parseFloor(frame);
+        const floor = this.#deps.log.parseFloor(keep(frame));
         return this.#push({ kind: 'message', message: withFloor(message, floor, frame) });
       }
       if (message.kind !== 'append') return this.#push({ kind: 'message', message });
@@ -295,6 +296,7 @@ export class RaftNode implements AsyncDisposable {
     for (const input of inputs) this.#core.step(input, now);
     const { applied } = this.#applier;
     this.#perform(this.#core.drain());
+    for (const input of inputs) releaseReceived(input);
     while (this.#gather(now, applied)) this.#perform(this.#core.drain());
     this.#ticker?.electionIn(this.#core.electionDeadline - now);
   }

@@ -61,6 +61,22 @@ export class LogHistory {
     return [];
   }
 
+  /** Like `entriesAt`, but the caller only borrows the entries, so their slabs stay reusable. Returns undefined on a cache miss. */
+  borrowAt(position: number, bytesMax: number): readonly BatchInfo[] | undefined {
+    const found: BatchInfo[] = [];
+    let next = this.#entryNear(position);
+    for (let bytes = 0; next !== undefined && next.index <= this.#applied() && bytes < bytesMax;) {
+      const entry: BatchInfo | undefined = this.#log.recent(next.index, next.index)?.[0];
+      if (entry === undefined) return undefined;
+      next = { index: toIndex(entry.index + 1), position: entry.offset + entry.bytes };
+      this.#next = next;
+      if (next.position <= position) continue;
+      found.push(entry);
+      bytes += entry.bytes;
+    }
+    return found;
+  }
+
   #entryNear(position: number): EntryPlace | undefined {
     const indexed = this.#log.entryNear(position);
     const next = this.#next;

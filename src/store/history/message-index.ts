@@ -180,7 +180,7 @@ export class MessageIndex implements AsyncDisposable {
     const { history, segmentBytes } = this.#deps;
     const { block } = open;
     const end = block.base + segmentBytes;
-    const entries = await history.entriesAt(block.to, stepBytes);
+    const entries = history.borrowAt(block.to, stepBytes) ?? (await history.entriesAt(block.to, stepBytes));
     const settings = this.#deps.settings();
     for (const entry of entries) {
       if (entry.offset >= end) {

@@ -25,7 +25,7 @@ function recorder(): { seen: Seen; events: Parameters<GrpcTransport['start']>[0]
     events: {
       message: (message, frame) => {
         seen.messages.push(message);
-        seen.frames.push(frame);
+        seen.frames.push(Buffer.from(frame));
       },
       unreachable: (peer) => seen.unreachable.push(peer),
       gone: (peer) => seen.gone.push(peer),

@@ -10,6 +10,7 @@ test('a reader that follows the log reads each entry once, and can still seek ba
   t.teardown(() => driver.log.close());
   let entriesRead = 0;
   const log: EntryReader = {
+    recent: (from, to) => driver.log.recent(from, to),
     entryNear: (position) => driver.log.entryNear(position),
     read: async (from, to, bytesMax) => {
       const entries = await driver.log.read(from, to, bytesMax);

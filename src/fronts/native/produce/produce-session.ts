@@ -2,8 +2,10 @@ import { performance } from 'node:perf_hooks';
 
 import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js';
 
+import { pin, unpin } from '../../../bytes/slabs.ts';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
 import { isSharedInOrder } from '../../../model/topics.ts';
+import { receiveInSlabs } from '../../../net/slab-decoder.ts';
 import { advertiseBrokers } from '../../../proto/broker-addresses.ts';
 import { DecodeError } from '../../../bytes/bytes.ts';
 import { checkIdsHeader } from '../../../proto/check-ids.ts';
@@ -96,7 +98,7 @@ export class ProduceSession {
     const call = this.#call;
     this.#deps.stats.streams += 1;
     disableReadAhead(call);
-    call.on('data', (frame: Buffer) => this.#onFrame(frame));
+    receiveInSlabs(call, (frame) => this.#onFrame(frame));
     call.on('drain', () => {
       this.#blocked = false;
       this.#regulate();
@@ -146,11 +148,13 @@ export class ProduceSession {
   }
 
   async #serve(frame: Buffer, header: ProduceHeader): Promise<void> {
+    pin(frame);
     const limits = this.#limitsOf(header);
     const { outcome, owners }: FrameResult =
       header.pack === undefined
         ? await this.#storeMessages(frame, header.isApart === true, limits)
         : { outcome: await this.#storePack(header.pack, limits) };
+    if (outcome.kind === 'done') unpin(frame);
     this.#frames -= 1;
     this.#bytes -= frame.length;
     if (this.#closed.signal.aborted) return;

@@ -8,6 +8,7 @@ import {
 } from '@grpc/grpc-js';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { ConnectionObserver } from '../../../net/connection-log.ts';
+import { receiveInSlabs } from '../../../net/slab-decoder.ts';
 import { decodeFrame, rawMethod } from '../../../proto/frame.ts';
 import { PieceJoiner } from '../../../proto/pieces.ts';
 import type { Append, Member, Message, NodeId } from '../../core/types.ts';
@@ -289,7 +290,7 @@ export class GrpcTransport implements Transport {
       this.#redial();
     };
     const pieces = new PieceJoiner();
-    call.on('data', (bytes: Buffer) => {
+    receiveInSlabs(call, (bytes) => {
       try {
         const whole = pieces.join(bytes);
         if (whole === undefined || whole.length === 0) {

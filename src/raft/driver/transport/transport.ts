@@ -19,7 +19,7 @@ export const fetchBytesMax: number = 1 << 20;
 export interface TransportEvents {
   /**
    * Called for each Raft message from a peer. For an Append, `frame` holds the batches exactly as stored. For an InstallFloor, it
-   * holds the seed offer's payload. Otherwise it is empty.
+   * holds the seed offer's payload. Otherwise it is empty. The callback borrows the frame (S71).
    */
   message(message: Message, frame: Buffer): void;
   /** Called when a stream to the peer breaks, which means that messages to the peer may have been lost. */

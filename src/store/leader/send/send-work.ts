@@ -1,3 +1,4 @@
+import { keep } from '../../../bytes/slabs.ts';
 import { recordKind } from '../../../commitlog/format/layout.ts';
 import { done, unknown, type Outcome } from '../../../errors/outcome.ts';
 import { isOrdered } from '../../../model/topics.ts';
@@ -309,7 +310,9 @@ export class SendWork implements Work {
   }
 
   proposed(): void {
-    if (this.#processor.ackEarly) this.#respond(this.#result());
+    if (!this.#processor.ackEarly) return;
+    keep(this.#request.records);
+    this.#respond(this.#result());
   }
 
   applied(): void {

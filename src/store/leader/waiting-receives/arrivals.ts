@@ -1,3 +1,4 @@
+import { keep } from '../../../bytes/slabs.ts';
 import { recordKind, recordPrefix } from '../../../commitlog/format/layout.ts';
 import { mark } from '../../../marks/marks.ts';
 import { messageView } from '../../../model/message/message-record.ts';
@@ -164,7 +165,7 @@ function isIdle({ active, filter, retryQueues }: Poll): boolean {
 function take(share: Share, offset: number, { record, count }: { record: Buffer; count: number }): void {
   const { picked } = share;
   addNumber(picked.fresh, offset, count);
-  picked.picks.push({ offset, count, attempt: 1, replaced: 0, record });
+  picked.picks.push({ offset, count, attempt: 1, replaced: 0, record: keep(record) });
   picked.next = offset + count;
   share.room -= count;
 }
