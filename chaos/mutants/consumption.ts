@@ -52,6 +52,14 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
+    name: 'acknowledged range ends newer leases',
+    rule: 'S72',
+    file: 'src/store/consumers/progress.ts',
+    old: 'if (lease?.generation !== generation) continue;',
+    new: 'if (lease === undefined || (count === 1 && lease.generation !== generation)) continue;',
+  },
+  {
+    bug: '-',
     name: 'leases change while their group is reset',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/acks.ts',

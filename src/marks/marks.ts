@@ -103,6 +103,7 @@ export const markNames = [
   'waitingCarried',
   // leases
   'leaseFollowed',
+  'rangeAcknowledged',
   'leasedOnArrival',
   'leaseDroppedWithAnother',
   // packs

@@ -2,6 +2,7 @@ import test from 'ava';
 import type { MessageTrace } from '../../../src/model/message-trace.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
 import { messageRecord } from '../../../src/model/message/message-record.ts';
+import { listEntry } from '../../../src/store/history/listing.ts';
 import { later, plain, type World } from '../support.ts';
 import { checksOf, end, note, sendHalf, transactionWorld } from '../transactions/support.ts';
 import { openWorld, producer, search, send, sendPack, take, trace } from './support.ts';
@@ -12,8 +13,8 @@ const stepsOf = ({ steps }: MessageTrace): readonly string[] =>
   steps.map(({ step, group, attempt }) =>
     [step, group, attempt || ''].filter((part) => part !== '').join(' '),
   );
-const ack = (world: World, handle: string) => {
-  const entries = [{ handle, messageId: '' }];
+const ack = (world: World, handle: string, count = 1) => {
+  const entries = [{ handle, messageId: '', count }];
   return world.value((reply) =>
     world.session.acks.ack({ group: 'workers', topic: one.name, entries }, reply),
   );
@@ -45,6 +46,26 @@ test('a message that is delivered twice and acknowledged has all steps with thei
   t.deepEqual(traced.gaps, []);
   t.like((await trace(world, 'a')).consumption[0], { state: 'inHand', attempts: 2 });
   t.deepEqual(await trace(world, 'c'), { steps: [], consumption: [], gaps: [] });
+});
+
+test('the message index finds the ack of a range for each of its messages and no other', async (t) => {
+  await using world = await openWorld(one);
+  await send(world, ...Array.from({ length: 20 }, (_, at) => ({ id: `m${at}` })));
+  await ack(world, (await take(world))[14]?.handle ?? '', 4);
+  world.elect(0, {
+    find(hashes, from) {
+      const positions = new Set<number>();
+      const add = (hash: number, position: number): void => {
+        if (position >= from && hashes.includes(hash)) positions.add(position);
+      };
+      for (const entry of world.log.batches) listEntry(entry, new Map(), { add });
+      const to = world.log.batches.reduce((sum, { bytes }) => sum + bytes, 0);
+      return Promise.resolve({ positions: [...positions], to });
+    },
+  });
+  const last = [];
+  for (const id of ['m13', 'm14', 'm17', 'm18']) last.push((await trace(world, id)).steps.at(-1)?.step);
+  t.deepEqual(last, ['delivered', 'acknowledged', 'acknowledged', 'delivered']);
 });
 
 test('the trace of a message includes its dead letters and their redrives', async (t) => {

@@ -1,4 +1,5 @@
 import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { mark } from '../../../marks/marks.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { AckEntry, AckResult, Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
@@ -260,6 +261,7 @@ class AckBatch implements Work {
   emit(draft: DraftBuilder): boolean {
     this.#gathered(this);
     const kind = this.#ranges.some(({ count }) => count > 1) ? 'ackRanges' : 'ack';
+    if (kind === 'ackRanges') mark('rangeAcknowledged');
     const entries: number[] = [];
     for (const { first, count, generation } of this.#ranges) {
       if (kind === 'ack') entries.push(first, generation);
