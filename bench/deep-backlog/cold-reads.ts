@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { MessageStamp } from '../../chaos/client/messages.ts';
 import { Http2Sender } from '../support/http2-unary.ts';
@@ -6,6 +7,7 @@ import { fixedRate, percentiles } from '../support/load.ts';
 import { diskReadBytes } from '../support/proc.ts';
 import { target, type CaseResult } from '../support/result.ts';
 import { backlogTopic, bodyBytes, type Backlog } from './backlog.ts';
+import { DiskProbe } from './disk-probe.ts';
 import { BacklogReader, type ReadResult } from './reader.ts';
 
 /** The topic of the fixed-rate sends. */
@@ -22,6 +24,8 @@ class Phase {
   messages = 0;
   readMs = 0;
   diskBytes = 0;
+  /** The longest synced write of the disk probe. */
+  diskStallMs = 0;
 
   get perSecond(): number {
     return (this.messages / this.readMs) * 1000;
@@ -37,17 +41,23 @@ export async function measureColdReads(
   backlog: Backlog,
   { measureMs, ids }: { readonly measureMs: number; readonly ids: MessageIds },
 ): Promise<Pick<CaseResult, 'numbers' | 'targets'>> {
-  const { clientAddress: address, pid } = backlog.broker;
+  const { clientAddress: address, pid, dataDir } = backlog.broker;
   const ms = measureMs / rounds;
   const stamp = new MessageStamp(liveTopic, bodyBytes);
   using sender = new Http2Sender(address, 'bench@deep-backlog');
   await using reader = new BacklogReader({ address, topic: backlogTopic });
+  await using probe = new DiskProbe(join(dataDir, '..', 'disk-probe'));
   const send = (): Promise<boolean> => sender.send(stamp.request([ids.next()]));
   const sendDuring = async (phase: Phase, reading: Promise<ReadResult>): Promise<number> => {
     const before = diskReadBytes(pid);
-    const [{ latency, failed }, read] = await Promise.all([fixedRate(sendsPerSecond, ms, send), reading]);
+    const [{ latency, failed }, read, stallMs] = await Promise.all([
+      fixedRate(sendsPerSecond, ms, send),
+      reading,
+      probe.longestSync(ms),
+    ]);
     if (failed > 0) throw new Error(`${failed} fixed-rate sends failed`);
     phase.latency.add(latency);
+    phase.diskStallMs = Math.max(phase.diskStallMs, stallMs);
     phase.messages += read.messages;
     phase.readMs += read.ms;
     phase.diskBytes += diskReadBytes(pid) - before;
@@ -78,6 +88,9 @@ export async function measureColdReads(
       'send p99 ms alone': p99(alone),
       'p99 ms cold': p99(cold),
       'p99 ms warm': p99(warm),
+      'disk stall ms alone': alone.diskStallMs,
+      'stall ms cold': cold.diskStallMs,
+      'stall ms warm': warm.diskStallMs,
     },
     targets: [
       target('cold reader', 'send p99 <= 1.5 x without a reader', p99(cold) <= 1.5 * p99(alone)),
