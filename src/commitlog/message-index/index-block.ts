@@ -76,18 +76,11 @@ export class IndexBlock {
     const { entries } = blockLayout;
     const bytes = Buffer.alloc(entries + this.count * entryBytes);
     const ends = this.#sortInto(new Uint32Array(bytes.buffer, bytes.byteOffset + entries));
-    let start: number = entries;
-    for (const [bucket, count] of ends.entries()) {
-      const end = entries + count * entryBytes;
-      const at = bytes.writeUInt32LE(count, blockLayout.buckets + bucket * bucketBytes);
-      bytes.writeUInt32LE(crc32(bytes.subarray(start, end)), at);
-      start = end;
-    }
-    bytes.writeUInt32LE(magic, blockLayout.magic);
-    bytes.writeUInt32LE(bytes.length, blockLayout.bytes);
-    writeU64(bytes, blockLayout.from, this.from);
-    writeU64(bytes, blockLayout.to, this.to);
-    bytes.writeUInt32LE(crc32(bytes.subarray(blockLayout.bytes, entries)), blockLayout.crc);
+    const summaries = Array.from(ends, (end, bucket) => {
+      const own = bytes.subarray(entries + (ends[bucket - 1] ?? 0) * entryBytes, entries + end * entryBytes);
+      return { bytes: own.length, crc: crc32(own) };
+    });
+    bytes.set(encodeHead(this.from, this.to, summaries));
     return bytes;
   }
 
@@ -129,6 +122,29 @@ function bucketOf(hash: number): number {
   return hash >>> bucketShift;
 }
 
+/** The size and the checksum of a bucket's entries. */
+export interface BucketSummary {
+  readonly bytes: number;
+  readonly crc: number;
+}
+
+/** Encodes the header of a block that indexes the CommitLog positions [from, to). */
+export function encodeHead(from: number, to: number, summaries: readonly BucketSummary[]): Buffer {
+  const head = Buffer.alloc(blockLayout.entries);
+  let total = 0;
+  for (const [bucket, { bytes, crc }] of summaries.entries()) {
+    total += bytes;
+    const at = head.writeUInt32LE(total / entryBytes, blockLayout.buckets + bucket * bucketBytes);
+    head.writeUInt32LE(crc, at);
+  }
+  head.writeUInt32LE(magic, blockLayout.magic);
+  head.writeUInt32LE(head.length + total, blockLayout.bytes);
+  writeU64(head, blockLayout.from, from);
+  writeU64(head, blockLayout.to, to);
+  head.writeUInt32LE(crc32(head.subarray(blockLayout.bytes)), blockLayout.crc);
+  return head;
+}
+
 /** The header of a message index block on disk. It includes the table that gives the location and checksum of each hash bucket. */
 export class BlockHead {
   readonly #bytes: Buffer;
@@ -165,10 +181,13 @@ export class BlockHead {
   }
 }
 
-/** Searches one bucket's index entries for a hash. Returns the matching record positions, relative to the start of the segment. */
-export function placesIn(entries: Buffer, hash: number): number[] {
+/** Searches one bucket's entries for a hash. Returns the matching record positions in [from, to), all relative to the segment's start. */
+export function placesIn(entries: Buffer, hash: number, from = 0, to: number = Infinity): number[] {
   const places: number[] = [];
-  for (let at = 0; at + entryBytes <= entries.length; at += entryBytes)
-    if (entries.readUInt32LE(at) === hash) places.push(entries.readUInt32LE(at + 4));
+  for (let at = 0; at + entryBytes <= entries.length; at += entryBytes) {
+    if (entries.readUInt32LE(at) !== hash) continue;
+    const place = entries.readUInt32LE(at + 4);
+    if (place >= from && place < to) places.push(place);
+  }
   return places;
 }

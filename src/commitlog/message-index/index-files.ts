@@ -6,12 +6,15 @@ import { segmentBase } from '../format/geometry.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 import { FilePool } from '../read/file-pool.ts';
 import { BlockHead, blockLayout, placesIn, type IndexBlock } from './index-block.ts';
+import { planMerges, writeMerges, type PlacedBlock } from './merge-blocks.ts';
 
 /** The message index may use this fraction of the process's limit on open files. */
 const openFilesShare = 1 / 32;
 
 /** Limits the size of a lookup's result. Once a lookup has found this many records, it does not read another index block. */
 const enoughPositions = 10_000;
+/** A lookup ends within a merged block if it finds more records than this, and returns the first half of them. */
+const positionsMax = 64 * 1024;
 
 /** Describes how much of one segment's message index is on disk. */
 interface Written {
@@ -30,7 +33,7 @@ export interface Listed {
 }
 
 /**
- * The message index on disk. Each segment has one file, made of blocks that index the segment's records by hash. The files are
+ * The message index on disk. Each segment has one file, made of blocks that index the segment's records by hash. Appends are
  * never synced, because entries that are lost to a crash or damage can be rebuilt from the log.
  */
 export class IndexFiles {
@@ -38,13 +41,19 @@ export class IndexFiles {
   readonly #dir: string;
   readonly #segmentBytes: number;
   readonly #files: FilePool;
+  /** The output of the merge in progress. */
+  readonly #mergePath: string;
+  /** The lookups in flight. A lookup is outdated if a merge has replaced its file. */
+  readonly #lookups = new Set<{ readonly base: number; isOutdated: boolean }>();
 
   constructor({ disk, dir }: DataDir, segmentBytes: number) {
     this.#disk = disk;
     this.#dir = paths.messageIndex(dir);
     this.#segmentBytes = segmentBytes;
     this.#files = new FilePool(disk, openFilesShare);
+    this.#mergePath = join(this.#dir, 'merging');
     disk.makeDirectory(this.#dir);
+    if (disk.exists(this.#mergePath)) disk.remove(this.#mergePath);
   }
 
   /** Returns how much of the segment that starts at `base` is covered by its index file. An incomplete last block does not count. */
@@ -68,12 +77,57 @@ export class IndexFiles {
   }
 
   /**
+   * Merges the blocks of a completely indexed segment, so that a lookup needs fewer reads. Deletes the file if it is damaged. Only
+   * lookups may run at the same time.
+   */
+  async merge(base: number, signal: AbortSignal): Promise<'merged' | 'unchanged' | 'damaged'> {
+    const blocks: PlacedBlock[] = [];
+    for await (const block of this.#blocks(base)) blocks.push(block);
+    const merges = planMerges(blocks);
+    if (merges.length === blocks.length || blocks.at(-1)?.head.to !== base + this.#segmentBytes)
+      return 'unchanged';
+    const read = (position: number, bytes: number): Promise<Buffer> => {
+      signal.throwIfAborted();
+      return this.#read(base, position, bytes);
+    };
+    try {
+      const isIntact = await withAsyncFile(this.#disk, this.#mergePath, 'create', async (file) => {
+        if (!(await writeMerges(merges, { read, write: (bytes, at) => file.write(bytes, at) }))) return false;
+        await file.sync();
+        return true;
+      });
+      if (isIntact) this.#disk.rename(this.#mergePath, this.#path(base));
+      else this.#remove(base);
+      this.#files.drop((known) => known === this.#path(base));
+      for (const lookup of this.#lookups) lookup.isOutdated ||= lookup.base === base;
+      return isIntact ? 'merged' : 'damaged';
+    } finally {
+      if (this.#disk.exists(this.#mergePath)) this.#disk.remove(this.#mergePath);
+    }
+  }
+
+  /**
    * Finds the records that are indexed under any of the hashes. Searches only the segment that contains the CommitLog position
    * `from`, and ignores records below `from`. If the segment's index file is damaged, deletes the file and returns undefined.
    */
   async find(hashes: readonly number[], from: number): Promise<Listed | undefined> {
     const base = segmentBase(from, this.#segmentBytes);
-    const positions: number[] = [];
+    const lookup = { base, isOutdated: false };
+    this.#lookups.add(lookup);
+    try {
+      const listed = await this.#search(base, hashes, from);
+      if (!lookup.isOutdated) return listed ?? this.#discard(base);
+    } catch (error) {
+      if (!lookup.isOutdated) throw error;
+    } finally {
+      this.#lookups.delete(lookup);
+    }
+    return this.find(hashes, from);
+  }
+
+  /** Returns undefined if a checksum is wrong. */
+  async #search(base: number, hashes: readonly number[], from: number): Promise<Listed | undefined> {
+    let positions: number[] = [];
     let to = base;
     for await (const { start, head } of this.#blocks(base)) {
       if (positions.length >= enoughPositions) break;
@@ -82,8 +136,11 @@ export class IndexFiles {
       for (const hash of hashes) {
         const { at, bytes, crc } = head.partOf(hash);
         const entries = bytes === 0 ? noBytes : await this.#read(base, start + at, bytes);
-        if (crc32(entries) !== crc) return this.#discard(base);
-        for (const place of placesIn(entries, hash)) positions.push(base + place);
+        if (crc32(entries) !== crc) return undefined;
+        for (const place of placesIn(entries, hash, from - base, to - base)) positions.push(base + place);
+        if (positions.length <= positionsMax) continue;
+        positions = ascending(positions, from);
+        to = positions.splice(positionsMax / 2)[0] ?? to;
       }
     }
     return { positions: ascending(positions, from), to: Math.max(to, from) };
@@ -127,7 +184,7 @@ export class IndexFiles {
     if (!this.#disk.exists(path)) return;
     const size = this.#disk.size(path);
     let to = base;
-    for (let start = 0; ;) {
+    for (let start = 0; start < size;) {
       const head = BlockHead.read(await this.#read(base, start, blockLayout.entries));
       if (head?.from !== to || start + head.bytes > size) return;
       ({ to } = head);

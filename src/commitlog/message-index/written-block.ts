@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { assert } from '../../errors/flotilla-error.ts';
 import { positionName } from '../format/bytes.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 import {
@@ -25,6 +26,8 @@ export class WrittenBlock {
   readonly #base: number;
   readonly #head: BlockHead;
   readonly #bytes: Buffer;
+  /** The results of `has`, which a check calls with the same hashes for every log entry. */
+  readonly #places = new Map<number, ReadonlySet<number>>();
 
   /** @param base the start position of the block's segment */
   constructor(base: number, head: BlockHead, bytes: Buffer) {
@@ -44,8 +47,14 @@ export class WrittenBlock {
 
   /** Whether this index block lists the record at a CommitLog position under the given hash. */
   has(hash: number, position: number): boolean {
+    const places = this.#places.get(hash) ?? new Set(placesIn(this.#bucket(hash), hash));
+    this.#places.set(hash, places);
+    return places.has(position - this.#base);
+  }
+
+  #bucket(hash: number): Buffer {
     const { at, bytes } = this.#head.partOf(hash);
-    return placesIn(this.#bytes.subarray(at, at + bytes), hash).includes(position - this.#base);
+    return this.#bytes.subarray(at, at + bytes);
   }
 
   /**
@@ -55,7 +64,12 @@ export class WrittenBlock {
   differenceTo(correct: IndexBlock): IndexProblem | undefined {
     const bytes = correct.encode();
     if (bytes.equals(this.#bytes)) return undefined;
-    const [ours, theirs] = [entriesIn(this.#bytes), entriesIn(bytes)];
+    const head = BlockHead.read(bytes);
+    assert(head !== undefined, 'an encoded index block has an invalid header');
+    const rebuilt = new WrittenBlock(this.#base, head, bytes);
+    // A block can have millions of entries, so only the first bucket that differs is searched.
+    const hash = bucketHashes.find((one) => !this.#bucket(one).equals(rebuilt.#bucket(one))) ?? 0;
+    const [ours, theirs] = [entriesIn(this.#bucket(hash)), entriesIn(rebuilt.#bucket(hash))];
     const missing = [...theirs].find((entry) => !ours.has(entry));
     const wrong = [...ours].find((entry) => !theirs.has(entry));
     const place = Number((missing ?? wrong ?? '0').split(' ')[0]);
@@ -67,11 +81,11 @@ export class WrittenBlock {
   }
 }
 
-/** Converts an index block's entries to strings of the form "position hash", so that two blocks can be compared as sets. */
-function entriesIn(block: Buffer): Set<string> {
+/** Converts a bucket's entries to strings of the form "position hash", so that two buckets can be compared as sets. */
+function entriesIn(bucket: Buffer): Set<string> {
   const entries = new Set<string>();
-  for (let at: number = blockLayout.entries; at < block.length; at += entryBytes)
-    entries.add(`${block.readUInt32LE(at + 4)} ${block.readUInt32LE(at)}`);
+  for (let at = 0; at < bucket.length; at += entryBytes)
+    entries.add(`${bucket.readUInt32LE(at + 4)} ${bucket.readUInt32LE(at)}`);
   return entries;
 }
 

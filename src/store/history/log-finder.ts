@@ -45,10 +45,9 @@ interface Span {
   readonly mustStop?: () => boolean;
 }
 
-/** The state of one search through the log, between the CommitLog positions `from` and `until`. */
+/** The state of one search through the log, below the CommitLog position `until`. */
 interface Pass {
   readonly visitor: Visitor;
-  readonly from: number;
   readonly until: number;
   /** The number of log bytes that the search has read so far. */
   read: number;
@@ -76,7 +75,7 @@ export class LogFinder {
     visitor: Visitor,
   ): Promise<number | undefined> {
     const { pause } = this.#deps;
-    const pass: Pass = { visitor, from, until, read: 0 };
+    const pass: Pass = { visitor, until, read: 0 };
     for (let place = from; place < until;) {
       if (place > from && mustStop?.() === true) return place;
       const listed = await this.#find(lookup, place);
@@ -95,7 +94,7 @@ export class LogFinder {
    */
   async visitBackward(lookup: Lookup, span: Required<Span>, visitor: Visitor): Promise<number | undefined> {
     const { from, until, mustStop } = span;
-    const pass: Pass = { visitor, from, until, read: 0 };
+    const pass: Pass = { visitor, until, read: 0 };
     let place = until;
     const stops = (): boolean => pass.read >= searchLimits.readBytes || (place < until && mustStop());
     while (place > from) {
@@ -177,7 +176,7 @@ export class LogFinder {
     const entries = pass.endedAt === undefined ? await this.#deps.history.entriesAt(place, stepBytes) : [];
     for (const entry of entries) {
       pass.read += entry.bytes;
-      if (pass.endedAt === undefined) visitAll(entry, pass);
+      if (pass.endedAt === undefined) visitAll(entry, place, pass);
     }
     const last = entries.at(-1);
     return last === undefined || pass.endedAt !== undefined ? Infinity : last.offset + last.bytes;
@@ -196,11 +195,11 @@ function visitRecord(entry: BatchInfo, position: number, visitor: Visitor): bool
   return goesOn;
 }
 
-function visitAll(entry: BatchInfo, pass: Pass): void {
+function visitAll(entry: BatchInfo, from: number, pass: Pass): void {
   if (entry.kind !== 'data') return;
   forEachRecord(entry, (_data, at) => {
     const position = entry.offset + at;
-    const isWanted = pass.endedAt === undefined && position >= pass.from && position < pass.until;
+    const isWanted = pass.endedAt === undefined && position >= from && position < pass.until;
     if (isWanted && !pass.visitor(entry, at)) pass.endedAt = position;
   });
 }

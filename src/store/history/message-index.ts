@@ -77,7 +77,6 @@ export class MessageIndex implements AsyncDisposable {
     const base = segmentBase(from, this.#deps.segmentBytes);
     const listed = await this.#deps.files.find(hashes, from);
     if (listed === undefined) {
-      this.#deps.logger.warn({ segment: base }, 'a message index file is damaged; rebuilding it');
       this.#forget(base);
       return { positions: [], to: from };
     }
@@ -149,17 +148,20 @@ export class MessageIndex implements AsyncDisposable {
   /** Indexes the next log entries of an older segment. Returns whether more entries may remain to be indexed. */
   async #listOlder(): Promise<boolean> {
     this.#older ??= await this.#openOlder();
-    if (this.#older === undefined) return false;
+    if (this.#older === undefined) return this.#unchecked.length > 0;
     if ((await this.#list(this.#older)) !== 'step') this.#older = undefined;
     return true;
   }
 
+  /** Returns the next older segment whose index is incomplete. Returns undefined if there is none, or after a merge. */
   async #openOlder(): Promise<Open | undefined> {
     for (;;) {
       const base = this.#unchecked.pop();
       if (base === undefined) return undefined;
       const open = await this.#open(base);
-      if (base >= this.#floor && open.block.to < base + this.#deps.segmentBytes) return open;
+      if (base < this.#floor) continue;
+      if (open.block.to < base + this.#deps.segmentBytes) return open;
+      if (await this.#merge(base)) return undefined;
     }
   }
 
@@ -186,6 +188,7 @@ export class MessageIndex implements AsyncDisposable {
       if (entry.offset >= end) {
         block.to = end;
         await this.#write(open);
+        await this.#merge(block.base);
         return 'segment';
       }
       listEntry(entry, settings, block);
@@ -201,8 +204,28 @@ export class MessageIndex implements AsyncDisposable {
     open.block = new IndexBlock(block.base, block.to, block);
   }
 
-  /** Schedules the segment to be indexed again from its start. */
+  /** Merges the index blocks of a sealed segment. Returns false if there was nothing to merge. */
+  async #merge(base: number): Promise<boolean> {
+    const { files, logger } = this.#deps;
+    const { signal } = this.#abort;
+    try {
+      const result = await files.merge(base, signal);
+      if (result === 'damaged') this.#forget(base);
+      return result !== 'unchanged';
+    } catch (error) {
+      // The unmerged file remains valid, so indexing continues.
+      if (!signal.aborted)
+        logger.warn(
+          { err: error, segment: base },
+          'cannot merge a message index file; the next start retries it',
+        );
+      return true;
+    }
+  }
+
+  /** Schedules a segment with a damaged index file to be indexed again from its start. */
   #forget(base: number): void {
+    this.#deps.logger.warn({ segment: base }, 'a message index file is damaged; rebuilding it');
     if (this.#newest?.block.base === base) this.#newest = undefined;
     else this.#unchecked.push(base);
   }

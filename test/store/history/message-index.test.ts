@@ -2,6 +2,7 @@ import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
+import { positionName } from '../../../src/commitlog/format/bytes.ts';
 import { segmentBase } from '../../../src/commitlog/format/geometry.ts';
 import { blockLayout, IndexBlock } from '../../../src/commitlog/message-index/index-block.ts';
 import { IndexFiles } from '../../../src/commitlog/message-index/index-files.ts';
@@ -114,6 +115,30 @@ test('messages are indexed by id and key, also after a restart and in a director
   }
   t.deepEqual(readdirSync(join(dir, 'messageindex')), files);
   t.true(check(dir).blocks >= files.length);
+});
+
+test('the blocks of a segment are merged when it is sealed, and those of older segments after a start', async (t) => {
+  const dir = tempDir(t);
+  const blocksOf = (base: number): number => [...writtenBlocks(onDisk(dir), base)].length;
+  {
+    // The stop writes a block for the first entries.
+    await using opened = await open(dir, { applied: ({ last }) => Math.min(last, 5) });
+    await fill(opened);
+    await within(60_000, async () => (await opened.index.find([0], 0)).to > 0, 'some entries are listed');
+  }
+  {
+    await using opened = await open(dir);
+    await complete(t, opened);
+    await within(60_000, () => blocksOf(0) === 1, 'the completed file is merged');
+  }
+  const path = join(dir, 'messageindex', positionName(0));
+  const merged = readFileSync(path);
+  writeFileSync(path, Buffer.concat([new IndexBlock(0, 0).encode(), merged]));
+  t.is(blocksOf(0), 2);
+  await using opened = await open(dir);
+  await within(60_000, () => readFileSync(path).equals(merged), 'the old file is merged');
+  await complete(t, opened);
+  t.deepEqual(opened.warnings, []);
 });
 
 /** Returns the findings of an offline check of the directory. */
