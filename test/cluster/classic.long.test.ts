@@ -61,11 +61,20 @@ test('classic clients keep their offsets, locks and group across failovers, and 
 
   const large = Array.from({ length: 30 }, () => ({ body: Buffer.alloc(100_000) }));
   for (const address of [leader, first, second]) await client.call(address, sendBatch(queue, large));
-  t.like(
-    await client.call(leader, pullMessages('g', queue, { offset: 0 })),
-    { suggestedBrokerId: 1 },
-    'a backlog is read from a follower',
+  const suggested = (address: string): Promise<number[]> =>
+    Promise.all(
+      ['a', 'b', 'c', 'g'].map(
+        async (group) =>
+          (await client.call(address, pullMessages(group, queue, { offset: 0 }))).suggestedBrokerId,
+      ),
+    );
+  const followers = await suggested(leader);
+  t.deepEqual(
+    [...new Set(followers)].toSorted((a, b) => a - b),
+    [1, 2],
+    'backlogs are spread over the followers',
   );
+  t.deepEqual(await suggested(first), followers, 'all brokers choose the same follower');
   t.like(await client.call(first, pullMessages('g', queue, { offset: 89 })), {
     status: 'found',
     suggestedBrokerId: 0,

@@ -8,6 +8,8 @@ export class BatchLru {
   /** The start positions of the cached batches, in ascending order. */
   readonly #starts: number[] = [];
   #bytes = 0;
+  /** The most recently used batch, which usually contains the next record too. */
+  #newest: BatchInfo | undefined;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -16,6 +18,7 @@ export class BatchLru {
   put(batch: BatchInfo): void {
     if (this.#batches.has(batch.offset)) return;
     this.#batches.set(batch.offset, batch);
+    this.#newest = batch;
     this.#bytes += batch.bytes;
     this.#starts.splice(this.#slot(batch.offset) + 1, 0, batch.offset);
     for (const [oldest] of this.#batches) {
@@ -25,11 +28,15 @@ export class BatchLru {
   }
 
   at(position: number): BatchInfo | undefined {
+    const newest = this.#newest;
+    if (newest !== undefined && position >= newest.offset && position < newest.offset + newest.bytes)
+      return newest;
     const start = this.#starts[this.#slot(position)];
     const batch = start === undefined ? undefined : this.#batches.get(start);
     if (batch === undefined || position >= batch.offset + batch.bytes) return undefined;
     this.#batches.delete(batch.offset);
     this.#batches.set(batch.offset, batch);
+    this.#newest = batch;
     return batch;
   }
 
@@ -44,6 +51,7 @@ export class BatchLru {
   }
 
   #remove(start: number): void {
+    if (this.#newest?.offset === start) this.#newest = undefined;
     this.#bytes -= this.#batches.get(start)?.bytes ?? 0;
     this.#batches.delete(start);
     this.#starts.splice(this.#slot(start), 1);

@@ -155,6 +155,7 @@ export class Connection {
       this.#requestBytes -= bytes;
       this.#charge(-chargedBytes);
       if (response !== undefined && !isOneWay) this.#respond(response, opaque, encoding);
+      response?.release?.();
       this.#account();
     });
   };
@@ -170,16 +171,20 @@ export class Connection {
   #respond(wanted: Response, opaque: number, encoding: HeaderEncoding): void {
     const response = this.#dropsBody(wanted) ? notReading : wanted;
     const { code = responseCodes.success, remark = '', fields = noFields, body = noBody } = response;
-    const header = {
+    const command: Command = {
       code,
       opaque,
       isResponse: true,
       isOneWay: false,
       language: 'JAVA',
       version: versions.v4_9_8,
-    } as const;
+      remark,
+      fields,
+      body,
+      encoding,
+    };
     try {
-      this.#write({ ...header, remark, fields, body, encoding }, response.parts);
+      this.#write(command, response.parts);
     } catch (error) {
       if (!(error instanceof RemotingFormatError)) throw error;
       this.#respond(

@@ -27,6 +27,11 @@ const essential: readonly string[] = [
 /** The longest value that is kept if a message has too many properties. A character has at most three bytes in UTF-8. */
 const keptCharsMax = 2000;
 const deflated = new ConversionCache();
+/** The parsed addresses of recent producers. The cache is emptied when it is full. */
+const bornHosts = new Map<string, Host>();
+const bornHostsMax = 256;
+/** A gRPC producer can send any text as its host, so longer texts are not cached. */
+const bornHostCharsMax = 128;
 
 /**
  * Converts the stored messages of one broker group, from any front, to the layout of classic clients. A Java client silently drops
@@ -36,14 +41,14 @@ export class Deliveries {
   /** The total size of the bodies that were decompressed. */
   inflatedBytes = 0;
   /** The properties that every message gets. A consumer builds the topic of its reply from the cluster name. */
-  readonly #common: string;
-  readonly #storeHost: Host;
+  readonly commonProperties: string;
+  readonly storeHost: Host;
   #topic = { key: '', name: '' };
-  #born = { text: '', host: ipv4Host('', 0) };
 
   constructor(view: ClusterView, addresses: Addresses, brokerGroup: string) {
-    this.#common = pair(propertyNames.cluster, view.clusterName) + pair(propertyNames.region, defaultRegion);
-    this.#storeHost = addresses.storeHost(view, brokerGroup);
+    this.commonProperties =
+      pair(propertyNames.cluster, view.clusterName) + pair(propertyNames.region, defaultRegion);
+    this.storeHost = addresses.storeHost(view, brokerGroup);
   }
 
   /**
@@ -66,9 +71,9 @@ export class Deliveries {
       flag: content.flag,
       sysFlag: sysFlag | (isCommitted ? sysFlags.transactionCommit : 0),
       bornTimestamp: content.bornMs,
-      bornHost: this.#bornHost(content.bornHost),
+      bornHost: bornHostOf(content.bornHost),
       storeTimestamp: messageView.storeTimestampMs(record, 0),
-      storeHost: this.#storeHost,
+      storeHost: this.storeHost,
       reconsumeTimes: this.#topic.name.startsWith('%DLQ%') ? attemptsOf(content) : content.reconsumeTimes,
       body,
       properties: this.#properties(content, problem),
@@ -88,16 +93,8 @@ export class Deliveries {
     return { body: deflated.get(body, () => deflateSync(plain.body)), sysFlag: sysFlags.compressed };
   }
 
-  #bornHost(text: string): Host {
-    if (text !== this.#born.text) {
-      const { host, port } = splitAddress(text);
-      this.#born = { text, host: ipv4Host(host, port & 0xffff) };
-    }
-    return this.#born.host;
-  }
-
   #properties({ properties, deadLetterOf }: ClassicContent, problem: string | undefined): string {
-    let added = this.#common;
+    let added = this.commonProperties;
     if (deadLetterOf !== undefined && !properties.has(propertyNames.retryTopic))
       added += pair(propertyNames.retryTopic, replaced(deadLetterOf.slice(0, keptCharsMax)));
     let text = '';
@@ -114,6 +111,16 @@ export class Deliveries {
       (fits ? 'the bytes 0x01 and 0x02 in properties were replaced' : 'properties were cut or omitted');
     return fitted(properties, added + pair(alteredProperty, replaced(reason)));
   }
+}
+
+export function bornHostOf(text: string): Host {
+  const known = bornHosts.get(text);
+  if (known !== undefined) return known;
+  const { host, port } = splitAddress(text);
+  const parsed = ipv4Host(host, port & 0xffff);
+  if (bornHosts.size >= bornHostsMax) bornHosts.clear();
+  if (text.length <= bornHostCharsMax) bornHosts.set(text, parsed);
+  return parsed;
 }
 
 function withTrimmedTag(content: ClassicContent): ClassicContent {

@@ -13,6 +13,8 @@ export interface Response {
   readonly body?: Buffer;
   /** Replaces `body` if parts of it are shared with other responses. */
   readonly parts?: readonly Buffer[];
+  /** Called when the connection has pinned or dropped the body. */
+  readonly release?: () => void;
 }
 
 export const success: Response = {};

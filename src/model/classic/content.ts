@@ -123,7 +123,8 @@ function readProperty(record: Buffer, properties: Map<string, string>): void {
   properties.set(name, value);
 }
 
-const textNames: ReadonlyMap<number, string> = new Map([
+/** The classic names of the system properties that are plain text, by protobuf tag. */
+export const textNames: ReadonlyMap<number, string> = new Map([
   [systemTag.messageId, systemNames.id],
   [systemTag.tag, systemNames.tag],
   [systemTag.messageGroup, systemNames.messageGroup],
@@ -154,7 +155,7 @@ function originalTopic(record: Buffer, start: number, end: number): string | und
 }
 
 /** Returns 0 for a time before 1970 or beyond the safe integers, which a gRPC producer can send. */
-function bornTime(reader: Reader): number {
+export function bornTime(reader: Reader): number {
   try {
     const ms = readTime(reader);
     return Number.isSafeInteger(ms) ? ms : 0;

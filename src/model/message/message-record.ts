@@ -104,7 +104,7 @@ export function trimmedTagMd5(data: Buffer, start: number, end: number): Uint8Ar
   return md5(trimmed, 0, trimmed.length);
 }
 
-function isVisibleAscii(byte = 0): boolean {
+export function isVisibleAscii(byte = 0): boolean {
   return byte > 0x20 && byte < 0x7f;
 }
 

@@ -16,7 +16,10 @@ export function messageEnd(data: Buffer, start: number): number {
 export function hasTopic(data: Buffer, start: number, topic: Buffer): boolean {
   const bytes = data.readUInt16LE(start + at.topicBytes);
   const from = start + at.fixedBytes;
-  return bytes === topic.length && data.compare(topic, 0, bytes, from, from + bytes) === 0;
+  if (bytes !== topic.length) return false;
+  // For a short name, a loop is faster than `compare`.
+  for (let i = 0; i < bytes; i++) if (data[from + i] !== topic[i]) return false;
+  return true;
 }
 
 /** Returns whether the buffer holds exactly one message record, and that record has the given topic, queue id and queue offset. */

@@ -27,6 +27,8 @@ export interface ClassicMessage {
   readonly properties: string;
 }
 
+export type MessageHead = Omit<ClassicMessage, 'topic' | 'properties'>;
+
 export interface DecodedMessage extends ClassicMessage {
   readonly body: Buffer;
 }
@@ -37,7 +39,9 @@ export const maxTopicBytes = 127;
 const magic = 0xdaa3_20a7 | 0;
 /** RocketMQ 5 uses this magic number for messages whose topic length has two bytes. */
 const longTopicMagic = 0xdaa3_20ab | 0;
-const fixedBytes = 91;
+/** The size of the fields before the body. */
+export const headBytes = 88;
+const fixedBytes = headBytes + 3;
 const ipv6Flags = sysFlags.bornHostV6 | sysFlags.storeHostV6;
 
 /** Returns the encoded size. Throws if the topic or the properties are too long, because clients would drop the message. */
@@ -63,7 +67,7 @@ export function writeMessage(target: Buffer, start: number, message: ClassicMess
 }
 
 /** Writes the fields between the message's size and its body. */
-function writeHead(target: Buffer, start: number, message: ClassicMessage): number {
+export function writeHead(target: Buffer, start: number, message: MessageHead): number {
   const { body } = message;
   let at = target.writeInt32BE(magic, start + 4);
   at = target.writeInt32BE(bodyCrc(body), at);

@@ -17,6 +17,11 @@ const idBytes = 34;
 const numberDigits = 8;
 const unpacked = new ConversionCache();
 
+export interface UnpackOptions {
+  /** Allows `bodyMd5` and `idHash` to stay zero. They cost more than the rest of a record, and classic pulls use neither. */
+  readonly omitsHashes: boolean;
+}
+
 /** The positions of a message's fields within its pack. */
 interface Fields {
   /** Where the contents of the message's system_properties field start and end. */
@@ -71,15 +76,16 @@ export class PackedRecords {
   }
 
   /** Returns the message with this queue offset, or undefined if it is not in this pack. */
-  at(queueOffset: number): Buffer | undefined {
+  at(queueOffset: number, options?: UnpackOptions): Buffer | undefined {
     const index = queueOffset - this.firstOffset;
     if (index < 0 || index >= this.count) return undefined;
     const [start, end] = [this.#startOf(index), this.#startOf(index + 1)];
-    if (end - start < largeBytes) return this.record(index);
+    if (end - start < largeBytes) return this.record(index, options);
+    // All readers share a large record, so it must be complete.
     return unpacked.get(this.#pack.subarray(start, end), () => this.record(index));
   }
 
-  record(index: number): Buffer {
+  record(index: number, options?: UnpackOptions): Buffer {
     const [pack, head, tail] = [this.#pack, this.#head, this.#tail];
     const { systemStart, systemEnd, bodyStart, bodyEnd, rest, restBytes } = this.#fieldsOf(index);
     this.#writeNumber(index);
@@ -87,12 +93,13 @@ export class PackedRecords {
     const systemBytes = ownBytes + tail.length;
     const systemAt = head.length + 1 + varintBytes(systemBytes);
     const record = Buffer.allocUnsafe(systemAt + systemBytes + restBytes);
-    head.copy(record);
+    record.set(head);
     record[head.length] = messageTag.systemProperties;
     writeVarint(record, head.length + 1, systemBytes);
     let at = systemAt;
     if (ownBytes > 0) at += pack.copy(record, at, systemStart, systemEnd);
-    at += tail.copy(record, at);
+    record.set(tail, at);
+    at += tail.length;
     const messageAt = messageRecord.fixedBytes + messageView.topicBytes(pack, 0);
     record.writeUInt32LE(record.length, messageRecord.bytes);
     record.writeUInt32LE(systemAt - messageAt, messageRecord.systemPropertiesStart);
@@ -101,6 +108,7 @@ export class PackedRecords {
     writeU64(record, messageRecord.queueOffset, this.firstOffset + index);
     for (let i = 0; i < rest.length; i += 2) at += pack.copy(record, at, rest[i], rest[i + 1]);
     if (ownBytes > 0) this.#writeTag(record, index, systemAt, systemAt + ownBytes);
+    if (options?.omitsHashes === true) return record;
     record.set(md5(pack, bodyStart, bodyEnd), messageRecord.bodyMd5);
     record.set(md5(this.#identity, 0, this.#identity.length), messageRecord.idHash);
     return record;

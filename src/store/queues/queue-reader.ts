@@ -2,7 +2,7 @@ import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { packRecord, isPack } from '../../model/message/pack/layout.ts';
 import { cutPack } from '../../model/message/pack/pack-reader.ts';
 import { hasTopic, isMessageAt } from '../../model/message/record-fields.ts';
-import { PackedRecords } from '../messages/packed-records.ts';
+import { PackedRecords, type UnpackOptions } from '../messages/packed-records.ts';
 import {
   minOffset,
   mustBeReadable,
@@ -50,10 +50,12 @@ function isPackOf(pack: Buffer, { topic, queueId }: Place): boolean {
 export class QueueReader {
   readonly #log: RecordReader;
   readonly #queues: QueueIndex;
+  readonly #unpacking: UnpackOptions | undefined;
   /** The most recently read pack, which usually contains the next message too. */
   #open: { readonly pack: PackedRecords; readonly place: Place } | undefined;
 
-  constructor(parts: { readonly log: RecordReader; readonly queues: QueueIndex }) {
+  constructor(parts: { readonly log: RecordReader; readonly queues: QueueIndex }, unpacking?: UnpackOptions) {
+    this.#unpacking = unpacking;
     this.#log = parts.log;
     this.#queues = parts.queues;
   }
@@ -176,7 +178,7 @@ export class QueueReader {
     if (this.#open === undefined) return undefined;
     const { pack, place } = this.#open;
     const isSame = place.at === at && place.bytes === bytes && place.topic === topic;
-    return isSame && place.queueId === queueId ? pack.at(queueOffset) : undefined;
+    return isSame && place.queueId === queueId ? pack.at(queueOffset, this.#unpacking) : undefined;
   }
 
   /**
@@ -190,7 +192,7 @@ export class QueueReader {
       throw this.#distrusted(topic, queueId);
     }
     const pack = isPackOf(record, place) ? new PackedRecords(record) : undefined;
-    const message = pack?.at(queueOffset);
+    const message = pack?.at(queueOffset, this.#unpacking);
     if (pack === undefined || message === undefined) throw this.#distrusted(topic, queueId);
     this.#open = { pack, place };
     return message;

@@ -3,6 +3,7 @@ import type { MessageFilter } from '../../model/filter/message-filter.ts';
 import { isOrdered } from '../../model/topics.ts';
 import { Allowance } from './allowance.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
+import { keepReadAhead, readAheadUnits, takeReadAhead } from './pull-read-ahead.ts';
 import { QueueReader } from './queue-reader.ts';
 import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
@@ -12,9 +13,6 @@ interface Sources {
   readonly log: RecordReader;
   readonly queues: QueueIndex;
 }
-
-/** How many ConsumeQueue entries a pull with a filter fetches at once. */
-const scanStep = 256;
 
 /** Collects the messages for one pull. It only reads applied state, so a follower can run it too. */
 export class QueueScan {
@@ -32,7 +30,7 @@ export class QueueScan {
     this.#topic = topic;
     this.#queueId = topic.firstQueue + request.queue;
     this.#filter = filter;
-    this.#reader = new QueueReader(sources);
+    this.#reader = new QueueReader(sources, { omitsHashes: true });
     this.#allowance = new Allowance({ batchSize: request.maxMessages, runBytes: request.maxBytes });
     this.#next = request.offset;
   }
@@ -41,11 +39,18 @@ export class QueueScan {
   async run(end: number): Promise<PullResult> {
     const { queues } = this.#sources;
     const [topic, queueId, allowance] = [this.#topic, this.#queueId, this.#allowance];
+    let units = takeReadAhead(queues, { topic, queueId, offset: this.#next });
     while (this.#next < end && !allowance.isSpent) {
-      const most = Math.min(this.#filter === undefined ? allowance.messages : scanStep, end - this.#next);
-      const units = await queues.read(topic.config.name, queueId, this.#next, most);
-      if (units.count === 0 || !(await this.#take(units, Math.min(most, units.count)))) break;
+      if (units === undefined || this.#next >= units.from + units.count)
+        units = await queues.read(
+          topic.config.name,
+          queueId,
+          this.#next,
+          Math.min(readAheadUnits, end - this.#next),
+        );
+      if (units.count === 0 || !(await this.#take(units, Math.min(end - units.from, units.count)))) break;
     }
+    if (units !== undefined) keepReadAhead(queues, { topic, queueId, offset: this.#next }, units);
     return {
       status: this.#records.length > 0 ? 'found' : 'filtered',
       records: this.#records,
@@ -55,10 +60,10 @@ export class QueueScan {
     };
   }
 
-  /** Collects the matching messages among the first `count` entries. Returns false if the response is full. */
+  /** Collects the unread matching messages among the first `count` entries. Returns false if the response is full. */
   async #take(units: QueueUnits, count: number): Promise<boolean> {
     const [filter, allowance] = [this.#filter, this.#allowance];
-    for (let i = 0; i < count && !allowance.isSpent; i++) {
+    for (let i = this.#next - units.from; i < count && !allowance.isSpent; i++) {
       if (filter === undefined || filter.mayMatch(units.tagHash(i))) {
         allowance.read(units.recordOffset(i), units.recordBytes(i));
         const stored = this.#reader.record(this.#topic, this.#queueId, units, i);

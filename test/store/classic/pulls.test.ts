@@ -49,6 +49,24 @@ test('a pull stops at its limits, returns at least one message, and continues wh
   t.like(await pull(world, { offset: 10 }), { status: 'empty', next: 10 });
 });
 
+test('consecutive pulls share one ConsumeQueue read, and still find newer messages', async (t) => {
+  await using world = await classicWorld();
+  await fill(world, 0, 'abcde');
+  await fill(world, 1, 'vwxyz');
+  const readsFrom: number[] = [];
+  const read = world.queues.read.bind(world.queues);
+  world.queues.read = (topic, queueId, from, maxUnits) => {
+    if (queueId === 0) readsFrom.push(from);
+    return read(topic, queueId, from, maxUnits);
+  };
+  t.is(pulled(await pull(world, { maxMessages: 2 })), 'ab');
+  t.is(pulled(await pull(world, { queue: 1, offset: 2 })), 'xyz');
+  t.is(pulled(await pull(world, { offset: 2, maxMessages: 2 })), 'cd');
+  t.deepEqual(readsFrom, [0]);
+  await fill(world, 0, 'fg');
+  t.is(pulled(await pull(world, { offset: 4 })), 'efg');
+});
+
 test('a pull filters by tag or SQL, and passes the messages that do not match', async (t) => {
   await using world = await classicWorld();
   const records = ['red', 'blue', 'red', 'blue'].map((TAGS, at) =>

@@ -1,4 +1,6 @@
+import { crc32 } from 'node:zlib';
 import { sizeOf } from '../../../bytes/shared-bytes.ts';
+import { unpin } from '../../../bytes/slabs.ts';
 import { limits, Rejected } from '../../../gateway/api.ts';
 import type { ClassicSubscription } from '../../../model/classic/clients.ts';
 import type { GroupQueue, PullRequest, PullResult } from '../../../model/classic/queues.ts';
@@ -11,6 +13,7 @@ import { brokersById } from '../addresses.ts';
 import { callLimits, holdMs, type BrokerCall } from '../call.ts';
 import { Deliveries } from '../delivery.ts';
 import { failureResponse, ResponseError, unwrap, type Response } from '../response.ts';
+import { encodeDirectly } from './direct-encoder.ts';
 import { versionOf } from './membership.ts';
 import { readGroupQueue } from './offsets.ts';
 
@@ -123,13 +126,34 @@ async function filterFromLeader(call: BrokerCall, { group, topic }: GroupQueue):
   );
 }
 
-function pullResponse(call: BrokerCall, { queue, filter }: PullRequest, result: PullResult): Response {
+function pullResponse(call: BrokerCall, request: PullRequest, result: PullResult): Response {
   const { status, records, minOffset, maxOffset } = result;
   const deliveries = new Deliveries(call.caller.view, call.front.addresses, call.brokerGroup);
+  const slab = encodeDirectly(records, deliveries);
+  const { parts, count, next } =
+    slab === undefined
+      ? convert(result, deliveries, mayFilterByTag(request.filter))
+      : { parts: [slab], count: records.length, next: result.next };
+  const isBehind = count > 0 && ((maxOffset - next) * sizeOf(parts)) / count > backlogBytes;
+  const fields = {
+    nextBeginOffset: String(next),
+    minOffset: String(minOffset),
+    maxOffset: String(maxOffset),
+    suggestWhichBrokerId: String(isBehind ? followerFor(call, request) : 0),
+  };
+  if (count === 0) return { code: statusCodes[status], fields };
+  return slab === undefined ? { fields, parts } : { fields, parts, release: () => unpin(slab) };
+}
+
+/** Encodes as many messages as fit in a response, and returns the offset at which the consumer continues. */
+function convert(
+  result: PullResult,
+  deliveries: Deliveries,
+  trimsTag: boolean,
+): { parts: Buffer[]; count: number; next: number } {
   const messages: ClassicMessage[] = [];
-  const trimsTag = mayFilterByTag(filter);
   let { next } = result;
-  for (const located of records) {
+  for (const located of result.records) {
     // Compressed bodies can expand far beyond the size that the store counted.
     const isFull = deliveries.inflatedBytes > responseBytes;
     if (isFull) {
@@ -138,16 +162,7 @@ function pullResponse(call: BrokerCall, { queue, filter }: PullRequest, result: 
     }
     messages.push(deliveries.message(located, trimsTag));
   }
-  const parts = messages.length === 0 ? undefined : encodeMessageParts(messages);
-  const isBehind =
-    parts !== undefined && ((maxOffset - next) * sizeOf(parts)) / messages.length > backlogBytes;
-  const fields = {
-    nextBeginOffset: String(next),
-    minOffset: String(minOffset),
-    maxOffset: String(maxOffset),
-    suggestWhichBrokerId: String(isBehind ? followerFor(call, queue) : 0),
-  };
-  return parts === undefined ? { code: statusCodes[status], fields } : { fields, parts };
+  return { parts: encodeMessageParts(messages), count: messages.length, next };
 }
 
 /** Whether the client compares tags itself. The filter `everything` stands in for a subscription that is not known yet. */
@@ -157,10 +172,14 @@ function mayFilterByTag(filter: FilterExpression): boolean {
   );
 }
 
-/** Returns the classic id of the follower that serves a queue's backlog, or 0 if routes list no follower. */
-function followerFor({ caller, front, brokerGroup }: BrokerCall, queue: number): number {
+/**
+ * Returns the classic id of the follower that serves a consumer's backlog, or 0 if routes list no follower. All queues of a consumer
+ * use the same follower, because queues share log entries, which each follower would otherwise read and verify.
+ */
+function followerFor({ caller, front, brokerGroup, session }: BrokerCall, request: PullRequest): number {
   const group = caller.view.groups.find(({ name }) => name === brokerGroup);
   const followers =
     group === undefined || !front.addresses.listsBrokers(brokerGroup) ? 0 : brokersById(group).length - 1;
-  return followers < 1 ? 0 : 1 + (queue % followers);
+  const host = session.address.slice(0, session.address.lastIndexOf(':'));
+  return followers < 1 ? 0 : 1 + (crc32(`${request.group}@${host}`) % followers);
 }
