@@ -301,6 +301,10 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return this.#reads.fit(from, last, bytesMax);
   }
 
+  get packs(): LogReads['packs'] {
+    return this.#reads.packs;
+  }
+
   entryNear(position: number): EntryPlace | undefined {
     return this.#reads.entryNear(position);
   }

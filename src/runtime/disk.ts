@@ -40,11 +40,14 @@ export interface DiskFile {
 
 /** The non-blocking counterpart of DiskFile. */
 export interface AsyncDiskFile {
-  read(position: number, length: number): Promise<Buffer>;
+  read(position: number, length: number, allocate?: Allocate): Promise<Buffer>;
   write(bytes: Uint8Array, position: number): Promise<void>;
   sync(): Promise<void>;
   close(): Promise<void>;
 }
+
+/** Provides the buffer that a read fills. */
+export type Allocate = (bytes: number) => Buffer;
 
 /**
  * Access to the file system. The log and the message store access files only through this interface, so that a simulation can
@@ -126,8 +129,8 @@ class NodeAsyncFile implements AsyncDiskFile {
     this.#handle = handle;
   }
 
-  async read(position: number, length: number): Promise<Buffer> {
-    const bytes = Buffer.allocUnsafe(length);
+  async read(position: number, length: number, allocate?: Allocate): Promise<Buffer> {
+    const bytes = allocate?.(length) ?? Buffer.allocUnsafe(length);
     let done = 0;
     while (done < length) {
       const { bytesRead } = await this.#handle.read(bytes, done, length - done, position + done);

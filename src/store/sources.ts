@@ -1,3 +1,5 @@
+import type { IndexedPack } from '../commitlog/queues/units.ts';
+import type { PackReads } from '../commitlog/read/pack-reads.ts';
 import type { Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import type { TopicState } from './topics/topics.ts';
@@ -20,6 +22,8 @@ export interface QueueUnits {
   tagHash(i: number): Buffer | undefined;
   /** Returns the stored record or pack. Only entries from queue files have this method, because their records have left the log. */
   record?(i: number): Buffer;
+  /** Lists the large packs from the i-th entry on. Only entries that point into the log have this method. */
+  packsFrom?(i: number, bytesMin: number): IndexedPack[];
 }
 
 /** The store's interface to the ConsumeQueues. */
@@ -73,6 +77,8 @@ export function mustBeReadable(topic: TopicState, queueId: number, offset: numbe
 
 /** The store's interface for reading records from the CommitLog. */
 export interface RecordReader {
+  /** Reads large packs without their log entries. */
+  readonly packs?: PackReads | undefined;
   /** Returns the record if it is in memory, and undefined otherwise. */
   readRecord(offset: number, bytes: number): Buffer | undefined;
   /** Reads the record from disk. Resolves to undefined if it is below the floor. */

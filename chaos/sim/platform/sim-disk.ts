@@ -28,7 +28,12 @@ export class SimDisk implements Disk {
   async openAsync(path: string, mode: OpenMode): Promise<AsyncDiskFile> {
     const file = await this.#later(() => this.#open(path, mode));
     return {
-      read: (position, length) => this.#later(() => file.read(position, length)),
+      read: (position, length, allocate) =>
+        this.#later(() => {
+          const bytes = file.read(position, length);
+          const into = allocate?.(length);
+          return into?.subarray(0, bytes.copy(into)) ?? bytes;
+        }),
       write: (bytes, position) => this.#later(() => file.write(bytes, position)),
       sync: () => this.#later(() => file.sync()),
       close: () => this.#later(() => file.close()),

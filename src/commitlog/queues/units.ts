@@ -4,6 +4,13 @@ import { consumeQueueUnit as U } from '../format/layout.ts';
 /** The largest prime below 2^16. */
 const modulus = 65_521;
 
+/** A pack's place in the CommitLog, and the number of its messages among the units that were read. */
+export interface IndexedPack {
+  readonly position: number;
+  readonly bytes: number;
+  readonly messages: number;
+}
+
 /** Consecutive units of a queue. A unit is the index entry that locates one message in the CommitLog. */
 export class Units {
   /** The queue offset of the message that the first unit (index entry) points to. */
@@ -29,6 +36,32 @@ export class Units {
   }
   recordBytes(i: number): number {
     return this.#bytes.readUInt32LE(i * U.bytes + U.size);
+  }
+  /**
+   * Lists the consecutive packs of at least `bytesMin`, starting with the i-th unit's. A pack shows as several units with one
+   * position. The result is only a hint, because positions have no checksums.
+   */
+  packsFrom(i: number, bytesMin: number): IndexedPack[] {
+    const packs: IndexedPack[] = [];
+    for (let at = i; at < this.count && this.recordBytes(at) >= bytesMin;) {
+      const messages = this.#endOfRecord(at) - at;
+      if (messages === 1 || !isSafeU64(this.#bytes, at * U.bytes + U.offset)) break;
+      packs.push({ position: this.recordOffset(at), bytes: this.recordBytes(at), messages });
+      at += messages;
+    }
+    return packs;
+  }
+  /** Finds the first unit after the i-th that points to another record. */
+  #endOfRecord(i: number): number {
+    const positionOf = (unit: number): bigint => this.#bytes.readBigUInt64LE(unit * U.bytes + U.offset);
+    const position = positionOf(i);
+    let [low, high] = [i + 1, this.count];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (positionOf(middle) === position) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
   /** Returns a view of the i-th message's tag hash, or undefined if the stored hash lacks a valid checksum (S49). */
   tagHash(i: number): Buffer | undefined {

@@ -1,4 +1,4 @@
-import type { AsyncDiskFile, Disk } from '../../runtime/disk.ts';
+import type { Allocate, AsyncDiskFile, Disk } from '../../runtime/disk.ts';
 
 /** The total size of the reads in flight at which further reads wait, because each read allocates its buffer when it starts. */
 const readingBytesMax = 16 << 20;
@@ -31,12 +31,12 @@ export class FilePool {
   }
 
   /** Reads `length` bytes, or fewer at the end of the file. */
-  async read(path: string, position: number, length: number): Promise<Buffer> {
+  async read(path: string, position: number, length: number, allocate?: Allocate): Promise<Buffer> {
     const file = this.#hasRoom
       ? this.#acquire(path, length)
       : await new Promise<Pooled>((begin) => this.#waiting.push(() => begin(this.#acquire(path, length))));
     try {
-      return await (await file.handle).read(position, length);
+      return await (await file.handle).read(position, length, allocate);
     } finally {
       file.users -= 1;
       this.#reads -= 1;

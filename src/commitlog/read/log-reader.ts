@@ -1,3 +1,4 @@
+import { allocateSlab } from '../../bytes/slabs.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
@@ -27,7 +28,7 @@ export interface ReadRange {
   readonly chunkBytes?: number;
 }
 
-/** Reads batches from segment files and verifies every byte that it returns. */
+/** Reads batches from segment files and verifies them. */
 export class LogReader {
   readonly #dir: string;
   readonly #segmentBytes: number;
@@ -71,6 +72,12 @@ export class LogReader {
       batches.push(batch);
     }
     return batches;
+  }
+
+  /** Reads bytes of one segment into a pinned slab. The caller must verify them. */
+  readSlab(position: number, bytes: number): Promise<Buffer> {
+    const base = segmentBase(position, this.#segmentBytes);
+    return this.#files.read(paths.segment(this.#dir, base), position - base, bytes, allocateSlab);
   }
 
   /** Closes the cached file handles. The caller must call this method after segment files were deleted or recreated. */

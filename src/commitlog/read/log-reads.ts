@@ -4,6 +4,8 @@ import { isDiskError, storageError } from '../../runtime/disk-error.ts';
 import { type Index, type RestoredState, toIndex } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { BatchLru } from './batch-lru.ts';
+import { fitCached, fitSparse } from './entry-fit.ts';
+import { PackReads, type PackStorage } from './pack-reads.ts';
 import { chainAt, headerDamage, previousChainAt } from '../format/batch.ts';
 import { batchHeader, recordPrefix } from '../format/layout.ts';
 import type { Boundary, LogEnd, LogFacts } from './log-facts.ts';
@@ -36,6 +38,7 @@ interface Load {
 
 /** Serves all log reads. The data comes from the cache of the newest batches, from an LRU cache of older batches, or from disk. */
 export class LogReads {
+  readonly packs: PackReads;
   readonly #home: DataDir;
   readonly #facts: LogFacts;
   readonly #cache: TailCache;
@@ -65,6 +68,23 @@ export class LogReads {
     this.#reader = new LogReader(options, options.segmentBytes);
     this.#faultyTo = opened.restored.faulty?.claimedLast ?? 0;
     this.#onDisk = opened.facts.last.end;
+    this.packs = new PackReads(this.#packStorage(), options);
+  }
+
+  #packStorage(): PackStorage {
+    const entryAt = (position: number): BatchInfo | undefined =>
+      this.#cache.at(position) ?? this.#cold.at(position);
+    return {
+      cached: ({ position, bytes }) => {
+        const batch = entryAt(position);
+        return batch && recordIn(batch, position, bytes);
+      },
+      isOnlyOnDisk: ({ position, bytes }) =>
+        position >= this.#facts.floorEnd.end &&
+        position + bytes <= this.#onDisk &&
+        entryAt(position) === undefined,
+      readSlab: (position, bytes) => this.#reader.readSlab(position, bytes),
+    };
   }
 
   get onDisk(): number {
@@ -80,6 +100,7 @@ export class LogReads {
     this.#loads.clear();
     this.#onDisk = Math.min(this.#onDisk, last.end);
     this.#cold.cut(last.index);
+    this.packs.clear();
     this.#reader.drop();
   }
 
@@ -89,6 +110,7 @@ export class LogReads {
    */
   cutBelow(floor: LogEnd): void {
     this.#cold.cutBelow(floor.index);
+    this.packs.clear();
     this.#reader.drop();
   }
 
@@ -198,34 +220,8 @@ export class LogReads {
   fit(from: Index, last: Index, bytesMax: number): { count: number; bytes: number } {
     if (last < from) return { count: 0, bytes: 0 };
     return this.#cache.get(from) === undefined
-      ? this.#fitSparse(from, last, bytesMax)
-      : this.#fitCached(from, last, bytesMax);
-  }
-
-  #fitCached(from: Index, last: Index, bytesMax: number): { count: number; bytes: number } {
-    let count = 0;
-    let bytes = 0;
-    for (let index: number = from; index <= last; index++) {
-      const batch = this.#cache.get(toIndex(index));
-      if (batch === undefined || (count > 0 && bytes + batch.bytes > bytesMax)) break;
-      bytes += batch.bytes;
-      count += 1;
-    }
-    return { count, bytes };
-  }
-
-  #fitSparse(from: Index, last: Index, bytesMax: number): { count: number; bytes: number } {
-    const start = this.#facts.sparse.atOrBefore(from);
-    if (start === undefined) return { count: 1, bytes: bytesMax };
-    const bound: EntryPlace = { index: toIndex(this.#facts.last.index + 1), position: this.#facts.last.end };
-    const next = this.#facts.sparse.after(start) ?? bound;
-    const far = this.#facts.sparse.beforePosition(start.position + bytesMax) ?? start;
-    const bytesTo = ({ position }: EntryPlace): number => this.#facts.bytesBetween(start.position, position);
-    const beyond = this.#facts.sparse.after(far) ?? bound;
-    const end = bytesTo(beyond) <= bytesMax ? beyond : far;
-    if (end.index <= from) return { count: 1, bytes: bytesTo(next) };
-    const count = Math.min(end.index - from, last - from + 1);
-    return { count, bytes: bytesTo(end) };
+      ? fitSparse(this.#facts, from, last, bytesMax)
+      : fitCached(this.#cache, from, last, bytesMax);
   }
 
   /**
@@ -374,9 +370,15 @@ function endOfBatch(batch: BatchInfo): LogEnd {
 }
 
 function wholeRecord(batch: BatchInfo, offset: number, bytes: number): Buffer {
+  const record = recordIn(batch, offset, bytes);
+  if (record === undefined) throw notARecord(offset);
+  return record;
+}
+
+function recordIn(batch: BatchInfo, offset: number, bytes: number): Buffer | undefined {
   const at = offset - batch.offset;
-  if (at < batchHeader.bytes || at + bytes > batch.bytes || bytes < 5) throw notARecord(offset);
-  if (batch.data.readUInt32LE(at + recordPrefix.bytes) !== bytes) throw notARecord(offset);
+  if (at < batchHeader.bytes || at + bytes > batch.bytes || bytes < 5) return undefined;
+  if (batch.data.readUInt32LE(at + recordPrefix.bytes) !== bytes) return undefined;
   return batch.data.subarray(at, at + bytes);
 }
 

@@ -1,6 +1,7 @@
 import { crc32 } from '../../bytes/crc32.ts';
 import { isErrorCode, type ErrorCode } from '../../errors/codes.ts';
 import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
+import { unpin } from '../../bytes/slabs.ts';
 import { DecodeError, Reader, type Writer } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { decodeFrame, finishFrame, frameWriter } from '../../proto/frame.ts';
@@ -47,6 +48,7 @@ export class FramePacker {
   readonly #group: string;
   readonly #allowsReferences: boolean;
   #writer: Writer | undefined;
+  readonly #pinned: (readonly Buffer[])[] = [];
   /**
    * The initial size in bytes of the next frame's buffer. It is derived from the size of the previous frame, because growing a
    * buffer requires a copy.
@@ -90,6 +92,11 @@ export class FramePacker {
     entry.writer.patchU32(entry.at, entry.writer.length - entry.at - 4);
   }
 
+  /** Takes over the pins of a reply's records, with which later replies are compared until the frame is finished (S71). */
+  unpinWhenTaken(records: readonly Buffer[]): void {
+    this.#pinned.push(records);
+  }
+
   /** Discards an entry that could not be written. The caller must pass the most recently started entry. */
   drop(entry: { writer: Writer; at: number }): void {
     entry.writer.truncate(entry.at);
@@ -100,6 +107,7 @@ export class FramePacker {
     const writer = this.#writer;
     this.#writer = undefined;
     if (writer === undefined) return undefined;
+    for (const records of this.#pinned.splice(0)) for (const record of records) unpin(record);
     const { length } = writer;
     this.#capacity = Math.min(Math.ceil(length * 1.25), frameBytesTarget);
     const frame = finishFrame(writer);

@@ -204,7 +204,9 @@ export class ForwardSession implements StreamEvents {
 
   #respond(id: number, operation: AnyOperation, outcome: Outcome<unknown>): void {
     const records = outcome.kind === 'done' ? operation.records?.of(outcome.value) : undefined;
-    packOutcome(this.#frames.carrierOf(records ?? []) ?? this.#frames.next(), id, {
+    const frame = this.#frames.carrierOf(records ?? []) ?? this.#frames.next();
+    if (records !== undefined) frame.unpinWhenTaken(records);
+    packOutcome(frame, id, {
       operation,
       outcome,
       hint: outcome.kind === 'refused' ? this.#hint() : noHint,

@@ -3,7 +3,7 @@ import { DecodeError } from '../../bytes/bytes.ts';
 import type { PullResult } from '../../model/classic/queues.ts';
 import type { Delivery, ReadMessagesResult } from '../../store/api.ts';
 import { isWholePack } from '../../store/messages/packed-message.ts';
-import { isPack } from '../../model/message/pack/layout.ts';
+import { isPack, packRecord } from '../../model/message/pack/layout.ts';
 import { messageRecord } from '../../model/message/message-record.ts';
 import type { ResultRecords } from './operation.ts';
 
@@ -36,7 +36,8 @@ function recordEnd(records: Buffer, at: number): number {
 export function unassigned(records: Buffer): Buffer {
   const copy = Buffer.from(records);
   for (let at = 0; at < copy.length; at += copy.readUInt32LE(at + messageRecord.bytes)) {
-    if (!isPack(copy)) copy.writeUInt8(recordKind.message, at + messageRecord.kind);
+    if (isPack(copy)) copy.writeUInt32LE(0, packRecord.headerCrc);
+    else copy.writeUInt8(recordKind.message, at + messageRecord.kind);
     copy.writeUInt32LE(0, at + messageRecord.queueId);
     copy.fill(0, at + messageRecord.queueOffset, at + messageRecord.tagHash);
   }

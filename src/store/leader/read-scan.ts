@@ -1,12 +1,14 @@
+import { unpin } from '../../bytes/slabs.ts';
 import type { MessageFilter } from '../../model/filter/message-filter.ts';
 import type { ReadMessagesRequest } from '../api.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
-import type { QueueReader, StoredRun } from '../queues/queue-reader.ts';
+import { unitsToCover, type QueueReader, type StoredRun } from '../queues/queue-reader.ts';
+import type { ReadAhead } from '../queues/read-ahead.ts';
 import { minOffset, type QueueIndex, type QueueUnits } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { Allowance } from '../queues/allowance.ts';
 
-/** The maximum number of ConsumeQueue entries fetched at once. */
+/** The maximum number of ConsumeQueue entries fetched at once, unless the scan takes whole packs. */
 const stepMax = 1024;
 /** The maximum number of queues that a scan merges at once. Each merged queue costs a ConsumeQueue read. */
 const mergedMax = 32;
@@ -74,15 +76,20 @@ export class ReadScan {
   }
 
   async #merge(queueIds: readonly number[]): Promise<void> {
-    const opened = await Promise.all(queueIds.map((queueId) => this.#open(queueId)));
+    const opened = await Promise.all(queueIds.map((queueId) => this.#open(queueId, queueIds.length)));
     const cursors = opened.filter((cursor) => cursor !== undefined);
+    const ahead = (): ReadAhead => ({
+      cursors,
+      messages: this.#allowance.messages,
+      bytes: this.#allowance.bytes,
+    });
     for (let cursor = oldestOf(cursors); cursor !== undefined; cursor = oldestOf(cursors)) {
-      const stored = this.#read(cursor);
+      const stored = this.#read(cursor, ahead);
       this.#take(cursor, stored instanceof Promise ? await stored : stored);
       if (this.isSpent) return;
       if (cursor.i < cursor.units.count) cursor.position = cursor.units.recordOffset(cursor.i);
       else {
-        const following = await this.#open(cursor.queueId);
+        const following = await this.#open(cursor.queueId, cursors.length);
         if (following === undefined) cursors.splice(cursors.indexOf(cursor), 1);
         else cursors[cursors.indexOf(cursor)] = following;
       }
@@ -110,27 +117,36 @@ export class ReadScan {
     return offset;
   }
 
-  /** Fetches a queue's next ConsumeQueue entries. Resolves to undefined at the end of the queue. */
-  async #open(queueId: number): Promise<Cursor | undefined> {
+  get #takesWholePacks(): boolean {
+    return this.#target.filter === undefined && this.#target.request.unacknowledgedBy === undefined;
+  }
+
+  /** Fetches the next ConsumeQueue entries for one of `merged` queues. Resolves to undefined at the end of the queue. */
+  async #open(queueId: number, merged: number): Promise<Cursor | undefined> {
     const { topic } = this.#target;
     const offset = this.#skipDeleted(queueId);
-    const most = Math.min(stepMax, topic.maxOffset(queueId) - offset);
+    const { messages, bytes } = this.#allowance;
+    const step = this.#takesWholePacks && messages > stepMax ? unitsToCover(topic, bytes / merged) : stepMax;
+    const most = Math.min(step, topic.maxOffset(queueId) - offset);
     if (most <= 0) return undefined;
     const units = await this.#sources.queues.read(topic.config.name, queueId, offset, most);
     if (units.count > 0) return { queueId, units, i: 0, position: units.recordOffset(0) };
     // Retention may have deleted the entries during the read.
-    return this.#skipDeleted(queueId) > offset ? this.#open(queueId) : undefined;
+    return this.#skipDeleted(queueId) > offset ? this.#open(queueId, merged) : undefined;
   }
 
   /** Reads the message or pack at the cursor. The result is undefined if the message is deleted or omitted, or its tag cannot match. */
-  #read({ queueId, units, i }: Cursor): StoredRun | undefined | Promise<StoredRun | undefined> {
-    const { topic, filter, request } = this.#target;
+  #read(
+    { queueId, units, i }: Cursor,
+    ahead: () => ReadAhead,
+  ): StoredRun | undefined | Promise<StoredRun | undefined> {
+    const { topic, filter } = this.#target;
     const { reader } = this.#sources;
     if (filter?.mayMatch(units.tagHash(i)) === false) return undefined;
     if (this.#progressOf(queueId)?.isFinished(units.from + i) === true) return undefined;
     this.#allowance.read(units.recordOffset(i), units.recordBytes(i));
-    if (filter === undefined && request.unacknowledgedBy === undefined)
-      return reader.run(topic, queueId, units, { i, most: this.#allowance.messages });
+    if (this.#takesWholePacks)
+      return reader.run(topic, queueId, units, { i, most: this.#allowance.messages, ahead });
     const stored = reader.record(topic, queueId, units, i);
     if (!(stored instanceof Promise)) return { record: stored, count: 1 };
     return stored.then((record) => record && { record, count: 1 });
@@ -141,7 +157,7 @@ export class ReadScan {
     const { filter, next } = this.#target;
     const allowance = this.#allowance;
     if (run !== undefined && filter?.matches(run.record) !== false) {
-      if (!allowance.admits(run.record.length)) return;
+      if (!allowance.admits(run.record.length)) return unpin(run.record);
       this.records.push(run.record);
       allowance.take(run.record.length, run.count);
     }

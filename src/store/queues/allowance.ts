@@ -39,6 +39,10 @@ export class Allowance {
     this.#bytes = Math.max(1, Math.min(runBytes ?? maxResponseBytes, maxResponseBytes));
   }
 
+  /** How many more bytes fit in the response. */
+  get bytes(): number {
+    return this.#bytes;
+  }
   get isSpent(): boolean {
     return this.messages <= 0 || this.units <= 0 || !this.mayRead;
   }

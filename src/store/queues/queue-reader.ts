@@ -1,3 +1,4 @@
+import { unpin } from '../../bytes/slabs.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { packRecord, isPack } from '../../model/message/pack/layout.ts';
 import { cutPack } from '../../model/message/pack/pack-reader.ts';
@@ -10,11 +11,22 @@ import {
   type QueueUnits,
   type RecordReader,
 } from '../sources.ts';
+import { packsAhead, type ReadAhead } from './read-ahead.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { messageView } from '../../model/message/message-record.ts';
 
 /** How many ConsumeQueue entries `QueueReader.each` fetches at once. */
 const unitsStep = 256;
+/** The bounds for the number of ConsumeQueue entries that are fetched at once for runs. */
+const runUnits = { min: 1024, max: 32_768 } as const;
+/** The average size of the messages in each topic's most recently read large pack. */
+const packedMessageBytes = new WeakMap<TopicState, number>();
+
+/** Estimates how many ConsumeQueue entries locate the next `bytes` of a queue's packs, so that their reads can start together. */
+export function unitsToCover(topic: TopicState, bytes: number): number {
+  const messages = Math.ceil(bytes / (packedMessageBytes.get(topic) ?? Infinity));
+  return Math.max(runUnits.min, Math.min(messages, runUnits.max));
+}
 
 /** Where a queue's message is stored. */
 interface Place {
@@ -80,21 +92,54 @@ export class QueueReader {
   /**
    * Reads the message that the i-th ConsumeQueue entry points to, like `record()`. If the message is in a pack, the result is a
    * pack of up to `most` messages that starts with that message.
+   *
+   * If the result is in a slab, it carries one pin. Its last user may `unpin` it, and otherwise the slab is never reused (S71).
+   * @param ahead is called if a large pack must be read from disk
    */
   run(
     topic: TopicState,
     queueId: number,
     units: QueueUnits,
-    { i, most }: { readonly i: number; readonly most: number },
+    { i, most, ahead }: { readonly i: number; readonly most: number; readonly ahead: () => ReadAhead },
   ): StoredRun | Promise<StoredRun | undefined> {
     const place = placeOf(topic, queueId, units, i);
-    return this.#read(place, units.record?.(i), (stored) => {
-      if (!isPack(stored)) return { record: this.#messageAt(stored, place), count: 1 };
-      const index = place.queueOffset - messageView.queueOffset(stored, 0);
-      const count = Math.min(most, stored.readUInt32LE(packRecord.count) - index);
-      if (!isPackOf(stored, place) || index < 0 || count <= 0) throw this.#distrusted(topic, queueId);
-      return { record: cutPack(stored, index, count), count };
-    });
+    const carried = units.record?.(i);
+    const cut = (stored: Buffer): StoredRun => this.#runAt(stored, place, most);
+    const acquired = carried === undefined ? this.#acquire(place, ahead) : undefined;
+    if (acquired === undefined) return this.#read(place, carried, cut);
+    if (!(acquired instanceof Promise)) return this.#directRun(acquired, place, most);
+    return acquired.then((pack) =>
+      pack === undefined ? this.#read(place, undefined, cut) : this.#directRun(pack, place, most),
+    );
+  }
+
+  /** Returns a large record with a pin, or undefined if it must be read with its log entry. */
+  #acquire({ at, bytes }: Place, ahead: () => ReadAhead): Buffer | undefined | Promise<Buffer | undefined> {
+    const { packs } = this.#log;
+    if (packs === undefined || bytes < packs.bytesMin) return undefined;
+    const place = { position: at, bytes };
+    const known = packs.acquire(place);
+    if (known !== undefined) return known;
+    packs.prefetch(packsAhead(ahead(), packs.bytesMin));
+    return packs.acquire(place);
+  }
+
+  #directRun(pinned: Buffer, place: Place, most: number): StoredRun {
+    const { record, count } = this.#runAt(pinned, place, most);
+    if (isPack(pinned))
+      packedMessageBytes.set(place.topic, pinned.length / pinned.readUInt32LE(packRecord.count));
+    // A part of a pack is a copy.
+    if (record !== pinned) unpin(pinned);
+    return { record, count };
+  }
+
+  #runAt(stored: Buffer, place: Place, most: number): StoredRun {
+    if (!isPack(stored)) return { record: this.#messageAt(stored, place), count: 1 };
+    const index = place.queueOffset - messageView.queueOffset(stored, 0);
+    const count = Math.min(most, stored.readUInt32LE(packRecord.count) - index);
+    if (!isPackOf(stored, place) || index < 0 || count <= 0)
+      throw this.#distrusted(place.topic, place.queueId);
+    return { record: cutPack(stored, index, count), count };
   }
 
   /** Passes the messages at the ascending offsets to `visit`, until it returns false. Omits deleted messages. */

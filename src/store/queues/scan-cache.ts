@@ -15,12 +15,14 @@ const readAheadBytes = [256 << 10, 512 << 10, 1 << 20, 2 << 20];
  * briefly, so the buffers of this cache are freed by the much shorter young-generation collections.
  */
 export class ScanCache implements RecordReader {
+  readonly packs: RecordReader['packs'];
   readonly #log: RecordReader & EntryReader;
   readonly #behindBytes: number;
   #entries: readonly BatchInfo[] = [];
 
   /** @param behindBytes how far before the requested record a disk read starts; a backward scan needs those records next */
   constructor(log: RecordReader & EntryReader, behindBytes = 0) {
+    this.packs = log.packs;
     this.#log = log;
     this.#behindBytes = behindBytes;
   }

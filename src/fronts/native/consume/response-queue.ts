@@ -1,4 +1,5 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
+import { unpin } from '../../../bytes/slabs.ts';
 import type { Refusal } from '../../../errors/outcome.ts';
 import { outboxOf, streamBelow } from '../../../net/joined-messages.ts';
 import type { Outbox } from '../../../net/memory/outbox.ts';
@@ -49,7 +50,7 @@ export class ResponseQueue {
     return this.#bytes >= waitingBytesMax;
   }
 
-  /** Queues a response. Calls `lost` if the stream ends before the response has been written. */
+  /** Queues a response, and takes over the pins of its packs (S71). Calls `lost` if the stream ends before the response has been written. */
   send(response: ConsumeResponse, lost: () => void = () => undefined): void {
     if (this.#ended) {
       lost();
@@ -57,6 +58,8 @@ export class ResponseQueue {
     }
     this.#isSilent = false;
     const { parts, bytes } = encodeConsumeResponse(response);
+    // `lost` reads the packs, so they stay pinned until it can no longer be called.
+    const packs = response.deliveries.flatMap(({ pack }) => pack ?? []);
     const waiting = { lost, release: this.#unread.add(this.#call.getPeer(), bytes) };
     this.#waiting.add(waiting);
     this.#bytes += bytes;
@@ -64,6 +67,7 @@ export class ResponseQueue {
       // This callback may never run if the connection breaks.
       if (!this.#waiting.delete(waiting)) return;
       waiting.release();
+      for (const pack of packs) unpin(pack);
       this.#bytes -= bytes;
       this.#onDrain();
     });

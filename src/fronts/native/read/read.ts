@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import type { handleUnaryCall } from '@grpc/grpc-js';
+import { unpin } from '../../../bytes/slabs.ts';
 import { mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
 import { mainLeaderOf, type Caller, type CallLimits, type Gateway } from '../../../gateway/api.ts';
 import { respondWithParts } from '../../../net/message-parts.ts';
@@ -17,6 +18,11 @@ import { headersOf } from '../../grpc/headers.ts';
 import { readRunOf } from '../consume/runs.ts';
 import { filterOf } from '../filter.ts';
 import { unaryMethod } from '../unary-method.ts';
+
+interface Page extends MessageParts {
+  /** The records to unpin once the transport has pinned or copied the parts (S71). */
+  readonly records: readonly Buffer[];
+}
 
 const same = <T>(value: T): T => value;
 const stopping = refused('CLOSED', 'the server is stopping');
@@ -37,7 +43,7 @@ export function createReadService(gateway: Gateway, selfName?: string): FrontSer
     caller: Caller,
     request: ReadRequest,
     { deadlineMs, signal }: CallLimits,
-  ): Promise<Outcome<MessageParts>> => {
+  ): Promise<Outcome<Page>> => {
     const filter =
       caller.authorize('sub', 'topic', request.topic) ??
       (closing.signal.aborted ? stopping : filterOf(request));
@@ -53,9 +59,10 @@ export function createReadService(gateway: Gateway, selfName?: string): FrontSer
     if (closing.signal.aborted) return stopping;
     const main = mainLeaderOf(caller.view, topic);
     const leader = main === undefined || main.name === selfName ? '' : main.clientAddress;
-    return mapDone(outcome, (result) =>
-      encodeReadResponse({ ...result, runs: result.records.map(readRunOf), leader }),
-    );
+    return mapDone(outcome, (result) => ({
+      records: result.records,
+      ...encodeReadResponse({ ...result, runs: result.records.map(readRunOf), leader }),
+    }));
   };
   const messages: handleUnaryCall<ReadRequest, Buffer> = (call, callback) => {
     const connection = call.getPeer();
@@ -73,6 +80,7 @@ export function createReadService(gateway: Gateway, selfName?: string): FrontSer
     serve(call, (error, response) => {
       if (error === null) respondWithParts(call, response?.parts ?? [], callback);
       else callback(error);
+      for (const record of response?.records ?? []) unpin(record);
     });
   };
   const definition = passUndecodable({ Messages: { ...readMethod, requestDeserialize: decodeReadRequest } });

@@ -23,6 +23,7 @@ export const packRecord = {
   crc: 12,
   /** u64: the queue offset of the pack's first message, which the leader assigns. */ queueOffset: 16,
   /** u64: the time at which the leader stored the pack, in ms since 1970. */ storeTimestamp: 24,
+  /** u32: the CRC-32 of the other bytes before `contents`, which the leader sets from data format 7 on. */ headerCrc: 32,
   /** 16 bytes: the pack's deduplication key, which the gateway sets. */ idHash: 40,
   contents: 56,
   /** u8: the version of the pack format, which is 1. */ version: 56,
@@ -61,6 +62,28 @@ export const packLimits = {
 /** Computes the checksum that the producer stores in the pack. */
 export function packCrc(pack: Buffer): number {
   return crc32(pack.subarray(packRecord.contents), crc32(pack.subarray(packRecord.kind, packRecord.queueId)));
+}
+
+function headerCrc(pack: Buffer): number {
+  const { headerCrc: at, contents } = packRecord;
+  return crc32(pack.subarray(at + 4, contents), crc32(pack.subarray(0, at)));
+}
+
+/** Protects the fields that the producer's checksum omits. The leader must have assigned them. */
+export function writeHeaderCrc(pack: Buffer): void {
+  pack.writeUInt32LE(headerCrc(pack), packRecord.headerCrc);
+}
+
+/** Whether the bytes are exactly one pack with two valid checksums, which together cover all its bytes (S73). */
+export function isIntactStoredPack(pack: Buffer): boolean {
+  if (
+    pack.length < packRecord.fixedBytes ||
+    !isPack(pack) ||
+    pack.readUInt32LE(packRecord.bytes) !== pack.length
+  )
+    return false;
+  if (headerCrc(pack) !== pack.readUInt32LE(packRecord.headerCrc)) return false;
+  return packCrc(pack) === pack.readUInt32LE(packRecord.crc);
 }
 
 /**

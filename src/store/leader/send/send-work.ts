@@ -1,10 +1,11 @@
 import { keep } from '../../../bytes/slabs.ts';
 import { recordKind } from '../../../commitlog/format/layout.ts';
 import { done, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import { notInQueue, type Reply, type SendRequest, type SendResult } from '../../api.ts';
 import { deliveryMs, recoveryMs } from '../../../model/message/record-fields.ts';
-import { isPack } from '../../../model/message/pack/layout.ts';
+import { isPack, writeHeaderCrc } from '../../../model/message/pack/layout.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { Share } from '../../share.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
@@ -215,6 +216,8 @@ export class SendWork implements Work {
         const queueOffset = tail.next[queue] ?? topic.startOffset;
         tail.next[queue] = queueOffset + perRecord;
         messageView.assign(records, at, { queueId, queueOffset, storeTimestampMs: draft.storeMs });
+        if (isPack(records) && this.#processor.context.format() >= dataFormats.retention)
+          writeHeaderCrc(records);
         this.#processor.inFlight.push(records, at + messageRecord.idHash, queueId, queueOffset);
         this.#queueIds.push(queueId);
         this.#queueOffsets.push(queueOffset);

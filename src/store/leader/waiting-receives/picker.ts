@@ -1,9 +1,11 @@
+import { unpin } from '../../../bytes/slabs.ts';
 import type { MessageFilter } from '../../../model/filter/message-filter.ts';
 import { messageGroupHash } from '../../../model/message/record-fields.ts';
 import { addNumber, numbersOf } from '../../../model/number-ranges.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
-import { QueueReader, type StoredRun } from '../../queues/queue-reader.ts';
+import { QueueReader, unitsToCover, type StoredRun } from '../../queues/queue-reader.ts';
+import type { ReadAhead } from '../../queues/read-ahead.ts';
 import { minOffset, type QueueUnits } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { Allowance } from '../../queues/allowance.ts';
@@ -20,8 +22,6 @@ import type { GroupPick } from './message-groups/group-pick.ts';
 import { hasGroups, type MessageGroups } from './message-groups/message-groups.ts';
 
 const scanStep = 256;
-/** The maximum number of ConsumeQueue entries fetched at once for whole packs, of which only the first entry is needed. */
-const runStep = 1024;
 /**
  * A receive that takes whole packs moves on to the next queue after this many bytes, or after a quarter of its size if that is
  * more. The queues share log entries, so they must advance together for the cache to serve them all from one disk read.
@@ -193,7 +193,7 @@ export class Picker {
     const bytes = inRuns ? runBytesOf(topic, request) : Infinity;
     const room = { remaining: at.remaining, end, bytes, allowance, order, groups, inRuns };
     for (let cursor = start; room.remaining > 0 && room.bytes > 0 && cursor < end; cursor = picked.next) {
-      const step = Math.min(stepOf(room, filter), end - cursor);
+      const step = Math.min(stepOf(topic, room, filter), end - cursor);
       const read = this.#context.queues.read(name, queueId, cursor, step);
       const units = read instanceof Promise ? await read : read;
       await this.#takeUnits({ topic, queueId, filter, units, room }, picked);
@@ -216,7 +216,7 @@ export class Picker {
         const stored = this.#stored(at, i);
         const run = stored instanceof Promise ? await stored : stored;
         if (run !== undefined && filter?.matches(run.record) !== false) {
-          if (!takeFresh(picked, room, from + i, run)) return;
+          if (!takeFresh(picked, room, from + i, run)) return unpin(run.record);
           count = run.count;
         }
       }
@@ -230,7 +230,8 @@ export class Picker {
     room.allowance.read(units.recordOffset(i), units.recordBytes(i));
     if (room.inRuns) {
       const most = Math.min(room.remaining, room.end - units.from - i);
-      return this.#reader.run(topic, queueId, units, { i, most });
+      const ahead = (): ReadAhead => ({ cursors: [{ units, i }], messages: most, bytes: bytesLeft(room) });
+      return this.#reader.run(topic, queueId, units, { i, most, ahead });
     }
     const stored = this.#reader.record(topic, queueId, units, i);
     return stored instanceof Promise ? stored.then((record) => record && alone(record)) : alone(stored);
@@ -258,9 +259,14 @@ function runBytesOf({ config }: TopicState, { runBytes = 0 }: ReceiveRequest): n
 }
 
 /** Returns how many ConsumeQueue entries to fetch at once. */
-function stepOf({ inRuns, order, remaining }: Room, filter: MessageFilter | undefined): number {
-  if (inRuns) return Math.min(runStep, remaining);
+function stepOf(topic: TopicState, room: Room, filter: MessageFilter | undefined): number {
+  const { inRuns, order, remaining } = room;
+  if (inRuns) return Math.min(unitsToCover(topic, bytesLeft(room)), remaining);
   return filter === undefined && order === undefined ? remaining : scanStep;
+}
+
+function bytesLeft({ bytes, allowance }: Room): number {
+  return Math.min(bytes, allowance.bytes);
 }
 
 function alone(record: Buffer): StoredRun {
