@@ -52,6 +52,22 @@ export const packMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
+    name: 'pack is read from disk without verification',
+    rule: 'S73',
+    file: 'src/commitlog/read/pack-reads.ts',
+    old: '&& isIntactStoredPack(pack))',
+    new: '&& (isIntactStoredPack(pack) || bytes > 0))',
+  },
+  {
+    bug: '-',
+    name: 'slab of a pack is reused while a response holds it',
+    rule: 'S71',
+    file: 'src/store/queues/queue-reader.ts',
+    old: 'if (record !== pinned) unpin(pinned);',
+    new: 'unpin(pinned);',
+  },
+  {
+    bug: '-',
     name: 'tag hashes of a pack are not checked',
     rule: 'C25',
     file: 'src/gateway/validate/check-pack.ts',

@@ -25,6 +25,9 @@ const limits: Readonly<Record<string, number>> = {
   'LeaseTable.#recent.slots': 64,
   'LeaseTable.#pages[].slots': 64,
   'TailCache.#batches': 4096,
+  // The cache holds 1 MiB, and a pack has over 100 bytes.
+  'PackReads.#packs': 10_000,
+  'PackReads.#slabs': 10_000,
   'Forecast.#samples': 360,
   'ClockFence.#samples': 1024,
   'Discards.#totals': 1000,

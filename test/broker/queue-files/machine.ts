@@ -15,6 +15,7 @@ import { singleRecordDraft } from '../../../src/commitlog/format/record.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
+import { writeHeaderCrc } from '../../../src/model/message/pack/layout.ts';
 import { PackWriter } from '../../../src/model/message/pack/pack-writer.ts';
 import { toIndex } from '../../../src/raft/core/types.ts';
 import { encodeCommand, type Command } from '../../../src/store/commands/commands.ts';
@@ -92,7 +93,10 @@ export class Machine {
     this.command({ kind: 'trimTopic', name: topic, firstOffsets: [{ queueId, offset }] });
   }
 
-  send(count: number, { topic = 'orders', queueId = 0, bytes = 100, packed = false } = {}): void {
+  send(
+    count: number,
+    { topic = 'orders', queueId = 0, bytes = 100, packed = false, hasHeaderCrc = true } = {},
+  ): void {
     const first = this.topic(topic).maxOffset(queueId);
     const specs = Array.from({ length: count }, (_, i) => {
       const id = `${topic}/${queueId}/${first + i}`;
@@ -102,6 +106,7 @@ export class Machine {
     if (packed) for (const spec of specs) pack.append(spec);
     for (const [i, record] of (packed ? [pack.finish()] : specs.map(message)).entries()) {
       messageView.assign(record, 0, { queueId, queueOffset: first + i, storeTimestampMs: 1000 + first });
+      if (packed && hasHeaderCrc) writeHeaderCrc(record);
       this.#append(record);
     }
   }

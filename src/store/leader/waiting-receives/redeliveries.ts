@@ -1,6 +1,7 @@
 import type { Lease } from '../../consumers/lease.ts';
 import type { Allowance } from '../../queues/allowance.ts';
 import type { QueueReader, StoredRun } from '../../queues/queue-reader.ts';
+import type { ReadAhead } from '../../queues/read-ahead.ts';
 import type { QueueIndex, QueueUnits } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { Picked } from './picked.ts';
@@ -65,14 +66,17 @@ export class Redeliveries {
   }
 
   #read(
-    { topic, queueId }: Queue,
+    { topic, queueId, allowance }: Queue,
     units: QueueUnits | undefined,
     offset: number,
     most: number,
   ): StoredRun | undefined | Promise<StoredRun | undefined> {
     if (units === undefined || units.count === 0) return undefined;
     const i = offset - units.from;
-    if (most > 1) return this.#reader.run(topic, queueId, units, { i, most });
+    if (most > 1) {
+      const ahead = (): ReadAhead => ({ cursors: [{ units, i }], messages: most, bytes: allowance.bytes });
+      return this.#reader.run(topic, queueId, units, { i, most, ahead });
+    }
     const stored = this.#reader.record(topic, queueId, units, i);
     return stored instanceof Promise
       ? stored.then((record) => record && { record, count: 1 })
