@@ -8,28 +8,40 @@ import {
 } from '@grpc/grpc-js';
 import { channelOptions, messageBytesMax } from './channel.ts';
 import { DirectServer, type DirectService } from './direct-server.ts';
+import { LaneServer, type LaneService } from './lane/lane-server.ts';
+import { readLimiter } from './memory/read-limiter.ts';
 import { TcpPort, type TcpPortOptions } from './tcp-port.ts';
 
 /** A gRPC service's definition and handlers. */
-export interface GrpcService extends DirectService {
+export interface GrpcService extends DirectService, LaneService {
   /** The handlers for all of the service's methods. A method that has a handler in `unary` or `streaming` must have one here too. */
   readonly implementation: UntypedServiceImplementation;
 }
 
 /**
- * A gRPC server that does not listen itself, but serves the sockets passed to `accept`. The channelz feature of grpc-js must stay
- * enabled, because a forced shutdown otherwise leaves HTTP/2 sessions open.
+ * A gRPC server that does not listen itself, but serves the sockets passed to `accept`, including lanes. The channelz feature of
+ * grpc-js must stay enabled, because a forced shutdown otherwise leaves HTTP/2 sessions open.
  */
 export class GrpcEndpoint {
   readonly #server: Server;
   readonly #injector: ReturnType<Server['createConnectionInjector']>;
+  readonly #lanes: LaneServer;
+  readonly #isBudgeted: boolean;
 
-  constructor(services: readonly GrpcService[], options: ServerOptions) {
+  /** @param isBudgeted whether the connections belong to clients, whose uploads are limited (S46) */
+  constructor(services: readonly GrpcService[], options: ServerOptions, isBudgeted = false) {
+    const {
+      'grpc.max_receive_message_length': bytesMax = messageBytesMax,
+      'grpc.keepalive_time_ms': pingMs = 60_000,
+      'grpc.keepalive_timeout_ms': replyMs = 20_000,
+    } = options;
+    const silentSecondsMax = (pingMs + replyMs) / 1000;
+    this.#lanes = new LaneServer({ messageBytesMax: bytesMax, silentSecondsMax, isBudgeted });
+    this.#isBudgeted = isBudgeted;
     this.#server = new Server(options);
-    for (const { definition, implementation } of services)
-      this.#server.addService(definition, implementation);
+    for (const service of services) this.#server.addService(service.definition, this.#lanes.register(service));
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
-    const direct = new DirectServer(services, options['grpc.max_receive_message_length'] ?? messageBytesMax);
+    const direct = new DirectServer(services, bytesMax);
     for (const http2 of http2ServersOf(this.#server)) {
       widenWindows(http2);
       direct.intercept(http2);
@@ -43,11 +55,18 @@ export class GrpcEndpoint {
   }
 
   accept(socket: Socket): void {
-    this.#injector.injectConnection(socket);
+    this.#lanes.accept(socket, (isLane) => {
+      if (this.#isBudgeted) readLimiter.add(socket, isLane ? 'stream' : 'http2');
+      if (!isLane) this.#injector.injectConnection(socket);
+    });
   }
 
   /** Refuses new calls, lets calls in flight finish for `graceMs`, then closes the connections. */
   async close(graceMs: number): Promise<void> {
+    await Promise.all([this.#lanes.close(graceMs), this.#closeGrpc(graceMs)]);
+  }
+
+  async #closeGrpc(graceMs: number): Promise<void> {
     if (graceMs > 0) {
       const finished = await new Promise<boolean>((resolve) => {
         const timer = setTimeout(() => resolve(false), graceMs);

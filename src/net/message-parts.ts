@@ -3,6 +3,8 @@ import { Metadata, status, type sendUnaryData, type ServerUnaryCall } from '@grp
 import { pin, unpin } from '../bytes/slabs.ts';
 import { sizeOf } from '../bytes/shared-bytes.ts';
 import { outboxOf, prefixOf, streamBelow } from './joined-messages.ts';
+import type { Outbox } from './memory/outbox.ts';
+import { LaneStream } from './streams.ts';
 
 /** Below this size, copying the parts of a message into one buffer is cheaper than writing them separately. */
 const copyBytesMax = 4096;
@@ -18,6 +20,7 @@ export function writeParts(
   parts: readonly Buffer[],
   onWritten: () => void = () => undefined,
 ): void {
+  if (call instanceof LaneStream) return void call.writeParts(parts, onWritten);
   const stream = streamBelow(call);
   if (stream === undefined) {
     call.write(Buffer.concat(parts), onWritten);
@@ -32,16 +35,22 @@ export function respondWithParts<Req>(
   parts: readonly Buffer[],
   callback: sendUnaryData<Buffer>,
 ): void {
-  const stream = streamBelow(call);
-  if (stream === undefined) {
+  const outbox = outboxOfCall(call);
+  if (outbox === undefined) {
     callback(null, Buffer.concat(parts));
     return;
   }
   call.sendMetadata(new Metadata());
-  const outbox = outboxOf(stream);
   outbox.add(withPrefix(parts));
   // Given a status instead of a response, grpc-js sends only the trailers.
   outbox.finish(() => callback({ code: status.OK, details: 'OK' }));
+}
+
+/** Returns an outbox for a server's call, or undefined if grpc-js does not expose the call's HTTP/2 stream. */
+export function outboxOfCall(call: object): Outbox | undefined {
+  if (call instanceof LaneStream) return call.output.outbox;
+  const stream = streamBelow(call);
+  return stream && outboxOf(stream);
 }
 
 /** Returns the chunks of the gRPC message that consists of these parts. */

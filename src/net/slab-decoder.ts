@@ -1,5 +1,6 @@
 import { allocateSlab, unpin } from '../bytes/slabs.ts';
 import { field, prefixBytes } from './joined-messages.ts';
+import { LaneCall } from './lane/server-call.ts';
 
 type Listener = (request: Buffer) => void;
 
@@ -15,6 +16,7 @@ export function receiveInSlabs(
     listener(request);
     unpin(request);
   });
+  if (call instanceof LaneCall) call.usesSlabs = true;
   const owner = field(call, 'call');
   const decoder = field(owner, 'decoder');
   const bytesMax = field(decoder, 'maxReadMessageLength');

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
-import { connect, createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
+import { connect, createSecureContext, type ConnectionOptions, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { CallCredentials, ChannelCredentials, experimental } from '@grpc/grpc-js';
+import type { HostPort } from './address.ts';
 import { handshakeCause } from './connection-causes.ts';
 
 /**
@@ -15,6 +16,11 @@ export class TlsCredentials extends ChannelCredentials {
   constructor(context: () => SecureContext) {
     super();
     this.#context = context;
+  }
+
+  /** Opens a TLS connection that is verified like those of gRPC. */
+  connect(target: HostPort): Socket {
+    return connect({ ...target, ...connectionOptions(target.host, this.#context()) });
   }
 
   override _isSecure(): boolean {
@@ -52,16 +58,19 @@ export function clientContext(options: SecureContextOptions): SecureContext {
   return createSecureContext({ ...options, ca, ciphers });
 }
 
+function connectionOptions(host: string, secureContext: SecureContext): ConnectionOptions {
+  // An IP address is not allowed as a TLS server name, so send none. Node.js then checks the certificate against `host`.
+  const servername = isIP(host) === 0 ? host : '';
+  return { host, servername, secureContext, ALPNProtocols: ['h2'], rejectUnauthorized: true };
+}
+
 function handshake(
   plain: Socket,
   host: string,
   secureContext: SecureContext,
 ): Promise<experimental.SecureConnectResult> {
   return new Promise((resolve, reject) => {
-    // An IP address is not allowed as a TLS server name, so send none. Node.js then checks the certificate against `host`.
-    const servername = isIP(host) === 0 ? host : '';
-    const options = { socket: plain, host, servername, secureContext, ALPNProtocols: ['h2'] };
-    const socket = connect({ ...options, rejectUnauthorized: true }, () => resolve({ socket, secure: true }));
+    const socket = connect({ socket: plain, ...connectionOptions(host, secureContext) }, () => resolve({ socket, secure: true }));
     socket.on('error', (error: Error) => reject(new Error(handshakeCause(error))));
     socket.once('close', () =>
       reject(new Error('the server closed the connection during the TLS handshake')),

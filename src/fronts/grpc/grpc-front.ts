@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import type { ServerOptions } from '@grpc/grpc-js';
 import { GrpcEndpoint, type GrpcService } from '../../net/grpc-server.ts';
-import { readLimiter } from '../../net/memory/read-limiter.ts';
 import { ignoreStreamDeadlines } from '../../net/stream-deadlines.ts';
 import type { Front } from '../front.ts';
 import { decompressInTurn } from './request-buffers.ts';
@@ -51,7 +50,7 @@ export class GrpcFront implements Front {
       'grpc.keepalive_time_ms': timeMs,
       'grpc.keepalive_timeout_ms': timeoutMs,
     };
-    this.#endpoint = new GrpcEndpoint(services, options);
+    this.#endpoint = new GrpcEndpoint(services, options, true);
     this.#services = services;
     const methods = services.flatMap(({ definition }) => Object.values(definition));
     const streaming = new Set(methods.filter(({ requestStream }) => requestStream).map(({ path }) => path));
@@ -64,7 +63,6 @@ export class GrpcFront implements Front {
   }
 
   accept(socket: Socket): void {
-    readLimiter.add(socket, 'http2');
     this.#endpoint.accept(socket);
   }
 

@@ -1,5 +1,4 @@
 // grpc-js has no options for the two buffers that this file bounds, so it changes private fields if they exist.
-import type { Readable } from 'node:stream';
 import type { ServerInterceptingCall, ServerInterceptor } from '@grpc/grpc-js';
 import { memoryBudget } from '../../net/memory/budget.ts';
 
@@ -21,7 +20,7 @@ export const decompressInTurn: ServerInterceptor = (_method, call) => {
 };
 
 /** Keeps a paused call from reading ahead. It would otherwise buffer 16 more requests, whatever their size. */
-export function disableReadAhead(call: Readable): void {
+export function disableReadAhead(call: object): void {
   const state: unknown = Reflect.get(call, '_readableState');
   if (typeof state === 'object' && state !== null) Reflect.set(state, 'highWaterMark', 0);
 }

@@ -11,6 +11,7 @@ const rotationStep = 0.618;
 interface Handle {
   readStart(): number;
   readStop(): number;
+  readonly reading: boolean;
   readonly writeQueueSize: number;
 }
 
@@ -63,8 +64,11 @@ export class ReadLimiter {
     for (const socket of sockets) {
       const handle = handleOf(socket);
       if (handle === undefined) continue;
+      const isHttp2 = this.#sockets.get(socket) === 'http2';
+      // A socket that was paused meanwhile restarts itself when it resumes, and would fail if it were already reading.
+      if (!isHttp2 && !handle.reading) continue;
       // An HTTP/2 session must not read while a write is pending.
-      if (this.#sockets.get(socket) === 'http2' && handle.writeQueueSize > 0) blocked.push(socket);
+      if (isHttp2 && handle.writeQueueSize > 0) blocked.push(socket);
       else handle.readStart();
     }
     if (blocked.length > 0) setTimeout(() => this.#restart(blocked), pauseMs).unref();

@@ -1,5 +1,6 @@
-import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
+import { Metadata } from '@grpc/grpc-js';
 import { refused, type Refusal } from '../../../errors/outcome.ts';
+import type { ServerStream } from '../../../net/streams.ts';
 import { advertiseBrokers } from '../../../proto/broker-addresses.ts';
 import { DecodeError } from '../../../bytes/bytes.ts';
 import {
@@ -11,6 +12,7 @@ import {
 import { creditBytes, type ConsumeResponse } from '../../../proto/consume/responses.ts';
 import { advertiseFormats } from '../../../proto/format-headers.ts';
 import { streamBelow } from '../../../net/joined-messages.ts';
+import { LaneCall } from '../../../net/lane/server-call.ts';
 import {
   mainLeaderOf,
   writtenName,
@@ -74,7 +76,7 @@ const nothing: ConsumeResponse = { deliveries: [], settled: [] };
  * and other lease changes to the leaders.
  */
 export class ConsumeSession {
-  readonly #call: ServerDuplexStream<Buffer, Buffer>;
+  readonly #call: ServerStream;
   readonly #deps: SessionDeps;
   readonly #responses: ResponseQueue;
   #opened: Opened | undefined;
@@ -92,7 +94,7 @@ export class ConsumeSession {
   /** Whether the stream has ended, so that further frames are ignored. */
   #isEnded = false;
 
-  constructor(call: ServerDuplexStream<Buffer, Buffer>, deps: SessionDeps) {
+  constructor(call: ServerStream, deps: SessionDeps) {
     this.#call = call;
     this.#deps = deps;
     this.#responses = new ResponseQueue(call, deps.caller.clients.unread, () => this.#onDrain());
@@ -353,8 +355,9 @@ export class ConsumeSession {
   }
 }
 
-/** Whether the client or the network reset the call's HTTP/2 stream. Also returns true if the HTTP/2 stream cannot be inspected. */
+/** Whether the client or the network reset the call. Also returns true if its HTTP/2 stream cannot be inspected. */
 function wasReset(call: object): boolean {
+  if (call instanceof LaneCall) return call.wasReset;
   const stream = streamBelow(call);
   return stream === undefined || Reflect.get(stream, 'rstCode') !== 0;
 }

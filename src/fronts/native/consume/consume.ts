@@ -1,5 +1,5 @@
-import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { Gateway } from '../../../gateway/api.ts';
+import type { ServerStream } from '../../../net/streams.ts';
 import { commitMethod, decodeCommitCall } from '../../../proto/consume/commit.ts';
 import { consumeMethod } from '../../../proto/consume/method.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';
@@ -26,7 +26,7 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
   const timer = setInterval(() => {
     for (const session of sessions) session.tick();
   }, tickMs).unref();
-  const stream = (call: ServerDuplexStream<Buffer, Buffer>): void => {
+  const stream = (call: ServerStream): void => {
     const caller = authenticateNative(gateway, call);
     if (caller.kind !== 'done') {
       call.emit('error', serverError(caller));
@@ -43,6 +43,7 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
       ...passUndecodable({ Commit: { ...commitMethod, requestDeserialize: decodeCommitCall } }),
     },
     implementation: { Stream: stream, Commit: unaryMethod(gateway, serveCommit) },
+    lanes: ['Stream'],
     drain() {
       clearInterval(timer);
       for (const session of sessions) session.stop();

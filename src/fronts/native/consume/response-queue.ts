@@ -1,11 +1,10 @@
-import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { unpin } from '../../../bytes/slabs.ts';
 import type { Refusal } from '../../../errors/outcome.ts';
-import { outboxOf, streamBelow } from '../../../net/joined-messages.ts';
 import type { Outbox } from '../../../net/memory/outbox.ts';
+import type { ServerStream } from '../../../net/streams.ts';
 import { encodeConsumeResponse, type ConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { UnreadBytes } from '../../../gateway/api.ts';
-import { withPrefix } from '../../../net/message-parts.ts';
+import { outboxOfCall, withPrefix } from '../../../net/message-parts.ts';
 import { serverError } from '../server-error.ts';
 
 /**
@@ -26,7 +25,7 @@ interface Waiting {
  * them.
  */
 export class ResponseQueue {
-  readonly #call: ServerDuplexStream<Buffer, Buffer>;
+  readonly #call: ServerStream;
   /** Undefined if grpc-js does not expose the call's HTTP/2 stream. */
   readonly #outbox: Outbox | undefined;
   readonly #onDrain: () => void;
@@ -38,9 +37,8 @@ export class ResponseQueue {
   #ended = false;
 
   /** @param onDrain called when a response has been written, which frees buffer space */
-  constructor(call: ServerDuplexStream<Buffer, Buffer>, unread: UnreadBytes, onDrain: () => void) {
-    const stream = streamBelow(call);
-    this.#outbox = stream && outboxOf(stream);
+  constructor(call: ServerStream, unread: UnreadBytes, onDrain: () => void) {
+    this.#outbox = outboxOfCall(call);
     this.#call = call;
     this.#unread = unread;
     this.#onDrain = onDrain;

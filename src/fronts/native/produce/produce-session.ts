@@ -1,11 +1,12 @@
 import { performance } from 'node:perf_hooks';
 
-import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js';
+import { Metadata, status } from '@grpc/grpc-js';
 
 import { pin, unpin } from '../../../bytes/slabs.ts';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
 import { isSharedInOrder } from '../../../model/topics.ts';
 import { receiveInSlabs } from '../../../net/slab-decoder.ts';
+import type { ServerStream } from '../../../net/streams.ts';
 import { advertiseBrokers } from '../../../proto/broker-addresses.ts';
 import { DecodeError } from '../../../bytes/bytes.ts';
 import { checkIdsHeader } from '../../../proto/check-ids.ts';
@@ -68,7 +69,7 @@ const timeoutMaxMs = 60_000;
  * while too many sends are in flight.
  */
 export class ProduceSession {
-  readonly #call: ServerDuplexStream<Buffer, Buffer>;
+  readonly #call: ServerStream;
   readonly #deps: SessionDeps;
   readonly #closed = new AbortController();
   readonly #transit = new TransitDelay();
@@ -84,7 +85,7 @@ export class ProduceSession {
   #paused = false;
   #halfClosed = false;
 
-  constructor(call: ServerDuplexStream<Buffer, Buffer>, deps: SessionDeps) {
+  constructor(call: ServerStream, deps: SessionDeps) {
     this.#call = call;
     this.#deps = deps;
     const headers = headersOf(call.metadata);
