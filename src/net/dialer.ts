@@ -12,6 +12,8 @@ export interface Dialer {
   readonly connections?: ConnectionObserver | undefined;
   /** Whether Admin calls fail instead of waiting for an election or a restart. @default false */
   readonly failsFast?: boolean;
+  /** Whether the SDK negotiates lanes. @default the environment variable FLOTILLA_TRANSPORT, or auto */
+  readonly transport?: 'auto' | 'grpc' | undefined;
 }
 
 export const plainDialer: Dialer = {
@@ -29,6 +31,7 @@ export function withHeaders(dialer: Dialer, headers: () => Readonly<Record<strin
   return {
     credentials: dialer.credentials,
     connections: dialer.connections,
+    transport: dialer.transport,
     metadata() {
       const metadata = dialer.metadata();
       for (const [name, value] of Object.entries(headers())) metadata.set(name, value);

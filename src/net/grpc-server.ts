@@ -39,7 +39,8 @@ export class GrpcEndpoint {
     this.#lanes = new LaneServer({ messageBytesMax: bytesMax, silentSecondsMax, isBudgeted });
     this.#isBudgeted = isBudgeted;
     this.#server = new Server(options);
-    for (const service of services) this.#server.addService(service.definition, this.#lanes.register(service));
+    for (const service of services)
+      this.#server.addService(service.definition, this.#lanes.register(service));
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
     const direct = new DirectServer(services, bytesMax);
     for (const http2 of http2ServersOf(this.#server)) {

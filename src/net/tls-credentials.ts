@@ -1,6 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
-import { connect, createSecureContext, type ConnectionOptions, type SecureContext, type SecureContextOptions } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  type ConnectionOptions,
+  type SecureContext,
+  type SecureContextOptions,
+} from 'node:tls';
 import { CallCredentials, ChannelCredentials, experimental } from '@grpc/grpc-js';
 import type { HostPort } from './address.ts';
 import { handshakeCause } from './connection-causes.ts';
@@ -70,7 +76,9 @@ function handshake(
   secureContext: SecureContext,
 ): Promise<experimental.SecureConnectResult> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ socket: plain, ...connectionOptions(host, secureContext) }, () => resolve({ socket, secure: true }));
+    const socket = connect({ socket: plain, ...connectionOptions(host, secureContext) }, () =>
+      resolve({ socket, secure: true }),
+    );
     socket.on('error', (error: Error) => reject(new Error(handshakeCause(error))));
     socket.once('close', () =>
       reject(new Error('the server closed the connection during the TLS handshake')),

@@ -1,20 +1,20 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
-import type { Client, ClientDuplexStream, MethodDefinition, ServiceError } from '@grpc/grpc-js';
+import type { ClientDuplexStream, MethodDefinition, ServiceError } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import { errorCodes } from '../../errors/codes.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { addressFault } from '../../net/address.ts';
 import { brokersInHeaders } from '../../proto/broker-addresses.ts';
-import { openClient } from '../../net/channel.ts';
 import { connectionFault } from '../../net/connected.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Hooks } from '../arguments/options.ts';
 import { offAbort, onAbort } from './aborts.ts';
 import { ConnectTime } from './connect-time.ts';
-import { LinkWatch } from './link-watch.ts';
+import { Connection, heartbeatSeconds, type CallInFlight } from './connection.ts';
+import { openStream, type StreamListener, type StreamRequest } from './lanes/open-stream.ts';
 import { SpareBrokers, type NamedBrokers } from './spare-brokers.ts';
 
 export interface ClusterConnectionOptions {
@@ -37,13 +37,6 @@ export interface AttemptLimits {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A gRPC connection to one server. */
-export interface Connection {
-  readonly address: string;
-  readonly client: Client;
-  readonly watch: Pick<LinkWatch, 'isReceiving'>;
-}
-
 /** The timeout for connecting to the leader's address after a server has suggested that the client should switch to it. */
 const moveMaxMs = 2000;
 /**
@@ -51,11 +44,6 @@ const moveMaxMs = 2000;
  * client from bouncing between servers that disagree about which broker leads.
  */
 const stayMs = 30_000;
-/**
- * The gRPC keepalive settings. A ping every second forces a live server to send bytes regularly, so that `LinkWatch` can treat a
- * silent connection as dead and close it.
- */
-const keepalive = { 'grpc.keepalive_time_ms': 1000, 'grpc.keepalive_timeout_ms': 120_000 } as const;
 /** The maximum extra time that a request gets beyond its `idleMs` timeout while response data is still arriving. */
 const transferMaxMs = 60_000;
 const transferCheckMs = 1000;
@@ -87,7 +75,7 @@ export class ClusterConnection implements Disposable {
 
   /** Sends a unary request once, without retries. If the outcome is a refusal with UNREACHABLE, the request was not sent. */
   async call(
-    { path, requestSerialize, responseDeserialize }: MethodDefinition<Buffer, Buffer>,
+    { path }: MethodDefinition<Buffer, Buffer>,
     request: Buffer,
     limits: AttemptLimits,
   ): Promise<Outcome<Buffer>> {
@@ -95,19 +83,11 @@ export class ClusterConnection implements Disposable {
     if (found.kind !== 'done') return found;
     const connection = found.value;
     return new Promise((resolve) => {
-      const call = connection.client.makeUnaryRequest(
-        path,
-        requestSerialize,
-        responseDeserialize,
-        request,
-        this.#options.identity.metadata(),
-        { deadline: deadlineOf(limits) },
-        (error, response) => {
-          unwatch();
-          if (error === null) resolve(done(response ?? Buffer.alloc(0)));
-          else resolve(this.failure(connection, error, limits.signal));
-        },
-      );
+      const call = connection.call({ path, request, deadline: deadlineOf(limits) }, (error, response) => {
+        unwatch();
+        if (error === null) resolve(done(response ?? Buffer.alloc(0)));
+        else resolve(this.failure(connection, error, limits.signal));
+      });
       const unwatch = this.#track(call, connection, limits);
     });
   }
@@ -130,7 +110,7 @@ export class ClusterConnection implements Disposable {
         this.#options.identity.metadata(),
         { deadline: deadlineOf(limits) },
       );
-      const unwatch = this.#track(stream, connection, limits);
+      const unwatch = this.#track({ call: stream, watch: connection.watch }, connection, limits);
       const end = (outcome: Outcome<readonly Buffer[]>): void => {
         unwatch();
         resolve(outcome);
@@ -162,9 +142,32 @@ export class ClusterConnection implements Disposable {
       responseDeserialize,
       metadata,
     );
-    stream.once('metadata', (headers) => this.#spare.learn(brokersInHeaders(headers)));
     stream.once('status', this.#hold(connection));
     return done({ connection, stream });
+  }
+
+  /** Like `stream`, but uses a lane if possible, and reports the stream only once the server has accepted it. */
+  negotiate(
+    connection: Connection,
+    request: Pick<StreamRequest, 'path' | 'timeoutMs'>,
+    listener: StreamListener,
+  ): void {
+    const { address, client } = connection;
+    const release = this.#hold(connection);
+    openStream(
+      { address, client, dialer: this.#options.identity, heartbeatSeconds, ...request },
+      {
+        opened: (stream, headers, lane) => {
+          this.#spare.learn(brokersInHeaders(headers));
+          stream.once('status', release);
+          listener.opened(stream, headers, lane);
+        },
+        failed: (error) => {
+          release();
+          listener.failed(error);
+        },
+      },
+    );
   }
 
   get isClosed(): boolean {
@@ -213,11 +216,11 @@ export class ClusterConnection implements Disposable {
     const connection = this.#dial(address);
     const fault = await connectionFault(connection.client, Date.now() + moveMaxMs);
     if (fault !== undefined || this.#connection !== left) {
-      connection.client.close();
+      connection.close();
       return false;
     }
     this.#connection = connection;
-    if (!this.#inFlight.has(left)) left.client.close();
+    if (!this.#inFlight.has(left)) left.close();
     const { hooks } = this.#options;
     hooks.connected?.({ address });
     hooks.disconnected?.({ address: left.address, reason: `moved to the leader at ${address}` });
@@ -225,8 +228,8 @@ export class ClusterConnection implements Disposable {
   }
 
   /** Enforces a call's limits and holds its connection. Returns a cleanup function, which the caller must run when the call has ended. */
-  #track(call: { cancel(): void }, connection: Connection, limits: AttemptLimits): () => void {
-    const unwatch = cancelAtLimits(call, connection, limits);
+  #track(call: CallInFlight, connection: Connection, limits: AttemptLimits): () => void {
+    const unwatch = cancelAtLimits(call, limits);
     const release = this.#hold(connection);
     return () => {
       unwatch();
@@ -247,14 +250,12 @@ export class ClusterConnection implements Disposable {
       const calls = (this.#inFlight.get(connection) ?? 1) - 1;
       if (calls > 0) this.#inFlight.set(connection, calls);
       else this.#inFlight.delete(connection);
-      if (calls === 0 && connection !== this.#connection) connection.client.close();
+      if (calls === 0 && connection !== this.#connection) connection.close();
     };
   }
 
   #dial(address: string): Connection {
-    const { credentials } = this.#options.identity;
-    const client = openClient(address, credentials, this.#isPinging ? keepalive : {});
-    return { address, client, watch: new LinkWatch(client, this.#isPinging) };
+    return new Connection(address, this.#options.identity, this.#isPinging);
   }
 
   get #turnOf(): string {
@@ -269,7 +270,7 @@ export class ClusterConnection implements Disposable {
     // The failed address may have come from a server instead of from the configured list. In that case, do not advance in the
     // list, because the list's current address may still work.
     if (connection.address === this.#turnOf) this.#at += 1;
-    connection.client.close();
+    connection.close();
     this.#options.hooks.disconnected?.({ address: connection.address, reason });
   }
 
@@ -281,7 +282,7 @@ export class ClusterConnection implements Disposable {
     if (!this.#isPinging) return;
     this.#isPinging = false;
     // Calls in flight on the old connection still complete.
-    this.#connection?.client.close();
+    this.#connection?.close();
     this.#connection = undefined;
   }
 
@@ -310,8 +311,8 @@ export class ClusterConnection implements Disposable {
 
   [Symbol.dispose](): void {
     this.#isClosed = true;
-    for (const { client } of this.#inFlight.keys()) client.close();
-    this.#connection?.client.close();
+    for (const connection of this.#inFlight.keys()) connection.close();
+    this.#connection?.close();
     this.#connection = undefined;
   }
 }
@@ -324,11 +325,7 @@ function deadlineOf({ untilMs, idleMs = Infinity }: AttemptLimits): number {
  * Cancels the call when the signal aborts, or when `idleMs` has passed and no data is arriving. Returns a cleanup function, which
  * the caller must run when the call has ended.
  */
-function cancelAtLimits(
-  call: { cancel(): void },
-  { watch }: Connection,
-  { signal, idleMs }: AttemptLimits,
-): () => void {
+function cancelAtLimits({ call, watch }: CallInFlight, { signal, idleMs }: AttemptLimits): () => void {
   const cancel = (): void => call.cancel();
   const onIdle = (): void => {
     if (watch.isReceiving) timer = setTimeout(onIdle, transferCheckMs);

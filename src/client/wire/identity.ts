@@ -8,6 +8,7 @@ import { plainDialer, signingDialer, type Dialer } from '../../net/dialer.ts';
 import { parseCertificates, parsePrivateKey, pemOf } from '../../net/pem.ts';
 import { tlsCredentials } from '../../net/tls-credentials.ts';
 import { credentials as credentialsRule, type TlsOptions, type IdentityOptions } from './security-options.ts';
+import { defaultTransport } from './lanes/transport.ts';
 import { expect } from '../arguments/expect.ts';
 
 /** Holds the client's id and credentials, and builds the gRPC metadata that carries them. */
@@ -16,6 +17,7 @@ export class Identity implements Dialer {
   readonly clientId = `${hostname()}@${process.pid}@${randomUUID()}`;
   readonly credentials: ChannelCredentials;
   readonly failsFast: boolean;
+  readonly transport: Dialer['transport'];
   readonly #options: IdentityOptions;
   #consumers = 0;
   #signing: Dialer;
@@ -36,6 +38,7 @@ export class Identity implements Dialer {
     this.#options = options;
     this.credentials = dialer.credentials;
     this.failsFast = dialer.failsFast === true;
+    this.transport = options.transport ?? dialer.transport ?? defaultTransport();
   }
 
   metadata(): Metadata {
@@ -60,6 +63,7 @@ export class Identity implements Dialer {
     const clientId = `${this.clientId}.${this.#consumers}`;
     return {
       credentials: this.credentials,
+      transport: this.transport,
       metadata: () => {
         const metadata = this.metadata();
         metadata.set('x-mq-client-id', clientId);

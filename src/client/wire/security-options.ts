@@ -14,7 +14,7 @@ export interface TlsOptions {
   readonly key?: string | Buffer | undefined;
 }
 
-/** The options that determine how a client identifies itself. */
+/** The options that determine how a client connects and identifies itself. */
 export interface IdentityOptions {
   /**
    * The access key and secret key, or a function that returns them. The function is called again after an UNAUTHORIZED response,
@@ -23,6 +23,12 @@ export interface IdentityOptions {
   readonly credentials?: Credentials | (() => Credentials | Promise<Credentials>) | undefined;
   /** Enables TLS. @default false */
   readonly tls?: boolean | TlsOptions | undefined;
+  /**
+   * With `auto`, messages travel on lanes, which are faster plain connections, if the server and the network allow it. With `grpc`,
+   * the client opens only HTTP/2 connections.
+   * @default the environment variable FLOTILLA_TRANSPORT, or 'auto' if it is not set
+   */
+  readonly transport?: 'auto' | 'grpc' | undefined;
   /** The default namespace for topic and consumer group names that do not include one. @default none */
   readonly namespace?: string | undefined;
 }

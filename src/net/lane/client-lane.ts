@@ -10,19 +10,28 @@ import { handshakeCause } from '../connection-causes.ts';
 import { withPrefix } from '../message-parts.ts';
 import { LaneStream, type ClientStream } from '../streams.ts';
 import { TlsCredentials } from '../tls-credentials.ts';
-import { controlFrame, decodeHeaders, decodeStatus, encodeCall, frameTypes, heartbeatSecondsMax, preface } from './frames.ts';
+import {
+  controlFrame,
+  decodeHeaders,
+  decodeStatus,
+  encodeCall,
+  frameTypes,
+  heartbeatSecondsMax,
+  preface,
+  timeoutMsMax,
+} from './frames.ts';
 import { LaneInput, type Frame } from './lane-input.ts';
 import { LaneOutput } from './lane-output.ts';
 
 export interface LaneCallOptions {
-  /** The deadline that the server applies to a unary call. @default none */
+  /** The time after which the call fails. @default none */
   readonly timeoutMs?: number;
   /** The interval of the server's heartbeats. The call fails after four intervals without input. @default 5 */
   readonly heartbeatSeconds?: number;
 }
 
 /** Captured now, so that an application's fake timers cannot stop a lane. */
-const { clearInterval, setImmediate, setInterval } = timers;
+const { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } = timers;
 const missedHeartbeatsMax = 4;
 /** The client closes an unused lane well before the server would, so that a new call does not race with the server's close. */
 const idleSecondsMax = 5;
@@ -38,7 +47,7 @@ export class ClientLaneCall extends LaneStream implements ClientStream {
   constructor(lane: ClientLane) {
     super();
     this.lane = lane;
-this.output = lane.output;
+    this.output = lane.output;
   }
 
   writeParts(parts: readonly Buffer[], onWritten?: () => void): boolean {
@@ -66,6 +75,7 @@ export class ClientLane {
   #call: ClientLaneCall | undefined;
   /** Why this side has closed the lane. */
   #failure: { readonly code: status; readonly details: string } | undefined;
+  #deadline: NodeJS.Timeout | undefined;
   #isScheduled = false;
   #heartbeatSeconds = heartbeatSecondsMax;
   #silentTicks = 0;
@@ -85,8 +95,13 @@ export class ClientLane {
     const socket = (this.#socket = isSecure ? credentials.connect(target) : connect(target));
     let cause = 'the server closed the connection';
     let isHandshaking = false;
-    socket.once('connect', () => (isHandshaking = isSecure)).once('secureConnect', () => (isHandshaking = false));
-    socket.on('error', (error) => (cause = isHandshaking || 'reason' in error ? handshakeCause(error) : error.message));
+    socket
+      .once('connect', () => (isHandshaking = isSecure))
+      .once('secureConnect', () => (isHandshaking = false));
+    socket.on(
+      'error',
+      (error) => (cause = isHandshaking || 'reason' in error ? handshakeCause(error) : error.message),
+    );
     socket.on('data', onread.push).on('end', () => socket.destroy());
     socket.on('drain', () => this.#call?.emit('drain'));
     socket.once('close', () => this.#onClose(cause));
@@ -113,6 +128,11 @@ export class ClientLane {
     const { timeoutMs = Infinity, heartbeatSeconds = heartbeatSecondsMax } = options;
     this.#heartbeatSeconds = heartbeatSeconds;
     this.#silentTicks = 0;
+    if (timeoutMs <= timeoutMsMax)
+      this.#deadline = setTimeout(
+        () => this.close('Deadline exceeded', status.DEADLINE_EXCEEDED),
+        Math.max(0, timeoutMs),
+      );
     this.#socket.ref();
     this.output.write([encodeCall({ path, metadata, timeoutMs, heartbeatSeconds })]);
     return (this.#call = new ClientLaneCall(this));
@@ -154,7 +174,8 @@ export class ClientLane {
     if (type === frameTypes.data) this.#call?.emit('data', payload);
     else if (type === frameTypes.headers) this.#call?.emit('metadata', decodeHeaders(payload));
     else if (type === frameTypes.status) this.#endCall(decodeStatus(payload));
-    else if (type !== frameTypes.heartbeat) throw new DecodeError('the server sent a frame that only clients may send');
+    else if (type !== frameTypes.heartbeat)
+      throw new DecodeError('the server sent a frame that only clients may send');
   }
 
   #onClose(details: string): void {
@@ -167,6 +188,7 @@ export class ClientLane {
     const call = this.#call;
     if (call === undefined) return;
     this.#call = undefined;
+    clearTimeout(this.#deadline);
     this.#socket.unref();
     call.isOver = true;
     if (result.code === status.OK) call.emit('end');

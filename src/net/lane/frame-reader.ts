@@ -71,7 +71,8 @@ export class FrameReader {
 
   #onPrefix(): void {
     if (!this.hasPreface) {
-      if (!this.#prefix.equals(preface)) throw new DecodeError('the other side does not use the lane protocol');
+      if (!this.#prefix.equals(preface))
+        throw new DecodeError('the other side does not use the lane protocol');
       this.hasPreface = true;
       this.#prefixBytes = 0;
       return;

@@ -15,6 +15,8 @@ export const frameTypes = { data: 0, call: 1, headers: 2, end: 3, status: 4, hea
 /** The maximum payload of all frames except data frames. */
 export const controlBytesMax: number = 16 << 10;
 export const heartbeatSecondsMax = 5;
+/** Node.js fires longer timers immediately. */
+export const timeoutMsMax: number = 2 ** 31 - 1;
 
 export interface CallStart {
   readonly path: string;
@@ -61,8 +63,7 @@ export function decodeCall(payload: Buffer): CallStart {
   return {
     path,
     metadata: metadataOf(headers),
-    // Node.js fires longer timers immediately.
-    timeoutMs: typeof timeoutMs === 'number' ? Math.min(timeoutMs, 2 ** 31 - 1) : Infinity,
+    timeoutMs: typeof timeoutMs === 'number' ? Math.min(timeoutMs, timeoutMsMax) : Infinity,
     heartbeatSeconds: Math.min(heartbeatSeconds, heartbeatSecondsMax),
   };
 }

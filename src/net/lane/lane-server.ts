@@ -113,7 +113,11 @@ export class LaneServer {
   }
 }
 
-function serveUnary(call: LaneCall, method: MethodDefinition<unknown, unknown>, handle: UntypedHandleCall): void {
+function serveUnary(
+  call: LaneCall,
+  method: MethodDefinition<unknown, unknown>,
+  handle: UntypedHandleCall,
+): void {
   const respond = (failure: Partial<StatusObject> | null, response?: unknown): void => {
     if (failure !== null) return call.finish(failure);
     call.write(method.responseSerialize(response));

@@ -1,13 +1,15 @@
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
-import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
-import { done, unknown, type Failure, type Outcome } from '../../../errors/outcome.ts';
+import { status, type ServiceError } from '@grpc/grpc-js';
+import { done, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { DecodeError } from '../../../bytes/bytes.ts';
+import type { ClientStream } from '../../../net/streams.ts';
 import { consumeMethod } from '../../../proto/consume/method.ts';
 import { encodeConsumeRequest, type ConsumeRequest } from '../../../proto/consume/requests.ts';
 import { decodeConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { ConsumeTransport, TransportListener } from './consume-transport.ts';
 import type { ConnectTime } from '../connect-time.ts';
-import type { AttemptLimits, Connection, ClusterConnection } from '../cluster-connection.ts';
+import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
+import type { Connection } from '../connection.ts';
 
 const tickMs = 1000;
 /**
@@ -28,36 +30,33 @@ export async function openConsumeStream(
   listener: TransportListener,
   time: ConnectTime,
 ): Promise<Outcome<ConsumeTransport>> {
-  const opened = await cluster.stream(consumeMethod, limits);
-  if (opened.kind !== 'done') return opened;
-  const { connection, stream } = opened.value;
+  const found = await cluster.connect(limits);
+  if (found.kind !== 'done') return found;
+  const connection = found.value;
   return new Promise((resolve) => {
-    const fail = (failure: Failure): void => {
-      clearTimeout(timer);
-      resolve(failure);
-    };
-    const timer = setTimeout(() => {
-      time.failed(time.ms);
-      cluster.leave(connection, 'timed out waiting for a response');
-      stream.cancel();
-      fail(unknown(`${connection.address}: timed out waiting for a response`));
-    }, time.ms);
-    const onError = (error: ServiceError): void => fail(cluster.failure(connection, error));
-    stream.once('error', onError);
-    // The stream counts as open once the response headers arrive, which is always before the first response.
-    stream.once('metadata', () => {
-      clearTimeout(timer);
-      time.succeeded();
-      stream.off('error', onError);
-      resolve(done(new ConsumeStream({ cluster, connection, stream, listener })));
-    });
+    cluster.negotiate(
+      connection,
+      { path: consumeMethod.path, timeoutMs: time.ms },
+      {
+        opened(stream, _headers, lane) {
+          time.succeeded();
+          const watch = lane ?? connection.watch;
+          resolve(done(new ConsumeStream({ cluster, connection, stream, watch, listener })));
+        },
+        failed(error) {
+          if (error.code === status.DEADLINE_EXCEEDED) time.failed(time.ms);
+          resolve(cluster.failure(connection, error));
+        },
+      },
+    );
   });
 }
 
 interface StreamParts {
   readonly cluster: ClusterConnection;
   readonly connection: Connection;
-  readonly stream: ClientDuplexStream<Buffer, Buffer>;
+  readonly stream: ClientStream;
+  readonly watch: Connection['watch'];
   readonly listener: TransportListener;
 }
 
@@ -75,13 +74,13 @@ class ConsumeStream implements ConsumeTransport {
 
   constructor(parts: StreamParts) {
     this.#parts = parts;
-    const { cluster, connection, stream } = parts;
+    const { cluster, connection, stream, watch } = parts;
     stream.on('data', (frame: Buffer) => this.#onFrame(frame));
     stream.on('error', (error: ServiceError) => this.#end(() => cluster.failure(connection, error)));
     stream.on('end', () => this.#end(() => this.#failOver('the server ended the stream')));
     this.#watchdog = setInterval(() => {
       // A large response may take many ticks on a slow link, so any incoming data resets the count.
-      this.#silentTicks = connection.watch.isReceiving ? 0 : this.#silentTicks + 1;
+      this.#silentTicks = watch.isReceiving ? 0 : this.#silentTicks + 1;
       if (this.#silentTicks > silentTicksMax)
         this.#end(() => this.#failOver('the server stopped responding'));
     }, tickMs);

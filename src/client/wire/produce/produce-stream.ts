@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
-import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
-import { type Client, Metadata, status, type ClientDuplexStream } from '@grpc/grpc-js';
+import { clearInterval, setInterval } from 'node:timers';
+import { status, type Client, type ServiceError } from '@grpc/grpc-js';
 
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { refused, unknown, type Outcome } from '../../../errors/outcome.ts';
@@ -9,17 +9,18 @@ import { DecodeError } from '../../../bytes/bytes.ts';
 import { openClient } from '../../../net/channel.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { advertisedFormats } from '../../../proto/format-headers.ts';
-import { plainDialer, type Dialer } from '../../../net/dialer.ts';
+import { plainDialer, withHeaders, type Dialer } from '../../../net/dialer.ts';
+import { LaneStream, type ClientStream } from '../../../net/streams.ts';
 import { errorCodeOf } from '../../../proto/error-trailer.ts';
 import {
   decodeProduceResponse,
-  encodeProduceRequest,
   produceMethod,
+  produceRequestParts,
   type Places,
   type ProduceResult,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
-import { offAbort, onAbort } from '../aborts.ts';
+import { openStream } from '../lanes/open-stream.ts';
 
 export interface ProduceStreamOptions {
   /** The maximum number of frames (produce requests) that may be waiting for a response. @default 128 */
@@ -51,12 +52,13 @@ interface Waiting {
   readonly onOutcome: OnFrameOutcome;
   readonly sentMs: number;
   readonly untilMs: number;
-  /** The encoded produce request while it waits for space in gRPC's write buffer. Undefined once it has been passed to gRPC. */
-  unwritten: Buffer | undefined;
+  /** The encoded produce request while it waits for space in the stream's write buffer. */
+  unwritten: readonly Buffer[] | undefined;
 }
 
 /** The extra time that the client waits for a response after a produce request's own timeout has expired. */
 const graceMs = 500;
+const heartbeatSeconds = 5;
 const sweepMs = 100;
 const noResponse = 'timed out waiting for a response';
 
@@ -67,7 +69,7 @@ const noResponse = 'timed out waiting for a response';
  */
 export class ProduceStream implements AsyncDisposable {
   readonly #client: Client;
-  readonly #stream: ClientDuplexStream<Buffer, Buffer>;
+  readonly #stream: ClientStream;
   readonly #inFlightMax: number;
   readonly #timeoutMs: number;
   readonly #waiting = new Map<number, Waiting>();
@@ -75,7 +77,7 @@ export class ProduceStream implements AsyncDisposable {
   #lastResponseMs = 0;
   #sequence = 0;
   /**
-   * The sequence number of the last produce request that `#write` has processed, by passing it to gRPC or skipping it as timed
+   * The sequence number of the last produce request that `#write` has processed, by writing it or skipping it as timed
    * out.
    */
   #written = 0;
@@ -87,33 +89,41 @@ export class ProduceStream implements AsyncDisposable {
   brokers: readonly string[] = [];
 
   /** Opens a produce stream to the server at `address`. Throws UNREACHABLE if the server does not respond in time. */
-  static async connect(address: string, options: ProduceStreamOptions = {}): Promise<ProduceStream> {
-    const dialer = options.dialer ?? plainDialer;
-    const client = openClient(address, dialer.credentials, {
-      'grpc.keepalive_time_ms': 5000,
-      'grpc.keepalive_timeout_ms': 20_000,
+  static connect(address: string, options: ProduceStreamOptions = {}): Promise<ProduceStream> {
+    const { dialer: given = plainDialer, namespace, connectTimeoutMs: timeoutMs = 5000, signal } = options;
+    const dialer =
+      namespace === undefined ? given : withHeaders(given, () => ({ 'x-mq-namespace': namespace }));
+    return new Promise((resolve, reject) => {
+      const client = openClient(address, dialer.credentials, {
+        'grpc.keepalive_time_ms': heartbeatSeconds * 1000,
+        'grpc.keepalive_timeout_ms': 20_000,
+      });
+      const request = {
+        address,
+        client,
+        dialer,
+        path: produceMethod.path,
+        timeoutMs,
+        heartbeatSeconds,
+        signal,
+      };
+      openStream(request, {
+        opened(call, headers, lane) {
+          if (lane !== undefined) client.close();
+          const stream = new ProduceStream(client, call, options);
+          stream.#takesPacks = advertisedFormats(headers).known >= dataFormats.packs;
+          stream.brokers = brokersInHeaders(headers);
+          resolve(stream);
+        },
+        failed(error) {
+          client.close();
+          reject(refusalOf(address, error));
+        },
+      });
     });
-    const metadata = dialer.metadata();
-    if (options.namespace !== undefined) metadata.set('x-mq-namespace', options.namespace);
-    const { path, requestSerialize, responseDeserialize } = produceMethod;
-    const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
-    const stream = new ProduceStream(client, call, options);
-    try {
-      const headers = await opened(call, options);
-      stream.#takesPacks = advertisedFormats(headers).known >= dataFormats.packs;
-      stream.brokers = brokersInHeaders(headers);
-    } catch (error) {
-      stream.#finish('not connected');
-      throw refusalOf(address, error);
-    }
-    return stream;
   }
 
-  private constructor(
-    client: Client,
-    stream: ClientDuplexStream<Buffer, Buffer>,
-    options: ProduceStreamOptions,
-  ) {
+  private constructor(client: Client, stream: ClientStream, options: ProduceStreamOptions) {
     this.#client = client;
     this.#stream = stream;
     this.#inFlightMax = options.inFlightMax ?? 128;
@@ -155,7 +165,7 @@ export class ProduceStream implements AsyncDisposable {
    * accept another request.
    */
   send(messages: readonly Uint8Array[], onOutcome: OnFrameOutcome, options?: FrameOptions): boolean {
-    return this.#enqueue((header) => encodeProduceRequest(header, messages), onOutcome, options);
+    return this.#enqueue((header) => produceRequestParts(header, messages), onOutcome, options);
   }
 
   /**
@@ -163,11 +173,11 @@ export class ProduceStream implements AsyncDisposable {
    * first. The broker deduplicates a retry only if the pack has exactly the same bytes.
    */
   sendPack(pack: Buffer, onOutcome: OnFrameOutcome, options?: FrameOptions): boolean {
-    return this.#enqueue((header) => encodeProduceRequest({ pack, ...header }, []), onOutcome, options);
+    return this.#enqueue((header) => produceRequestParts({ pack, ...header }, []), onOutcome, options);
   }
 
   #enqueue(
-    encode: (header: ProduceHeader) => Buffer,
+    encode: (header: ProduceHeader) => readonly Buffer[],
     onOutcome: OnFrameOutcome,
     { timeoutMs = this.#timeoutMs, isFirstAttempt, isApart }: FrameOptions = {},
   ): boolean {
@@ -188,15 +198,15 @@ export class ProduceStream implements AsyncDisposable {
   }
 
   /**
-   * Passes queued produce requests to gRPC, but only while gRPC's write buffer has room. Requests wait in this object instead of
-   * in gRPC, because gRPC cannot cancel a buffered request. Such a request could reach the leader long after it timed out and was
+   * Writes queued produce requests, but only while the stream's write buffer has room. Requests wait in this object, because the
+   * stream cannot cancel a buffered request. Such a request could reach the leader long after it timed out and was
    * retried, too late for the leader to recognize it as a duplicate.
    */
   #write(): void {
     while (!this.#blocked && this.#written < this.#sequence) {
       const waiting = this.#waiting.get((this.#written += 1));
       if (waiting?.unwritten === undefined) continue;
-      this.#blocked = !this.#stream.write(waiting.unwritten);
+      this.#blocked = !writeRequest(this.#stream, waiting.unwritten);
       waiting.unwritten = undefined;
     }
   }
@@ -277,37 +287,14 @@ export class ProduceStream implements AsyncDisposable {
   }
 }
 
-/** Waits until the server has accepted the stream, and resolves to the server's response headers. */
-function opened(
-  stream: ClientDuplexStream<Buffer, Buffer>,
-  { connectTimeoutMs = 5000, signal }: ProduceStreamOptions,
-): Promise<Metadata> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(noResponse)), connectTimeoutMs);
-    const stop = (): void => reject(new Error('closed'));
-    if (signal?.aborted === true) stop();
-    onAbort(signal, stop);
-    const settle = (act: () => void): void => {
-      clearTimeout(timer);
-      offAbort(signal, stop);
-      act();
-    };
-    stream.once('metadata', (headers) => settle(() => resolve(headers)));
-    stream.once('error', (error) => settle(() => reject(error)));
-  });
+function writeRequest(stream: ClientStream, parts: readonly Buffer[]): boolean {
+  return stream instanceof LaneStream ? stream.writeParts(parts) : stream.write(Buffer.concat(parts));
 }
 
 /** Returns the error for a stream that failed to open: the server's error code if it sent one, and otherwise UNREACHABLE. */
-function refusalOf(address: string, error: unknown): FlotillaError {
-  const reported =
-    error instanceof Error && 'metadata' in error && error.metadata instanceof Metadata
-      ? errorCodeOf({ metadata: error.metadata })
-      : undefined;
-  const isUnknownMethod = error instanceof Error && 'code' in error && error.code === status.UNIMPLEMENTED;
-  const code = reported ?? (isUnknownMethod ? 'UNSUPPORTED' : undefined);
-  if (code === undefined || !(error instanceof Error))
-    return new FlotillaError('UNREACHABLE', `${address} does not respond`, { cause: error });
-  return new FlotillaError(code, 'details' in error ? String(error.details) : error.message, {
-    cause: error,
-  });
+function refusalOf(address: string, cause: ServiceError): FlotillaError {
+  const code = errorCodeOf(cause) ?? (cause.code === status.UNIMPLEMENTED ? 'UNSUPPORTED' : undefined);
+  return code === undefined
+    ? new FlotillaError('UNREACHABLE', `${address} does not respond`, { cause })
+    : new FlotillaError(code, cause.details, { cause });
 }

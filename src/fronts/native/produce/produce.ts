@@ -22,5 +22,10 @@ export function createProduceService(gateway: Gateway, limits = defaultLimits): 
       new ProduceSession(call, { caller: caller.value, limits, stats, onInternalError }).start();
     else call.emit('error', serverError(caller));
   };
-  return { definition: { Stream: produceMethod }, implementation: { Stream: stream }, lanes: ['Stream'], stats };
+  return {
+    definition: { Stream: produceMethod },
+    implementation: { Stream: stream },
+    lanes: ['Stream'],
+    stats,
+  };
 }

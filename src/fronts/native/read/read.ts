@@ -84,5 +84,10 @@ export function createReadService(gateway: Gateway, selfName?: string): FrontSer
     });
   };
   const definition = passUndecodable({ Messages: { ...readMethod, requestDeserialize: decodeReadRequest } });
-  return { definition, implementation: { Messages: messages }, lanes: ['Messages'], drain: () => closing.abort() };
+  return {
+    definition,
+    implementation: { Messages: messages },
+    lanes: ['Messages'],
+    drain: () => closing.abort(),
+  };
 }
