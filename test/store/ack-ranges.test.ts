@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { recordKind } from '../../src/commitlog/format/layout.ts';
 import { forEachRecord } from '../../src/commitlog/format/record.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
@@ -108,7 +108,6 @@ async function play(steps: readonly Step[], hasRanges: boolean): Promise<string[
   await using world = await open(4, 100);
   if (!hasRanges) world.format = dataFormats.ackRanges - 1;
   const held = [...(await receive(world, { batchSize: 150 }))];
-  const progress = world.store.state.topics.get(keys.topic)?.progress(keys.group, 0);
   const states: string[] = [];
   const responses: (() => string)[] = [];
   for (const { action, delivery, first, count, overlaps } of steps) {
@@ -124,10 +123,15 @@ async function play(steps: readonly Step[], hasRanges: boolean): Promise<string[
     world.propose();
     if (overlaps) continue;
     await drain(world);
-    states.push(`${progress?.recentlyConsumed} ${progress?.encode().toString('hex')}`);
+    states.push(progressOf(world));
   }
   await drain(world);
   return [...states, ...responses.map((response) => response())];
+}
+
+function progressOf({ store }: World): string {
+  const progress = store.state.topics.get(keys.topic)?.progress(keys.group, 0);
+  return `${progress?.recentlyConsumed} ${progress?.encode().toString('hex')}`;
 }
 
 function drain(world: World): Promise<void> {

@@ -39,6 +39,15 @@ export type { Lease };
 
 type Grant = (attempt: number, messageGroup: number) => Lease;
 
+/** Makes consecutive grants of equal leases return one object, so that their messages form a run in the lease table. */
+function sharing(grant: Grant): Grant {
+  let last: Lease | undefined;
+  return (attempt, messageGroup) =>
+    last?.attempt === attempt && last.messageGroup === messageGroup
+      ? last
+      : (last = grant(attempt, messageGroup));
+}
+
 interface Granting {
   readonly grant: Grant;
   readonly granted: number[];
@@ -180,7 +189,7 @@ export class QueueProgress {
   }
 
   #leaseAgain(again: readonly number[], { grant, granted, held }: Granting): void {
-    let shared: Lease | undefined;
+    const sharedGrant = sharing(grant);
     for (let i = 0; i + 2 < again.length; i += 3) {
       const [offset = 0, replaced, attempt = 1] = again.slice(i, i + 3);
       const lease = this.leases.get(offset);
@@ -193,9 +202,7 @@ export class QueueProgress {
       if (lease.attempt === 0) this.#countWaiting(lease, -1);
       if (attempt === 0) this.waiting += 1;
       if (attempt > 1) this.recentlyRedelivered += 1;
-      if (shared?.attempt !== attempt || shared.messageGroup !== lease.messageGroup)
-        shared = grant(attempt, lease.messageGroup);
-      this.leases.set(offset, shared);
+      this.leases.set(offset, sharedGrant(attempt, lease.messageGroup));
       addNumber(granted, offset);
     }
   }
