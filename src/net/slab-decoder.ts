@@ -38,6 +38,7 @@ export class SlabDecoder {
 
   /** Returns the messages that this chunk completes, including their prefixes. @throws Error if a message is too large */
   write(chunk: Buffer): Buffer[] {
+    this.#checkSize();
     const messages: Buffer[] = [];
     for (let at = 0; at < chunk.length;) {
       at += this.#prefixLength < prefixBytes ? this.#readPrefix(chunk, at) : this.#readBody(chunk, at);
@@ -48,14 +49,9 @@ export class SlabDecoder {
 
   #readPrefix(chunk: Buffer, at: number): number {
     const count = chunk.copy(this.#prefix, this.#prefixLength, at);
-    if (this.#prefixLength + count === prefixBytes) {
-      this.#missingBytes = this.#prefix.readUInt32BE(1);
-      if (this.#missingBytes > this.#bytesMax)
-        throw new Error(
-          `a message of ${this.#missingBytes} bytes exceeds the limit of ${this.#bytesMax} bytes`,
-        );
-    }
     this.#prefixLength += count;
+    if (this.#prefixLength === prefixBytes) this.#missingBytes = this.#prefix.readUInt32BE(1);
+    this.#checkSize();
     return count;
   }
 
@@ -64,6 +60,13 @@ export class SlabDecoder {
     this.#chunks.push(count === chunk.length ? chunk : chunk.subarray(at, at + count));
     this.#missingBytes -= count;
     return count;
+  }
+
+  #checkSize(): void {
+    if (this.#missingBytes > this.#bytesMax)
+      throw new Error(
+        `a message of ${this.#missingBytes} bytes exceeds the limit of ${this.#bytesMax} bytes`,
+      );
   }
 
   #join(): Buffer {

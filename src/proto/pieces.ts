@@ -1,12 +1,12 @@
 import type { Metadata } from '@grpc/grpc-js';
 import { pin, unpin } from '../bytes/slabs.ts';
-import { DecodeError, Reader, varintBytes, writeVarint } from '../bytes/bytes.ts';
+import { DecodeError, Reader } from '../bytes/bytes.ts';
 import { messageBytesMax } from '../net/channel.ts';
-import { decodeFrame, encodeFrame } from './frame.ts';
+import { decodeFrame, frameHeader } from './frame.ts';
 
 /** The size of the pieces into which a large frame is split for sending. A 1 Mbit/s link transfers one piece per second. */
 const pieceBytes = 128 * 1024;
-/** The size up to which a frame is sent whole, because splitting copies the payload twice. */
+/** The size up to which a frame is sent whole, because joining the pieces copies the payload. */
 export const wholeBytesMax = 2 * pieceBytes;
 const pieceTag = 0x12; // field 2 of Frame, length-delimited
 const key = 'flotilla-pieces';
@@ -30,20 +30,38 @@ export function* piecesOf(frame: Buffer): Generator<Buffer> {
     yield frame;
     return;
   }
-  const payload = decodeFrame(frame);
-  let start = 0;
-  for (; payload.length - start > pieceBytes; start += pieceBytes) {
-    const head = Buffer.alloc(1 + varintBytes(pieceBytes), pieceTag);
-    writeVarint(head, 1, pieceBytes);
-    yield Buffer.concat([head, payload.subarray(start, start + pieceBytes)]);
+  for (const parts of splitPayload([decodeFrame(frame)])) yield Buffer.concat(parts);
+}
+
+/** Like `piecesOf`, but takes a frame's payload in parts, and yields each gRPC message in parts that share its memory. */
+export function* splitPayload(payload: readonly Buffer[]): Generator<Buffer[]> {
+  let parts: Buffer[] = [];
+  let bytes = 0;
+  for (const part of payload) {
+    for (let at = 0; at < part.length;) {
+      if (bytes === pieceBytes) {
+        yield [frameHeader(bytes).fill(pieceTag, 0, 1), ...parts];
+        [parts, bytes] = [[], 0];
+      }
+      const taken = part.subarray(at, at + pieceBytes - bytes);
+      parts.push(taken);
+      at += taken.length;
+      bytes += taken.length;
+    }
   }
-  yield encodeFrame([payload.subarray(start)]);
+  yield [frameHeader(bytes), ...parts];
 }
 
 /** Reassembles the frames that the sender of one gRPC stream has split into pieces with `piecesOf`. */
 export class PieceJoiner {
+  readonly #allocate: (bytes: number) => Buffer;
   #pieces: Buffer[] = [];
   #bytes = 0;
+
+  /** @param allocate returns the memory for a reassembled frame */
+  constructor(allocate = (bytes: number): Buffer => Buffer.allocUnsafe(bytes)) {
+    this.#allocate = allocate;
+  }
 
   /**
    * Processes the stream's next gRPC message. Returns a complete frame, or undefined if more pieces of the frame must arrive
@@ -62,7 +80,11 @@ export class PieceJoiner {
       return undefined;
     }
     if (message.length === 0 || this.#pieces.length === 0) return message;
-    const frame = encodeFrame([...this.#pieces, decodeFrame(message)]);
+    const last = decodeFrame(message);
+    const header = frameHeader(this.#bytes + last.length);
+    const frame = this.#allocate(header.length + this.#bytes + last.length);
+    let at = 0;
+    for (const part of [header, ...this.#pieces, last]) at += part.copy(frame, at);
     for (const piece of this.#pieces) unpin(piece);
     this.#pieces = [];
     this.#bytes = 0;

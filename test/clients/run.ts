@@ -19,6 +19,8 @@ import { compareWithMosquitto } from './mqtt/comparison.ts';
 import { mqttTour } from './mqtt/tour.ts';
 import { gather, spread, storedTwice } from './spread.ts';
 
+process.env['FLOTILLA_TEST_POISON'] = '1';
+
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 /** The timeout for one program, including the wait for transaction checks. */
 const programMs = 480_000;

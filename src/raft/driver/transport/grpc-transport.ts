@@ -6,6 +6,7 @@ import {
   status,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
+import { allocateSlab, unpin } from '../../../bytes/slabs.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { ConnectionObserver } from '../../../net/connection-log.ts';
 import { receiveInSlabs } from '../../../net/slab-decoder.ts';
@@ -289,7 +290,7 @@ export class GrpcTransport implements Transport {
       this.#book.streamClosed(from, caller);
       this.#redial();
     };
-    const pieces = new PieceJoiner();
+    const pieces = new PieceJoiner(allocateSlab);
     receiveInSlabs(call, (bytes) => {
       try {
         const whole = pieces.join(bytes);
@@ -299,6 +300,7 @@ export class GrpcTransport implements Transport {
         }
         const { message, frame } = decodeRaftMessage(decodeFrame(whole), link);
         events.message(message, frame);
+        if (whole !== bytes) unpin(whole);
       } catch {
         // Nothing after a damaged frame can be trusted, so end the stream. The peer reconnects and resends what was lost.
         call.emit('error', { code: status.INVALID_ARGUMENT, details: 'malformed raft frame' });

@@ -12,8 +12,8 @@ import type { Connection, ConnectionObserver } from '../../../net/connection-log
 import { probe } from '../../../net/probe.ts';
 import { failureCause, openClient } from '../../../net/channel.ts';
 import { writeParts } from '../../../net/message-parts.ts';
-import { encodeFrame, frameHeader, identity } from '../../../proto/frame.ts';
-import { piecesOf, takesPieces, wholeBytesMax as slowWholeBytesMax } from '../../../proto/pieces.ts';
+import { frameHeader, identity } from '../../../proto/frame.ts';
+import { splitPayload, takesPieces, wholeBytesMax as slowWholeBytesMax } from '../../../proto/pieces.ts';
 import { systemClock, type Clock, type Scheduled } from '../../../runtime/clock.ts';
 import { Search } from './search.ts';
 import {
@@ -170,7 +170,7 @@ export class PeerLink {
     if (this.#bufferedBytes > this.#options.bufferedBytesMax) return false;
     const bytes = sizeOf(parts);
     const wholeBytesMax = this.#carefulTurns > 0 ? slowWholeBytesMax : quickWholeBytesMax;
-    if (this.#takesPieces && bytes > wholeBytesMax) this.#writePieces(stream, encodeFrame(parts));
+    if (this.#takesPieces && bytes > wholeBytesMax) this.#writePieces(stream, parts);
     else this.#write(stream, [frameHeader(bytes), ...parts]);
     this.#bytesSinceEcho += bytes;
     if (this.#bytesSinceEcho >= echoEveryBytes) this.#requestEcho(stream);
@@ -187,9 +187,9 @@ export class PeerLink {
     return this.#echoesRequested === this.#echoesReceived;
   }
 
-  #writePieces(stream: ClientDuplexStream<Buffer, Buffer>, frame: Buffer): void {
-    for (const message of piecesOf(frame)) {
-      this.#write(stream, [message]);
+  #writePieces(stream: ClientDuplexStream<Buffer, Buffer>, payload: readonly Buffer[]): void {
+    for (const parts of splitPayload(payload)) {
+      this.#write(stream, parts);
       this.#echoesRequested++;
     }
     this.#echoesRequested--; // The last piece completes the frame and is not echoed.
