@@ -14,6 +14,7 @@ import { readMutants } from './reads.ts';
 import { recoveryMutants } from './recovery.ts';
 import { replicationMutants } from './replication.ts';
 import { sessionMutants } from './sessions.ts';
+import { slabMutants } from './slabs.ts';
 import { transactionMutants } from './transactions.ts';
 
 export const mutants: readonly Mutant[] = [
@@ -33,6 +34,7 @@ export const mutants: readonly Mutant[] = [
   ...settingsSyncMutants,
   ...placementMutants,
   ...sessionMutants,
+  ...slabMutants,
 ];
 
 /** Known bugs of other systems. Each needs either a mutant or an entry in `notApplicable`. */

@@ -31,8 +31,8 @@ export const forwardingMutants: readonly Mutant[] = [
     name: 'retried send keeps the offsets of the old leader',
     rule: 'C6',
     file: 'src/gateway/operations/send.ts',
-    old: 'records: unassigned(request.records) })',
-    new: 'records: request.count < 0 ? unassigned(request.records) : request.records })',
+    old: 'unassigned(keep(request.records))',
+    new: 'request.count < 0 ? unassigned(request.records) : keep(request.records)',
   },
   {
     bug: '-',

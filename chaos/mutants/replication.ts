@@ -209,8 +209,8 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'send is acknowledged when it is proposed',
     rule: 'R22',
     file: 'src/store/leader/send/send-work.ts',
-    old: 'if (this.#processor.ackEarly) this.#respond(this.#result());',
-    new: 'this.#respond(this.#result());',
+    old: 'if (!this.#processor.ackEarly) return;',
+    new: '',
   },
   {
     bug: 'B13',

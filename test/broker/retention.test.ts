@@ -6,7 +6,7 @@ import { toIndex, toTerm, type Index } from '../../src/raft/core/types.ts';
 import type { BatchInfo } from '../../src/raft/driver/raft-log.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
 import { FakeQueues } from '../store/fake-queues.ts';
-import { FakeLog } from '../store/support.ts';
+import { FakeLog } from '../store/fake-log.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 
 const segmentBytes = 1000;

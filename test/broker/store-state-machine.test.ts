@@ -9,7 +9,8 @@ import { encodeCommand } from '../../src/store/commands/commands.ts';
 import type { OpenStateDb } from '../../src/store/checkpoint/state-db.ts';
 import { Store } from '../../src/store/store.ts';
 import { FakeQueues } from '../store/fake-queues.ts';
-import { FakeLog, nothingListed, plain, oneSegment } from '../store/support.ts';
+import { FakeLog } from '../store/fake-log.ts';
+import { nothingListed, plain, oneSegment } from '../store/support.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
 

@@ -33,11 +33,11 @@ test.serial('the cache pins an entry until it evicts it, and indexing only borro
 });
 
 test.serial('the hash chain continues after the last entry has left the cache (S71)', async (t) => {
-const { driver, evict } = await open(t);
-await evict();
-driver.own(draft(3, 50));
-await driver.durable();
-t.is((await driver.readAll()).length, 3);
+  const { driver, evict } = await open(t);
+  await evict();
+  driver.own(draft(3, 50));
+  await driver.durable();
+  t.is((await driver.readAll()).length, 3);
 });
 
 test.serial('a truncated entry stays pinned for the writer (S71)', async (t) => {

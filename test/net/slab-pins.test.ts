@@ -46,12 +46,15 @@ test("a slab that replaces another client's equal buffer is never reused", (t) =
 });
 
 test('the decoder finds the same gRPC messages at every chunk size', (t) => {
-  const messages = [0, 3, 40, 0, 1, 0].map((size) => Buffer.concat([prefixOf(size), Buffer.alloc(size, size)]));
+  const messages = [0, 3, 40, 0, 1, 0].map((size) =>
+    Buffer.concat([prefixOf(size), Buffer.alloc(size, size)]),
+  );
   const input = Buffer.concat(messages);
   for (let size = 1; size <= input.length; size++) {
     const decoder = new SlabDecoder(40);
     const found: Buffer[] = [];
-    for (let at = 0; at < input.length; at += size) found.push(...decoder.write(input.subarray(at, at + size)));
+    for (let at = 0; at < input.length; at += size)
+      found.push(...decoder.write(input.subarray(at, at + size)));
     t.deepEqual(found, messages);
   }
 });

@@ -1,8 +1,9 @@
 import { Metadata } from '@grpc/grpc-js';
 import test from 'ava';
+import { allocateSlab, unpin } from '../../src/bytes/slabs.ts';
 import { DecodeError } from '../../src/bytes/bytes.ts';
 import { encodeFrame } from '../../src/proto/frame.ts';
-import { offerPieces, PieceJoiner, piecesOf, takesPieces } from '../../src/proto/pieces.ts';
+import { offerPieces, PieceJoiner, piecesOf, splitPayload, takesPieces } from '../../src/proto/pieces.ts';
 
 const mebibyte = 1 << 20;
 
@@ -47,4 +48,18 @@ test('pieces are sent only to peers that accept them', (t) => {
   t.false(takesPieces(headers));
   offerPieces(headers);
   t.true(takesPieces(headers));
+});
+
+test('a payload in several parts arrives whole, although the joiner only borrows each piece', (t) => {
+  const payload = [30, mebibyte / 8 - 30, 0, 300_000, 7].map((bytes, i) => Buffer.alloc(bytes, `part ${i}`));
+  const joiner = new PieceJoiner(allocateSlab);
+  const joined = Array.from(splitPayload(payload), (parts) => {
+    const message = Buffer.concat(parts);
+    const slab = allocateSlab(message.length).fill(message);
+    const whole = joiner.join(slab);
+    unpin(slab);
+    return whole;
+  });
+  t.is(joined.length, 4);
+  t.true(joined.at(-1)?.equals(encodeFrame(payload)));
 });

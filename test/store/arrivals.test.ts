@@ -1,5 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
+import { allocateSlab, unpin } from '../../src/bytes/slabs.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import type { Delivery, ReceiveRequest } from '../../src/store/api.ts';
@@ -143,4 +144,16 @@ test('a cancelled receive leaves its messages to other receives', async (t) => {
   const parked = await settled(world, receive(world));
   world.session.tick();
   t.deepEqual(bodies(await settled(world, parked)), ['a']);
+});
+
+test("a message that is leased on arrival outlives its producer's slab (S71)", async (t) => {
+  await using world = await open();
+  const parked = receive(world);
+  await world.settle();
+  const record = message({ id: 'pinned', body: 'intact' });
+  const records = allocateSlab(record.length).fill(record);
+  world.issue((reply) => world.session.sends.send({ topic: plain.name, records, count: 1 }, reply));
+  round(world);
+  unpin(records);
+  t.deepEqual(bodies(await settled(world, parked)), ['intact']);
 });

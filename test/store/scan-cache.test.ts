@@ -1,7 +1,7 @@
 import test from 'ava';
 import { batchHeader } from '../../src/commitlog/format/layout.ts';
 import { ScanCache } from '../../src/store/queues/scan-cache.ts';
-import { FakeLog } from './support.ts';
+import { FakeLog } from './fake-log.ts';
 
 const recordBytes = 100 << 10;
 

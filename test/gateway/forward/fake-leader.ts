@@ -1,3 +1,4 @@
+import { keep } from '../../../src/bytes/slabs.ts';
 import { recordKind } from '../../../src/commitlog/format/layout.ts';
 import { done, refused, type Outcome } from '../../../src/errors/outcome.ts';
 import { AccessTable } from '../../../src/store/settings/access.ts';
@@ -82,6 +83,7 @@ export class FakeLeader implements BrokerGroupLeader {
     const config = this.topics.get(group.topic);
     const problem = config === undefined ? undefined : checkMessages(group, new TopicState(config));
     if (problem !== undefined) return this.#respond(reply, problem);
+    keep(group.records);
     this.sends.push(group);
     const queueIds = Array.from({ length: group.count }, () => 0);
     const queueOffsets = queueIds.map((_zero, at) => this.sends.length * 100 + at);

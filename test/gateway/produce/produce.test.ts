@@ -1,7 +1,7 @@
 import { Client, credentials, Server, type ServiceError } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 
-import { refused, type Outcome } from '../../../src/errors/outcome.ts';
+import { done, refused, unknown, type Outcome } from '../../../src/errors/outcome.ts';
 import { createProduceService, type ProduceService } from '../../../src/fronts/native/produce/produce.ts';
 import { ProduceStream, type ProduceStreamOptions } from '../../../src/client/wire/produce/produce-stream.ts';
 import { ProduceLink } from '../../../chaos/client/produce-link.ts';
@@ -12,6 +12,8 @@ import type { SendResult } from '../../../src/store/api.ts';
 import { FakeLeader } from '../forward/fake-leader.ts';
 import { FakeView, groupInfo, topic, until } from '../forward/harness.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
+import { isReleased } from '../../support/slabs.ts';
+import { PackWriter } from '../../../src/model/message/pack/pack-writer.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
 
 /** Protobuf bytes of a `Message`. */
@@ -266,3 +268,22 @@ test('a frame that timed out while it waited in a paused stream is not stored', 
   t.like(await sendWithin('last', 60_000), { kind: 'done' });
   t.is(leader.sends.length, 3);
 });
+
+const stored = done({ queueIds: [0], queueOffsets: [0] });
+
+for (const [title, outcomes, isReused] of [
+  ["a stored pack's slab is released", [stored], true],
+  ["a retried pack's slab is not released", [unknown('the leader changed'), stored], false],
+  ["a failed pack's slab is not released", [refused('DISK_FULL', 'the disk is full')], false],
+] as const)
+  test.serial(`${title} (S71)`, async (t) => {
+    const { leader, address } = await serve(t);
+    const attempts: Buffer[] = [];
+    leader.send = ({ records }, reply) => reply(outcomes[attempts.push(records) - 1] ?? stored);
+    const writer = new PackWriter({ topic: 't', producer: Buffer.alloc(12), firstNumber: 0, bornMs: 1 });
+    writer.append({ body: Buffer.alloc(100_000) });
+    const stream = await connect(t, address);
+    await new Promise((resolve) => void stream.sendPack(writer.finish(), resolve));
+    t.is(attempts.length, outcomes.length);
+    t.is(attempts.some(isReleased), isReused);
+  });
