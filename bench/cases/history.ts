@@ -31,6 +31,7 @@ const queues: QueueIndex = {
 const log = {
   readRecord: nothing,
   entryNear: nothing,
+  recent: nothing,
   loadRecord: () => Promise.resolve(undefined),
   read: () => Promise.resolve([]),
 };
