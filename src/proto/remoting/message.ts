@@ -69,20 +69,20 @@ export function writeMessage(target: Buffer, start: number, message: ClassicMess
 /** Writes the fields between the message's size and its body. */
 export function writeHead(target: Buffer, start: number, message: MessageHead): number {
   const { body } = message;
-  let at = target.writeInt32BE(magic, start + 4);
-  at = target.writeInt32BE(bodyCrc(body), at);
-  at = target.writeInt32BE(message.queueId, at);
-  at = target.writeInt32BE(message.flag, at);
+  let at = writeInt(target, start + 4, magic);
+  at = writeInt(target, at, bodyCrc(body));
+  at = writeInt(target, at, message.queueId);
+  at = writeInt(target, at, message.flag);
   at = writeLong(target, at, message.queueOffset);
   at = writeLong(target, at, message.physicalOffset);
-  at = target.writeInt32BE(message.sysFlag & ~ipv6Flags, at);
+  at = writeInt(target, at, message.sysFlag & ~ipv6Flags);
   at = writeLong(target, at, message.bornTimestamp);
   at = writeHost(target, at, message.bornHost);
   at = writeLong(target, at, message.storeTimestamp);
   at = writeHost(target, at, message.storeHost);
-  at = target.writeInt32BE(message.reconsumeTimes, at);
+  at = writeInt(target, at, message.reconsumeTimes);
   at = writeLong(target, at, 0); // The offset of the half message, which clients do not use.
-  return target.writeInt32BE(body.length, at);
+  return writeInt(target, at, body.length);
 }
 
 function writeTail(target: Buffer, start: number, { topic, properties }: ClassicMessage): number {
@@ -168,14 +168,23 @@ function bodyCrc(body: Uint8Array): number {
   return crc32(body) & 0x7fff_ffff;
 }
 
+/** Writes the lower 32 bits. It is faster than `writeInt32BE`, which checks its arguments. */
+function writeInt(target: Buffer, at: number, value: number): number {
+  target[at] = value >> 24;
+  target[at + 1] = value >> 16;
+  target[at + 2] = value >> 8;
+  target[at + 3] = value;
+  return at + 4;
+}
+
 function writeLong(target: Buffer, at: number, value: number): number {
-  target.writeInt32BE(Math.floor(value / 2 ** 32), at);
-  return target.writeUInt32BE(value >>> 0, at + 4);
+  writeInt(target, at, Math.floor(value / 2 ** 32));
+  return writeInt(target, at + 4, value | 0);
 }
 
 function writeHost(target: Buffer, at: number, { address, port }: Host): number {
-  target.writeInt32BE(address.length === 4 ? address.readInt32BE(0) : 0, at);
-  return target.writeInt32BE(port, at + 4);
+  writeInt(target, at, address.length === 4 ? address.readInt32BE(0) : 0);
+  return writeInt(target, at + 4, port);
 }
 
 function readHost(cursor: Cursor, ipv6Flag: number): Host {
