@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { nextTick } from 'node:process';
-import timers from 'node:timers';
+import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
+import { scheduler } from 'node:timers/promises';
 import { Metadata, status, type ChannelCredentials, type StatusObject } from '@grpc/grpc-js';
 import { DecodeError } from '../../bytes/bytes.ts';
 import { assert } from '../../errors/flotilla-error.ts';
@@ -30,8 +31,6 @@ export interface LaneCallOptions {
   readonly heartbeatSeconds?: number;
 }
 
-/** Captured now, so that an application's fake timers cannot stop a lane. */
-const { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } = timers;
 const missedHeartbeatsMax = 4;
 /** The client closes an unused lane well before the server would, so that a new call does not race with the server's close. */
 const idleSecondsMax = 5;
@@ -151,7 +150,8 @@ export class ClientLane {
    */
   #onRead(bytes: number): boolean {
     this.#tickBytes += bytes;
-    if (!this.#isScheduled) setImmediate(this.#dispatch);
+    // Unlike `setImmediate`, this function is not replaced by an application's fake timers.
+    if (!this.#isScheduled) void scheduler.yield().then(this.#dispatch);
     this.#isScheduled = true;
     return true;
   }

@@ -1,4 +1,5 @@
-import type { Client, ClientDuplexStream, Metadata, ServiceError } from '@grpc/grpc-js';
+import type { Client, Metadata, ServiceError } from '@grpc/grpc-js';
+import type { ClientStream } from '../../../src/net/streams.ts';
 import { consumeMethod } from '../../../src/proto/consume/method.ts';
 import {
   encodeConsumeRequest,
@@ -12,6 +13,7 @@ import {
   type Settled,
 } from '../../../src/proto/consume/responses.ts';
 import { errorCodeOf } from '../../../src/proto/error-trailer.ts';
+import { dialLane, suite } from '../../support/lanes.ts';
 import { headers } from '../harness.ts';
 import { eventually } from '../wait.ts';
 
@@ -20,7 +22,8 @@ const none = { messages: 0, bytes: 0 };
 
 /** A consume stream and everything received on it. */
 export class TestStream implements Disposable {
-  readonly #stream: ClientDuplexStream<Buffer, Buffer>;
+  readonly #stream: ClientStream;
+  readonly #source: { pause(): unknown };
   readonly deliveries: DeliveredRun[] = [];
   readonly settled: Settled[] = [];
   /** Responses to settlements. */
@@ -37,7 +40,17 @@ export class TestStream implements Disposable {
 
   constructor(client: Client, metadata: Metadata = headers()) {
     const { path, requestSerialize, responseDeserialize } = consumeMethod;
-    this.#stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
+    if (suite.transport === 'lane') {
+      const { lane, socket } = dialLane(client.getChannel().getTarget().replace(/^dns:/, ''));
+      this.#stream = lane.call(path, metadata);
+      this.#source = socket;
+    } else
+      this.#source = this.#stream = client.makeBidiStreamRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        metadata,
+      );
     this.#stream.on('data', (frame: Buffer) => this.#take(frame));
     this.#stream.on('error', (error: ServiceError) => (this.end = errorCodeOf(error) ?? String(error.code)));
     this.#stream.on('end', () => (this.end ??= ''));
@@ -98,7 +111,7 @@ export class TestStream implements Disposable {
   }
 
   pause(): void {
-    this.#stream.pause();
+    this.#source.pause();
   }
 
   halfClose(): void {
