@@ -54,7 +54,7 @@ async function floodAll({ broker, namesrv }: Limited): Promise<Socket[]> {
     'some connections are rejected',
   );
   const peer = connect(splitAddress(broker.peerAddress));
-  // HTTP/2 servers speak first.
+  peer.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
   await once(peer, 'data');
   sockets.push(peer, ...(await flood(broker.peerAddress)), ...(await flood(namesrv.address)));
   await within(60_000, async () => (await rejected(namesrv.adminAddress)) > 100, 'there too');
