@@ -77,6 +77,8 @@ export class DirectServer {
     const others = server.listeners('stream');
     server.removeAllListeners('stream');
     server.on('stream', (stream, received, ...rest) => {
+      // A stream that is reset within a connection's first bytes has already closed, and responding to it would throw.
+      if (stream.closed || stream.destroyed) return void stream.on('error', () => undefined).destroy();
       if (this.#take(stream, received)) return;
       for (const other of others) Reflect.apply(other, server, [stream, received, ...rest]);
     });

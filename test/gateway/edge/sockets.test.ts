@@ -66,6 +66,14 @@ const garbage: Record<string, () => readonly (Buffer | string)[]> = {
     frame(1, 0, 1, Buffer.from([0x82])),
     ...Array.from({ length: 2000 }, () => frame(9, 0, 1, Buffer.alloc(100, 0x82))),
   ],
+  'a request that is not gRPC, and its reset, in the first chunk': () => [
+    Buffer.concat([
+      Buffer.from(preface),
+      settings,
+      frame(1, 4, 1, Buffer.from('838684010161', 'hex')),
+      frame(3, 0, 1, Buffer.from([0, 0, 0, 8])),
+    ]),
+  ],
   'data of no stream': () => [preface, settings, frame(0, 1, 1, Buffer.from('x'))],
   'many settings': () => [preface, ...Array.from({ length: 5000 }, () => settings)],
   'many pings': () => [
