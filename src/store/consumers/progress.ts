@@ -61,6 +61,8 @@ const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode
 };
 
 const rememberedAttempts = 64;
+/** Sizes the buffer of a checkpoint, so that encoding thousands of leases does not grow it repeatedly. */
+const typicalLeaseBytes = 128;
 
 /** One consumer group's progress on one queue. */
 export class QueueProgress {
@@ -335,7 +337,7 @@ export class QueueProgress {
   }
 
   encode(): Buffer {
-    const writer = new Writer();
+    const writer = new Writer({ capacity: (this.leases.size + 2) * typicalLeaseBytes });
     writer.string(this.ref.group).string(this.ref.topic).varint(this.ref.queueId).varint(this.next);
     writeLeases(writer, this.leases);
     const hasIdleTime = this.idleMs > 0 || this.owners !== undefined;
