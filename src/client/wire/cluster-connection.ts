@@ -14,7 +14,7 @@ import type { Hooks } from '../arguments/options.ts';
 import { offAbort, onAbort } from './aborts.ts';
 import { ConnectTime } from './connect-time.ts';
 import { Connection, heartbeatSeconds, type CallInFlight } from './connection.ts';
-import { openStream, type StreamListener, type StreamRequest } from './lanes/open-stream.ts';
+import { openStream, type StreamListener, type StreamRequest } from './open-stream.ts';
 import { SpareBrokers, type NamedBrokers } from './spare-brokers.ts';
 
 export interface ClusterConnectionOptions {

@@ -5,7 +5,7 @@ import type { ClientLane } from '../../net/lane/client-lane.ts';
 import { hasLaneHeader, withLaneHeader } from '../../net/lane/frames.ts';
 import { identity } from '../../proto/frame.ts';
 import { readMethod } from '../../proto/read-wire.ts';
-import { LanePool } from './lanes/lane-pool.ts';
+import { LanePool } from './lane-pool.ts';
 import { LinkWatch } from './link-watch.ts';
 
 export interface CallInFlight {

@@ -8,7 +8,7 @@ import { plainDialer, signingDialer, type Dialer } from '../../net/dialer.ts';
 import { parseCertificates, parsePrivateKey, pemOf } from '../../net/pem.ts';
 import { tlsCredentials } from '../../net/tls-credentials.ts';
 import { credentials as credentialsRule, type TlsOptions, type IdentityOptions } from './security-options.ts';
-import { defaultTransport } from './lanes/transport.ts';
+import { defaultTransport } from './transport.ts';
 import { expect } from '../arguments/expect.ts';
 
 /** Holds the client's id and credentials, and builds the gRPC metadata that carries them. */

@@ -20,7 +20,7 @@ import {
   type ProduceResult,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
-import { openStream } from '../lanes/open-stream.ts';
+import { openStream } from '../open-stream.ts';
 
 export interface ProduceStreamOptions {
   /** The maximum number of frames (produce requests) that may be waiting for a response. @default 128 */

@@ -1,7 +1,7 @@
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import { addressFault } from '../../../net/address.ts';
-import type { Dialer } from '../../../net/dialer.ts';
-import { TlsCredentials } from '../../../net/tls-credentials.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { addressFault } from '../../net/address.ts';
+import type { Dialer } from '../../net/dialer.ts';
+import { TlsCredentials } from '../../net/tls-credentials.ts';
 
 /**
  * Returns the transport that the environment selects.

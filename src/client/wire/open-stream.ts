@@ -1,12 +1,12 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connectivityState, Metadata, status, type Client, type ServiceError } from '@grpc/grpc-js';
-import type { Dialer } from '../../../net/dialer.ts';
-import { ClientLane } from '../../../net/lane/client-lane.ts';
-import { hasLaneHeader, withLaneHeader } from '../../../net/lane/frames.ts';
-import type { ClientStream } from '../../../net/streams.ts';
-import { identity } from '../../../proto/frame.ts';
-import { offAbort, onAbort } from '../aborts.ts';
+import type { Dialer } from '../../net/dialer.ts';
+import { ClientLane } from '../../net/lane/client-lane.ts';
+import { hasLaneHeader, withLaneHeader } from '../../net/lane/frames.ts';
+import type { ClientStream } from '../../net/streams.ts';
+import { identity } from '../../proto/frame.ts';
+import { offAbort, onAbort } from './aborts.ts';
 import { mayUseLanes } from './transport.ts';
 
 export interface StreamRequest {

@@ -1,5 +1,5 @@
-import type { Dialer } from '../../../net/dialer.ts';
-import { ClientLane } from '../../../net/lane/client-lane.ts';
+import type { Dialer } from '../../net/dialer.ts';
+import { ClientLane } from '../../net/lane/client-lane.ts';
 import { mayUseLanes } from './transport.ts';
 
 const lanesMax = 8;
