@@ -78,9 +78,9 @@ export class DirectServer {
     server.removeAllListeners('stream');
     server.on('stream', (stream, received, ...rest) => {
       // A stream that is reset within a connection's first bytes has already closed, and responding to it would throw.
-      if (stream.closed || stream.destroyed) return void stream.on('error', () => undefined).destroy();
-      if (this.#take(stream, received)) return;
-      for (const other of others) Reflect.apply(other, server, [stream, received, ...rest]);
+      if (stream.closed || stream.destroyed) stream.on('error', () => undefined).destroy();
+      else if (!this.#take(stream, received))
+        for (const other of others) Reflect.apply(other, server, [stream, received, ...rest]);
     });
   }
 

@@ -132,8 +132,9 @@ test.serial('topics, messages and status over a cluster of one broker', async (t
   const read = await run('consume', 'orders', '--from', 'earliest', '-n', '7', '--json');
   t.is(jsonLines(read.stdout).length, 7, read.stderr);
   const consumed = jsonLines((await run('consume', 'orders', '-g', 'billing', '--json')).stdout);
-  const ids = (messages: typeof consumed): ReadonlySet<unknown> =>
-    new Set(messages.map(({ messageId }) => messageId));
+  // The order between queues is undefined.
+  const ids = (messages: typeof consumed): readonly string[] =>
+    messages.map(({ messageId }) => String(messageId)).toSorted();
   t.deepEqual(ids(consumed), ids(stored));
   t.is(consumed.length, 40);
   t.like(consumed[0], { body: 'hello', tag: 'new', keys: ['k1'], properties: { a: 'b' }, attempt: 1 });

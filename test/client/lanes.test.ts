@@ -46,7 +46,7 @@ async function http2Proxy(t: ExecutionContext, target: string): Promise<string> 
       .on('close', () => request.destroy())
       .pipe(request);
     stream.on('wantTrailers', () => stream.sendTrailers(trailers));
-    request.on('trailers', (received) => (trailers = received));
+    request.on('trailers', (received: object) => (trailers = received));
     request.on('response', (response) => {
       if (stream.closed || stream.destroyed) return;
       const endStream = 'grpc-status' in response;

@@ -28,7 +28,7 @@ class Recorder implements TransportEvents {
 
   message(message: Message, frame: Buffer): void {
     this.messages.push(message);
-    this.frames.push(frame);
+    this.frames.push(Buffer.from(frame));
   }
   unreachable(peer: string): void {
     this.unreached.push(peer);

@@ -103,7 +103,7 @@ export class Machine {
       return { id, topic, tag: `t${i % 3}`, body: id.padEnd(bytes) };
     });
     const pack = new PackWriter({ topic, producer: Buffer.alloc(12), firstNumber: first, bornMs: 1 });
-    if (packed) for (const spec of specs) pack.append(spec);
+    for (const spec of specs) pack.append(spec);
     for (const [i, record] of (packed ? [pack.finish()] : specs.map(message)).entries()) {
       messageView.assign(record, 0, { queueId, queueOffset: first + i, storeTimestampMs: 1000 + first });
       if (packed && hasHeaderCrc) writeHeaderCrc(record);

@@ -5,6 +5,7 @@ import { limits, Rejected } from '../../../gateway/api.ts';
 import type { ClassicSubscription } from '../../../model/classic/clients.ts';
 import type { GroupQueue, PullRequest, PullResult } from '../../../model/classic/queues.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
+import { splitAddress } from '../../../net/address.ts';
 import { deliveryMemory } from '../../../net/memory/delivery-memory.ts';
 import { pullFlags, responseCodes } from '../../../proto/remoting/codes.ts';
 import { optionalInt, optionalLong, requiredLong } from '../../../proto/remoting/fields.ts';
@@ -180,6 +181,6 @@ function followerFor({ caller, front, brokerGroup, session }: BrokerCall, reques
   const group = caller.view.groups.find(({ name }) => name === brokerGroup);
   const followers =
     group === undefined || !front.addresses.listsBrokers(brokerGroup) ? 0 : brokersById(group).length - 1;
-  const host = session.address.slice(0, session.address.lastIndexOf(':'));
+  const { host } = splitAddress(session.address);
   return followers < 1 ? 0 : 1 + (crc32(`${request.group}@${host}`) % followers);
 }
