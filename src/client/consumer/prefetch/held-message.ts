@@ -1,11 +1,9 @@
 import { toError } from '../../../errors/flotilla-error.ts';
 import type { Decoder } from '../../messages/topic.ts';
 import type { Session } from '../../wire/session.ts';
-import { MessageFields } from '../../../model/message/decode-message.ts';
+import type { MessageFields } from '../../../model/message/decode-message.ts';
 import { DeliveredMessage, type Settlements } from './delivered-message.ts';
 import type { Leased, DeliveryBatch, Place } from './delivery-batch.ts';
-
-const noFields = new MessageFields(Buffer.alloc(0));
 
 /** The part of `Prefetcher` that is accessible through a `HeldMessage`. See `Prefetcher` for the documentation of each method. */
 interface Holder {
@@ -31,7 +29,8 @@ export class HeldMessage<Out = unknown> implements Leased {
   readonly prefetcher: Holder;
   readonly deliveryBatch: DeliveryBatch;
   readonly index: number;
-  readonly fields: MessageFields = noFields;
+  /** Undefined if the message is malformed, or has only a body. */
+  readonly fields: MessageFields | undefined;
   /** The message group. In a FIFO topic, a queue's messages without one form a message group, which the queue id identifies. */
   readonly messageGroup: string | number | undefined;
   attempt: number;
@@ -83,6 +82,7 @@ export class HeldMessage<Out = unknown> implements Leased {
   previous: HeldMessage | undefined;
   following: HeldMessage | undefined;
   #abort: AbortController | undefined;
+  readonly #loneBody: Buffer | undefined;
 
   /**
    * Called if the consumer loses the message's lease before it has finished with the message. Another consumer may then receive
@@ -99,12 +99,13 @@ export class HeldMessage<Out = unknown> implements Leased {
     this.leasedMs = deliveryBatch.leasedMs;
     this.untilMs = deliveryBatch.untilMs;
     try {
-      this.fields = deliveryBatch.fields(index);
+      this.#loneBody = deliveryBatch.loneBody(index);
+      if (this.#loneBody === undefined) this.fields = deliveryBatch.fields(index);
     } catch (error) {
       this.fault = toError(error);
     }
     const { isOrdered = false, queueId } = deliveryBatch.run;
-    this.messageGroup = this.fields.messageGroup ?? (isOrdered ? queueId : undefined);
+    this.messageGroup = this.fields?.messageGroup ?? (isOrdered ? queueId : undefined);
   }
 
   get id(): string {
@@ -127,10 +128,10 @@ export class HeldMessage<Out = unknown> implements Leased {
    * returns a promise that never rejects.
    */
   decode(decode: Decoder<Out>): Promise<void> | undefined {
-    if (this.fields === noFields) return undefined;
-    this.fault = undefined;
     try {
-      const body = this.fields.body();
+      const body = this.#loneBody ?? this.fields?.body();
+      if (body === undefined) return undefined;
+      this.fault = undefined;
       if (decode.async === undefined)
         return void (this.delivery = new DeliveredMessage(this, body, decode.sync(body)));
       const value = decode.async(body);

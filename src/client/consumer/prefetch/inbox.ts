@@ -5,8 +5,9 @@ import type { DeliveryBatch } from './delivery-batch.ts';
  * arrival order.
  */
 export class Inbox {
-  #deliveryBatches: DeliveryBatch[] = [];
-  /** The index of the first batch in `#deliveryBatches` that may still have messages. All earlier batches are used up. */
+  /** The slot of a used batch is cleared, so that its bytes can be freed while the buffer never runs empty. */
+  #deliveryBatches: (DeliveryBatch | undefined)[] = [];
+  /** The index of the first batch in `#deliveryBatches` that may still have messages. */
   #head = 0;
 
   add(deliveryBatch: DeliveryBatch): void {
@@ -18,19 +19,30 @@ export class Inbox {
    * that batch is being renewed.
    */
   first(): DeliveryBatch | undefined {
-    let deliveryBatch = this.#deliveryBatches[this.#head];
-    while (deliveryBatch !== undefined && deliveryBatch.next >= deliveryBatch.count) {
-      this.#head += 1;
-      deliveryBatch = this.#deliveryBatches[this.#head];
-    }
-    if (this.#head === this.#deliveryBatches.length || this.#head > 1024) {
-      this.#deliveryBatches = this.#deliveryBatches.slice(this.#head);
-      this.#head = 0;
-    }
+    const deliveryBatch = this.#trim();
     return deliveryBatch?.renewal === undefined ? deliveryBatch : undefined;
   }
 
   deliveryBatches(): readonly DeliveryBatch[] {
-    return this.#deliveryBatches.slice(this.#head).filter(({ next, count }) => next < count);
+    this.#trim();
+    return this.#deliveryBatches.slice(this.#head).filter(hasMessages);
   }
+
+  /** Removes the used batches at the front, and returns the first remaining one. */
+  #trim(): DeliveryBatch | undefined {
+    let deliveryBatch = this.#deliveryBatches[this.#head];
+    while (deliveryBatch !== undefined && deliveryBatch.next >= deliveryBatch.count) {
+      this.#deliveryBatches[this.#head++] = undefined;
+      deliveryBatch = this.#deliveryBatches[this.#head];
+    }
+    if (this.#head > 1024) {
+      this.#deliveryBatches = this.#deliveryBatches.slice(this.#head);
+      this.#head = 0;
+    }
+    return deliveryBatch;
+  }
+}
+
+function hasMessages(deliveryBatch: DeliveryBatch | undefined): deliveryBatch is DeliveryBatch {
+  return deliveryBatch !== undefined && deliveryBatch.next < deliveryBatch.count;
 }

@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import { clearInterval, setImmediate, setInterval } from 'node:timers';
+import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from 'node:timers';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Credit } from '../../../proto/consume/requests.ts';
 import type { ConsumeResponse, DeliveredRun } from '../../../proto/consume/responses.ts';
@@ -13,7 +13,7 @@ import { heldMaxMs, Leases, type LeaseTerms } from './leases.ts';
 import { afterRenewal, DeliveryBatch, type LeaseBatch, type Leased } from './delivery-batch.ts';
 import { errorText, releasing, Settler, type Change } from './settler.ts';
 import { ConsumeConnection, type ConsumeConnectionOptions } from './consume-connection.ts';
-import { Window, type WindowOptions } from './window.ts';
+import { messagesMax, Window, type WindowOptions } from './window.ts';
 import type { Session } from '../../wire/session.ts';
 import { within } from '../../wire/within.ts';
 
@@ -42,7 +42,9 @@ const tickMs = 250;
  * The maximum number of messages whose ack, nack or other lease request is still waiting for the server's response. At this
  * limit, `take` stops passing messages to handlers.
  */
-const unsettledMax = 32_768;
+const unsettledMax = 2 * messagesMax;
+/** On a backlog, acknowledgements wait this long for the next request for messages, so that both share a round of replication. */
+const ackDelayMs = 50;
 const stopMaxMs = 1000;
 const noCredit = { messages: 0, bytes: 0 } as const;
 
@@ -79,6 +81,7 @@ export class Prefetcher<Out> {
   #isStopping = false;
   #onStopped: (() => void) | undefined;
   #isFlushScheduled = false;
+  #ackTimer: NodeJS.Timeout | undefined;
 
   constructor(options: PrefetcherOptions<Out>, listener: PrefetcherListener) {
     this.topic = options.open.topic;
@@ -273,14 +276,14 @@ export class Prefetcher<Out> {
     for (const run of deliveries)
       this.#admit(new DeliveryBatch(run, this.#options.terms.leaseMs, this.#batch), isAwaited);
     if (batch !== 0) this.#batch = {};
-    if (settled.length > 0) this.#settler.onSettled(settled);
+    if (settled.length > 0) this.#settler.onSettled(settled, performance.now());
     if (stopped === true) this.#onStopped?.();
     this.#listener.onReady();
     this.#scheduleFlush();
   }
 
   #admit(deliveryBatch: DeliveryBatch, isAwaited: boolean): void {
-    this.#window?.arrived(deliveryBatch.count, deliveryBatch.bytes, isAwaited);
+    this.#window?.arrived(deliveryBatch.count, deliveryBatch.bytes, isAwaited, deliveryBatch.arrivedMs);
     const isUnwanted = this.#isStopping || (this.#isPaused && deliveryBatch.canRelease);
     if (isUnwanted || deliveryBatch.batch.isDropped === true) this.#releaseBatch(deliveryBatch);
     else this.#inbox.add(deliveryBatch);
@@ -354,19 +357,25 @@ export class Prefetcher<Out> {
     this.#isFlushScheduled = true;
     setImmediate(() => {
       this.#isFlushScheduled = false;
-      this.#flush();
+      this.#flush(this.#window?.isBulk === true && !this.#settler.isUrgent);
     });
   }
 
-  #grant(): Credit | undefined {
+  #grant(nowMs = performance.now()): Credit | undefined {
     if (this.#isStopping || this.#isPaused) return undefined;
-    return this.#window?.grant(this.#listener.demand(), performance.now());
+    return this.#window?.grant(this.#listener.demand(), nowMs, this.#settler.roundTripMs);
   }
 
-  #flush(): void {
-    if (!this.#connection.isOpen) return;
-    const settlements = this.#settler.take(performance.now());
-    const credit = this.#grant();
+  #flush(mayDelay = false): void {
+    const nowMs = performance.now();
+    const credit = this.#connection.isOpen ? this.#grant(nowMs) : undefined;
+    if (mayDelay && credit === undefined) {
+      this.#ackTimer ??= setTimeout(() => this.#flush(), ackDelayMs).unref();
+      return;
+    }
+    clearTimeout(this.#ackTimer);
+    this.#ackTimer = undefined;
+    const settlements = this.#connection.isOpen ? this.#settler.take(nowMs) : [];
     if (settlements.length > 0 || credit !== undefined)
       this.#connection.send({ credit: credit ?? noCredit, settlements });
   }

@@ -77,6 +77,10 @@ export class Settler {
   #frames = 0;
   /** The number of messages for which an ack, nack or other settlement is queued or in flight. */
   open = 0;
+  /** How long the cluster took to respond to the latest acknowledgement, which needs a round of replication. */
+  roundTripMs = 0;
+  /** Whether a queued settlement must be sent at once. Only the acknowledgement of a finished handler can wait, unless order matters. */
+  isUrgent = false;
   #onIdle: (() => void) | undefined;
 
   /** @param onPending called whenever a settlement is queued, so that the owner can schedule a request */
@@ -93,6 +97,7 @@ export class Settler {
     const { deliveryBatch, index, untilMs } = message;
     const last = this.#joinable;
     const isInPlace = message.handle === undefined;
+    const isUrgent = change !== undefined || message.messageGroup !== undefined;
     if (
       last?.deliveryBatch === deliveryBatch &&
       last.change === change &&
@@ -101,6 +106,8 @@ export class Settler {
     ) {
       last.settlement.count += 1;
       this.open += 1;
+      this.isUrgent ||= isUrgent;
+      if (isUrgent) this.#onPending();
       return;
     }
     const { place } = message;
@@ -118,11 +125,12 @@ export class Settler {
       onOutcome,
       ...change,
     };
-    this.add(settlement);
+    this.add(settlement, isUrgent);
     if (isInPlace) this.#joinable = { settlement, deliveryBatch, change };
   }
 
-  add(settlement: PendingSettlement): void {
+  add(settlement: PendingSettlement, isUrgent = true): void {
+    this.isUrgent ||= isUrgent;
     this.open += settlement.count;
     this.#pending.push(settlement);
     this.#joinable = undefined;
@@ -147,6 +155,7 @@ export class Settler {
     const settlements = this.#pending;
     this.#pending = [];
     this.#joinable = undefined;
+    this.isUrgent = false;
     this.#frames += 1;
     const frame = { open: settlements.length };
     return settlements.map((settlement) => {
@@ -167,8 +176,12 @@ export class Settler {
     });
   }
 
-  onSettled(settled: readonly Settled[]): void {
-    for (const { sequence, outcome } of settled) this.#complete(sequence, outcome);
+  onSettled(settled: readonly Settled[], nowMs: number): void {
+    for (const { sequence, outcome } of settled) {
+      const sent = this.#sent.get(sequence);
+      if (sent?.settlement.action === 'acknowledge') this.roundTripMs = nowMs - sent.sentMs;
+      this.#complete(sequence, outcome);
+    }
   }
 
   /**

@@ -2,13 +2,14 @@ import { performance } from 'node:perf_hooks';
 import type { Credit } from '../../../proto/consume/requests.ts';
 
 const bytesMax = 32 * 1024 * 1024;
-/** Below the broker's limit on leases per queue, so that one consumer cannot exceed that limit on a topic with one queue. */
-const messagesMax = 16_384;
+export const messagesMax = 65_536;
+/** Only fast handlers on a backlog have this many messages waiting for them. */
+const bulkMessages = 2048;
 /** The consumer prefetches enough messages to keep its handlers busy for this many milliseconds. */
 const aheadMs = 200;
 const measureMs = 50;
-/** The longest interval over which the handlers' speed is measured. A longer interval includes idle time, so it is discarded. */
-const idleMs = 1000;
+/** A receive takes a round of replication and a read, and the next one must be in flight while the handlers work. */
+const roundTripsAhead = 3;
 const growth = 4;
 /** If a message has waited this long in the prefetch buffer, the consumer gives it back, because another consumer may be idle. */
 const hoardedMs = 1000;
@@ -38,6 +39,9 @@ export class Window {
   readonly #granted = { messages: 0, bytes: 0 };
   #taken = 0;
   #sinceMs = 0;
+  /** For how long messages were waiting for a handler since `#sinceMs`. */
+  #busyMs = 0;
+  #backlogSeenMs: number | undefined;
 
   constructor(options: WindowOptions) {
     this.#options = options;
@@ -48,11 +52,12 @@ export class Window {
    * Records that messages have arrived in the prefetch buffer.
    * @param isAwaited whether handlers were idle because the buffer was empty
    */
-  arrived(messages: number, bytes: number, isAwaited: boolean): void {
+  arrived(messages: number, bytes: number, isAwaited: boolean, nowMs: number): void {
     this.#granted.messages -= messages;
     this.#granted.bytes -= bytes;
     this.#ready.messages += messages;
     this.#ready.bytes += bytes;
+    this.#observe(nowMs);
     // Handlers were idle although the server had sent all requested messages, so prefetch more from now on.
     if (isAwaited && this.#isAdaptive && this.#granted.messages <= 0)
       this.#ahead = Math.min(messagesMax, this.#ahead * growth);
@@ -70,6 +75,11 @@ export class Window {
 
   get isEmpty(): boolean {
     return this.#ready.messages === 0;
+  }
+
+  /** Whether fast handlers are working through a backlog, so that the next request for messages follows soon. */
+  get isBulk(): boolean {
+    return this.#isAdaptive && this.#ready.messages >= bulkMessages;
   }
 
   /** The number of messages that the consumer has requested from the server but not yet received. */
@@ -110,9 +120,11 @@ export class Window {
    * Returns how many more messages and bytes to request from the server, as flow-control credit. Returns undefined if the amount
    * is too small to justify a request.
    * @param demand how many more messages the handlers could process now
+   * @param roundTripMs how long the cluster currently takes to commit a request
    */
-  grant(demand: number, nowMs: number): Credit | undefined {
-    this.#measure(nowMs);
+  grant(demand: number, nowMs: number, roundTripMs: number): Credit | undefined {
+    this.#observe(nowMs);
+    this.#measure(nowMs, roundTripMs);
     const expected = this.#ready.messages + this.#granted.messages;
     const messages = demand + this.#ahead - expected;
     const bytes = bytesMax - this.#ready.bytes - this.#granted.bytes;
@@ -129,17 +141,31 @@ export class Window {
     return this.#options.prefetch === undefined && !this.#isSlow;
   }
 
-  #measure(nowMs: number): void {
+  /** Adds the time since the last call to the handlers' busy time, if messages were waiting for them. */
+  #observe(nowMs: number): void {
+    if (this.#backlogSeenMs !== undefined) this.#busyMs += nowMs - this.#backlogSeenMs;
+    this.#backlogSeenMs = this.isEmpty ? undefined : nowMs;
+  }
+
+  /**
+   * Grows the window to cover several round trips at the current throughput. Shrinks it only if the handlers cannot finish it in
+   * time, judged by their speed while they had work, because waiting for a slow server says nothing about the handlers.
+   */
+  #measure(nowMs: number, roundTripMs: number): void {
     const elapsedMs = nowMs - this.#sinceMs;
-    if (elapsedMs < measureMs) return;
-    if (this.#isAdaptive && elapsedMs < idleMs) {
-      const wanted = Math.ceil((this.#taken * aheadMs) / elapsedMs);
+    if (elapsedMs < Math.max(measureMs, roundTripMs)) return;
+    if (this.#taken === 0 && this.#busyMs < measureMs) return;
+    if (this.#isAdaptive) {
+      const coveredMs = Math.max(aheadMs, roundTripsAhead * roundTripMs);
+      const needed = Math.max(this.#ahead, (this.#taken * coveredMs) / elapsedMs);
+      const affordable = (this.#taken * Math.min(coveredMs, hoardedMs / 2)) / this.#busyMs;
+      const wanted = this.#busyMs < measureMs ? needed : Math.min(needed, affordable);
       this.#ahead = Math.min(
         messagesMax,
-        Math.max(this.#options.capacity, wanted, Math.ceil(this.#ahead / 2)),
+        Math.ceil(Math.max(this.#options.capacity, wanted, this.#ahead / 2)),
       );
     }
-    this.#taken = 0;
+    this.#taken = this.#busyMs = 0;
     this.#sinceMs = nowMs;
   }
 }
