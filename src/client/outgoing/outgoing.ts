@@ -41,7 +41,13 @@ export function outgoingMessage(
   const isPlain = !isOfType && !isCompressed && body.length < packLimits.fullBytes;
   const id = options.id ?? (isPlain ? undefined : newMessageId());
   const topic = keyIn(namespace, nameOf(to));
-  const described = {
+  const mayBeDuplicate = options.id !== undefined;
+  return {
+    topic,
+    id,
+    mayBeDuplicate,
+    body,
+    bornMs,
     tag,
     keys,
     properties,
@@ -51,7 +57,6 @@ export function outgoingMessage(
     traceContext,
     isCompressed,
   };
-  return { topic, id, mayBeDuplicate: options.id !== undefined, body, bornMs, ...described };
 }
 
 function deliverAtOf({ deliverAt, delayMs }: MessageOptions, wallMs: () => number): number | undefined {

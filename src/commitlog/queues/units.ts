@@ -75,16 +75,21 @@ export class Units {
 
 /** Writes the checksums of consecutive units, the first of which has the queue offset `from`. */
 export function addTagChecksums(units: Buffer, from: number): void {
-  for (let at = 0, offset = from; at < units.length; at += U.bytes, offset += 1)
-    units.writeUInt16LE(tagChecksum(units, at, offset), at + U.tagChecksum);
+  for (let at = 0, offset = from; at < units.length; at += U.bytes, offset += 1) {
+    const checksum = tagChecksum(units, at, offset);
+    units[at + U.tagChecksum] = checksum;
+    units[at + U.tagChecksum + 1] = checksum >>> 8;
+  }
 }
 
 /** The result is never 0 and depends on the queue offset, so it also detects a zeroed or misplaced unit. */
 function tagChecksum(units: Buffer, at: number, queueOffset: number): number {
   const hashAt = at + U.tagHash;
-  const sum =
-    3 * units.readUInt16LE(hashAt) +
-    61 * units.readUInt16LE(hashAt + 2) +
-    1021 * units.readUInt16LE(hashAt + 4);
+  const sum = 3 * u16At(units, hashAt) + 61 * u16At(units, hashAt + 2) + 1021 * u16At(units, hashAt + 4);
   return 1 + ((sum + (queueOffset & 0xff_ffff)) % modulus);
+}
+
+/** Avoids the argument checks of `readUInt16LE`, because every replica runs this for each stored message. */
+function u16At(bytes: Buffer, at: number): number {
+  return (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
 }
