@@ -2,6 +2,7 @@ import { distinctUntilChanged, filter, map } from 'rxjs';
 import type { QueueDepths } from '../gateway/observe.ts';
 import type { GatewayStats } from '../gateway/gateway.ts';
 import type { Metrics, Sample } from '../metrics/metrics.ts';
+import type { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { deadLetterQueues } from '../store/queues/backlog.ts';
 import { ConsumerLag } from './consumer-lag.ts';
@@ -10,7 +11,7 @@ import type { Replica } from './replica/replica.ts';
 import { observeUsage } from './usage/usage-metrics.ts';
 
 interface BrokerParts {
-  readonly replica: Replica;
+  readonly replica: Replica<GrpcTransport>;
   readonly clients: () => GatewayStats;
   readonly clock: Clock;
   /** The maximum number of topics that get their own metric time series. The same limit applies to (topic, consumer group) pairs. */
@@ -55,6 +56,7 @@ function observeRaft(metrics: Metrics, { replica, clock }: BrokerParts): void {
       .status()
       .peers.map(({ id, lastAckAt }): Sample => [{ peer: id }, Math.max(0, nowMs - lastAckAt) / 1000]);
   });
+  metrics.observe('flotilla_raft_lane_peers', () => replica.transport.peersOnLanes().length);
   metrics.observe('flotilla_raft_unstable_bytes', () => node.status().unstableBytes);
   metrics.observe('flotilla_raft_dropped_frames_total', () => node.droppedFrames);
 }

@@ -358,7 +358,14 @@ function machine(config: BrokerConfig, security: Security, clock: Clock): Replic
       const { peerAddress: address, clientAddress } = ownAddresses(config);
       const self = { ...identity, address, clientAddress };
       const { credentials, connections } = security.peerDialer;
-      return new GrpcTransport({ self, addresses: peerAddresses(config), credentials, connections });
+      const usesLanes = config.raft.transport === 'lane';
+      return new GrpcTransport({
+        self,
+        addresses: peerAddresses(config),
+        credentials,
+        connections,
+        usesLanes,
+      });
     },
   };
 }

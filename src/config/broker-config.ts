@@ -129,6 +129,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
       heartbeatIntervalMs: values['raft.heartbeatInterval'],
       join: values['raft.join'],
       readMode: values['raft.readMode'],
+      transport: values['raft.transport'],
       preferredLeader: values['raft.preferredLeader'],
     },
     commitLog: {

@@ -192,6 +192,12 @@ export const brokerKeys = {
       'How a leader confirms its leadership before it serves a read of offsets, progress or topics. readIndex waits for a majority to respond to a new round of heartbeats. lease trusts the heartbeats acknowledged within the last raft.electionTimeout, which relies on clocks and delays elections (docs/guarantees.md). Must be the same on all brokers in the group; with lease, so must raft.electionTimeout.',
     fallback: 'readIndex',
   }),
+  'raft.transport': key(z.enum(['grpc', 'lane']), {
+    type: 'grpc|lane',
+    about:
+      'Transport for Raft messages. lane needs less CPU time, and is used between two brokers that both have this setting (docs/lanes.md).',
+    fallback: 'grpc',
+  }),
   'raft.preferredLeader': key(NAME.optional(), {
     type: 'name',
     scope: 'group',

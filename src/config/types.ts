@@ -32,6 +32,8 @@ export interface RaftSettings {
    * @default 'readIndex'
    */
   readonly readMode: 'readIndex' | 'lease';
+  /** The transport for Raft messages. Two brokers use lanes only if both select them. @default 'grpc' */
+  readonly transport?: 'grpc' | 'lane';
   /** The broker that should be the leader whenever possible. Undefined means no preference. */
   readonly preferredLeader: string | undefined;
 }

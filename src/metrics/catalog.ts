@@ -116,6 +116,10 @@ export const raftMetrics = {
     help: 'Time since the last response from a follower. Reported by the leader.',
     labels: ['peer'],
   },
+  flotilla_raft_lane_peers: {
+    kind: 'gauge',
+    help: 'Peers to which this broker sends Raft messages on lanes instead of gRPC.',
+  },
   flotilla_raft_unstable_bytes: {
     kind: 'gauge',
     help: 'Bytes submitted to the log writer that are not yet durable.',

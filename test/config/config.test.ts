@@ -50,6 +50,7 @@ test('defaults are safe', (t) => {
   t.is(config.commitLog.segmentBytes, 2 ** 30);
   t.is(config.raft.electionTimeoutMs, 1000);
   t.is(config.raft.readMode, 'readIndex');
+  t.is(config.raft.transport, 'grpc');
   t.deepEqual(config.sabotage, []);
   t.is(config.adminListen, undefined);
 });
@@ -77,6 +78,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     'raft.heartbeatInterval=50ms',
     'raft.join=true',
     'raft.readMode=lease',
+    'raft.transport=lane',
     'raft.preferredLeader=broker-0',
     'commitLog.segmentBytes=16MiB',
     'commitLog.cacheBytes=8MiB',
@@ -139,6 +141,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
       heartbeatIntervalMs: 50,
       join: true,
       readMode: 'lease',
+      transport: 'lane',
       preferredLeader: 'broker-0',
     },
     commitLog: {

@@ -8,38 +8,43 @@ import { freePort } from '../support/free-port.ts';
 import { drive, passUntil, waitUntil } from './support/drive.ts';
 import { transportContract } from './transport.ts';
 
-transportContract('machine', async () => {
-  const addresses = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
-  const members = (['a', 'b'] as const).map((id) => {
-    return { id, role: 'voter' as const, diskId: undefined, address: addresses[id] };
-  });
-  const make = (nodeId: 'a' | 'b'): GrpcTransport => {
-    const self = {
-      clusterId: 'c',
-      groupId: 'g',
-      nodeId,
-      diskId: `disk-${nodeId}`,
-      address: addresses[nodeId],
+const onMachine =
+  (usesLanes: boolean): Parameters<typeof transportContract>[1] =>
+  async () => {
+    const addresses = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
+    const members = (['a', 'b'] as const).map((id) => {
+      return { id, role: 'voter' as const, diskId: undefined, address: addresses[id] };
+    });
+    const make = (nodeId: 'a' | 'b'): GrpcTransport => {
+      const self = {
+        clusterId: 'c',
+        groupId: 'g',
+        nodeId,
+        diskId: `disk-${nodeId}`,
+        address: addresses[nodeId],
+      };
+      const transport = new GrpcTransport({ self, addresses: new Map(), usesLanes });
+      transport.setMembers(members);
+      return transport;
     };
-    const transport = new GrpcTransport({ self, addresses: new Map() });
-    transport.setMembers(members);
-    return transport;
+    const [a, b] = [make('a'), make('b')];
+    const servers = [
+      await GrpcServer.listen(addresses.a, [a.service()]),
+      await GrpcServer.listen(addresses.b, [b.service()]),
+    ];
+    return {
+      a,
+      b,
+      until: waitUntil,
+      settle: async (promise) => promise,
+      async [Symbol.asyncDispose]() {
+        for (const resource of [a, b, ...servers]) await resource[Symbol.asyncDispose]();
+      },
+    };
   };
-  const [a, b] = [make('a'), make('b')];
-  const servers = [
-    await GrpcServer.listen(addresses.a, [a.service()]),
-    await GrpcServer.listen(addresses.b, [b.service()]),
-  ];
-  return {
-    a,
-    b,
-    until: waitUntil,
-    settle: async (promise) => promise,
-    async [Symbol.asyncDispose]() {
-      for (const resource of [a, b, ...servers]) await resource[Symbol.asyncDispose]();
-    },
-  };
-});
+
+transportContract('gRPC', onMachine(false));
+transportContract('lanes', onMachine(true));
 
 transportContract('simulated', async () => {
   const loop = new EventLoop();

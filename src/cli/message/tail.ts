@@ -2,7 +2,7 @@ import type { Admin } from '../../client/admin/admin.ts';
 import type { FindMessages, FoundMessage, FoundMessages } from '../../client/admin/types/messages.ts';
 import { connect } from '../../client/connect/connect.ts';
 import type { CallOptions } from '../../client/arguments/options.ts';
-import { sleep } from '../../client/wire/aborts.ts';
+import { sleep } from '../../net/aborts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { searchLimits } from '../../model/message-search.ts';
 import { clusterConnection } from '../shared/cluster-client.ts';

@@ -8,7 +8,7 @@ import { plainDialer, type Dialer } from '../../net/dialer.ts';
 import { relayPath, relayTargetHeader } from '../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { CallOptions } from '../arguments/options.ts';
-import { offAbort, onAbort, sleep, unlessAborted } from '../wire/aborts.ts';
+import { offAbort, onAbort, sleep, unlessAborted } from '../../net/aborts.ts';
 import { headStartMs, Relays, type Link } from './relays.ts';
 
 export interface AdminClientOptions {

@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Session } from '../wire/session.ts';
 import type { CallOptions } from '../arguments/options.ts';
-import { LinkedSignal } from '../wire/aborts.ts';
+import { LinkedSignal } from '../../net/aborts.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
 import type { AdminClient, AdminClientOptions } from './admin-client.ts';
 

@@ -35,7 +35,7 @@ import * as rules from './arguments.ts';
 import { Histories } from '../reader/histories.ts';
 import { ReaderSource } from '../reader/source.ts';
 import { countBefore, startOffsets } from '../reader/start.ts';
-import { sleep } from '../wire/aborts.ts';
+import { sleep } from '../../net/aborts.ts';
 import { readAuditLog } from './audit.ts';
 import { balancer } from './balance.ts';
 import { BrokerGroupClient } from './broker-group.ts';

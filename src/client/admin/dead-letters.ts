@@ -9,7 +9,7 @@ import {
 import { MessageFields } from '../../model/message/decode-message.ts';
 import { storedMessage } from '../../model/message/stored-message.ts';
 import { deadLetterKey } from '../../model/resource-key.ts';
-import { sleep } from '../wire/aborts.ts';
+import { sleep } from '../../net/aborts.ts';
 import type { AdminClient } from './admin-client.ts';
 import { foundMessage } from './message-search.ts';
 import type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';

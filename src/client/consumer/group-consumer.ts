@@ -20,7 +20,7 @@ import type { Subscription } from './subscription.ts';
 import { TurnBudget } from './turn-budget.ts';
 import { Unreadable } from './unreadable.ts';
 import { within } from '../wire/within.ts';
-import { LinkedSignal, offAbort, onAbort } from '../wire/aborts.ts';
+import { LinkedSignal, offAbort, onAbort } from '../../net/aborts.ts';
 
 const defaultConcurrency = 16;
 const defaultBatch = { max: 32, waitMs: 100 } as const;

@@ -1,5 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { offAbort, onAbort } from '../wire/aborts.ts';
+import { offAbort, onAbort } from '../../net/aborts.ts';
 
 interface Waiter {
   readonly untilMs: number;

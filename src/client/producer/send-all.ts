@@ -1,5 +1,5 @@
 import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
-import { offAbort, onAbort } from '../wire/aborts.ts';
+import { offAbort, onAbort } from '../../net/aborts.ts';
 import type { SendCallback } from './frame.ts';
 import type { BufferLimit } from './buffer-limit.ts';
 

@@ -2,7 +2,7 @@ import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
 import { notInQueue, type Places } from '../../proto/produce-wire.ts';
 import type { Position, Receipt } from '../messages/message.ts';
 import type { Hooks } from '../arguments/options.ts';
-import { offAbort, onAbort } from '../wire/aborts.ts';
+import { offAbort, onAbort } from '../../net/aborts.ts';
 import type { Frame, SendCallback } from './frame.ts';
 
 /** The callback for one `send` call, which resolves or rejects the promise that the call returned. */

@@ -9,7 +9,7 @@ import type { AttemptLimits } from '../wire/cluster-connection.ts';
 import { MessageRun } from '../wire/message-run.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
-import { sleep } from '../wire/aborts.ts';
+import { sleep } from '../../net/aborts.ts';
 
 /** The part of the admin client that reads messages from older brokers, which do not support `flotilla.v1.Read`. */
 interface QueueClient {

@@ -13,7 +13,7 @@ import { decoderOf, type Of } from '../messages/topic.ts';
 import type { MessageRun } from '../wire/message-run.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
-import { LinkedSignal, sleep } from '../wire/aborts.ts';
+import { LinkedSignal, sleep } from '../../net/aborts.ts';
 import { BatchCursor } from './batch-cursor.ts';
 import { BatchedIterator } from './batched-iterator.ts';
 import { PageBuffer } from './page-buffer.ts';

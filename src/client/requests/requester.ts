@@ -7,7 +7,7 @@ import { expect } from '../arguments/expect.ts';
 import { decoderOf, topicOrName, type Of, type To } from '../messages/topic.ts';
 import { bodyOf } from '../outgoing/encoder.ts';
 import { newMessageId, outgoingMessage } from '../outgoing/outgoing.ts';
-import { LinkedSignal } from '../wire/aborts.ts';
+import { LinkedSignal } from '../../net/aborts.ts';
 import type { AttemptLimits } from '../wire/cluster-connection.ts';
 import { defaultTimeoutMs, retry } from '../wire/retry.ts';
 import type { Session } from '../wire/session.ts';

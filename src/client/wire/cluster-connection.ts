@@ -11,11 +11,12 @@ import { connectionFault } from '../../net/connected.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Hooks } from '../arguments/options.ts';
-import { offAbort, onAbort } from './aborts.ts';
+import { offAbort, onAbort } from '../../net/aborts.ts';
 import { ConnectTime } from './connect-time.ts';
 import { Connection, heartbeatSeconds, type CallInFlight } from './connection.ts';
-import { openStream, type StreamListener, type StreamRequest } from './open-stream.ts';
+import { openStream, type StreamListener, type StreamRequest } from '../../net/lane/open-stream.ts';
 import { SpareBrokers, type NamedBrokers } from './spare-brokers.ts';
+import { mayUseLanes } from './transport.ts';
 
 export interface ClusterConnectionOptions {
   /** The client addresses of brokers or NameServers. Any of these addresses can serve any request. */
@@ -154,8 +155,9 @@ export class ClusterConnection implements Disposable {
   ): void {
     const { address, client } = connection;
     const release = this.#hold(connection);
+    const dialer = this.#options.identity;
     openStream(
-      { address, client, dialer: this.#options.identity, heartbeatSeconds, ...request },
+      { address, client, dialer, wantsLane: mayUseLanes(address, dialer), heartbeatSeconds, ...request },
       {
         opened: (stream, headers, lane) => {
           this.#spare.learn(brokersInHeaders(headers));

@@ -3,7 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import { isPermanent } from '../../errors/retry-policy.ts';
 import type { CallOptions, Hooks } from '../arguments/options.ts';
-import { sleep } from './aborts.ts';
+import { sleep } from '../../net/aborts.ts';
 import type { AttemptLimits, ClusterConnection } from './cluster-connection.ts';
 
 export const defaultTimeoutMs = 10_000;

@@ -2,7 +2,7 @@ import type { AdminClient } from '../../client/admin/admin-client.ts';
 import type { Admin } from '../../client/admin/admin.ts';
 import type { QueryBroker } from '../../client/admin/facts.ts';
 import type { Producer } from '../../client/producer/producer.ts';
-import { unlessAborted } from '../../client/wire/aborts.ts';
+import { unlessAborted } from '../../net/aborts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo, ClusterView } from '../../model/cluster.ts';
 import type { Connections } from './connections.ts';

@@ -1,6 +1,6 @@
 import { factsOf, type QueryBroker } from '../../client/admin/facts.ts';
 import type { BrokerGroupFacts } from '../../client/admin/findings.ts';
-import { unlessAborted } from '../../client/wire/aborts.ts';
+import { unlessAborted } from '../../net/aborts.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupMembers } from '../../model/members.ts';

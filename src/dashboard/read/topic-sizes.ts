@@ -1,7 +1,7 @@
 import { readTopicSizes } from '../../client/admin/topic-sizes.ts';
 import type { TopicSize } from '../../client/admin/types/inventory.ts';
 import type { QueryBroker } from '../../client/admin/facts.ts';
-import { LinkedSignal } from '../../client/wire/aborts.ts';
+import { LinkedSignal } from '../../net/aborts.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
 

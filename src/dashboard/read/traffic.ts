@@ -1,4 +1,4 @@
-import { unlessAborted } from '../../client/wire/aborts.ts';
+import { unlessAborted } from '../../net/aborts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { countsAsLag } from '../../model/resource-key.ts';
 import type { TopicTotal } from '../../model/topics.ts';

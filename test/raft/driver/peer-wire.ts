@@ -39,10 +39,11 @@ export interface Wire {
   readonly b: GrpcTransport;
   /** What b received. */
   readonly received: Message[];
+  readonly usesLanes: boolean;
 }
 
 /** A peer b behind a wire. */
-export async function wire(t: ExecutionContext): Promise<Wire> {
+export async function wire(t: ExecutionContext, usesLanes = false): Promise<Wire> {
   const received: Message[] = [];
   const events: TransportEvents = {
     message: (message) => received.push(message),
@@ -50,19 +51,19 @@ export async function wire(t: ExecutionContext): Promise<Wire> {
     gone: () => undefined,
     fetch: async (_from, { bytes }) => Buffer.alloc(bytes, 'fetched'),
   };
-  const b = new GrpcTransport({ self: identity('b'), addresses: new Map() });
+  const b = new GrpcTransport({ self: identity('b'), addresses: new Map(), usesLanes });
   b.start(events);
   const server = await GrpcServer.listen('127.0.0.1:0', [b.service()]);
   const proxy = await Proxy.listen(`127.0.0.1:${server.port}`);
   t.teardown(async () => {
     for (const resource of [proxy, b, server]) await resource[Symbol.asyncDispose]();
   });
-  return { proxy, b, received };
+  return { proxy, b, received, usesLanes };
 }
 
 /** A node that connects to b through the wire. */
-export function caller(t: ExecutionContext, { proxy }: Wire): GrpcTransport {
-  const a = new GrpcTransport({ self: identity('a'), addresses: new Map([['b', proxy.address]]) });
+export function caller(t: ExecutionContext, { proxy, usesLanes }: Wire): GrpcTransport {
+  const a = new GrpcTransport({ self: identity('a'), addresses: new Map([['b', proxy.address]]), usesLanes });
   a.setMembers([{ id: 'b', role: 'voter', diskId: undefined, address: undefined }]);
   a.start({
     message: () => undefined,
@@ -121,13 +122,14 @@ export const peerAt = ({ address }: Proxy): FetchTarget & { places(): readonly s
 
 export function linkTo(
   t: ExecutionContext,
-  { proxy }: Wire,
+  { proxy, usesLanes }: Wire,
   bufferedBytesMax: number,
   clock?: Clock,
 ): { link: PeerLink; broken: () => number } {
   let broken = 0;
   const options = {
     name: 'Append',
+    wantsLane: usesLanes,
     bufferedBytesMax,
     echoEveryMs: 200,
     silentTurnsMax: 2,

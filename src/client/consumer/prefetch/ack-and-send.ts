@@ -17,7 +17,7 @@ import { callOptions } from '../../arguments/rules.ts';
 import type { Output } from '../../messages/output.ts';
 import { bodyOf } from '../../outgoing/encoder.ts';
 import { newMessageId, outgoingMessage } from '../../outgoing/outgoing.ts';
-import { unlessAborted } from '../../wire/aborts.ts';
+import { unlessAborted } from '../../../net/aborts.ts';
 import type { AttemptLimits } from '../../wire/cluster-connection.ts';
 import { retry } from '../../wire/retry.ts';
 import type { Session } from '../../wire/session.ts';

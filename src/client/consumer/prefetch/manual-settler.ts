@@ -4,7 +4,7 @@ import type { Outcome } from '../../../errors/outcome.ts';
 import type { SettledRun } from '../../../proto/consume/responses.ts';
 import type { CallOptions } from '../../arguments/options.ts';
 import { defaultTimeoutMs } from '../../wire/retry.ts';
-import { offAbort, onAbort } from '../../wire/aborts.ts';
+import { offAbort, onAbort } from '../../../net/aborts.ts';
 import type { Settlements } from './delivered-message.ts';
 import type { HeldMessage } from './held-message.ts';
 import type { Leases } from './leases.ts';

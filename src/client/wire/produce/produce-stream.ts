@@ -20,7 +20,8 @@ import {
   type ProduceResult,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
-import { openStream } from '../open-stream.ts';
+import { openStream } from '../../../net/lane/open-stream.ts';
+import { mayUseLanes } from '../transport.ts';
 
 export interface ProduceStreamOptions {
   /** The maximum number of frames (produce requests) that may be waiting for a response. @default 128 */
@@ -103,6 +104,7 @@ export class ProduceStream implements AsyncDisposable {
         client,
         dialer,
         path: produceMethod.path,
+        wantsLane: mayUseLanes(address, dialer),
         timeoutMs,
         heartbeatSeconds,
         signal,

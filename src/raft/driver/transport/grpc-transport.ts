@@ -1,15 +1,10 @@
-import {
-  type ChannelCredentials,
-  credentials,
-  type ServerDuplexStream,
-  type ServiceDefinition,
-  status,
-  type UntypedServiceImplementation,
-} from '@grpc/grpc-js';
+import { type ChannelCredentials, credentials, status } from '@grpc/grpc-js';
 import { allocateSlab, unpin } from '../../../bytes/slabs.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { ConnectionObserver } from '../../../net/connection-log.ts';
+import type { LaneService } from '../../../net/lane/lane-server.ts';
 import { receiveInSlabs } from '../../../net/slab-decoder.ts';
+import type { ServerStream } from '../../../net/streams.ts';
 import { decodeFrame, rawMethod } from '../../../proto/frame.ts';
 import { PieceJoiner } from '../../../proto/pieces.ts';
 import type { Append, Member, Message, NodeId } from '../../core/types.ts';
@@ -50,6 +45,8 @@ interface GrpcTransportOptions {
   /** The credentials for connections to peers. @default plaintext */
   readonly credentials?: ChannelCredentials | undefined;
   readonly connections?: ConnectionObserver | undefined;
+  /** Whether the two streams use lanes to peers that also have this option. @default false */
+  readonly usesLanes?: boolean;
 }
 
 interface PeerLinks {
@@ -66,18 +63,19 @@ interface PeerLinks {
 }
 
 /**
- * Transports Raft messages over gRPC. Each node opens two outgoing streams to each peer, and responses arrive on the streams that
+ * Transports Raft messages over gRPC or lanes. Each node opens two outgoing streams to each peer, and responses arrive on the streams that
  * the peer opens. Bulk data is fetched with unary calls on a third connection.
  */
 export class GrpcTransport implements Transport {
   readonly #self: TransportIdentity;
   readonly #credentials: ChannelCredentials;
   readonly #connections: ConnectionObserver | undefined;
+  readonly #usesLanes: boolean;
   readonly #book: AddressBook;
   readonly #links = new Map<NodeId, PeerLinks>();
   readonly #disks = new Map<NodeId, string>();
   readonly #formats = new Map<NodeId, AdvertisedFormats>();
-  readonly #inbound = new Set<ServerDuplexStream<Buffer, Buffer>>();
+  readonly #inbound = new Set<ServerStream>();
   #events: TransportEvents | undefined;
   #closed = false;
   /** The data format of the broker group. */
@@ -87,6 +85,7 @@ export class GrpcTransport implements Transport {
     this.#self = options.self;
     this.#credentials = options.credentials ?? credentials.createInsecure();
     this.#connections = options.connections;
+    this.#usesLanes = options.usesLanes ?? false;
     this.#book = new AddressBook(options.self.nodeId, options.addresses);
   }
 
@@ -172,11 +171,19 @@ export class GrpcTransport implements Transport {
     return this.#links.get(peer)?.control.open ?? false;
   }
 
+  /** Returns the peers to which this broker sends both streams on lanes. */
+  peersOnLanes(): readonly NodeId[] {
+    return [...this.#links].flatMap(([id, { append, control }]) =>
+      append.isLane && control.isLane ? id : [],
+    );
+  }
+
   /** Returns the gRPC service to register on the peer port. */
-  service(): { definition: ServiceDefinition; implementation: UntypedServiceImplementation } {
+  service(): LaneService {
     const streams = { requestStream: true, responseStream: true };
-    const accept = (call: ServerDuplexStream<Buffer, Buffer>): void => this.#accept(call);
+    const accept = (call: ServerStream): void => this.#accept(call);
     return {
+      lanes: this.#usesLanes ? Object.keys(limits) : [],
       definition: {
         Append: rawMethod(raftPath('Append'), streams),
         Control: rawMethod(raftPath('Control'), streams),
@@ -254,6 +261,7 @@ export class GrpcTransport implements Transport {
         connections: this.#connections,
         format: () => this.#format,
         name,
+        wantsLane: this.#usesLanes,
         ...limits[name],
       },
       {
@@ -268,7 +276,7 @@ export class GrpcTransport implements Transport {
     );
   }
 
-  #accept(call: ServerDuplexStream<Buffer, Buffer>): void {
+  #accept(call: ServerStream): void {
     const self = this.#self;
     const sender = acceptLink(self, call.metadata, this.#format);
     const events = this.#events;
@@ -321,7 +329,7 @@ function payloadOf(message: Message, batches: readonly BatchInfo[]): Buffer[] {
 
 const notYet = { code: status.UNAVAILABLE, details: 'replication has not started on this broker yet' };
 
-function refuse(call: ServerDuplexStream<Buffer, Buffer>, details: string): void {
+function refuse(call: ServerStream, details: string): void {
   call.emit('error', { code: status.FAILED_PRECONDITION, details });
 }
 

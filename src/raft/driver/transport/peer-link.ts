@@ -1,18 +1,14 @@
-import {
-  type ChannelCredentials,
-  type ChannelOptions,
-  type Client,
-  type ClientDuplexStream,
-  type Metadata,
-  type ServiceError,
-} from '@grpc/grpc-js';
+import type { ChannelCredentials, ChannelOptions, Client, Metadata, ServiceError } from '@grpc/grpc-js';
 import { sizeOf } from '../../../bytes/shared-bytes.ts';
 import type { NodeId } from '../../core/types.ts';
 import type { Connection, ConnectionObserver } from '../../../net/connection-log.ts';
 import { probe } from '../../../net/probe.ts';
 import { failureCause, openClient } from '../../../net/channel.ts';
+import { heartbeatSecondsMax, timeoutMsMax } from '../../../net/lane/frames.ts';
+import { openStream } from '../../../net/lane/open-stream.ts';
 import { writeParts } from '../../../net/message-parts.ts';
-import { frameHeader, identity } from '../../../proto/frame.ts';
+import { LaneStream, type ClientStream } from '../../../net/streams.ts';
+import { frameHeader } from '../../../proto/frame.ts';
 import { splitPayload, takesPieces, wholeBytesMax as slowWholeBytesMax } from '../../../proto/pieces.ts';
 import { systemClock, type Clock, type Scheduled } from '../../../runtime/clock.ts';
 import { Search } from './search.ts';
@@ -33,6 +29,8 @@ const reopenMsMax = 500;
  * program may be listening on the current address.
  */
 const connectTurnsMax = 3;
+/** Opening a lane takes a gRPC call, the lane itself, and possibly a second gRPC call as the fallback. */
+const laneSteps = 3;
 /**
  * After sending this many bytes, the link asks the peer for an extra echo (a liveness reply). This keeps a slow but busy
  * connection from being mistaken for a dead one.
@@ -74,6 +72,8 @@ export interface PeerLinkOptions {
   /** Returns the data format of the broker group. */
   readonly format: () => number;
   readonly name: LinkName;
+  /** Whether the link uses a lane if the peer offers one. @default false */
+  readonly wantsLane?: boolean;
   /**
    * The link drops new frames while its stream buffers more than this many bytes, because a stale control message is worse than a
    * lost one.
@@ -106,7 +106,10 @@ export class PeerLink {
   /** The host:port at which the peer was last reached. */
   #foundAt: string | undefined;
   #client: Client | undefined;
-  #stream: ClientDuplexStream<Buffer, Buffer> | undefined;
+  /** Aborted when the current connection is given up. Undefined while the link waits to reconnect. */
+  #attempt: AbortController | undefined;
+  /** Undefined until the peer has accepted the stream. */
+  #stream: ClientStream | undefined;
   #open = false;
   #takesPieces = false;
   #closed = false;
@@ -152,6 +155,10 @@ export class PeerLink {
     return this.#open;
   }
 
+  get isLane(): boolean {
+    return this.#stream instanceof LaneStream;
+  }
+
   /**
    * A progress counter for large frames, which are sent in pieces. It increases each time the peer confirms a piece, or confirms
    * other data that was queued ahead of a piece. A reconnect does not reset the counter.
@@ -187,7 +194,7 @@ export class PeerLink {
     return this.#echoesRequested === this.#echoesReceived;
   }
 
-  #writePieces(stream: ClientDuplexStream<Buffer, Buffer>, payload: readonly Buffer[]): void {
+  #writePieces(stream: ClientStream, payload: readonly Buffer[]): void {
     for (const parts of splitPayload(payload)) {
       this.#write(stream, parts);
       this.#echoesRequested++;
@@ -196,7 +203,7 @@ export class PeerLink {
     this.#lastPieceEcho = this.#echoesRequested;
   }
 
-  #write(stream: ClientDuplexStream<Buffer, Buffer>, parts: readonly Buffer[]): void {
+  #write(stream: ClientStream, parts: readonly Buffer[]): void {
     const bytes = sizeOf(parts);
     this.#bufferedBytes += bytes;
     writeParts(stream, parts, () => {
@@ -206,60 +213,69 @@ export class PeerLink {
 
   /** Replaces the connection, unless the link is already reconnecting. */
   reset(): void {
-    if (this.#stream !== undefined) this.#broke(this.#stream, 'the follower confirmed no entries');
+    this.#broke('the follower confirmed no entries');
   }
 
   close(): void {
     this.#closed = true;
     this.#options.connections?.cleared(this.#connection);
-    this.#timer?.[Symbol.dispose]();
-    this.#stream?.cancel();
-    this.#client?.close();
+    this.#disconnect();
   }
 
   #dial(address: string): void {
-    const { self, peer, name, credentials } = this.#options;
-    const metadata = linkMetadata(self, peer);
+    const { self, peer, name, credentials, wantsLane = false, echoEveryMs, silentTurnsMax } = this.#options;
     // Each attempt uses a new client, because a channel that has failed may stay in backoff after the peer is back.
-    const client = openClient(address, credentials, linkOptions);
-    this.#client = client;
-    const stream = client.makeBidiStreamRequest(raftPath(name), identity, identity, metadata);
-    this.#stream = stream;
+    const client = (this.#client = openClient(address, credentials, linkOptions));
+    const { signal } = (this.#attempt = new AbortController());
     this.#silentTurns = 0;
     this.#bufferedBytes = 0;
     this.#bytesSinceEcho = 0;
     this.#echoesRequested = 0;
     this.#echoesReceived = 0;
     this.#lastPieceEcho = 0;
-    this.#timer = this.#clock.every(this.#options.echoEveryMs, () => this.#checkLiveness(stream));
-    stream.on('metadata', (response: Metadata) => {
-      if (this.#closed || stream !== this.#stream) return;
-      const responder = readResponse(response);
-      if (responder === undefined) return this.#broke(stream, 'the response headers were damaged');
-      if (responder.formats.known < this.#options.format())
-        return this.#broke(
-          stream,
-          'the peer runs a release that does not support the data format of the group',
-        );
-      this.#open = true;
-      this.#takesPieces = takesPieces(response);
-      this.#reopenMs = reopenMsMin;
-      this.#options.connections?.cleared(this.#connection);
-      if (!this.#events.opened(responder, address)) return;
-      this.#search.found();
-      this.#foundAt = address;
-    });
-    stream.on('data', () => this.#onEcho(stream));
-    stream.on('error', ({ details }: ServiceError) => this.#broke(stream, failureCause(client, details)));
-    stream.on('end', () => this.#broke(stream, 'the peer closed the stream'));
+    this.#timer = this.#clock.every(echoEveryMs, () => this.#checkLiveness());
+    const broke = (cause: string): void => (signal.aborted ? undefined : this.#broke(cause));
+    const failed = ({ details }: ServiceError): void => broke(failureCause(client, details));
+    const dialer = { credentials, metadata: (): Metadata => linkMetadata(self, peer) };
+    // The liveness checks limit the whole attempt. The timeout only lets a lane that the network discards fall back to gRPC.
+    const timeoutMs = wantsLane ? echoEveryMs * silentTurnsMax : timeoutMsMax;
+    const request = { address, client, dialer, path: raftPath(name), wantsLane, timeoutMs, signal };
+    openStream(
+      { heartbeatSeconds: heartbeatSecondsMax, ...request },
+      {
+        failed,
+        opened: (stream, response, lane) => {
+          this.#stream = stream;
+          if (lane !== undefined) client.close();
+          stream.on('data', () => signal.aborted || this.#onEcho());
+          stream.on('error', failed);
+          stream.on('end', () => broke('the peer closed the stream'));
+          this.#onOpened(response, address);
+        },
+      },
+    );
   }
 
-  #onEcho(stream: ClientDuplexStream<Buffer, Buffer>): void {
-    if (stream !== this.#stream) return;
+  #onOpened(response: Metadata, address: string): void {
+    const responder = readResponse(response);
+    if (responder === undefined) return this.#broke('the response headers were damaged');
+    if (responder.formats.known < this.#options.format())
+      return this.#broke('the peer runs a release that does not support the data format of the group');
+    this.#open = true;
+    this.#silentTurns = 0;
+    this.#takesPieces = takesPieces(response);
+    this.#reopenMs = reopenMsMin;
+    this.#options.connections?.cleared(this.#connection);
+    if (!this.#events.opened(responder, address)) return;
+    this.#search.found();
+    this.#foundAt = address;
+  }
+
+  #onEcho(): void {
     this.#silentTurns = 0;
     this.#echoesReceived++;
     if (this.#echoesReceived <= this.#lastPieceEcho) this.#deliveredPieces++;
-    if (this.#echoesReceived > this.#echoesRequested) this.#broke(stream, 'the stream was damaged');
+    if (this.#echoesReceived > this.#echoesRequested) this.#broke('the stream was damaged');
   }
 
   /**
@@ -268,22 +284,27 @@ export class PeerLink {
    * While an echo is outstanding, the link requests another only if it has sent more data. The outstanding echo may have been
    * lost, and replies to further requests would then hide the loss and keep the damaged connection open permanently.
    */
-  #checkLiveness(stream: ClientDuplexStream<Buffer, Buffer>): void {
+  #checkLiveness(): void {
     if (this.#silentTurns > 0) this.#carefulTurns = carefulTurnsMax;
     else if (this.#carefulTurns > 0) this.#carefulTurns--;
     this.#silentTurns++;
-    const isElsewhere = this.#search.shouldContinue && (this.#open || this.#silentTurns > connectTurnsMax);
-    if (isElsewhere || this.#silentTurns > this.#options.silentTurnsMax)
+    const turns = this.#silentTurns / this.#steps;
+    const isElsewhere = this.#search.shouldContinue && (this.#open || turns > connectTurnsMax);
+    if (isElsewhere || turns > this.#options.silentTurnsMax)
       this.#broke(
-        stream,
         this.#open && isElsewhere
           ? 'the disk id of the peer differs from the one registered for this member'
           : 'the peer did not respond in time',
       );
-    else if (this.#open && this.checkArrival()) this.#requestEcho(stream);
+    else if (this.#stream !== undefined && this.checkArrival()) this.#requestEcho(this.#stream);
   }
 
-  #requestEcho(stream: ClientDuplexStream<Buffer, Buffer>): void {
+  /** How many consecutive responses the link is waiting for. */
+  get #steps(): number {
+    return this.#options.wantsLane === true && !this.#open ? laneSteps : 1;
+  }
+
+  #requestEcho(stream: ClientStream): void {
     this.#bytesSinceEcho = 0;
     this.#echoesRequested++;
     writeParts(stream, [echo]);
@@ -293,13 +314,18 @@ export class PeerLink {
     return { kind: 'replication', peer: this.#options.peer, address: this.address };
   }
 
-  #broke(stream: ClientDuplexStream<Buffer, Buffer>, cause: string): void {
-    if (this.#closed || stream !== this.#stream) return;
-    this.#options.connections?.failed(this.#connection, cause);
+  #disconnect(): void {
     this.#timer?.[Symbol.dispose]();
-    this.#stream = undefined;
-    stream.cancel();
+    this.#attempt?.abort();
+    this.#stream?.cancel();
     this.#client?.close();
+    this.#attempt = this.#stream = undefined;
+  }
+
+  #broke(cause: string): void {
+    if (this.#attempt === undefined) return;
+    this.#options.connections?.failed(this.#connection, cause);
+    this.#disconnect();
     if (this.#open) {
       this.#open = false;
       this.#events.broken();

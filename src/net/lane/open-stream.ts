@@ -1,13 +1,11 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connectivityState, Metadata, status, type Client, type ServiceError } from '@grpc/grpc-js';
-import type { Dialer } from '../../net/dialer.ts';
-import { ClientLane } from '../../net/lane/client-lane.ts';
-import { hasLaneHeader, withLaneHeader } from '../../net/lane/frames.ts';
-import type { ClientStream } from '../../net/streams.ts';
-import { identity } from '../../proto/frame.ts';
-import { offAbort, onAbort } from './aborts.ts';
-import { mayUseLanes } from './transport.ts';
+import { offAbort, onAbort } from '../aborts.ts';
+import type { Dialer } from '../dialer.ts';
+import type { ClientStream } from '../streams.ts';
+import { ClientLane } from './client-lane.ts';
+import { hasLaneHeader, withLaneHeader } from './frames.ts';
 
 export interface StreamRequest {
   readonly address: string;
@@ -15,6 +13,8 @@ export interface StreamRequest {
   readonly client: Client;
   readonly dialer: Dialer;
   readonly path: string;
+  /** Whether to ask the server for a lane. */
+  readonly wantsLane: boolean;
   /** How long each step of the negotiation waits for the server's response headers. */
   readonly timeoutMs: number;
   /** On a lane, the interval of the server's heartbeats. */
@@ -32,14 +32,15 @@ export interface StreamListener {
 const retryTimes = new Map<string, number>();
 const retryMs = 10 * 60_000;
 const addressesMax = 256;
+const identity = (bytes: Buffer): Buffer => bytes;
 
 /**
  * Opens a bidirectional stream, on a lane if possible. It starts with a gRPC call that asks for a lane, which a server without lanes
  * serves as usual. See docs/lanes.md.
  */
 export function openStream(request: StreamRequest, listener: StreamListener): void {
-  const { address, dialer } = request;
-  if (!mayUseLanes(address, dialer) || performance.now() < (retryTimes.get(address) ?? 0))
+  const { address, dialer, wantsLane } = request;
+  if (!wantsLane || performance.now() < (retryTimes.get(address) ?? 0))
     return openGrpc(request, dialer.metadata(), listener);
   openGrpc(request, withLaneHeader(dialer.metadata()), {
     ...listener,
