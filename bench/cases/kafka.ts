@@ -3,16 +3,17 @@ import { startKafka, type KafkaCluster } from '../kafka/kafka-cluster.ts';
 import type { BenchCase } from '../support/case.ts';
 import { compare } from '../support/comparison.ts';
 import { inTurns, type Contender, type Turns } from '../support/in-turns.ts';
+import { startLaneRig, type LaneRig } from '../support/lane-rig.ts';
 import type { CaseResult, Numbers } from '../support/result.ts';
 import type { Rig } from '../support/rig.ts';
-import { consumeBacklog, readBacklog, sendMessages } from '../support/sdk-transfers.ts';
+import { consumeBacklog, readBacklog, readBatches, sendMessages } from '../support/sdk-transfers.ts';
 import { besideIdle, measureTransfer, settle, whilePaused } from '../support/servers.ts';
 import type { Transfer } from '../support/transfer.ts';
 
 /** A turn of sends ends after `turnMessages`, which bounds the disk usage. The goals are multiples of Kafka's rate. */
 const sizes = [
-  { bodyBytes: 128, backlogMessages: 4_000_000, turnMessages: 1_000_000, readerGoal: 0.7 },
-  { bodyBytes: 1024, backlogMessages: 800_000, turnMessages: 200_000, readerGoal: 0.8 },
+  { bodyBytes: 128, backlogMessages: 4_000_000, turnMessages: 1_000_000, readerGoal: 0.7, batchesGoal: 1 },
+  { bodyBytes: 1024, backlogMessages: 800_000, turnMessages: 200_000, readerGoal: 0.8, batchesGoal: 0.8 },
 ] as const;
 
 type Size = (typeof sizes)[number];
@@ -39,7 +40,8 @@ export const kafka: BenchCase = {
     const results: CaseResult[] = [];
     // Reads come first, because writing their backlog warms up the send paths of both systems.
     for (const size of sizes) results.push(...(await compareReads(systems, size)));
-    for (const size of sizes) results.push(...(await compareSends(systems, size)));
+    await using lanes = await startLaneRig(rig);
+    for (const size of sizes) results.push(...(await compareSends(systems, lanes, size)));
     return results;
   },
 };
@@ -59,6 +61,7 @@ async function compareReads(systems: Systems, size: Size): Promise<CaseResult[]>
   const turns = await inTurns(
     [
       ours(systems, 'reader', () => readBacklog(flotilla, topic, limits)),
+      ours(systems, 'batches', () => readBatches(flotilla, topic, limits)),
       theirs(systems, 'Kafka', () => peer.load.read(topic, limits)),
       ours(systems, 'consumer.run', () => consumeBacklog(flotilla, topic, limits)),
       ours(systems, 'async handler', () => consumeBacklog(flotilla, topic, limits, 'async')),
@@ -69,6 +72,7 @@ async function compareReads(systems: Systems, size: Size): Promise<CaseResult[]>
   await peer.load.deleteTopic(topic.name);
   return compareRates(turns, size, [
     ['reader', 'reader', 'Kafka', size.readerGoal],
+    ['batches', 'batches', 'Kafka', size.batchesGoal],
     ['run', 'consumer.run', 'Kafka', 0.6],
     ['run-async', 'async handler', 'Kafka'],
     ['share', 'consumer.run', 'share group', 1],
@@ -76,11 +80,12 @@ async function compareReads(systems: Systems, size: Size): Promise<CaseResult[]>
   ]);
 }
 
-async function compareSends(systems: Systems, size: Size): Promise<CaseResult[]> {
+async function compareSends(systems: Systems, lanes: LaneRig, size: Size): Promise<CaseResult[]> {
   const { rig, flotilla, peer, log } = systems;
   const { bodyBytes } = size;
   log(`  sending, ${bodyBytes} B`);
   const topic = { name: await rig.topic(`send-${bodyBytes}`), bodyBytes };
+  const onLanes = { name: await lanes.rig.topic(`send-${bodyBytes}`), bodyBytes };
   const synced = { name: `${topic.name}-fsync`, bodyBytes };
   await peer.load.createTopic(topic.name);
   await peer.load.createTopic(synced.name, { fsync: true });
@@ -89,6 +94,7 @@ async function compareSends(systems: Systems, size: Size): Promise<CaseResult[]>
     [
       theirs(systems, 'Kafka', () => peer.load.send(topic, limits)),
       ours(systems, 'sendAll', () => sendMessages(flotilla, topic, limits)),
+      ours({ ...systems, ...lanes }, 'Raft on lanes', () => sendMessages(lanes.flotilla, onLanes, limits)),
       theirs(systems, 'Kafka with fsync', () => peer.load.send(synced, limits)),
     ],
     log,
@@ -98,6 +104,8 @@ async function compareSends(systems: Systems, size: Size): Promise<CaseResult[]>
     ...compareRates(turns, size, [
       ['send-fsync', 'sendAll', 'Kafka with fsync', 1.2],
       ['send', 'sendAll', 'Kafka'],
+      ['lanes-fsync', 'Raft on lanes', 'Kafka with fsync', 1.5],
+      ['lanes', 'Raft on lanes', 'Kafka', 0.8],
     ]),
     compare(turns, {
       name: `kafka-cpu-${bodyBytes}`,

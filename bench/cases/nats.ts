@@ -7,6 +7,7 @@ import type { BenchCase } from '../support/case.ts';
 import { compare } from '../support/comparison.ts';
 import { Http2Sender } from '../support/http2-unary.ts';
 import { inTurns, type Contender } from '../support/in-turns.ts';
+import { startLaneRig } from '../support/lane-rig.ts';
 import { closedLoad, fixedRate, percentiles } from '../support/load.ts';
 import { measureTransfer, settle, type Servers } from '../support/servers.ts';
 
@@ -35,6 +36,9 @@ export const nats: BenchCase = {
     await using flotilla = await connect({ addresses: rig.addresses.map(({ address }) => address) });
     using grpc = new Http2Sender(await rig.leaderAddress(), 'bench@nats');
     const topic = await rig.topic('nats');
+    await using lanes = await startLaneRig(rig);
+    const laneTopic = await lanes.rig.topic('nats');
+    const sendOnLanes = (): Promise<unknown> => lanes.flotilla.send(laneTopic, body);
     const stamp = new MessageStamp(topic, bodyBytes);
     const body = randomBytes(bodyBytes);
     const sendGrpc = async (): Promise<void> => {
@@ -44,6 +48,7 @@ export const nats: BenchCase = {
     const senders: readonly Sender[] = [
       { name: 'SDK', servers: rig.cluster.brokers, warmUpMs: 10_000, send: () => flotilla.send(topic, body) },
       { name: 'NATS', servers: peer.servers, warmUpMs: 2000, send: () => peer.send(body) },
+      { name: 'lanes', servers: lanes.rig.cluster.brokers, warmUpMs: 15_000, send: sendOnLanes },
       { name: 'gRPC', servers: rig.cluster.brokers, warmUpMs: 3000, send: sendGrpc },
     ];
     for (const { send, warmUpMs } of senders)
@@ -59,11 +64,16 @@ export const nats: BenchCase = {
       senders.map((sender) => latency(sender, turnMs)),
       log,
     );
-    return ['SDK', 'gRPC'].flatMap((own) => {
+    return ['SDK', 'lanes', 'gRPC'].flatMap((own) => {
       const pair = { own, peer: 'NATS' };
       const name = `nats-${own.toLowerCase()}`;
       return [
-        compare(rates, { ...pair, name: `${name}-one`, metric: 'msg/s', goal: { ratioMin: 1 } }),
+        compare(rates, {
+          ...pair,
+          name: `${name}-one`,
+          metric: 'msg/s',
+          goal: { ratioMin: own === 'lanes' ? 1.1 : 1 },
+        }),
         compare(latencies, { ...pair, name: `${name}-p50`, metric: 'p50 ms', goal: { ratioMax: 1.3 } }),
         compare(latencies, { ...pair, name: `${name}-p99`, metric: 'p99 ms', goal: { below: 10 } }),
       ];

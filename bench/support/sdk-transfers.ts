@@ -35,6 +35,18 @@ export async function readBacklog(flotilla: Flotilla, topic: SizedTopic, limits:
   return meter.result;
 }
 
+/** Reads a backlog like `readBacklog`, but with `reader.batches()`. */
+export async function readBatches(flotilla: Flotilla, topic: SizedTopic, limits: Limits): Promise<Transfer> {
+  const meter = new TransferMeter(limits);
+  await using reader = flotilla.reader(topic.name);
+  for await (const batch of reader.batches())
+    for (const { value } of batch) {
+      if (value.length !== topic.bodyBytes) throw wrongSize(topic, value);
+      if (meter.count()) return meter.result;
+    }
+  return meter.result;
+}
+
 /** Consumes a backlog with `consumer.run` in a new consumer group, and accesses each body. */
 export async function consumeBacklog(
   flotilla: Flotilla,
