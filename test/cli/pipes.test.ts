@@ -119,14 +119,16 @@ test('an interrupted input reports which lines may have been stored', async (t) 
 test('a quota slows an input down, however long that takes', async (t) => {
   const { run, backend } = await serve(t);
   const send = backend.send.bind(backend);
-  let calls = 0;
+  let limitedUntilMs: number | undefined;
   backend.send = (group) => {
-    calls += 1;
-    if (calls < 15) backend.failures.set('send', refused('QUOTA_EXCEEDED', 'topic t has a quota'));
+    // The quota outlasts the timeout, which must also cover connecting on a busy machine.
+    limitedUntilMs ??= performance.now() + 6000;
+    if (performance.now() < limitedUntilMs)
+      backend.failures.set('send', refused('QUOTA_EXCEEDED', 'topic t has a quota'));
     else backend.failures.clear();
     return send(group);
   };
-  const slowed = await run(['produce', 't', '--timeout', '1s'], 'one\ntwo\n');
+  const slowed = await run(['produce', 't', '--timeout', '5s'], 'one\ntwo\n');
   t.is(slowed.code, 0, slowed.stderr);
   t.regex(slowed.stderr, /topic t has a quota: continuing at a lower rate/);
   t.is(backend.storedIn('t').length, 2);
