@@ -2,7 +2,7 @@
 const { existsSync, promises, readFileSync } = require('node:fs');
 const Module = require('node:module');
 const path = require('node:path');
-const { fileURLToPath } = require('node:url');
+const { fileURLToPath, pathToFileURL } = require('node:url');
 const { setFlagsFromString } = require('node:v8');
 const { Script } = require('node:vm');
 
@@ -50,6 +50,9 @@ function useProgramBundle() {
     // Node.js exits with 13 if the top-level await of a module never settles.
     const unsettled = () => (process.exitCode ??= 13);
     process.once('beforeExit', unsettled);
-    void main(Module.createRequire(program)).then(() => process.off('beforeExit', unsettled));
+    const root = path.join(__dirname, '../');
+    void main(Module.createRequire(program), root, pathToFileURL(root).href).then(() =>
+      process.off('beforeExit', unsettled),
+    );
   };
 }

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createRequire, isBuiltin } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { nodeFlags } from '../dist/src/local-cluster/process.js';
@@ -14,18 +14,24 @@ const packages = {
   cjs: ['@grpc/grpc-js', 'cbor', 'concordance', 'rxjs', 'yaml'],
 };
 
-/** Makes each module see its original location, so that it still finds native addons, worker scripts and `.proto` files. */
-const keepLocations = {
+const root = fileURLToPath(new URL('..', import.meta.url));
+
+/**
+ * Makes each module see its original location, so that it still finds native addons, worker scripts and `.proto` files.
+ * @param rootPath an expression for the path of the checkout, with a trailing separator
+ * @param rootUrl an expression for its URL
+ */
+const keepLocations = (rootPath = JSON.stringify(root), rootUrl = JSON.stringify(pathToFileURL(root))) => ({
   name: 'keep-locations',
   setup(bundler) {
     bundler.onLoad({ filter: /\.c?js$/ }, async ({ path }) => ({
       contents: (await readFile(path, 'utf8'))
         .replace(/^#!.*/, '')
-        .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)))
-        .replaceAll('__dirname', JSON.stringify(dirname(path))),
+        .replaceAll('import.meta.url', `(${rootUrl} + ${JSON.stringify(relative(root, path))})`)
+        .replaceAll('__dirname', `(${rootPath} + ${JSON.stringify(relative(root, dirname(path)))})`),
     }));
   },
-};
+});
 
 async function bundlePackage(name, format, outdir) {
   const entry =
@@ -44,7 +50,7 @@ async function bundlePackage(name, format, outdir) {
     format,
     // Flotilla imports this package too, and a process must have only one copy of it.
     external: ['@grpc/proto-loader'],
-    plugins: [keepLocations],
+    plugins: [keepLocations()],
     banner: { js: format === 'esm' ? defineRequire : "'use strict';" },
     // Stack traces must name the bundle, because they have its line numbers.
     footer: { js: `//# sourceURL=${pathToFileURL(outfile).href}` },
@@ -89,7 +95,8 @@ const toAscii = (code) =>
 
 /**
  * Bundles `program` into `outdir`, with a V8 code cache for processes that have the environment `env` and a broker's flags. Node.js
- * 20 caches only scripts, so the bundle is a script. It evaluates to an async function that takes `require`.
+ * 20 caches only scripts, so the bundle is a script. It evaluates to an async function that takes `require` and the location of
+ * the checkout, which differs in a container.
  */
 export async function bundleProgram(program, outdir, env) {
   const outfile = join(outdir, 'flotilla.js');
@@ -102,9 +109,12 @@ export async function bundleProgram(program, outdir, env) {
     // Only this format allows top-level await.
     format: 'esm',
     supported: { 'dynamic-import': false },
-    plugins: [keepLocations, requireBuiltins],
+    plugins: [keepLocations('checkoutPath', 'checkoutUrl'), requireBuiltins],
   });
-  await writeFile(outfile, `(async function (require) { 'use strict';\n${toAscii(outputFiles[0].text)}})`);
+  await writeFile(
+    outfile,
+    `(async function (require, checkoutPath, checkoutUrl) { 'use strict';\n${toAscii(outputFiles[0].text)}})`,
+  );
   const args = [...nodeFlags, '--eval', printCodeCache, outfile];
   await writeFile(`${outfile}.cache`, execFileSync(process.execPath, args, { env, maxBuffer: Infinity }));
 }

@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, core, integration, smoke, system]
+        part: [lint, core, integration, smoke, system, simulation]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -1,15 +1,24 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import type { ChaosHost } from '../../chaos/host/chaos-host.ts';
+import { nodeFlags } from '../../src/local-cluster/process.ts';
+import { fastStartEnv } from '../runner/fast-start.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const program = '/var/lib/app/dist/src/cli/main.js';
+const app = '/var/lib/app';
+const program = `${app}/dist/src/cli/main.js`;
+const { FLOTILLA_TEST_BUNDLES: bundles } = fastStartEnv;
+/** Loads the test runner's bundle of the program from the mounted checkout, which saves seconds of CPU time per process. */
+const fastStart = bundles !== undefined && {
+  NODE_OPTIONS: `${nodeFlags.join(' ')} --require ${app}/scripts/fast-start.cjs`,
+  FLOTILLA_TEST_BUNDLES: join(app, relative(root, bundles)),
+};
 /** The user `nonroot` of the image. */
 const user = 65_532;
 
@@ -81,7 +90,7 @@ export class Containers {
     ].join('\n');
     const inside = ['unshare', '--mount', 'sh', '-ec', script, 'sh', dir, root, ...command];
     const [tool = '', ...args] = [...this.#host.launch(node), ...inside];
-    const child = spawn(tool, args, { env: { PATH: process.env['PATH'], ...env }, cwd: '/' });
+    const child = spawn(tool, args, { env: { PATH: process.env['PATH'], ...fastStart, ...env }, cwd: '/' });
     let logged = '';
     for (const output of [child.stdout, child.stderr])
       output.on('data', (chunk: Buffer) => {

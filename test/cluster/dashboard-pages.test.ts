@@ -32,9 +32,15 @@ const unlinked = [
   '/groups/billing/reset?topic=orders&to=earliest',
 ];
 const variants = [
-  { name: 'light', colorScheme: 'light', width: 1280 },
-  { name: 'dark', colorScheme: 'dark', width: 1280 },
-  { name: 'phone', colorScheme: 'light', width: 390 },
+  { name: 'light', colorScheme: 'light', width: 1280, rules: {} },
+  // The dark theme changes only colors, so the other rules would repeat the previous check.
+  {
+    name: 'dark',
+    colorScheme: 'dark',
+    width: 1280,
+    rules: { runOnly: ['color-contrast', 'link-in-text-block'] },
+  },
+  { name: 'phone', colorScheme: 'light', width: 390, rules: {} },
 ] as const;
 
 /** Leaves a backlog, dead letters and a delayed message. */
@@ -90,10 +96,14 @@ async function problemsOf(page: Page, kind: string): Promise<readonly string[]> 
   if ((await page.locator('footer code').count()) === 0) problems.push(`${kind}: no equivalent command`);
   await page.evaluate(axeSource);
   await page.evaluate("document.querySelectorAll('details').forEach((details) => (details.open = true))");
-  for (const { name, colorScheme, width } of variants) {
+  for (const { name, colorScheme, width, rules } of variants) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 900 });
-    const { violations } = await page.evaluate<AxeResults>("axe.run({ resultTypes: ['violations'] })");
+    // Only the violations are transferred, because the whole result lists every rule and its sample nodes.
+    const options = JSON.stringify({ resultTypes: ['violations'], ...rules });
+    const { violations } = await page.evaluate<AxeResults>(
+      `axe.run(${options}).then(({ violations }) => ({ violations }))`,
+    );
     problems.push(...violations.map(({ id, nodes }) => `${kind}, ${name}: ${id} in ${nodes[0]?.html}`));
     if (await page.evaluate<boolean>('document.documentElement.scrollWidth > innerWidth'))
       problems.push(`${kind}, ${name}: wider than the screen`);

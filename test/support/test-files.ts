@@ -6,7 +6,7 @@ import { uses } from '../runner/threads.ts';
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 
 /** `npm test` runs the core suite, and `npm run test:NAME` runs each of the others. */
-export const suites = ['core', 'integration', 'smoke', 'system'] as const;
+export const suites = ['core', 'integration', 'smoke', 'system', 'simulation'] as const;
 type Suite = (typeof suites)[number];
 
 /** Test files that one ava process runs. The exclusive stage runs first, then the shared and serial stages run together. The background stage runs beside all others. */
@@ -19,15 +19,16 @@ interface Stage {
   readonly sharesThreads: boolean;
 }
 
+/** Simulations depend on no real clock, so they run at the lowest priority and use the CPU time that other tests leave idle. */
+const background = /^test\/(chaos\/sim|raft\/search)\//;
+
 /** The first pattern that matches a file decides its suite. */
 const patterns: readonly (readonly [Suite, RegExp])[] = [
   ['smoke', /^test\/conformance\//],
   ['smoke', /^test\/cluster\/(secure|two-groups|upgrade|upgrade-from-format-\d+)\.test/],
   ['smoke', /^test\/(cli\/tutorial|chaos\/(runs|sim)\/smoke)\.test/],
-  [
-    'system',
-    /\.long\.test\.ts$|^test\/(cluster|deploy|raft\/search|chaos\/(host|runs|sim)|cli\/(local|service))\//,
-  ],
+  ['simulation', background],
+  ['system', /\.long\.test\.ts$|^test\/(cluster|deploy|chaos\/(host|runs)|cli\/(local|service))\//],
   ['integration', /^test\/(broker\/history|model\/filter|proto\/(admin|remoting))/],
   [
     'core',
@@ -38,9 +39,6 @@ const patterns: readonly (readonly [Suite, RegExp])[] = [
 
 const startsProcesses = /'node:child_process'|\bLocalCluster\.start\b|\bLocalDeployment\b/;
 const needsBrowser = /from 'playwright-core'/;
-
-/** Simulations depend on no real clock, so they run at the lowest priority and use the CPU time that other tests leave idle. */
-const background = /^test\/(chaos\/sim|raft\/search)\//;
 
 /** These tests judge outage times, or need both cores to keep a loaded cluster responsive. */
 const exclusive =
@@ -91,6 +89,6 @@ export function stagesOf(suite: Suite): readonly Stage[] {
     stage('exclusive', 1),
     stage('shared', isInProcess ? 3 : 2),
     stage('serial', 1),
-    stage('background', 1),
+    stage('background', 2),
   ].filter((one) => one.files.length > 0);
 }

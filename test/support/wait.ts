@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const pollMs = 10;
+const backoffAfterMs = 2000;
 const backoffMsMax = 1000;
 
 type Wait = (
@@ -9,19 +10,25 @@ type Wait = (
   what: string | (() => string),
 ) => Promise<void>;
 
-function polling(pauseAfter: (waitedMs: number) => number): Wait {
+function polling(pauseAfter: (waitedMs: number, checkMs: number) => number): Wait {
   return async (ms, condition, what) => {
     const startedAt = performance.now();
-    while (!(await condition())) {
+    for (let checkedAt = startedAt; !(await condition()); checkedAt = performance.now()) {
       const waitedMs = performance.now() - startedAt;
       if (waitedMs > ms) throw new Error(`not within ${ms} ms: ${typeof what === 'string' ? what : what()}`);
-      await sleep(pauseAfter(waitedMs));
+      await sleep(pauseAfter(waitedMs, performance.now() - checkedAt));
     }
   };
 }
 
-/** Polls until the condition holds. @throws Error after `ms` */
-export const within: Wait = polling(() => pollMs);
+/**
+ * Polls until the condition holds. In a long wait, it pauses for as long as a check takes, so that a condition that runs a command
+ * does not occupy a core.
+ * @throws Error after `ms`
+ */
+export const within: Wait = polling((waitedMs, checkMs) =>
+  waitedMs < backoffAfterMs ? pollMs : Math.max(pollMs, Math.min(checkMs, backoffMsMax)),
+);
 
 /** Like `within`, but backs off. Use it for a long wait whose condition sends requests, and stays true once it holds. */
 export const eventually: Wait = polling((waitedMs) => Math.min(pollMs + waitedMs / 4, backoffMsMax));

@@ -7,7 +7,8 @@ import { root } from './sources.ts';
 
 const passing = `test) echo '30 passed, 0 failed, 0 skipped';;
 'run test:integration') echo '200 passed, 0 failed, 0 skipped';;
-'run test:smoke') echo '1000 passed, 0 failed, 0 skipped';;
+'run test:smoke') echo '600 passed, 0 failed, 0 skipped';;
+'run test:simulation') echo '400 passed, 0 failed, 0 skipped';;
 'run test:system') echo '4 passed, 0 failed, 0 skipped';;`;
 
 /** Runs a copy of `.ci/run` with a stub npm that only reports each command's result. `cases` override the passing results. */
@@ -44,6 +45,7 @@ test('.ci/run: a step that fails or crashes counts as a failure', (t) => {
   for (const failing of [
     `'run --silent lint') exit 1;;`,
     'install-programs) exit 1;;',
+    `'run test:simulation') echo '400 passed, 0 failed, 0 skipped'; exit 1;;`,
     system(`echo '4 passed, 0 failed, 0 skipped'; exit 1`),
   ])
     t.like(runCi(t, failing), { status: 1, lastLine: '1234 passed, 1 failed, 0 skipped' }, failing);

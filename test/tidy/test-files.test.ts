@@ -34,7 +34,7 @@ test('a test file is assigned to a suite by its folder, its name or the programs
     'conformance/new': 'smoke',
     'cluster/upgrade-from-format-9': 'smoke',
     'cluster/new': 'system',
-    'chaos/sim/new': 'system',
+    'chaos/sim/new': 'simulation',
     'client/consumer/handlers': 'integration',
     'cli/cluster/plan': 'integration',
     'cli/usage': 'system',
