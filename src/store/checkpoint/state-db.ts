@@ -120,6 +120,8 @@ function fail(error: unknown): never {
 class LevelDb implements StateDb {
   readonly #digest = new Digest();
   readonly #db: Level<string, Buffer>;
+  /** Each batch waits for the previous one, because batches can overtake each other in the thread pool. */
+  #lastCommit: Promise<void> = Promise.resolve();
 
   constructor(db: Level<string, Buffer>) {
     this.#db = db;
@@ -170,7 +172,9 @@ class LevelDb implements StateDb {
         if (batch.length % writesPerTurn === 0)
           await new Promise<void>((resolve) => systemClock.soon(resolve));
       }
-      await batch.put(digestKey, seal(digestKey, this.#digest.value)).write({ sync: true });
+      batch.put(digestKey, seal(digestKey, this.#digest.value));
+      const commit = (): Promise<void> => batch.write({ sync: true });
+      await (this.#lastCommit = this.#lastCommit.then(commit, commit));
     } catch (error) {
       fail(error);
     }
