@@ -130,6 +130,7 @@ const boards = {
       ]),
       lines('Term', 'none', [[`flotilla_raft_term${at}`]]),
       lines('Unsynced bytes', 'bytes', [[`flotilla_raft_unstable_bytes${at}`]]),
+      lines('Peers on lanes', 'short', [[`flotilla_raft_lane_peers${at}`]]),
       lines('Dropped frames', 'cps', [[rate('flotilla_raft_dropped_frames_total')]]),
       lines('Snapshot transfer (seed)', 'bytes', [
         [`flotilla_seed_done_bytes${at}`, '{{instance}}, done'],
