@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events';
 import { Duplex } from 'node:stream';
 import { Client, connectivityState, type Metadata } from '@grpc/grpc-js';
 import { MessageRun } from '../../../src/client/wire/message-run.ts';
@@ -95,7 +96,7 @@ function connectClients(handlerOf: (path: string) => unknown): void {
       const callback = call.at(-1);
       assert(typeof callback === 'function', 'a unary call has a callback');
       later(() => void Reflect.apply(callback, undefined, [null, Buffer.alloc(0)]));
-      return { cancel: () => undefined };
+      return Object.assign(new EventEmitter(), { cancel: () => undefined });
     },
     makeBidiStreamRequest(path: string, _serialize: unknown, _deserialize: unknown, metadata: Metadata) {
       const handler = handlerOf(path);
