@@ -14,7 +14,7 @@ const needsOwnThread = [
   // It reads the clock while it is loaded, which can be minutes before its turn. A random seed may do that.
   /^const (?!\w*[sS]eed )\w+ = [^>\n]*\.now\(\)/m,
   // It changes globals permanently.
-  /Object\.assign\((globalThis|\w+\.prototype)|process\.env\[.*\] = |^process\.on\(|\.register\(\)/m,
+  /Object\.assign\((globalThis|\w+\.prototype)|process\.env\[.*\] = |^process\.on\(|\.register\(\)|^suite\.transport = /m,
   // It inspects the resources or modules of its thread.
   /\b(memoryUsage|memoryBudget|getActiveResourcesInfo|node:inspector)\b/,
 ];

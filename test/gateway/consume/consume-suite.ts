@@ -172,10 +172,13 @@ test.serial('while clients leave too many bytes unread, no stream gets more', as
   const mebibyte = 1024 * 1024;
   await using gateway = await startGateway();
   await store(gateway, 60, mebibyte / 2);
-  limitDeliveries(t, 2 * mebibyte);
   const lazy = TestStream.open(gateway.client);
   await lazy.messages(1);
   lazy.pause();
+  // The kernel's socket buffers first absorb several MiB of a lane, which frees that memory again.
+  const { used } = deliveryMemory.budget;
+  for (let before = -1; used.deliveries !== before; await delay(300)) before = used.deliveries;
+  limitDeliveries(t, 2 * mebibyte);
   const isFull = (): boolean => deliveryMemory.isFull;
   await eventually(() => isFull());
   using other = TestStream.open(gateway.client, { group: 'audit' });
