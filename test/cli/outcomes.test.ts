@@ -14,7 +14,7 @@ async function serve(t: ExecutionContext): Promise<TestGateway> {
   return gateway;
 }
 
-test('success, refusal and unknown outcome each have their own exit code and message', async (t) => {
+test.serial('success, refusal and unknown outcome each have their own exit code and message', async (t) => {
   const { backend, address } = await serve(t);
   const env = { FLOTILLA_NAMESRV: address };
   const remove = ['topic', 'delete', 't', '--yes', '--timeout', '2s'];

@@ -96,9 +96,9 @@ test('after an error, the line is named and exactly the lines before it are stor
   t.is(backend.storedIn('t').length, 257);
 });
 
-test('an interrupted input reports which lines may have been stored', async (t) => {
+test.serial('an interrupted input reports which lines may have been stored', async (t) => {
   const { backend, env } = await serve(t);
-  const child = startFlotilla(['produce', 't', '--timeout', '2s'], env);
+  const child = startFlotilla(['produce', 't', '--timeout', '5s'], env);
   const stderr = text(child.stderr);
   const send = backend.send.bind(backend);
   backend.send = (group) => {
@@ -116,7 +116,7 @@ test('an interrupted input reports which lines may have been stored', async (t) 
   );
 });
 
-test('a quota slows an input down, however long that takes', async (t) => {
+test.serial('a quota slows an input down, however long that takes', async (t) => {
   const { run, backend } = await serve(t);
   const send = backend.send.bind(backend);
   let limitedUntilMs: number | undefined;
