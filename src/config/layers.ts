@@ -17,7 +17,7 @@ export interface Layer {
 
 const ENV_PREFIX = 'FLOTILLA_';
 /** Matches `FLOTILLA_` variables that are not configuration keys. */
-const NOT_KEYS = /^FLOTILLA_(TEST_.*|TIMEOUT|DEBUG|CREDENTIALS_FILE|CA_FILE)$/;
+const NOT_KEYS = /^FLOTILLA_(TEST_.*|TIMEOUT|DEBUG|CREDENTIALS_FILE|CA_FILE|TRANSPORT)$/;
 
 function invalid(message: string): FlotillaError {
   return new FlotillaError('CONFIG_INVALID', message);

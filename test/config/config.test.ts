@@ -218,6 +218,10 @@ test('variables for the other process type are skipped, not refused', (t) => {
   t.is(resolveNamesrvConfig({ env }).clusterName, 'demo');
 });
 
+test("the SDK's FLOTILLA_TRANSPORT is not mistaken for a misspelled raft.transport", (t) => {
+  t.is(broker({ env: { FLOTILLA_TRANSPORT: 'auto' } }).raft.transport, 'grpc');
+});
+
 test('bad values are refused with key, value and reason', (t) => {
   const bad: [string, RegExp][] = [
     ['raft.electionTimeout=1000', /raft\.electionTimeout = "1000": expected a number with a unit/],
