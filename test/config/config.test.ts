@@ -50,7 +50,7 @@ test('defaults are safe', (t) => {
   t.is(config.commitLog.segmentBytes, 2 ** 30);
   t.is(config.raft.electionTimeoutMs, 1000);
   t.is(config.raft.readMode, 'readIndex');
-  t.is(config.raft.transport, 'grpc');
+  t.is(broker({ env: { FLOTILLA_TRANSPORT: 'auto' } }).raft.transport, 'grpc', 'the SDK owns this variable');
   t.deepEqual(config.sabotage, []);
   t.is(config.adminListen, undefined);
 });
@@ -216,10 +216,6 @@ test('an unknown key is refused with its source and the nearest known key', (t) 
 test('variables for the other process type are skipped, not refused', (t) => {
   const env = { FLOTILLA_CLUSTER: 'demo', FLOTILLA_RAFT__ELECTION_TIMEOUT: '2s', FLOTILLA_TEST_SABOTAGE: '' };
   t.is(resolveNamesrvConfig({ env }).clusterName, 'demo');
-});
-
-test("the SDK's FLOTILLA_TRANSPORT is not mistaken for a misspelled raft.transport", (t) => {
-  t.is(broker({ env: { FLOTILLA_TRANSPORT: 'auto' } }).raft.transport, 'grpc');
 });
 
 test('bad values are refused with key, value and reason', (t) => {
