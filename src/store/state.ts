@@ -310,6 +310,7 @@ export class ReplicatedState {
     const topic = this.topics.get(command.topic);
     const progress = topic?.progress(command.group, command.queueId);
     this.generation += 1;
+    if (command.kind === 'ackRanges') this.topics.hasLeaseRuns = true;
     if (topic === undefined || progress === undefined) return;
     // Wake waiting consumers, because changing a lease may unblock later messages of the same message group.
     if (isOrdered(topic.config.type) || progress.owners !== undefined) this.touched.add(topic);

@@ -9,8 +9,9 @@ import { laterHandle } from '../../src/proto/consume/method.ts';
 import type { AckRequest, AckResult, Delivery, ReceiveRequest } from '../../src/store/api.ts';
 import { decodeCommand, type Command } from '../../src/store/commands/commands.ts';
 import { messagesIn } from '../../src/store/messages/runs.ts';
+import { QueueProgress } from '../../src/store/consumers/progress.ts';
 import { sendPack } from './history/support.ts';
-import { dumpState } from './state-dump.ts';
+import { copyThroughImage, dumpState, imageOf } from './state-dump.ts';
 import { plain, receiveRequest, World } from './support.ts';
 
 const keys = { group: 'workers', topic: plain.name };
@@ -59,6 +60,20 @@ test('a receive leases 32,768 messages, and one range acknowledges them', async 
   const state = dumpState(world.store.state);
   await using restarted = await world.reopened();
   t.deepEqual(dumpState(restarted.state), state);
+});
+
+test('after the first range, the size of a snapshot does not grow with the number of equal leases', async (t) => {
+  await using world = await open(5, 4000);
+  const deliveries = await receive(world);
+  t.true(imageOf(world.store.state).image.length > 20_000 * 10);
+  await world.value((reply) => world.session.acks.ack(ackOf(deliveries.slice(1, 2)), reply));
+  const { image } = imageOf(world.store.state);
+  t.true(image.length < 1000, `${image.length} bytes`);
+  t.deepEqual(imageOf(copyThroughImage(world.store)).image, image);
+  await world.store.checkpoint(world.log.last);
+  await using restarted = await world.reopened();
+  t.deepEqual(imageOf(restarted.state).image, image);
+  t.is(restarted.state.topics.get(keys.topic)?.progress(keys.group, 0)?.leased, 16_000);
 });
 
 test('a retry and a redelivery return packs without the acknowledged messages', async (t) => {
@@ -131,7 +146,12 @@ async function play(steps: readonly Step[], hasRanges: boolean): Promise<string[
 
 function progressOf({ store }: World): string {
   const progress = store.state.topics.get(keys.topic)?.progress(keys.group, 0);
-  return `${progress?.recentlyConsumed} ${progress?.encode().toString('hex')}`;
+  if (progress === undefined) return '';
+  // Runs depend only on the leases' values, and not on which objects the leases share.
+  const runs = progress.encode(true);
+  deepStrictEqual(QueueProgress.decode(progress.encode()).encode(true), runs);
+  deepStrictEqual(QueueProgress.decode(runs).encode(), progress.encode());
+  return `${progress.recentlyConsumed} ${runs.toString('hex')}`;
 }
 
 function drain(world: World): Promise<void> {

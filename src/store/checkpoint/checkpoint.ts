@@ -148,7 +148,8 @@ export class StateFile implements AsyncDisposable {
       // If a topic was deleted and recreated, its old and new progress share one database key. Write the current progress, so
       // that removing the old progress does not delete the new progress.
       if (alive === undefined) writes.push({ type: 'del', key: progressKey(progress) });
-      else writes.push({ type: 'put', key: progressKey(alive), value: alive.encode() });
+      else
+        writes.push({ type: 'put', key: progressKey(alive), value: alive.encode(state.topics.hasLeaseRuns) });
     }
     const { access, groups, brokerGroups } = state;
     writes.push(...recordWrites(state.dirtyUsers, access.records, [userKey, encodeUserRecord]));

@@ -57,7 +57,7 @@ export function encodeImage(state: ReplicatedState): readonly Buffer[] {
     writer.bytes(topic.encode());
     const progress = progressOf(topic);
     writer.varint(progress.length);
-    for (const one of progress) writer.bytes(one.encode());
+    for (const one of progress) writer.bytes(one.encode(state.topics.hasLeaseRuns));
   }
   const users = state.access.records.sorted();
   writer.varint(users.length);

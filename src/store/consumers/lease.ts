@@ -70,19 +70,57 @@ export function withGroup(lease: Lease, messageGroup: number): Lease {
 }
 
 /** The flag bits of an encoded lease. */
-const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4 } as const;
+const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4, run: 8 } as const;
 
-/** Writes the number of leases, and then each offset and its lease. A lease that many messages share is encoded once and copied. */
-export function writeLeases(writer: Writer, leases: LeaseTable<Lease>): void {
-  let last: { readonly lease: Lease; readonly bytes: Buffer } | undefined;
-  writer.varint(leases.size);
-  leases.each((offset, lease) => {
-    if (last?.lease !== lease) last = { lease, bytes: encodeLease(lease) };
-    writer.varint(offset).raw(last.bytes);
-  });
+/** Consecutive offsets with equal leases. */
+interface LeaseRun {
+  readonly offset: number;
+  readonly lease: Lease;
+  count: number;
 }
 
-function encodeLease(lease: Lease): Buffer {
+/**
+ * Writes the number of entries, and then each entry's offset and lease.
+ * @param hasRuns whether one entry may cover several offsets, which requires data format 7
+ */
+export function writeLeases(writer: Writer, leases: LeaseTable<Lease>, hasRuns: boolean): void {
+  const runs = runsOf(leases);
+  writer.varint(hasRuns ? runs.length : leases.size);
+  for (const { offset, lease, count } of runs) {
+    const bytes = encodeLease(lease, hasRuns ? count : 1);
+    for (let i = 0; i < (hasRuns ? 1 : count); i++) writer.varint(offset + i).raw(bytes);
+  }
+}
+
+/** Compares leases by value, because a replica that has loaded a checkpoint shares other objects than one that has not (S11). */
+function runsOf(leases: LeaseTable<Lease>): readonly LeaseRun[] {
+  const runs: LeaseRun[] = [];
+  let last: LeaseRun | undefined;
+  leases.each((offset, lease) => {
+    if (last !== undefined && last.offset + last.count === offset && isEqual(last.lease, lease))
+      last.count += 1;
+    else runs.push((last = { offset, lease, count: 1 }));
+  });
+  return runs;
+}
+
+function isEqual(a: Lease, b: Lease): boolean {
+  return (
+    a === b ||
+    (a.generation === b.generation &&
+      a.messageGroup === b.messageGroup &&
+      a.attempt === b.attempt &&
+      a.deadlineMs === b.deadlineMs &&
+      a.leasedAtMs === b.leasedAtMs &&
+      a.autoRenew === b.autoRenew &&
+      a.doubtful === b.doubtful &&
+      a.clientId === b.clientId &&
+      a.attemptId === b.attemptId &&
+      a.operationId === b.operationId)
+  );
+}
+
+function encodeLease(lease: Lease, count: number): Buffer {
   const writer = new Writer();
   writer.varint(lease.attempt).varint(lease.generation);
   const inGroup = lease.messageGroup !== noMessageGroup;
@@ -90,22 +128,26 @@ function encodeLease(lease: Lease): Buffer {
   writer.u8(
     (lease.autoRenew ? leaseFlag.autoRenew : 0) +
       (inGroup ? leaseFlag.messageGroup : 0) +
-      (lease.doubtful ? leaseFlag.doubtful : 0),
+      (lease.doubtful ? leaseFlag.doubtful : 0) +
+      (count > 1 ? leaseFlag.run : 0),
   );
   writer.string(lease.clientId).string(lease.attemptId).string(lease.operationId);
   if (inGroup) writer.varint(lease.messageGroup);
+  if (count > 1) writer.varint(count);
   return writer.finish();
 }
 
-export function readLease(reader: Reader): Lease {
-  const [attempt, generation, deadlineMs, leasedAtMs] = [
+/** Reads one entry of `writeLeases`. */
+export function readLeaseRun(reader: Reader): Readonly<LeaseRun> {
+  const [offset, attempt, generation, deadlineMs, leasedAtMs] = [
+    reader.varint(),
     reader.varint(),
     reader.varint(),
     reader.varint(),
     reader.varint(),
   ];
   const flags = reader.u8();
-  return {
+  const lease = {
     attempt,
     generation,
     deadlineMs,
@@ -117,4 +159,5 @@ export function readLease(reader: Reader): Lease {
     operationId: reader.string(),
     messageGroup: (flags & leaseFlag.messageGroup) === 0 ? noMessageGroup : reader.varint(),
   };
+  return { offset, lease, count: (flags & leaseFlag.run) === 0 ? 1 : reader.varint() };
 }

@@ -16,7 +16,7 @@ import {
 import { earliestEndMs } from './lease-limits.ts';
 import { LeaseTable } from './lease-table.ts';
 import { GroupOwners } from './group-owners.ts';
-import { neverDelivered, noMessageGroup, readLease, withGroup, writeLeases, type Lease } from './lease.ts';
+import { neverDelivered, noMessageGroup, readLeaseRun, withGroup, writeLeases, type Lease } from './lease.ts';
 
 export type { Lease };
 
@@ -336,10 +336,11 @@ export class QueueProgress {
     }
   }
 
-  encode(): Buffer {
-    const writer = new Writer({ capacity: (this.leases.size + 2) * typicalLeaseBytes });
+  /** @param hasRuns whether to store equal leases as runs, which requires data format 7 */
+  encode(hasRuns = false): Buffer {
+    const writer = new Writer({ capacity: ((hasRuns ? 0 : this.leases.size) + 2) * typicalLeaseBytes });
     writer.string(this.ref.group).string(this.ref.topic).varint(this.ref.queueId).varint(this.next);
-    writeLeases(writer, this.leases);
+    writeLeases(writer, this.leases, hasRuns);
     const hasIdleTime = this.idleMs > 0 || this.owners !== undefined;
     if (this.mode !== 'leases' || hasIdleTime) writer.u8(modes.indexOf(this.mode));
     if (hasIdleTime) writer.varint(this.idleMs);
@@ -351,11 +352,10 @@ export class QueueProgress {
     const reader = new Reader(data);
     const ref = { group: reader.string(), topic: reader.string(), queueId: reader.varint() };
     const progress = new QueueProgress(ref, reader.varint());
-    for (let count = reader.varint(); count > 0; count--) {
-      const offset = reader.varint();
-      const lease = readLease(reader);
-      progress.leases.set(offset, lease);
-      if (lease.attempt === 0) progress.#countWaiting(lease, 1);
+    for (let runs = reader.varint(); runs > 0; runs--) {
+      const { offset, lease, count } = readLeaseRun(reader);
+      progress.leases.set(offset, lease, count);
+      if (lease.attempt === 0) progress.#countWaiting(lease, count);
     }
     if (reader.remaining > 0) progress.mode = pick(modes, reader.u8());
     if (reader.remaining > 0) progress.idleMs = reader.varint();

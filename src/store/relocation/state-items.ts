@@ -69,8 +69,8 @@ export function encodeItems(
 }
 
 function encodeProgress(progress: QueueProgress, shiftMs: number): Buffer {
-  if (shiftMs === 0) return progress.encode();
-  const copy = QueueProgress.decode(progress.encode());
+  if (shiftMs === 0) return progress.encode(true);
+  const copy = QueueProgress.decode(progress.encode(true));
   const shift = (ms: number): number => (ms === 0 ? 0 : Math.max(1, ms + shiftMs));
   for (const [offset, lease] of progress.leases)
     copy.leases.set(offset, {
@@ -78,7 +78,7 @@ function encodeProgress(progress: QueueProgress, shiftMs: number): Buffer {
       deadlineMs: shift(lease.deadlineMs),
       leasedAtMs: shift(lease.leasedAtMs),
     });
-  return copy.encode();
+  return copy.encode(true);
 }
 
 /** Omits the keys that mark deletions, because they would hide the target's keys for a topic of the same name. */

@@ -17,7 +17,7 @@ interface HistoryStart {
 }
 
 /** The flag bits of the table's own fields. */
-const tableFlag = { keepsBelowFloor: 1, history: 2 } as const;
+const tableFlag = { keepsBelowFloor: 1, history: 2, leaseRuns: 4 } as const;
 
 /** All topics, and the consumer groups' progress on them. */
 export class TopicTable {
@@ -34,6 +34,8 @@ export class TopicTable {
   version = 0;
   /** The history to which the topics' offsets belong. Undefined until the first `beginHistory`. */
   history: HistoryStart | undefined;
+  /** Whether checkpoints store equal leases as runs. The first `ackRanges` sets it, because that command proves data format 7. */
+  hasLeaseRuns = false;
   #keepsBelowFloor = false;
   readonly #starts = new StartOffsets();
 
@@ -262,7 +264,8 @@ export class TopicTable {
     const { history } = this;
     const flags =
       (this.#keepsBelowFloor ? tableFlag.keepsBelowFloor : 0) +
-      (history === undefined ? 0 : tableFlag.history);
+      (history === undefined ? 0 : tableFlag.history) +
+      (this.hasLeaseRuns ? tableFlag.leaseRuns : 0);
     if (flags === 0 && this.#starts.size === 0) return Buffer.alloc(0);
     const writer = new Writer().u8(flags);
     if (history !== undefined) writer.varint(history.id).varint(history.beganMs);
@@ -273,6 +276,7 @@ export class TopicTable {
     const flags = reader.u8();
     if ((flags & tableFlag.keepsBelowFloor) !== 0) this.keepBelowFloor();
     if ((flags & tableFlag.history) !== 0) this.history = { id: reader.varint(), beganMs: reader.varint() };
+    this.hasLeaseRuns = (flags & tableFlag.leaseRuns) !== 0;
     this.#starts.read(reader);
   }
 
