@@ -18,6 +18,9 @@ interface Sending<In> {
 /** How far `sendAll` reads ahead in its iterable: the maximum size, in bytes, of the values that are read but not yet stored. */
 const aheadBytes = 4 << 20;
 
+const partlyStored =
+  'fix the cause; sending all values again duplicates the stored ones, unless `each` gives every message an id';
+
 /** Sends all values as fast as the cluster stores them. @returns the number of values */
 export function sendEach<In>(values: Values<In>, sending: Sending<In>): Promise<number> {
   const { signal } = sending;
@@ -36,6 +39,13 @@ export function sendEach<In>(values: Values<In>, sending: Sending<In>): Promise<
     };
     onAbort(signal, abort);
     pump(values, sending, tally)
+      .catch((error: unknown) => {
+        // A refusal, such as CLOSED, concerns only the value that was being queued. The earlier values may be stored.
+        if (!FlotillaError.is(error) || tally.given === 0) throw error;
+        tally.gave(0);
+        tally.failed(error);
+      })
+      .then(() => resultOf(tally))
       .finally(() => offAbort(signal, abort))
       .then(resolve, reject);
   });
@@ -45,7 +55,7 @@ async function pump<In>(
   values: Values<In>,
   { put, topic, room, timeoutMs }: Sending<In>,
   tally: Tally,
-): Promise<number> {
+): Promise<void> {
   const whenReady = async (): Promise<void> => {
     while (tally.isAhead) await tally.change();
     if (!room.isFree(topic)) await room.enter(topic, { signal: undefined, timeoutMs });
@@ -65,7 +75,6 @@ async function pump<In>(
       const bytes = put(value, tally);
       tally.gave(typeof bytes === 'number' ? bytes : await bytes);
     }
-  return resultOf(tally);
 }
 
 /**
@@ -78,7 +87,8 @@ async function resultOf(tally: Tally): Promise<number> {
   const { code, message, messageId } = tally.error;
   // Once any message is stored, report OUTCOME_UNKNOWN, because a refusal would imply that the call had no effect.
   const shown = tally.hasStored ? 'OUTCOME_UNKNOWN' : code;
-  throw new FlotillaError(shown, tally.describe(message), { cause: tally.error, messageId });
+  const next = tally.hasStored ? { next: partlyStored } : {};
+  throw new FlotillaError(shown, tally.describe(message), { cause: tally.error, messageId, ...next });
 }
 
 /** Counts the stored and failed messages of one `sendAll` call. */

@@ -73,6 +73,21 @@ test('sendAll takes no more values than it can send soon, and none after a failu
   t.true(taken < 30_000, `${taken} values were taken`);
 });
 
+test('sendAll does not report a refusal if the client is closed after some values were stored', async (t) => {
+  const server = await fakeServer(t);
+  const client = await clientOf(t, [server]);
+  async function* closing(): AsyncGenerator<string> {
+    yield 'stored';
+    await client.close();
+    yield 'refused';
+  }
+  const error = await t.throwsAsync(client.sendAll('t', closing()), {
+    code: 'OUTCOME_UNKNOWN',
+    message: /; 1 of the messages are known to be stored$/,
+  });
+  t.like(error.cause, { code: 'CLOSED' });
+});
+
 test('a signal aborts sendAll even while its source yields nothing', async (t) => {
   const server = await fakeServer(t);
   const client = await clientOf(t, [server]);
