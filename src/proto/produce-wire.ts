@@ -95,12 +95,10 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
   return { sequence, timeoutMs, pack, isFirstAttempt, isApart, sentMs };
 }
 
-/** Encodes a produce request. The caller supplies either encoded protobuf `Message`s in `messages`, or a pack in `header.pack`. */
-export function encodeProduceRequest(header: ProduceHeader, messages: readonly Uint8Array[]): Buffer {
-  return Buffer.concat(produceRequestParts(header, messages));
-}
-
-/** Like `encodeProduceRequest`, but returns the request in parts, so that a pack is not copied. */
+/**
+ * Encodes a produce request in parts, so that a pack is not copied. The caller supplies either encoded protobuf `Message`s in
+ * `messages`, or a pack in `header.pack`.
+ */
 export function produceRequestParts(header: ProduceHeader, messages: readonly Uint8Array[]): Buffer[] {
   const { pack, sentMs = 0 } = header;
   let capacity = 48;

@@ -13,8 +13,8 @@ import { consumeMethod } from '../../../src/proto/consume/method.ts';
 import { encodeConsumeRequest } from '../../../src/proto/consume/requests.ts';
 import {
   decodeProduceResponse,
-  encodeProduceRequest,
   produceMethod,
+  produceRequestParts,
 } from '../../../src/proto/produce-wire.ts';
 import { messagePrefixBytes } from '../../support/http2-frames.ts';
 import { MessageIds } from '../../support/ids.ts';
@@ -70,7 +70,7 @@ export const native: Protocol = {
   async *send(client) {
     const link = openSession(client)(produceMethod.path);
     for (let sequence = 1; ; sequence++) {
-      await write(link, encodeProduceRequest({ sequence, timeoutMs: 0 }, []), ...messagesField(client));
+      await write(link, ...produceRequestParts({ sequence, timeoutMs: 0 }, []), ...messagesField(client));
       const { outcome } = decodeProduceResponse(await link.read(await nextLength(link)));
       if (outcome.kind !== 'done')
         throw new Error(outcome.kind === 'refused' ? outcome.code : 'unknown outcome');

@@ -216,8 +216,9 @@ export class Feed {
     const { messages, bytes } = this.#credit;
     const isBulk = messages >= bulkMessages && this.#flows && !this.#mayHaveLostBatches;
     const parts = isBulk || this.#isSerial ? 1 : receivesMax;
-    const most =
-      isBulk && this.#host.takesLargeBatches === true ? grownMax(this.#lastBatchBytes) : ordinaryMax;
+    // A leader of an older release would recover only a part of a lost batch of the grown size.
+    const mayGrow = isBulk && this.#host.takesLargeBatches === true && this.#hasFormat(dataFormats.ackRanges);
+    const most = mayGrow ? grownMax(this.#lastBatchBytes) : ordinaryMax;
     return {
       messages: Math.min(most.messages, Math.ceil(messages / parts)),
       bytes: Math.min(deliveryMemory.batchBytes(most.bytes), Math.ceil(bytes / parts)),
@@ -255,12 +256,15 @@ export class Feed {
    * messages that arrive within `finishMaxMs` instead of giving them back.
    */
   finish(then: () => void): void {
-    if (this.#backend.view.groups.every((group) => formatOf(group) >= dataFormats.releases))
-      return this.close(then);
+    if (this.#hasFormat(dataFormats.releases)) return this.close(then);
     this.#isFinishing = true;
     this.#admission.close();
     setTimeout(() => this.#closed.abort(), finishMaxMs).unref();
     this.#whenIdle(then);
+  }
+
+  #hasFormat(format: number): boolean {
+    return this.#backend.view.groups.every((group) => formatOf(group) >= format);
   }
 
   #whenIdle(then: () => void): void {

@@ -49,7 +49,11 @@ async function loseBatch(groups: TopicGroups, name: string, batch: number): Prom
 }
 
 /** Opens the next stream of a client that has received only batch 1. Returns the bodies that the stream delivers. */
-function resume(t: ExecutionContext, backend: ClusterBackend, bytes = 2 ** 25): readonly string[] {
+function resume(
+  t: ExecutionContext,
+  backend: ClusterBackend,
+  { messages = 100, bytes = 2 ** 25 } = {},
+): readonly string[] {
   const bodies: string[] = [];
   const { group, topic, filter, clientId } = receiveRequest();
   const subscription = {
@@ -71,7 +75,7 @@ function resume(t: ExecutionContext, backend: ClusterBackend, bytes = 2 ** 25): 
     threw: (error) => t.fail(String(error)),
   });
   t.teardown(() => feed.close());
-  feed.grant({ messages: 100, bytes });
+  feed.grant({ messages, bytes });
   return bodies;
 }
 
@@ -123,11 +127,12 @@ test('a lost batch is resumed although the first receives of the stream fail', a
   t.deepEqual(bodies, ['lost']);
 });
 
-test('a lost batch is resumed whole although the new stream asks for fewer bytes', async (t) => {
-  const groups = await open(t, single);
-  await store(groups, 'a', 'a', 'b', 'c');
-  t.is(await loseBatch(groups, 'g0', 2), 3);
-  const bodies = resume(t, groups.gateway(), 4);
-  await runUntil(groups, () => bodies.length === 3);
-  t.deepEqual(bodies, ['a', 'b', 'c']);
-});
+for (const [unit, credit] of Object.entries({ bytes: { bytes: 4 }, messages: { messages: 1 } }))
+  test(`a lost batch is resumed whole although the new stream asks for fewer ${unit}`, async (t) => {
+    const groups = await open(t, single);
+    await store(groups, 'a', 'a', 'b', 'c');
+    t.is(await loseBatch(groups, 'g0', 2), 3);
+    const bodies = resume(t, groups.gateway(), credit);
+    await runUntil(groups, () => bodies.length === 3);
+    t.deepEqual(bodies, ['a', 'b', 'c']);
+  });

@@ -3,6 +3,8 @@ import test, { type ExecutionContext } from 'ava';
 import { done, type Outcome } from '../../../src/errors/outcome.ts';
 import type { CallLimits } from '../../../src/gateway/call-limits.ts';
 import { Feed, type FeedHost } from '../../../src/gateway/receive/feed.ts';
+import type { ClusterView } from '../../../src/model/cluster.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
 import { memoryBudget } from '../../../src/net/memory/budget.ts';
 import type { Resume } from '../../../src/proto/consume/requests.ts';
 import type { Delivery, ReceiveRequest } from '../../../src/store/api.ts';
@@ -14,6 +16,12 @@ const mebibyte = 1024 * 1024;
 /** Responds to the first receive call with one message, and leaves all later calls waiting. */
 class WaitingBackend extends FakeBackend {
   readonly requests: ReceiveRequest[] = [];
+  format: number = dataFormats.newest;
+
+  override get view(): ClusterView {
+    const { groups, ...view } = super.view;
+    return { ...view, groups: groups.map((group) => ({ ...group, format: this.format })) };
+  }
 
   override receive(request: ReceiveRequest, _limits: CallLimits): Promise<Outcome<readonly Delivery[]>> {
     if (this.requests.push(request) > 1) return new Promise(() => undefined);
@@ -26,9 +34,10 @@ async function receivesFor(
   t: ExecutionContext,
   messages: number,
   resume?: Resume,
-  host: Partial<FeedHost> = {},
+  { format = dataFormats.newest, ...host }: Partial<FeedHost> & { readonly format?: number } = {},
 ) {
   const backend = new WaitingBackend([]);
+  backend.format = format;
   const { group, topic, filter, clientId } = receiveRequest();
   const feed = new Feed(
     backend,
@@ -64,6 +73,11 @@ test('a front that forwards packs gets up to 32,768 messages, and up to 8 MiB af
   t.like(await after(3 * mebibyte), { bytes: 8 * mebibyte });
   memoryBudget.limitBytes = 128 * mebibyte;
   t.like(await after(3 * mebibyte), { bytes: 4 * mebibyte });
+});
+
+test('receive calls do not grow while an older release could become the leader', async (t) => {
+  const host = { takesLargeBatches: true, format: dataFormats.ackRanges - 1 };
+  t.like(await receivesFor(t, 20_001, undefined, host), { sizes: [5001, 8192, 8192, 3616] });
 });
 
 test('a small credit is divided among concurrent receive calls', async (t) => {

@@ -11,7 +11,6 @@ import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
 import { unreadable } from '../refusals.ts';
 import type { Traffic } from '../../../metrics/traffic.ts';
 import { isOrdered } from '../../../model/topics.ts';
-import { isHosted } from '../../consumers/lease-limits.ts';
 import type { MessageGroups } from './message-groups/message-groups.ts';
 
 /** The maximum number of queues that the leader searches for messages to fill one receive response. */
@@ -243,12 +242,12 @@ export class ReceiveJobs {
 }
 
 /**
- * A retry gets its whole original batch, even above its byte limit, because no later request would fetch the rest. A hosted
+ * A retry gets its whole original batch, even above a stream's limits, because no later request would fetch the rest. A hosted
  * consumer's credit may have shrunk since then, in which case its feed gives the batch back.
  */
-function wholeBatch({ batchSize, runBytes, clientId }: ReceiveRequest): Allowance {
+function wholeBatch({ batchSize, runBytes }: ReceiveRequest): Allowance {
   if (runBytes === undefined) return new Allowance({ batchSize });
-  return new Allowance({ batchSize: isHosted(clientId) ? Infinity : batchSize, runBytes: Infinity });
+  return new Allowance({ batchSize: Infinity, runBytes: Infinity });
 }
 
 function hasEffect({ picks, next, fromNext, discarded }: Picked): boolean {

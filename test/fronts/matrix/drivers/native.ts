@@ -4,8 +4,8 @@ import { encodeConsumeRequest } from '../../../../src/proto/consume/requests.ts'
 import { decodeConsumeResponse } from '../../../../src/proto/consume/responses.ts';
 import {
   decodeProduceResponse,
-  encodeProduceRequest,
   produceMethod,
+  produceRequestParts,
 } from '../../../../src/proto/produce-wire.ts';
 import { decodeMessage } from '../../../support/decode-message.ts';
 import { message } from '../../../support/messages.ts';
@@ -49,7 +49,7 @@ export const native: Driver = {
       async send(body) {
         const messages = methodOf('SendMessage').requestSerialize({ messages: [message(topic, { body })] });
         produce.stream.write(
-          Buffer.concat([encodeProduceRequest({ sequence: 1, timeoutMs: waitMs }, []), messages]),
+          Buffer.concat([...produceRequestParts({ sequence: 1, timeoutMs: waitMs }, []), messages]),
         );
         await within(waitMs, () => outcomes.length > 0 || produce.hasEnded, 'a response to the send');
         if (outcomes.shift() !== 'done') throw new Error('the broker did not confirm the message');
