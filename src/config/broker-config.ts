@@ -1,3 +1,4 @@
+import { readArchive } from './archive-config.ts';
 import { readClassic } from './classic-config.ts';
 import { neverMs } from './consumer-group-keys.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -151,6 +152,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
         ballastBytes: values['commitLog.disk.ballastBytes'],
       },
     },
+    archive: readArchive(values),
     security: readSecurity(values),
     classic: readClassic(values),
     quotas: readQuotas(values),

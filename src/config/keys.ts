@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { addressFault, usualSpelling } from '../net/address.ts';
 import { standardPorts, type OptionalProtocol } from '../net/optional-ports.ts';
+import { archiveKeys } from './archive-config.ts';
 import { avoidTable, formatAvoidTable } from './avoid-table.ts';
 import { dashboardKeys } from './dashboard-config.ts';
 import { classicBrokerKeys, classicRouteKeys } from './classic-config.ts';
@@ -309,6 +310,7 @@ export const brokerKeys = {
     fallback: '24h',
     show: formatDuration,
   }),
+  ...archiveKeys,
   'mqtt.listen': optionalPort('mqtt', 'MQTT clients over TCP, TLS and WebSocket'),
   ...mqttKeys,
   'amqp.listen': optionalPort('amqp', 'AMQP 1.0 and JMS clients over TCP and TLS'),

@@ -12,7 +12,7 @@ function file(about: string): Key<string | undefined> {
 const keyFileContents = /^[^/\\]{2,}:|^[0-9a-f]{64}(?:\s|$)|-----BEGIN/i;
 
 /** Defines a key that names a file of secrets. Its value is hidden only if an operator has entered a secret instead of the path. */
-function secretFile(about: string): Key<string | undefined> {
+export function secretFile(about: string): Key<string | undefined> {
   return { ...file(about), show: (path = '') => (keyFileContents.test(path) ? '(hidden)' : path) };
 }
 

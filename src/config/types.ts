@@ -1,3 +1,4 @@
+import type { ArchiveSettings } from './archive-config.ts';
 import type { ClassicSettings } from './classic-config.ts';
 import type { AvoidTable } from './avoid-table.ts';
 import type { SettingScope } from './key.ts';
@@ -206,6 +207,8 @@ export interface BrokerConfig {
   readonly members: readonly MemberAddress[];
   readonly raft: RaftSettings;
   readonly commitLog: CommitLogSettings;
+  /** @default no archive */
+  readonly archive?: ArchiveSettings;
   readonly security: SecuritySettings;
   /** @default `defaultClassicSettings` */
   readonly classic?: ClassicSettings;
