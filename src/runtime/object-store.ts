@@ -32,7 +32,10 @@ export interface ObjectStore extends AsyncDisposable {
   put(key: string, data: Buffer, signal: AbortSignal): Promise<void>;
   /** Resolves to undefined if the object does not exist. The result is shorter than the range only at the object's end. */
   get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Buffer | undefined>;
-  /** Lists objects in the byte order of their keys. The result is shorter than the limit only at the end of the folder. */
+  /**
+   * Lists objects in the byte order of their keys. The result is shorter than the limit only at the end of the folder. A page that
+   * continues the previous one may omit an object that another writer has added since the first page, unless it is the last page.
+   */
   list(request: ListRequest, signal: AbortSignal): Promise<readonly StoredObject[]>;
   /** Succeeds if the object does not exist. */
   delete(key: string, signal: AbortSignal): Promise<void>;

@@ -15,6 +15,7 @@ const cli = [
   'src/classic-client',
   'src/local-cluster',
 ];
+const tools = [...cli, 'src/object-store'];
 
 export const layers: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/errors', []],
@@ -38,14 +39,15 @@ export const layers: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/gateway', gateway],
   ['src/fronts', fronts],
   ['src/dashboard', dashboard],
-  ['src/broker', [...processes, 'src/dashboard']],
+  ['src/object-store', base],
+  ['src/broker', [...processes, 'src/dashboard', 'src/object-store']],
   ['src/namesrv', [...processes, 'src/dashboard']],
-  ['src/cli', cli],
+  ['src/cli', tools],
   ['src/testing', cli],
-  ['chaos', [...cli, 'src/cli']],
+  ['chaos', [...tools, 'src/cli']],
   ['chaos/mutants', ['test/runner']],
   ['test/runner', []],
-  ['bench', [...cli, 'src/cli', 'chaos']],
+  ['bench', [...tools, 'src/cli', 'chaos']],
 ]);
 
 /** The layer that a path belongs to. */

@@ -1,0 +1,166 @@
+import { setMaxListeners } from 'node:events';
+import { FlotillaError, toError } from '../errors/flotilla-error.ts';
+
+/** The time that a request may wait for its turn, and then the time that it may take apart from its body. */
+export const requestTimeoutMs = 15_000;
+/** The slowest transfer that a deadline allows, which is 128 KiB/s. */
+const bytesPerMs = (128 * 1024) / 1000;
+export const waitingRequestsMax = 4096;
+/** How long closing a store waits for its aborted requests, which never end if a mount hangs. */
+const closeTimeoutMs = 2000;
+
+/** Limits how many requests run at once. Several stores can share one instance. */
+export class Slots {
+  #free: number;
+  readonly #waiting = new Set<() => void>();
+
+  constructor(count: number) {
+    this.#free = count;
+  }
+
+  /** Runs the work in a slot, and holds the slot until the work has ended, even if the signal aborts earlier. */
+  async use<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    if (this.#free > 0) this.#free -= 1;
+    else await this.#wait(signal);
+    try {
+      signal.throwIfAborted();
+      return await work();
+    } finally {
+      const [next] = this.#waiting;
+      if (next === undefined) this.#free += 1;
+      else next();
+    }
+  }
+
+  #wait(signal: AbortSignal): Promise<void> {
+    if (this.#waiting.size >= waitingRequestsMax)
+      throw new Error(`${waitingRequestsMax} requests are already waiting for the store`);
+    return new Promise((resolve, reject) => {
+      const abort = (): void => {
+        this.#waiting.delete(start);
+        reject(toError(signal.reason));
+      };
+      const start = (): void => {
+        this.#waiting.delete(start);
+        signal.removeEventListener('abort', abort);
+        resolve();
+      };
+      this.#waiting.add(start);
+      signal.addEventListener('abort', abort, { once: true });
+    });
+  }
+}
+
+/** The deadline of a running request. */
+export interface Deadline {
+  /** Aborts when the request times out, the caller aborts it or the store closes. */
+  readonly signal: AbortSignal;
+  /** Extends the deadline by the time that a transfer of this size may take. */
+  allow(bytes: number): void;
+}
+
+export type Verb = 'write' | 'read' | 'list' | 'delete';
+
+const adviceByCode = {
+  STORAGE_FAILED: "check that the archive's store is reachable, accepts requests and has free space",
+  CONFIG_INVALID: "correct the archive's URL, endpoint, region or credentials",
+} as const;
+
+/** Gives the requests of one store their slots, deadlines and errors. */
+export class Requests {
+  readonly #url: string;
+  readonly #slots: Slots;
+  readonly #timeoutMs: number;
+  readonly #running = new Map<AbortController, Promise<unknown>>();
+  #isClosed = false;
+
+  constructor(url: string, slots: Slots, timeoutMs: number) {
+    this.#url = url;
+    this.#slots = slots;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Rejects as soon as the request is aborted or times out, even if `work` cannot be interrupted. */
+  async run<T>(
+    verb: Verb,
+    key: string,
+    signal: AbortSignal,
+    work: (deadline: Deadline) => Promise<T>,
+  ): Promise<T> {
+    const what = `cannot ${verb} ${this.#url}/${key}`;
+    if (signal.aborted || this.#isClosed) throw failure(what, aborted());
+    const request = new AbortController();
+    const abort = (): void => request.abort(aborted());
+    const timer = new RequestTimer(request, this.#timeoutMs);
+    // A caller may use one signal for many concurrent requests, which Node.js would report as a leak.
+    setMaxListeners(0, signal);
+    signal.addEventListener('abort', abort, { once: true });
+    try {
+      return await new Promise<T>((resolve, reject) => {
+        request.signal.addEventListener('abort', () => reject(toError(request.signal.reason)));
+        const ended = this.#slots.use(request.signal, () => work(timer.restart())).then(resolve, reject);
+        this.#running.set(request, ended);
+        void ended.then(() => this.#running.delete(request));
+      });
+    } catch (error) {
+      throw failure(what, error);
+    } finally {
+      timer.stop();
+      signal.removeEventListener('abort', abort);
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const request of this.#running.keys()) request.abort(aborted());
+    let timer: NodeJS.Timeout | undefined;
+    const timeout = new Promise((resolve) => (timer = setTimeout(resolve, closeTimeoutMs)));
+    await Promise.race([Promise.all(this.#running.values()), timeout]);
+    clearTimeout(timer);
+  }
+}
+
+class RequestTimer implements Deadline {
+  readonly signal: AbortSignal;
+  readonly #request: AbortController;
+  #allowedMs: number;
+  #startMs = performance.now();
+  #timer: NodeJS.Timeout;
+
+  constructor(request: AbortController, timeoutMs: number) {
+    this.signal = request.signal;
+    this.#request = request;
+    this.#allowedMs = timeoutMs;
+    this.#timer = setTimeout(() => this.#check(), timeoutMs);
+  }
+
+  restart(): this {
+    this.#startMs = performance.now();
+    return this;
+  }
+
+  allow(bytes: number): void {
+    this.#allowedMs += bytes / bytesPerMs;
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
+  }
+
+  #check(): void {
+    const leftMs = this.#startMs + this.#allowedMs - performance.now();
+    if (leftMs > 0) this.#timer = setTimeout(() => this.#check(), Math.min(leftMs, requestTimeoutMs));
+    else this.#request.abort(new Error(`the request timed out after ${Math.ceil(this.#allowedMs / 1000)} s`));
+  }
+}
+
+function aborted(): FlotillaError {
+  return new FlotillaError('CLOSED', 'the request was aborted');
+}
+
+function failure(what: string, error: unknown): FlotillaError {
+  const message = `${what}: ${toError(error).message}`;
+  if (FlotillaError.is(error, 'CLOSED')) return new FlotillaError('CLOSED', message);
+  const code = FlotillaError.is(error, 'CONFIG_INVALID') ? 'CONFIG_INVALID' : 'STORAGE_FAILED';
+  return new FlotillaError(code, message, { next: adviceByCode[code] });
+}
