@@ -2,11 +2,14 @@ import type { Resolution } from '../../src/store/api.ts';
 import { getOrInsert } from '../history/get-or-insert.ts';
 import { familyNamed, type Family } from '../history/families.ts';
 import { agingFunctions, HistoryError, type EventResult, type HistoryEvent } from '../history/events.ts';
+import { recoveryFunctions } from '../history/recovery-events.ts';
 import { ClassicFacts } from './classic-facts.ts';
 import { Consumption, type Receipt } from './consumption.ts';
+import { separateFailoverLosses, type Failover } from './failover-losses.ts';
 import { separateLateDuplicates } from './late-duplicates.ts';
 import { isMqttEvent, MqttFacts } from './mqtt-facts.ts';
 import { outagesOf, type Outage } from './outages.ts';
+import { RecoveryFacts } from './recovery-facts.ts';
 import { ReplicaLog, type Position } from './replica-log.ts';
 import { sendOf, type SendOp } from './send-op.ts';
 import { transactionOf, type TransactionOp } from './transaction-op.ts';
@@ -110,6 +113,8 @@ export class Facts {
   readonly classic = new ClassicFacts();
   readonly mqtt = new MqttFacts();
   readonly aging: HistoryEvent[] = [];
+  readonly recovery = new RecoveryFacts();
+  readonly failovers: readonly Failover[];
   /** Final log by replica. */
   readonly replicas = new Map<string, ReplicaLog>();
   readonly faults: RecordedFault[] = [];
@@ -137,12 +142,15 @@ export class Facts {
 
   /** @throws HistoryError if the history is malformed */
   constructor(recorded: readonly HistoryEvent[]) {
-    const { events, lateDuplicates } = separateLateDuplicates(recorded);
+    const { events: kept, failovers } = separateFailoverLosses(recorded);
+    const { events, lateDuplicates } = separateLateDuplicates(kept);
+    this.failovers = failovers;
     this.lateDuplicates = lateDuplicates;
     this.outages = outagesOf(recorded);
     for (const event of events) {
       if (event.ph === 'inv') this.#begin(event);
       else if (agingFunctions.some((f) => f === event.f)) this.aging.push(event);
+      else if (recoveryFunctions.some((f) => f === event.f)) this.recovery.add(event);
       else this.#end(event);
     }
     // An operation that is still open has an unknown outcome.

@@ -41,6 +41,9 @@ import { failuresReturn } from './c38-failures-return.ts';
 import { exclusiveLocks } from './c39-exclusive-locks.ts';
 import { attemptCounts } from './c40-attempt-counts.ts';
 import { backlogKept } from './c41-backlog-kept.ts';
+import { pointInTime } from './c42-point-in-time.ts';
+import { reportedIsKept } from './c43-reported-is-kept.ts';
+import { isolatedDrills } from './c45-isolated-drills.ts';
 import { consumedAccepted } from './c47-consumed-accepted.ts';
 import { diskBounded } from './c48-disk-bounded.ts';
 import { ownedGroups } from './c52-owned-groups.ts';
@@ -89,6 +92,9 @@ export const checks: readonly HistoryCheck[] = [
   exclusiveLocks,
   attemptCounts,
   backlogKept,
+  pointInTime,
+  reportedIsKept,
+  isolatedDrills,
   consumedAccepted,
   diskBounded,
   ownedGroups,

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { recoveryFields, recoveryFunctions } from './recovery-events.ts';
 
 /** `inv` starts an operation. It ends with `ok`, `fail` (certainly no effect) or `info` (unknown, may take effect later). */
 const phases = ['inv', 'ok', 'fail', 'info'] as const;
@@ -35,6 +36,7 @@ export const agingFunctions = ['backlog-send', 'backlog-read', 'large-send', 'di
  * - backlog-send, backlog-read: a broker has acknowledged a value for an absent reader, or that reader has received the value.
  * - large-send: a send of a large message has ended.
  * - disk-usage: the size of a broker's segments and queue files.
+ * - safe-point, restore, drill, fork: see recovery-events.ts.
  */
 const functions = [
   'send',
@@ -70,6 +72,7 @@ const functions = [
   'phase',
   'held-up',
   ...agingFunctions,
+  ...recoveryFunctions,
 ] as const;
 
 /** The phases of a run, in order. The load ends when `heal` begins. */
@@ -184,6 +187,7 @@ const event = z.object({
   mqtt: mqtt.optional(),
   /** Set for a transact event, whose `v` lists the values that it acknowledges. */
   tx: tx.optional(),
+  ...recoveryFields,
   r: result.optional(),
   err: z.string().optional(),
 });

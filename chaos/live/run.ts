@@ -131,6 +131,7 @@ function reportOf(run: RunSettings, result: RunResult): object {
     failoversMs: failovers,
     readyMs: readyTimes,
     faults: result.content.analysis?.impact.kinds ?? [],
+    sites: result.content.analysis?.sites,
     ...report,
   };
 }

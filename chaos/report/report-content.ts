@@ -4,6 +4,7 @@ import type { Judgement } from '../checks/run-checks.ts';
 import type { HistoryError, HistoryEvent } from '../history/events.ts';
 import { showViolations, type ShownViolation } from './excerpt.ts';
 import { impactOf, type Impact } from './impact.ts';
+import { siteFiguresOf, type SiteFigures } from './site-figures.ts';
 import { timelineOf, type RunTimeline } from './timeline.ts';
 
 /** A run's settings, in display order. */
@@ -28,6 +29,7 @@ export interface HistoryAnalysis {
   };
   readonly timeline: RunTimeline;
   readonly impact: Impact;
+  readonly sites: SiteFigures;
   readonly elections: readonly Election[];
   /** Start time of each run phase, in ns. */
   readonly phases: ReadonlyMap<string, number>;
@@ -71,6 +73,7 @@ function analyze(events: readonly HistoryEvent[], facts: Facts, report: Judgemen
     totals,
     timeline,
     impact: impactOf(facts),
+    sites: siteFiguresOf(facts),
     elections: facts.elections,
     phases: facts.phaseStart,
     violations: showViolations(events, facts, report.results),

@@ -5,7 +5,7 @@ import { HistoryError, type HistoryEvent } from '../../chaos/history/events.ts';
 import { RunRandom } from '../../chaos/history/random.ts';
 import { corruptorsOfClassic, withClassicClients } from './support/classic.ts';
 import { corruptors, type Corruptor } from './support/corrupt.ts';
-import { corruptorsOfAging } from './support/corrupt-aging.ts';
+import { corruptorsOfStorage } from './support/corrupt-storage.ts';
 import { corruptorsOfKinds } from './support/corrupt-kinds.ts';
 import { corruptorsOfMqtt, mqttHistory } from './support/mqtt.ts';
 import { corruptorsOfProcessing, processingHistory } from './support/processing.ts';
@@ -46,7 +46,7 @@ const all = [
   ...corruptors,
   ...corruptorsOfKinds,
   ...corruptorsOfClassic,
-  ...corruptorsOfAging,
+  ...corruptorsOfStorage,
   ...corruptorsOfMqtt,
   ...corruptorsOfProcessing,
 ];

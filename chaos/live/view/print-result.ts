@@ -4,6 +4,7 @@ import { families } from '../../history/families.ts';
 import { plural, seconds } from '../../report/format.ts';
 import { quantile, type FaultSummary } from '../../report/impact.ts';
 import { electionsIn, type HistoryAnalysis } from '../../report/report-content.ts';
+import { describeSites } from '../../report/site-figures.ts';
 import type { RunResult } from '../run.ts';
 
 const shownViolations = 3;
@@ -41,7 +42,7 @@ function logSends(log: Log, { content, reasons }: RunResult): void {
   for (const [reason, times] of most) log(`  ${count(times)} x ${reason}`.slice(0, textMax));
 }
 
-function logFaults(log: Log, { impact, elections }: HistoryAnalysis): void {
+function logFaults(log: Log, { impact, elections, sites }: HistoryAnalysis): void {
   const effective = impact.faults.filter((fault) => fault.effective).length;
   log('');
   log(
@@ -59,6 +60,7 @@ function logFaults(log: Log, { impact, elections }: HistoryAnalysis): void {
     );
   const ineffective = impact.kinds.filter((kind) => kind.effective === 0).map(({ name }) => name);
   if (ineffective.length > 0) log(`  never took effect: ${ineffective.join(', ')}`);
+  for (const [value, label] of describeSites(sites)) log(`${label}: ${value}`);
 }
 
 function logFamily(log: Log, family: string, kinds: readonly FaultSummary[]): void {

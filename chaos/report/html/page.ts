@@ -3,6 +3,7 @@ import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
 import { escapeXml } from '../escape.ts';
 import { plural, seconds } from '../format.ts';
 import { electionsIn, type ReportContent, type HistoryAnalysis } from '../report-content.ts';
+import { describeSites } from '../site-figures.ts';
 import { lineChart, stackedChart } from './charts.ts';
 import { faultTables } from './faults.ts';
 import { brokerColours, brokersOf, lanesOf } from './lanes.ts';
@@ -66,11 +67,13 @@ function meaningOf({ verdict, analysis, results }: ReportContent): string {
   const under = effective === 0 ? 'without any fault' : `under ${plural(effective, 'fault')}`;
   const idle = results.filter(isVacuous).length;
   const held = `${results.length - idle} checks held${idle === 0 ? '' : `, ${idle} had nothing to check`}`;
-  return `No acknowledged message was lost ${under}. ${held}.`;
+  const lost = analysis?.sites.lost ?? 0;
+  if (lost === 0) return `No acknowledged message was lost ${under}. ${held}.`;
+  return `Site failovers lost ${plural(lost, 'acknowledged message')}, which broker rejoin saved. ${held}.`;
 }
 
 function factsOf(
-  { totals, impact, elections }: HistoryAnalysis,
+  { totals, impact, elections, sites }: HistoryAnalysis,
   results: readonly HistoryCheckResult[],
 ): string {
   const counted = (id: string, name: string): number =>
@@ -88,6 +91,7 @@ function factsOf(
     fact(`${count(effective)} of ${count(impact.faults.length)}`, 'faults took effect'),
     fact(count(elected), elected === 1 ? 'election' : 'elections'),
     fact(seconds(counted('C18', 'longestGapMs')), 'longest pause'),
+    ...describeSites(sites).map(([value, text]) => fact(value, text)),
     fact(count(totals.unknown), 'of unknown outcome'),
   ].join('');
 }

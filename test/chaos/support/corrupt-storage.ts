@@ -13,13 +13,26 @@ function adding(id: string, name: string, ...drafts: readonly Omit<EventDraft, '
   };
 }
 
-export const corruptorsOfAging: readonly Corruptor[] = [
+export const corruptorsOfStorage: readonly Corruptor[] = [
   adding(
     'C41',
     'only another reader receives a value',
     { f: 'backlog-send', g: 'absent', v: ['a'] },
     { f: 'backlog-read', g: 'other', v: ['a'] },
   ),
+  adding('C42', 'a restore fails', {
+    f: 'restore',
+    restore: { startedAt: 2, at: 1, windowStart: 0, queues: [], progress: [] },
+    err: 'DATA_CORRUPT',
+  }),
+  adding('C43', 'the archive has a hole below its head', {
+    f: 'safe-point',
+    safePoint: { copy: 'archive', source: 'head', position: 2, covered: 1 },
+  }),
+  adding('C45', "a drill changes production's head", {
+    f: 'drill',
+    drill: { objects: 1, changes: [{ key: 'head', change: 'changed' }] },
+  }),
   adding('C47', 'a consumed topic is refused', { f: 'large-send', kind: 'consumed', err: 'DISK_FULL: full' }),
   adding('C48', 'a disk stays above its limit', { f: 'disk-usage', node: 'n1', r: { bytes: 2, limit: 1 } }),
 ];
