@@ -7,6 +7,8 @@ import type { Clock } from '../runtime/clock.ts';
 import { deadLetterQueues } from '../store/queues/backlog.ts';
 import { ConsumerLag } from './consumer-lag.ts';
 import { brokerGroupModes } from '../model/cluster.ts';
+import type { GroupMember } from '../model/members.ts';
+import { membersWithLag } from './members/member-lag.ts';
 import type { Replica } from './replica/replica.ts';
 import { observeUsage } from './usage/usage-metrics.ts';
 
@@ -21,6 +23,7 @@ interface BrokerParts {
 /** Registers the broker-specific metrics. Their values are read at scrape time. */
 export function observeBroker(metrics: Metrics, parts: BrokerParts): void {
   observeRaft(metrics, parts);
+  observeStandbys(metrics, parts);
   observeStorage(metrics, parts);
   observeUsage(metrics, parts);
   observeTraffic(metrics, parts);
@@ -59,6 +62,21 @@ function observeRaft(metrics: Metrics, { replica, clock }: BrokerParts): void {
   metrics.observe('flotilla_raft_lane_peers', () => replica.transport.peersOnLanes().length);
   metrics.observe('flotilla_raft_unstable_bytes', () => node.status().unstableBytes);
   metrics.observe('flotilla_raft_dropped_frames_total', () => node.droppedFrames);
+}
+
+function observeStandbys(metrics: Metrics, { replica, clock }: BrokerParts): void {
+  const { node, transport, log, self, time } = replica;
+  let standbys: readonly GroupMember[] = [];
+  metrics.beforeScrape(async () => {
+    const sources = { node, transport, log, self, time, clock };
+    const group =
+      node.soft.role === 'leader' ? await membersWithLag(log.identity.groupId, sources) : undefined;
+    standbys = group?.members.filter(({ isStandby }) => isStandby) ?? [];
+  });
+  const samples = (valueOf: (standby: GroupMember) => number): Sample[] =>
+    standbys.map((standby) => [{ broker: standby.name, site: standby.site }, valueOf(standby)]);
+  metrics.observe('flotilla_standby_lag_seconds', () => samples(({ lagMs }) => lagMs / 1000));
+  metrics.observe('flotilla_standby_lag_bytes', () => samples(({ lagBytes }) => lagBytes));
 }
 
 function observeStorage(metrics: Metrics, { replica }: BrokerParts): void {

@@ -53,7 +53,7 @@ import { serveOptionalFronts } from './optional-fronts.ts';
 import { openPortOf } from './open-ports.ts';
 import { reportIdleness } from './idle.ts';
 import { truncateQueueFiles } from './queue-repair/truncate.ts';
-import { notMember, Readiness } from './readiness.ts';
+import { notMember, Readiness, unroutedReason } from './readiness.ts';
 import { PlacementReconciler } from './placement-reconciler.ts';
 import { Migrator } from './migrator.ts';
 import { ownAddresses, startDiscovery, watchNameServers } from './discovery.ts';
@@ -234,6 +234,7 @@ export class Broker {
       refusals,
       busyClients,
       mode,
+      isStandby: () => replica.isStandby,
       isRetired: () => replica.store.state.brokerGroups.modeOf(config.group) === 'retired',
       delayMsMax: config.maxDelayMs,
       wallMs: () => replica.time.clock.wallMs(),
@@ -324,7 +325,7 @@ export class Broker {
       onFailedLogin: (...login) => gateway.refuseLogin(...login),
       hosts: [config.listen, ...config.members.map((member) => member.clientAddress)],
     });
-    startup.finish(readiness, () => mode() !== 'open');
+    startup.finish(readiness, () => unroutedReason(mode(), replica));
     if (replica.membership === 'none') logger.info(notMember.none);
     return new Broker(failed, { replica, clientPort, optionalFronts, readiness, drain, stack: stack.move() });
   }
@@ -356,7 +357,7 @@ function machine(config: BrokerConfig, security: Security, clock: Clock): Replic
     openDb: openLevelDb,
     openTransport: (identity) => {
       const { peerAddress: address, clientAddress } = ownAddresses(config);
-      const self = { ...identity, address, clientAddress };
+      const self = { ...identity, address, clientAddress, site: config.site };
       const { credentials, connections } = security.peerDialer;
       const usesLanes = config.raft.transport === 'lane';
       return new GrpcTransport({
@@ -384,6 +385,6 @@ function isFollowing({ node: { soft } }: Replica): boolean {
   return soft.role === 'follower' && soft.leader !== undefined;
 }
 
-function memberAdminDeps({ node, transport, log, self }: Replica): Omit<MemberAdminDeps, 'formatGap'> {
-  return { node, transport, log, self, clock: systemClock, random: systemRandom };
+function memberAdminDeps({ node, transport, log, self, time }: Replica): Omit<MemberAdminDeps, 'formatGap'> {
+  return { node, transport, log, self, time, clock: systemClock, random: systemRandom };
 }

@@ -76,6 +76,7 @@ export function startDiscovery(
         format: node.format,
         brokerGroups: store.state.brokerGroups.names,
         drained: replica.mode !== 'open' || parts.drain.hasStarted,
+        standby: replica.isStandby,
         mode: store.state.brokerGroups.modeOf(config.group),
       }),
       logger,

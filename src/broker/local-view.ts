@@ -1,6 +1,6 @@
 import type { ClusterDirectory } from '../gateway/view/directory.ts';
 import type { BrokerConfig } from '../config/types.ts';
-import { isDrained } from '../raft/core/membership/config-stack.ts';
+import { isDrained, isStandby } from '../raft/core/membership/config-stack.ts';
 import type { Member } from '../raft/core/types.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Replica } from './replica/replica.ts';
@@ -32,7 +32,7 @@ export function followOwnGroup(deps: LocalViewDeps): Disposable & { lead(): void
     const inside = membership === 'voter' || membership === 'learner';
     const brokers = node.config.members.flatMap((member) => describe(member, deps));
     const members = node.config.members.map(({ id }) => id);
-    const known = [...members, ...brokers.map((broker) => Object.values(broker).join(' '))].join();
+    const known = [...members, ...brokers.map((broker) => Object.entries(broker).join(' '))].join();
     const now = inside
       ? `${term} ${leader ?? ''} ${known} ${store.topicsVersion} ${format} ${mode} ${brokerGroups.join()}`
       : '';
@@ -76,7 +76,8 @@ function describe(member: Member, { config, replica }: LocalViewDeps): readonly 
   const { id: name, address } = member;
   const { transport } = replica;
   const configured = config.members.find((each) => each.name === name);
-  const flags = isDrained(member) ? { drained: true } : {};
+  const standby = isStandby(replica.node.config, member);
+  const flags = { ...(isDrained(member) && { drained: true }), ...(standby && { standby }) };
   if (name === config.name) return configured === undefined ? [] : [{ ...configured, live: true, ...flags }];
   const peerAddress = transport.found(name)?.address ?? configured?.peerAddress ?? address;
   const clientAddress = transport.clientAddressOf(name) ?? configured?.clientAddress;

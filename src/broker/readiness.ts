@@ -1,3 +1,4 @@
+import type { MemberMode } from '../model/members.ts';
 import type { RaftNode } from '../raft/driver/raft-node.ts';
 import type { Membership } from './members/membership.ts';
 
@@ -16,6 +17,12 @@ export const notMember = {
   retired:
     'its broker group has left the cluster and has no messages left to deliver; it stays idle and can be stopped; a new broker group must use a different name',
 } satisfies Partial<Record<Membership, string>>;
+
+/** Returns why a load balancer should not send clients to this broker, or undefined if it should. */
+export function unroutedReason(mode: MemberMode, { isStandby }: { isStandby: boolean }): string | undefined {
+  if (isStandby) return 'the broker is a standby';
+  return mode === 'open' ? undefined : 'the broker is drained';
+}
 
 /**
  * Decides whether a broker is ready to serve clients. The broker must have recovered its data, be a member of its broker group,

@@ -8,7 +8,7 @@ export type OnPhase = (doing: string, percent?: number) => void;
 export class Startup {
   #phase: string | undefined = 'locking its data directory';
   #readiness: Pick<Readiness, 'failure' | 'warnings'> | undefined;
-  #isDrained = (): boolean => false;
+  #unrouted = (): string | undefined => undefined;
 
   readonly onPhase: OnPhase = (doing, percent) => {
     this.#phase = percent === undefined ? doing : `${doing}: ${percent} %`;
@@ -16,19 +16,19 @@ export class Startup {
 
   /**
    * Marks startup as complete. From now on, the health checks use `readiness` to decide whether the broker is ready.
-   * @param isDrained whether the broker is drained and another broker of its broker group can serve its clients
+   * @param unrouted returns why clients should use other brokers, or undefined if they may use this one
    */
-  finish(readiness: Pick<Readiness, 'failure' | 'warnings'>, isDrained: () => boolean): void {
+  finish(readiness: Pick<Readiness, 'failure' | 'warnings'>, unrouted: () => string | undefined): void {
     this.#phase = undefined;
     this.#readiness = readiness;
-    this.#isDrained = isDrained;
+    this.#unrouted = unrouted;
   }
 
   readonly checks: HealthChecks = {
     live: [],
     startup: [{ name: 'recovery', failure: () => this.#phase }],
     ready: [{ name: 'replica', failure: () => this.#notReady() }],
-    routed: [{ name: 'routed', failure: () => (this.#isDrained() ? 'the broker is drained' : undefined) }],
+    routed: [{ name: 'routed', failure: () => this.#unrouted() }],
     warnings: () => this.#readiness?.warnings() ?? [],
   };
 

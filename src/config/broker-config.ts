@@ -115,6 +115,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     clusterName: values.cluster,
     group: values.group,
     name: values.name,
+    site: values.site,
     dataDir: values.dataDir,
     listen: values.listen,
     peerListen: values.peerListen,

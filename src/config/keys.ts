@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { defaultSite } from '../model/members.ts';
 import { addressFault, usualSpelling } from '../net/address.ts';
 import { standardPorts, type OptionalProtocol } from '../net/optional-ports.ts';
 import { archiveKeys } from './archive-config.ts';
@@ -129,6 +130,12 @@ export const brokerKeys = {
     scope: 'broker',
     about: 'Name of this broker. Must be unique in the cluster and must never change.',
     required: true,
+  }),
+  site: key(NAME, {
+    type: 'name',
+    scope: 'broker',
+    about: 'Site (data centre or region) of this broker. A learner at a site without voters is a standby.',
+    fallback: defaultSite,
   }),
   dataDir: key(z.string().min(1), {
     type: 'path',

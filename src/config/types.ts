@@ -189,6 +189,8 @@ export interface BrokerConfig {
   readonly clusterName: string;
   readonly group: string;
   readonly name: string;
+  /** @default 'default' */
+  readonly site?: string;
   readonly dataDir: string;
   /** The host:port to listen on for clients. */
   readonly listen: string;

@@ -45,6 +45,8 @@ export interface GatewayOptions extends ClientLimits {
   readonly mode?: () => MemberMode;
   /** Returns whether this broker's group has left the cluster. @default always false */
   readonly isRetired?: () => boolean;
+  /** Returns whether this broker is a standby. @default always false */
+  readonly isStandby?: () => boolean;
   readonly busyClients?: BusyClientTable;
   readonly local?: LocalProcess;
 }

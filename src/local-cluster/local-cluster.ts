@@ -138,11 +138,13 @@ export class LocalCluster implements AsyncDisposable {
   /**
    * Starts an additional broker. If the broker group is new, the broker bootstraps it. Otherwise the broker waits for `flotilla
    * cluster add`.
+   * @param site the broker's `site` key. At a site without voters, `cluster add` makes the broker a standby.
    */
-  async addBroker(group = FIRST_GROUP): Promise<LocalBroker> {
+  async addBroker(group = FIRST_GROUP, site?: string): Promise<LocalBroker> {
     const isNewGroup = this.#brokers.every((broker) => broker.group !== group);
+    const sets = [...(this.#options.sets ?? []), ...(site === undefined ? [] : [`site=${site}`])];
     const alone = await planBroker(
-      this.#options,
+      { ...this.#options, sets },
       { ...this.#plan, number: this.#brokers.length, group },
       this.#ports,
     );

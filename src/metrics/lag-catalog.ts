@@ -1,4 +1,4 @@
-/** The metrics about the progress of consumer groups, which only leaders report. */
+/** The metrics about the progress of consumer groups and standbys, which only leaders report. */
 export const lagMetrics = {
   flotilla_consumer_lag_messages: {
     kind: 'gauge',
@@ -19,5 +19,15 @@ export const lagMetrics = {
     kind: 'gauge',
     help: 'Messages that consumers of the group have received but not yet acknowledged.',
     labels: ['topic', 'group'],
+  },
+  flotilla_standby_lag_seconds: {
+    kind: 'gauge',
+    help: 'Age of the oldest entry that a standby has not confirmed, or 0 if there is none. Reported by the leader.',
+    labels: ['broker', 'site'],
+  },
+  flotilla_standby_lag_bytes: {
+    kind: 'gauge',
+    help: 'Size of the retained entries that a standby has not confirmed. Reported by the leader.',
+    labels: ['broker', 'site'],
   },
 } as const;

@@ -27,6 +27,7 @@ export const auditActions = [
   'cluster.transfer-leader',
   'cluster.finalize-upgrade',
   'cluster.recover',
+  'cluster.failover',
   'cluster.forget',
   'cluster.disconnect',
   'migrate.begin-queue',

@@ -12,6 +12,8 @@ export interface BrokerInfo {
   readonly live: boolean;
   /** Whether an operator has drained the broker, so that clients should use other brokers. */
   readonly drained?: boolean;
+  /** Whether the broker is a standby at another site, which refuses clients. */
+  readonly standby?: boolean;
 }
 /**
  * The mode of a broker group, as set by an operator.
@@ -102,10 +104,10 @@ export function absentMembers({ brokers, members = [] }: BrokerGroupInfo): reado
 
 /**
  * Returns the brokers of a broker group that clients may be routed to: those that are live and not drained. If all live brokers
- * are drained, returns the drained brokers instead.
+ * are drained, returns the drained brokers instead. Standbys are never included.
  */
 export function routedBrokers({ brokers }: Pick<BrokerGroupInfo, 'brokers'>): readonly BrokerInfo[] {
-  const live = brokers.filter((broker) => broker.live);
+  const live = brokers.filter((broker) => broker.live && broker.standby !== true);
   const open = live.filter((broker) => broker.drained !== true);
   return open.length > 0 ? open : live;
 }

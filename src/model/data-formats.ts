@@ -12,7 +12,7 @@ import { isOrdered, namesRetention, type TopicRetentionChange, type TopicType } 
  * Lease commands that keep the messages that a selector skips.
  * 7. Queue files, a first offset for each queue, and segments that end early. Retention and backlog limits per topic, and
  * dead-letter retention, idle expiry and pausing per consumer group. Read-only broker groups. JMS message groups.
- * Acknowledgements of ranges.
+ * Acknowledgements of ranges. Sites.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -35,6 +35,7 @@ export const dataFormats = {
   retention: 7,
   messageGroups: 7,
   ackRanges: 7,
+  sites: 7,
   newest: 7,
 } as const;
 

@@ -8,10 +8,16 @@
 export const memberModes = ['open', 'drained', 'closed'] as const;
 export type MemberMode = (typeof memberModes)[number];
 
+/** The site of a broker that does not set the `site` key. */
+export const defaultSite = 'default';
+
 /** A member of a broker group, with its replication state as seen by the leader. */
 export interface GroupMember {
   readonly name: string;
   readonly role: 'voter' | 'learner';
+  readonly site: string;
+  /** Whether the member is a learner at a site that has no voter. A standby serves no clients. */
+  readonly isStandby: boolean;
   /**
    * The host:port at which other brokers reach this member. Undefined if only the configuration files, not the log, hold the
    * address.
@@ -34,6 +40,8 @@ export interface GroupMember {
   /** The number of entries in the leader's log that the member does not have yet. */
   readonly lagEntries: number;
   readonly lagBytes: number;
+  /** The age of the oldest entry that the member has not confirmed, or 0 if it has confirmed all entries. */
+  readonly lagMs: number;
   /** The milliseconds since the leader last received a message from the member. 0 for the leader itself. */
   readonly lastContactMs: number;
   /** Whether the member responded within the last election timeout. */
@@ -83,6 +91,8 @@ export interface GroupMembers {
 export interface RemoveOptions {
   /** If true, the member is removed even if the remaining members cannot tolerate a broker failure. */
   readonly force: boolean;
+  /** If true, the leader adds the member again as a learner, with its disk, as soon as the removal is committed. */
+  readonly keepAsLearner?: boolean;
 }
 
 export interface RecoverOptions {
@@ -91,11 +101,15 @@ export interface RecoverOptions {
    * voter still accepts TCP connections.
    */
   readonly ignoreOpenPorts?: boolean;
+  /** If true, the standbys and the other members at the surviving broker's site stay in the broker group as learners. */
+  readonly keepSite?: boolean;
 }
 
 /** The state of a surviving broker after its broker group has lost its majority. */
 export interface Survivor {
   readonly broker: string;
+  /** The broker's site, or '' if its broker group's data format does not store sites. */
+  readonly site: string;
   /**
    * The index of the broker's last log entry. The surviving broker with the highest `lastTerm` has the most complete log, and
    * `lastIndex` breaks ties.

@@ -18,6 +18,8 @@ export interface ReplicaReport {
   readonly members?: readonly string[];
   /** Whether the broker is drained, in which case clients should not be routed to it. */
   readonly drained: boolean;
+  /** Whether the broker is a standby, which routes never list. @default false */
+  readonly standby?: boolean;
   /** The mode of the broker group, such as open or draining. */
   readonly mode: BrokerGroupMode;
 }
@@ -59,6 +61,7 @@ function brokerInfo({ identity, report }: RegisteredBroker): BrokerInfo {
     peerAddress,
     live: true,
     ...(report.drained ? { drained: true } : {}),
+    ...(report.standby === true ? { standby: true } : {}),
   };
 }
 

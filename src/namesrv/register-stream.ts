@@ -35,7 +35,7 @@ function reportAfter(
   const known = view.groups.find(({ name }) => name === group)?.topics;
   const topics = known !== undefined && sameTopics(known, changedTopics) ? known : changedTopics;
   if (state === null) return { ...before, topics };
-  const { term, role, leader, format, members, brokerGroups, drained, mode } = state;
+  const { term, role, leader, format, members, brokerGroups, drained, standby, mode } = state;
   if (Math.max(members.length, brokerGroups.length) > defaultMaxBrokers)
     throw new FlotillaError(
       'INVALID_ARGUMENT',
@@ -50,6 +50,7 @@ function reportAfter(
     members,
     brokerGroups,
     drained,
+    standby,
     mode: modeFrom(mode),
   };
 }

@@ -37,7 +37,7 @@ import {
 } from '../model/groups.ts';
 import { ruleNameProblem } from '../model/mqtt/rule-names.ts';
 import { type AccessRule, actions, isAction, isResource } from '../model/access.ts';
-import { memberModes, type GroupMember, type GroupMembers } from '../model/members.ts';
+import { defaultSite, memberModes, type GroupMember, type GroupMembers } from '../model/members.ts';
 import { consumptionStates, traceStepNames, type MessageTrace } from '../model/message-trace.ts';
 
 function isTopicType(value: string): value is TopicType {
@@ -248,6 +248,7 @@ export function membersFrom(message: GroupMembersResponse__Output): GroupMembers
       ...member,
       role: member.role === 'voter' ? 'voter' : 'learner',
       state: states.find((state) => state === member.state) ?? 'probe',
+      site: orUndefined(member.site) ?? defaultSite,
       address: orUndefined(member.address),
       diskId: orUndefined(member.diskId),
       seenDiskId: orUndefined(member.seenDiskId),

@@ -57,15 +57,15 @@ const unforced = { force: false };
 test('only the leader serves requests; other members name the leader', async (t) => {
   const { admin, node, limits } = setUp([voter('a'), voter('b'), voter('c')]);
   node.become('follower', 'b');
-  t.regex(refusal(admin.members()), /^NOT_LEADER .*the leader is "b"/);
+  t.regex(refusal(await admin.members()), /^NOT_LEADER .*the leader is "b"/);
   t.regex(refusal(await admin.remove('c', unforced, limits)), /^NOT_LEADER/);
   t.regex(refusal(await admin.add({ name: 'd', address: 'd:1' }, limits)), /^NOT_LEADER/);
   t.deepEqual(node.proposed, []);
 });
 
-test('members are described as the leader sees them', (t) => {
+test('members are described as the leader sees them', async (t) => {
   const { admin } = setUp([voter('a'), voter('b'), learner('c')], ['c']);
-  const outcome = admin.members();
+  const outcome = await admin.members();
   const group: GroupMembers | undefined = outcome.kind === 'done' ? outcome.value : undefined;
   t.like(group, { group: 'g0', leader: 'a', version: 1, committed: true, lastIndex: 10 });
   t.like(group?.members[0], { name: 'a', leads: true, state: 'leader', lagEntries: 0, alive: true });
@@ -73,10 +73,10 @@ test('members are described as the leader sees them', (t) => {
   t.like(group?.members[2], { name: 'c', role: 'learner', alive: false, seenDiskId: undefined });
 });
 
-test('a stalled follower is not caught up, however few entries it lacks', (t) => {
+test('a stalled follower is not caught up, however few entries it lacks', async (t) => {
   const { admin, node } = setUp([voter('a'), voter('b'), voter('c')]);
   node.stalledFollowers.set('b', 20_000);
-  const outcome = admin.members();
+  const outcome = await admin.members();
   const members = outcome.kind === 'done' ? outcome.value.members : [];
   t.like(members[1], { name: 'b', lagEntries: 2, stalledMs: 20_000, caughtUp: false });
 });
@@ -187,7 +187,7 @@ test('a member can be drained and undrained once all members support draining', 
   t.regex(refusal(await admin.setMode('b', 'drained', limits)), /^done$/);
   node.config = { version: 2, members: [voter('a'), drained, voter('c')], format };
   t.deepEqual(node.proposed, [node.config]);
-  const outcome = admin.members();
+  const outcome = await admin.members();
   t.is(outcome.kind === 'done' && outcome.value.members[1]?.mode, 'drained');
   t.is((await admin.setMode('b', 'drained', limits)).kind, 'done', 'it is');
   t.regex(refusal(await admin.transferLeader('b', limits)), /^CHANGE_REFUSED .*"b" is drained/);

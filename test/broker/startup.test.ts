@@ -14,7 +14,7 @@ test('probes report the startup phase of a broker, then its readiness', (t) => {
   t.deepEqual(reasons('live'), []);
 
   let failure: string | undefined = 'no leader is known';
-  startup.finish({ failure: () => failure, warnings: () => [] }, () => false);
+  startup.finish({ failure: () => failure, warnings: () => [] }, () => undefined);
   t.deepEqual([reasons('startup'), reasons('ready')], [[undefined], ['no leader is known']]);
   failure = undefined;
   t.deepEqual(reasons('ready'), [undefined]);

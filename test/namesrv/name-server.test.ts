@@ -54,7 +54,7 @@ test('a NameServer serves the view and the health of its process', async (t) => 
   const reported = groups.map((group) => ({
     members: [],
     ...group,
-    brokers: group.brokers.map((broker) => ({ ...broker, drained: false })),
+    brokers: group.brokers.map((broker) => ({ ...broker, drained: false, standby: false })),
   }));
   t.deepEqual(await client.clusterStatus(), { ...view, groups: reported });
 

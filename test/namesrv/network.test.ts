@@ -108,6 +108,7 @@ test('the timeout of a full registration allows for its topics on a slow link', 
     members: [],
     brokerGroups: [],
     drained: false,
+    standby: false,
     mode: 'open',
   } as const;
   const first = { version: 1, state, topics: topics(...names) };

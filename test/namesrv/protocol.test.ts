@@ -16,6 +16,7 @@ const leading = {
   members: [],
   brokerGroups: [],
   drained: false,
+  standby: false,
   mode: 'open',
 } as const;
 

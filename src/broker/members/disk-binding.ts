@@ -1,5 +1,7 @@
 import { mark } from '../../marks/marks.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import { defaultSite } from '../../model/members.ts';
+import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import type { GroupConfig, Member, NodeId } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
@@ -11,7 +13,12 @@ export interface DiskBindingDeps {
   readonly clock: Clock;
   readonly node: Pick<RaftNode, 'soft' | 'status' | 'changeConfig'>;
   readonly transport: Pick<Transport, 'found' | 'formatsOf'>;
-  readonly self: { readonly id: NodeId; readonly diskId: string; readonly format: number };
+  readonly self: {
+    readonly id: NodeId;
+    readonly diskId: string;
+    readonly format: number;
+    readonly site?: string | undefined;
+  };
   /** Each member's peer address (host:port), as listed in the configuration file. */
   readonly addresses: ReadonlyMap<NodeId, string>;
 }
@@ -20,7 +27,7 @@ export interface DiskBindingDeps {
  * Starts a periodic task on the leader that binds each member to its disk, by recording the member's disk id in the log. The
  * broker group rejects a bound member whose disk is wiped or cloned (R0). In a new broker group, the leader binds all members at
  * once, when it has seen every member's disk id. A new learner is bound as soon as it reports its disk id. The task also records
- * the members' addresses, so that a joining or returning broker can find every member.
+ * the members' addresses, so that a joining or returning broker can find every member, and their sites (R64).
  *
  * The task also raises the broker group's data format if every member's disk was created in a newer format. Raising it is safe
  * then, because no older release could open those disks anyway. In all other cases, the format changes only when an operator
@@ -41,9 +48,9 @@ export function bindDisks(deps: DiskBindingDeps): void {
   // Wait until the latest configuration is committed, because only one change may be pending (R54). Do not wait for the whole log
   // to be committed, because under load the last entries are nearly always uncommitted.
   if (configIndex > commit) return;
-  const members = config.members.map((member) => bind(member, deps));
-  const format = formatOfDisks(config, deps);
-  if (format > (config.format ?? dataFormats.first)) {
+  const format = Math.max(formatOf(config), formatOfDisks(config, deps));
+  const members = config.members.map((member) => bind(member, format, deps));
+  if (format > formatOf(config)) {
     mark('formatRaised');
     void node.changeConfig({ version: config.version + 1, members, format });
     return;
@@ -62,17 +69,25 @@ function formatOfDisks({ members }: GroupConfig, { transport, self }: DiskBindin
   return Math.min(...reported.map((format) => format ?? dataFormats.first));
 }
 
-function bind(member: Member, { transport, self, addresses }: DiskBindingDeps): Member {
+function bind(
+  { site: recorded, ...member }: Member,
+  format: number,
+  { transport, self, addresses }: DiskBindingDeps,
+): Member {
   const { id, diskId, address } = member;
   const configured = addresses.get(id);
-  const found = id === self.id ? { diskId: self.diskId, address: configured } : transport.found(id);
+  const found = id === self.id ? { ...self, address: configured } : transport.found(id);
+  const site = found === undefined || format < dataFormats.sites ? recorded : found.site;
   return {
     ...member,
     diskId: diskId ?? found?.diskId,
     address: found?.address ?? address ?? configured,
+    ...(site !== undefined && site !== defaultSite && { site }),
   };
 }
 
 function isNewer(member: Member, before: Member | undefined): boolean {
-  return member.diskId !== before?.diskId || member.address !== before?.address;
+  return (
+    member.diskId !== before?.diskId || member.address !== before?.address || member.site !== before?.site
+  );
 }

@@ -9,7 +9,8 @@ import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
 import { handOverTargets } from './hand-over.ts';
 import { changeRefusals, transferRefusals } from './member-refusals.ts';
-import { groupMembers, type MemberSources } from './member-status.ts';
+import { membersWithLag, type LagSources } from './member-lag.ts';
+import { groupMembers } from './member-status.ts';
 import { recoverAlone, survivorOf, type RecoveryDeps } from './recovery.ts';
 import { removalObstacle } from './removal-risk.ts';
 import type {
@@ -27,7 +28,7 @@ import { dataFormats } from '../../model/data-formats.ts';
  */
 export const membersMax = 9;
 
-export type MemberAdminDeps = MemberSources &
+export type MemberAdminDeps = LagSources &
   RecoveryDeps & {
     readonly node: Pick<RaftNode, 'soft' | 'status' | 'options' | 'transferTo' | 'changeConfig'>;
     readonly clock: Clock;
@@ -48,8 +49,8 @@ export class MemberAdmin implements MemberService {
     this.#deps = deps;
   }
 
-  members(): Outcome<GroupMembers> {
-    return this.#leads ? done(groupMembers(this.group, this.#deps)) : this.#notLeader();
+  async members(): Promise<Outcome<GroupMembers>> {
+    return this.#leads ? done(await membersWithLag(this.group, this.#deps)) : this.#notLeader();
   }
 
   async transferLeader(target: string | undefined, limits: CallLimits): Promise<Outcome<string>> {
@@ -112,11 +113,22 @@ export class MemberAdmin implements MemberService {
 
   async remove(name: string, options: RemoveOptions, limits: CallLimits): Promise<Outcome<GroupMembers>> {
     if (!this.#leads) return this.#notLeader();
-    if (this.#member(name) === undefined) return this.#noMember(name);
+    const removed = this.#member(name);
+    if (removed === undefined) return this.#noMember(name);
+    if (options.keepAsLearner === true && removed.role === 'learner') return this.members();
     const obstacle = removalObstacle(groupMembers(this.group, this.#deps), name, options);
     if (obstacle !== undefined) return refused('CHANGE_REFUSED', obstacle);
     const members = this.#config.members.filter((member) => member.id !== name);
-    return this.#change(`removing "${name}"`, { members }, limits);
+    const outcome = await this.#change(`removing "${name}"`, { members }, limits);
+    if (outcome.kind !== 'done' || options.keepAsLearner !== true) return outcome;
+    const learner = { ...removed, role: 'learner' } as const;
+    const added = await this.#change(
+      `adding "${name}"`,
+      { members: [...this.#config.members, learner] },
+      limits,
+    );
+    // The removal is committed, so the request as a whole was not refused.
+    return added.kind === 'refused' ? unknown(`"${name}" was removed, but ${added.message}`) : added;
   }
 
   async setMode(name: string, mode: MemberMode, limits: CallLimits): Promise<Outcome<GroupMembers>> {

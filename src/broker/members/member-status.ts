@@ -1,5 +1,6 @@
 import { dataFormats } from '../../model/data-formats.ts';
-import { formatOf } from '../../raft/core/membership/config-stack.ts';
+import { windowEntriesOf } from '../../raft/core/leader/progress.ts';
+import { formatOf, isStandby } from '../../raft/core/membership/config-stack.ts';
 import {
   toIndex,
   toMillis,
@@ -12,6 +13,7 @@ import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { GroupMember, GroupMembers } from '../../model/members.ts';
+import { siteOf } from './membership.ts';
 
 export interface MemberSources {
   readonly node: Pick<RaftNode, 'soft' | 'status' | 'options' | 'stalledFollowers'>;
@@ -25,7 +27,7 @@ export interface MemberSources {
 
 type Status = ReturnType<RaftNode['status']>;
 
-/** Returns the broker group's members and the replication state of each. The caller must ensure that this broker is the leader. */
+/** Returns the broker group's members and their replication state, except for `lagMs`. This broker must be the leader. */
 export function groupMembers(group: string, sources: MemberSources): GroupMembers {
   const status = sources.node.status();
   const { config, configIndex, term, commit, last } = status;
@@ -50,6 +52,8 @@ function ownSeat(member: Member, { self }: MemberSources, status: Status): Group
   return {
     name: member.id,
     role: member.role,
+    site: siteOf(member),
+    isStandby: false,
     address: member.address,
     diskId: member.diskId,
     seenDiskId: self.diskId,
@@ -58,6 +62,7 @@ function ownSeat(member: Member, { self }: MemberSources, status: Status): Group
     matchIndex: status.durable,
     lagEntries: 0,
     lagBytes: 0,
+    lagMs: 0,
     lastContactMs: 0,
     alive: true,
     busy: status.stalled || status.diskFull !== 'none',
@@ -70,11 +75,11 @@ function ownSeat(member: Member, { self }: MemberSources, status: Status): Group
 
 function seat(member: Member, sources: MemberSources, status: Status): GroupMember {
   const { node, transport, log, clock } = sources;
-  const { electionTimeoutMs, windowMessagesMax, windowBytesMax } = node.options;
+  const { electionTimeoutMs, windowBytesMax } = node.options;
   const peer = status.peers.find(({ id }) => id === member.id) ?? unknownPeer;
   const lagEntries = Math.max(0, status.last - peer.match);
   const lagBytes = bytesAbove(peer.match, log, status);
-  const near = lagEntries <= windowMessagesMax && lagBytes <= windowBytesMax;
+  const near = lagEntries <= windowEntriesOf(member, node.options) && lagBytes <= windowBytesMax;
   const seenDiskId = transport.diskOf(member.id);
   // A new leader starts with a recent contact time for every member, even one that has never responded. A member therefore counts
   // as alive only if it is also connected and reports the expected disk id.
@@ -84,6 +89,8 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
   return {
     name: member.id,
     role: member.role,
+    site: siteOf(member),
+    isStandby: isStandby(status.config, member),
     address: member.address,
     diskId: member.diskId,
     seenDiskId,
@@ -92,6 +99,7 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
     matchIndex: peer.match,
     lagEntries,
     lagBytes,
+    lagMs: 0,
     lastContactMs,
     alive: lastContactMs <= electionTimeoutMs && linked,
     busy: peer.busy,

@@ -1,4 +1,6 @@
-import type { MemberMode } from '../../model/members.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { defaultSite, type MemberMode } from '../../model/members.ts';
+import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Store } from '../../store/store.ts';
@@ -13,7 +15,7 @@ export type Membership = 'voter' | 'learner' | 'none' | 'removed' | 'retired';
 
 interface MembershipSource {
   readonly node: Pick<RaftNode, 'soft' | 'config'>;
-  readonly self: { readonly id: NodeId; readonly diskId: string };
+  readonly self: { readonly id: NodeId; readonly diskId: string; readonly site?: string | undefined };
 }
 
 export function membershipOf({
@@ -31,4 +33,15 @@ export function membershipOf({
 /** Returns whether an operator has drained or closed this broker. The mode is `open` by default. */
 export function modeOf({ node, self }: MembershipSource): MemberMode {
   return node.config.members.find(({ id }) => id === self.id)?.mode ?? 'open';
+}
+
+/** Whether this broker is a standby. It uses its configured site, so it refuses clients even before the leader has recorded the site. */
+export function standsBy({ node: { config }, self }: MembershipSource): boolean {
+  const own = config.members.find(({ id }) => id === self.id);
+  if (own?.role !== 'learner' || formatOf(config) < dataFormats.sites) return false;
+  return config.members.every((member) => member.role !== 'voter' || siteOf(member) !== siteOf(self));
+}
+
+export function siteOf({ site = defaultSite }: { readonly site?: string | undefined }): string {
+  return site;
 }

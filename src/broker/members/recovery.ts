@@ -3,6 +3,7 @@ import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import type { CallLimits } from '../../gateway/call-limits.ts';
 import type { RecoverOptions, Survivor } from '../../model/members.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import { stepsToOne, type RecoveryRefusal } from '../../raft/core/membership/recovery.ts';
 import type { Member, NodeId } from '../../raft/core/types.ts';
 import type { RaftLog } from '../../raft/driver/raft-log.ts';
@@ -11,6 +12,7 @@ import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Random } from '../../runtime/random.ts';
 import { newHistoryRecord } from '../../store/begin-history.ts';
+import { siteOf } from './membership.ts';
 
 const pollMs = 20;
 
@@ -24,7 +26,7 @@ export interface RecoveryDeps {
   readonly openPortOf?: (member: NodeId) => Promise<string | undefined>;
   /** Removes the messages that the queue files have and the local log never received. Simulations omit this function. */
   readonly truncateQueueFiles?: () => Promise<void>;
-  readonly self: { readonly id: NodeId; readonly diskId: string };
+  readonly self: { readonly id: NodeId; readonly diskId: string; readonly site?: string | undefined };
 }
 
 const obstacles: Readonly<Record<Exclude<RecoveryRefusal, 'leaderHeard'>, string>> = {
@@ -42,6 +44,7 @@ export async function survivorOf(deps: RecoveryDeps, options: RecoverOptions = {
   const voters = config.members.filter(({ role }) => role === 'voter');
   return {
     broker: self.id,
+    site: formatOf(config) < dataFormats.sites ? '' : siteOf(self),
     lastIndex: last,
     lastTerm,
     durableIndex: durable,

@@ -39,6 +39,8 @@ export interface RegistrarState {
   readonly brokerGroups: readonly string[];
   /** Whether this broker is drained, in which case NameServers should not route clients to it. */
   readonly drained: boolean;
+  /** Whether this broker is a standby, which routes never list. @default false */
+  readonly standby?: boolean;
   /** The mode of the broker group, such as open or draining. */
   readonly mode: BrokerGroupMode;
 }
@@ -169,9 +171,9 @@ export class Registrar implements AsyncDisposable {
 
 function replicaState(
   previous: ReplicaStateMessage | undefined,
-  { term, role, leader = '', members = [], brokerGroups, drained, mode }: RegistrarState,
+  { term, role, leader = '', members = [], brokerGroups, drained, standby = false, mode }: RegistrarState,
   format: number,
 ): ReplicaStateMessage {
-  const next = { term, role: roleNames[role], leader, format, members, brokerGroups, drained, mode };
+  const next = { term, role: roleNames[role], leader, format, members, brokerGroups, drained, standby, mode };
   return previous !== undefined && isDeepStrictEqual(previous, next) ? previous : next;
 }

@@ -26,7 +26,7 @@ import { bindDisks, keepDisksBound, type DiskBindingDeps } from '../members/disk
 import { StoreStateMachine } from './store-state-machine.ts';
 import { handOver } from '../members/hand-over.ts';
 import type { MemberMode } from '../../model/members.ts';
-import { membershipOf, modeOf, type Membership } from '../members/membership.ts';
+import { membershipOf, modeOf, standsBy, type Membership } from '../members/membership.ts';
 import { QueueRepair } from '../queue-repair/queue-repair.ts';
 import { repairedReplica, repairPeers } from '../queue-repair/repaired-replica.ts';
 import { serveFetch } from './serve-fetch.ts';
@@ -68,6 +68,7 @@ type ReplicaConfig = Pick<
   | 'clusterName'
   | 'group'
   | 'name'
+  | 'site'
   | 'dataDir'
   | 'raft'
   | 'commitLog'
@@ -322,14 +323,18 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     await this.#stack[Symbol.asyncDispose]();
   }
 
-  /** This replica's broker name, and the id and data format of its disk. */
-  get self(): { readonly id: NodeId; readonly diskId: string; readonly format: number } {
+  /** This replica's broker name and site, and the id and data format of its disk. */
+  get self(): DiskBindingDeps['self'] {
     const { nodeId, diskId, format } = this.log.identity;
-    return { id: nodeId, diskId, format };
+    return { id: nodeId, diskId, format, site: this.#parts.config.site };
   }
 
   get membership(): Membership {
     return membershipOf(this);
+  }
+
+  get isStandby(): boolean {
+    return standsBy(this);
   }
 
   get mode(): MemberMode {

@@ -57,7 +57,8 @@ export function decodeTermStartRecord(record: Buffer): TermStartRecord {
  * 2. Per member: u8 role, u16 + UTF-8 id, u16 + UTF-8 disk id (empty if the member's disk is not recorded yet).
  * 3. Per member: u16 + UTF-8 address (empty if unknown). In data format 1, this part is omitted if no member has an address.
  * 4. u16 data format, omitted in data format 1.
- * 5. Per member: u8 mode. This part is omitted if the mode of every member is `open`.
+ * 5. Per member: u8 mode. This part is omitted if the mode of every member is `open` and part 6 is omitted.
+ * 6. Per member: u8 + UTF-8 site (empty for the default site). This part is omitted if no member has another site.
  */
 export function encodeConfigRecord(config: GroupConfig): Buffer {
   const members = config.members.map((member) => ({
@@ -69,13 +70,16 @@ export function encodeConfigRecord(config: GroupConfig): Buffer {
   const isNew = format > dataFormats.first;
   const addressed = isNew || config.members.some((member) => member.address !== undefined);
   const addresses = addressed ? config.members.map((member) => Buffer.from(member.address ?? '')) : [];
-  const isPlain = config.members.every(({ mode }) => mode === undefined);
+  const hasSites = config.members.some(({ site }) => site !== undefined);
+  const sites = hasSites ? config.members.map(({ site = '' }) => Buffer.from(site)) : [];
+  const isPlain = !hasSites && config.members.every(({ mode }) => mode === undefined);
   const memberModes = isPlain ? [] : config.members.map((member) => modes.indexOf(member.mode ?? 'open'));
   const size =
     members.reduce((sum, { id, disk }) => sum + 5 + id.length + disk.length, 10) +
     addresses.reduce((sum, address) => sum + 2 + address.length, 0) +
     (isNew ? 2 : 0) +
-    memberModes.length;
+    memberModes.length +
+    sites.reduce((sum, site) => sum + 1 + site.length, 0);
   const record = newRecord(recordKind.config, size);
   writeU64(record, bodyStart, config.version);
   record.writeUInt16LE(members.length, bodyStart + 8);
@@ -93,6 +97,10 @@ export function encodeConfigRecord(config: GroupConfig): Buffer {
   }
   if (isNew) at = record.writeUInt16LE(format, at);
   for (const mode of memberModes) at = record.writeUInt8(mode, at);
+  for (const site of sites) {
+    at = record.writeUInt8(site.length, at);
+    at += site.copy(record, at);
+  }
   return record;
 }
 
@@ -124,11 +132,17 @@ export function decodeConfigRecord(record: Buffer): GroupConfig {
   const format = record.readUInt16LE(at);
   const modesAt = at + 2;
   if (modesAt === end) return { ...config, format };
-  return {
-    ...config,
-    format,
-    members: config.members.map((member, i) => withMode(member, record[modesAt + i])),
-  };
+  const withModes = config.members.map((member, i) => withMode(member, record[modesAt + i]));
+  return { ...config, format, members: withSites(withModes, record.subarray(modesAt + count, end)) };
+}
+
+function withSites(members: readonly Member[], sites: Buffer): readonly Member[] {
+  let at = 0;
+  return members.map((member) => {
+    const length = sites[at] ?? 0;
+    at += 1 + length;
+    return length === 0 ? member : { ...member, site: sites.toString('utf8', at - length, at) };
+  });
 }
 
 function withMode(member: Member, code: number | undefined): Member {

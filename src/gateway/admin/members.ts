@@ -15,7 +15,7 @@ import type {
  */
 export interface MemberService {
   readonly group: string;
-  members(): Outcome<GroupMembers>;
+  members(): Promise<Outcome<GroupMembers>>;
   /**
    * Transfers leadership and returns the name of the new leader.
    * @param target the broker that should lead, or undefined to choose the most up-to-date voter

@@ -23,6 +23,8 @@ interface ClientsOptions extends ClientLimits {
   readonly mode?: () => MemberMode;
   /** Returns whether this broker's group has left the cluster. @default always false */
   readonly isRetired?: () => boolean;
+  /** Returns whether this broker is a standby. @default always false */
+  readonly isStandby?: () => boolean;
   readonly busyClients?: BusyClientTable;
 }
 
@@ -41,6 +43,7 @@ export class Clients {
   readonly #busy: BusyClientTable;
   readonly #drainPolicy: DrainPolicy;
   readonly #isRetired: () => boolean;
+  readonly #isStandby: () => boolean;
   readonly #checks: TransactionCheckDispatcher;
 
   constructor(backend: ClusterBackend, options: ClientsOptions, onFailed: (error: unknown) => void) {
@@ -53,6 +56,7 @@ export class Clients {
     this.#busy = options.busyClients ?? new BusyClientTable();
     this.#drainPolicy = new DrainPolicy(options.mode);
     this.#isRetired = options.isRetired ?? (() => false);
+    this.#isStandby = options.isStandby ?? (() => false);
     this.#checks = new TransactionCheckDispatcher({
       backend,
       publishers: this.sessions.publishers,
@@ -123,8 +127,9 @@ export class Clients {
     this.#checks.start();
   }
 
-  /** Returns a refusal if this broker is in the mode `closed`, in which clients may not send or receive messages through it. */
+  /** Returns a refusal if this broker is a standby or in the mode `closed`, so that clients may not send or receive through it. */
   closedRefusal(): Rejected | undefined {
+    if (this.#isStandby()) return standbyRefusal();
     if (!this.#drainPolicy.isClosed) return undefined;
     return new Rejected('drained', 'this broker is drained and refuses clients; retry on another broker');
   }
@@ -138,8 +143,9 @@ export class Clients {
     );
   }
 
-  /** Returns a refusal if this broker is drained and the client should move its produce or consume stream to another broker now. */
+  /** Returns a refusal if the client should move its produce or consume stream to another broker now. */
   streamRefusal(clientId: string): Rejected | undefined {
+    if (this.#isStandby()) return standbyRefusal();
     return this.#drainPolicy.shouldLeave(clientId)
       ? new Rejected('drained', 'this broker is drained')
       : undefined;
@@ -151,4 +157,11 @@ export class Clients {
     this.polls.close();
     this.sessions.closeStreams('the server is stopping');
   }
+}
+
+function standbyRefusal(): Rejected {
+  return new Rejected(
+    'drained',
+    'this broker is a standby and refuses clients; retry on a broker of the active site',
+  );
 }

@@ -20,8 +20,15 @@ import {
 } from '../../model/cluster.ts';
 
 function decodeBroker(message: RouteBrokerMessage): BrokerInfo {
-  const { name, clientAddress, peerAddress, drained } = message;
-  return { name, clientAddress, peerAddress, live: true, ...(drained ? { drained } : {}) };
+  const { name, clientAddress, peerAddress, drained, standby } = message;
+  return {
+    name,
+    clientAddress,
+    peerAddress,
+    live: true,
+    ...(drained && { drained }),
+    ...(standby && { standby }),
+  };
 }
 
 const omitted = {
@@ -38,7 +45,11 @@ function besidesTopics(after: BrokerGroupInfo): Pick<RouteGroupMessage, keyof ty
   return {
     term: after.term,
     leader: after.leader ?? '',
-    brokers: after.brokers.map((broker) => ({ ...broker, drained: broker.drained === true })),
+    brokers: after.brokers.map((broker) => ({
+      ...broker,
+      drained: broker.drained === true,
+      standby: broker.standby === true,
+    })),
     members: after.members ?? [],
     format: after.format ?? dataFormats.first,
     hasUnknownTopics: after.hasUnknownTopics ?? false,

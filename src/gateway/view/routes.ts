@@ -20,7 +20,8 @@ function sameBroker(a: BrokerInfo, b: BrokerInfo | undefined): boolean {
     a.clientAddress === b.clientAddress &&
     a.peerAddress === b.peerAddress &&
     a.live === b.live &&
-    (a.drained ?? false) === (b.drained ?? false)
+    (a.drained ?? false) === (b.drained ?? false) &&
+    (a.standby ?? false) === (b.standby ?? false)
   );
 }
 

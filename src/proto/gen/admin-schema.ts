@@ -486,6 +486,7 @@ export const adminMessages = {
     { name: 'peerAddress', number: 3, type: 'string', label: 'single' },
     { name: 'live', number: 4, type: 'bool', label: 'single' },
     { name: 'drained', number: 5, type: 'bool', label: 'single' },
+    { name: 'standby', number: 6, type: 'bool', label: 'single' },
   ],
   Seeding: [
     { name: 'fromBroker', number: 1, type: 'string', label: 'single' },
@@ -717,6 +718,9 @@ export const adminMessages = {
     { name: 'knownFormat', number: 15, type: 'uint32', label: 'single' },
     { name: 'mode', number: 16, type: 'string', label: 'single' },
     { name: 'stalledMs', number: 17, type: 'uint64', label: 'single' },
+    { name: 'site', number: 18, type: 'string', label: 'single' },
+    { name: 'isStandby', number: 19, type: 'bool', label: 'single' },
+    { name: 'lagMs', number: 20, type: 'uint64', label: 'single' },
   ],
   AddMemberRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },
@@ -731,6 +735,7 @@ export const adminMessages = {
     { name: 'group', number: 1, type: 'string', label: 'single' },
     { name: 'name', number: 2, type: 'string', label: 'single' },
     { name: 'force', number: 3, type: 'bool', label: 'single' },
+    { name: 'keepAsLearner', number: 4, type: 'bool', label: 'single' },
   ],
   SetMemberModeRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },
@@ -745,6 +750,7 @@ export const adminMessages = {
     { name: 'group', number: 1, type: 'string', label: 'single' },
     { name: 'dryRun', number: 2, type: 'bool', label: 'single' },
     { name: 'ignoreOpenPorts', number: 3, type: 'bool', label: 'single' },
+    { name: 'keepSite', number: 4, type: 'bool', label: 'single' },
   ],
   RecoverGroupResponse: [
     { name: 'broker', number: 1, type: 'string', label: 'single' },
@@ -755,6 +761,7 @@ export const adminMessages = {
     { name: 'newestMs', number: 6, type: 'uint64', label: 'single' },
     { name: 'voters', number: 7, type: 'RecoveryVoter', label: 'repeated' },
     { name: 'obstacle', number: 8, type: 'string', label: 'single' },
+    { name: 'site', number: 9, type: 'string', label: 'single' },
   ],
   RecoveryVoter: [
     { name: 'name', number: 1, type: 'string', label: 'single' },

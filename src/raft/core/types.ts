@@ -70,6 +70,8 @@ export interface Member {
   readonly address: string | undefined;
   /** Set if an operator has drained or closed the member. The member then hands leadership to a caught-up voter (R62). */
   readonly mode?: 'drained' | 'closed';
+  /** The member's site. Absent for the default site, and until the leader has recorded the site (R64). */
+  readonly site?: string;
 }
 /** A Raft configuration: the full member list, never a delta (R53). The list is empty on a node that is waiting to join (R59). */
 export interface GroupConfig {

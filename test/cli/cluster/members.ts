@@ -7,6 +7,8 @@ export function member(name: string, rest: Partial<GroupMember> = {}): GroupMemb
   return {
     name,
     role: 'voter',
+    site: 'default',
+    isStandby: false,
     address: `${name}:1`,
     diskId: `disk-${name}`,
     seenDiskId: `disk-${name}`,
@@ -15,6 +17,7 @@ export function member(name: string, rest: Partial<GroupMember> = {}): GroupMemb
     matchIndex: 100,
     lagEntries: 0,
     lagBytes: 0,
+    lagMs: 0,
     lastContactMs: 10,
     alive: true,
     busy: false,

@@ -43,7 +43,7 @@ async function serve(t: ExecutionContext): Promise<Served> {
       local: {
         members: {
           group: 'g0',
-          members: () => done(members()),
+          members: () => Promise.resolve(done(members())),
           add: () => respond('add', done(members())),
           promote: () => respond('promote', done(members())),
           setMode: () => respond('mode', done(members())),

@@ -192,6 +192,8 @@ const groupMembers: GroupMembers = {
     {
       name: 'b',
       role: 'learner',
+      site: 'dr',
+      isStandby: true,
       address: undefined,
       diskId: undefined,
       seenDiskId: 'disk',
@@ -200,6 +202,7 @@ const groupMembers: GroupMembers = {
       matchIndex: 1,
       lagEntries: 2,
       lagBytes: 2 ** 43,
+      lagMs: 80,
       lastContactMs: 3,
       alive: true,
       busy: true,
@@ -213,6 +216,7 @@ const groupMembers: GroupMembers = {
 
 const survivor: Survivor = {
   broker: 'c',
+  site: 'dr',
   lastIndex: 7,
   lastTerm: 3,
   durableIndex: 6,
@@ -232,7 +236,7 @@ function memberService(requests: unknown[]): MemberService {
   };
   return {
     group: 'g0',
-    members: () => done(groupMembers),
+    members: () => Promise.resolve(done(groupMembers)),
     transferLeader: async (target) => {
       requests.push(target);
       return target === 'x' ? unknown('not yet') : done(target ?? 'best');
@@ -304,7 +308,7 @@ test('a refused membership change reports the reason', async (t) => {
   await t.throwsAsync(client(t, await serve(t)).groupMembers('g0'), { code: 'INVALID_ARGUMENT' });
   const follower: MemberService = {
     ...memberService(requests),
-    members: () => refused('NOT_LEADER', '"b" does not lead group "g0"; "a" does'),
+    members: () => Promise.resolve(refused('NOT_LEADER', '"b" does not lead group "g0"; "a" does')),
   };
   const away = client(t, await serve(t, replica, follower));
   await t.throwsAsync(away.groupMembers('g0'), { code: 'NOT_LEADER', message: /"a" does/ });

@@ -31,9 +31,9 @@ interface MemberChange<Res> extends Pick<ClusterChange<Res>, 'action' | 'details
 
 export function memberMethods(gateway: Gateway): UntypedServiceImplementation {
   return {
-    GroupMembers: administratorMethod(gateway, (admin, { group }: GroupRequest) => {
+    GroupMembers: administratorMethod(gateway, async (admin, { group }: GroupRequest) => {
       const members = admin.membersOf(group);
-      return members.kind === 'done' ? membersResponse(members.value.members()) : members;
+      return members.kind === 'done' ? membersResponse(await members.value.members()) : members;
     }),
     AddMember: serve(gateway, addMember),
     PromoteMember: serve(gateway, ({ name }: PromoteMemberRequest__Output) => ({
@@ -41,11 +41,14 @@ export function memberMethods(gateway: Gateway): UntypedServiceImplementation {
       broker: name,
       run: async (members, limits) => membersResponse(await members.promote(name, limits)),
     })),
-    RemoveMember: serve(gateway, ({ name, force }: RemoveMemberRequest__Output) => ({
+    RemoveMember: serve(gateway, ({ name, force, keepAsLearner }: RemoveMemberRequest__Output) => ({
       action: 'cluster.remove-member',
       broker: name,
-      details: { force },
-      run: async (members, limits) => membersResponse(await members.remove(name, { force }, limits)),
+      details: { force, ...(keepAsLearner && { keepAsLearner }) },
+      run: async (members, limits) =>
+        membersResponse(
+          await members.remove(name, { force, ...(keepAsLearner && { keepAsLearner }) }, limits),
+        ),
     })),
     SetMemberMode: serve(gateway, setMemberMode),
     FinalizeUpgrade: serve(gateway, ({ format }: FinalizeUpgradeRequest__Output) => ({
@@ -91,9 +94,13 @@ function recoverGroup({
   ...options
 }: RecoverGroupRequest__Output): MemberChange<RecoverGroupResponse> {
   return {
-    action: 'cluster.recover',
+    action: options.keepSite ? 'cluster.failover' : 'cluster.recover',
     details: { ignoreOpenPorts: options.ignoreOpenPorts },
-    result: ({ broker, lastIndex }) => ({ survivor: broker, lastIndex }),
+    result: ({ broker, lastIndex, site }) => ({
+      survivor: broker,
+      lastIndex,
+      ...(options.keepSite && { site }),
+    }),
     isExempt: dryRun,
     run: async (members, limits) =>
       mapDone(

@@ -64,7 +64,8 @@ function isSame(old: Member | undefined, member: Member): boolean {
     old?.role === member.role &&
     old.diskId === member.diskId &&
     old.address === member.address &&
-    old.mode === member.mode
+    old.mode === member.mode &&
+    old.site === member.site
   );
 }
 

@@ -70,12 +70,12 @@ export class PeerProgress {
   #match = toIndex(0);
   #next: Index;
 
-  constructor({ id, diskId }: Member, next: Index, start: { now: Millis; options: CoreOptions }) {
-    this.id = id;
-    this.diskId = diskId;
+  constructor(member: Member, next: Index, start: { now: Millis; options: CoreOptions }) {
+    this.id = member.id;
+    this.diskId = member.diskId;
     this.#next = next;
     this.lastAckAt = start.now;
-    this.inflights = new Inflights(start.options.windowMessagesMax, start.options.windowBytesMax);
+    this.inflights = new Inflights(windowEntriesOf(member, start.options), start.options.windowBytesMax);
   }
 
   get match(): Index {
@@ -173,6 +173,14 @@ export class PeerProgress {
     this.#next = toIndex(this.#match + 1);
     this.inflights.clear();
   }
+}
+
+/**
+ * Returns how many appends may be in flight to a member. Commits do not wait for a learner, so a busy leader sends it hundreds of
+ * appends during a round trip to another site. With a voter's window, such a learner would never count as caught up.
+ */
+export function windowEntriesOf({ role }: Member, { windowMessagesMax }: CoreOptions): number {
+  return role === 'learner' ? 16 * windowMessagesMax : windowMessagesMax;
 }
 
 /** Whether the peer has nearly caught up: all entries up to `last` were sent to it, and its flow control window is not full. */

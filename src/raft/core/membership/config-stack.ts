@@ -45,6 +45,10 @@ export class ConfigStack {
     return this.#members.get(id)?.role === 'voter';
   }
 
+  isStandby(id: NodeId): boolean {
+    return isStandby(this.latest, this.#members.get(id));
+  }
+
   isDrained(id: NodeId): boolean {
     return isDrained(this.#members.get(id));
   }
@@ -141,6 +145,12 @@ export function formatOf({ format = 1 }: GroupConfig): number {
 
 export function isDrained(member: Member | undefined): boolean {
   return member?.mode !== undefined;
+}
+
+/** Whether the member is a learner at a site that has no voter. The site of a new learner is recorded with its disk id (R64). */
+export function isStandby({ members }: GroupConfig, member: Member | undefined): boolean {
+  if (member?.role !== 'learner' || member.diskId === undefined) return false;
+  return members.every(({ role, site }) => role !== 'voter' || site !== member.site);
 }
 
 /** Counts how many voters are added or removed between two Raft configurations. */

@@ -20,6 +20,8 @@ export interface Found {
   readonly diskId: string;
   /** host:port */
   readonly address: string;
+  /** The site that the member reported. @default the default site */
+  readonly site?: string | undefined;
 }
 
 /**

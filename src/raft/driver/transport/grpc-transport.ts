@@ -265,10 +265,10 @@ export class GrpcTransport implements Transport {
         ...limits[name],
       },
       {
-        opened: ({ diskId, formats }, address) => {
-          this.#disks.set(peer, diskId);
+        opened: ({ formats, ...responder }, address) => {
+          this.#disks.set(peer, responder.diskId);
           this.#formats.set(peer, formats);
-          return this.#book.reached(peer, { diskId, address });
+          return this.#book.reached(peer, { ...responder, address });
         },
         broken: () => this.#events?.unreachable(peer),
         refused: () => this.#events?.gone(peer),

@@ -30,6 +30,8 @@ export interface TransportIdentity {
   readonly clientAddress?: string | undefined;
   /** The data format of this broker's data directory. @default the first format */
   readonly format?: number;
+  /** The site that this broker reports to its peers. @default none */
+  readonly site?: string | undefined;
 }
 
 export function raftPath(name: LinkName | 'Fetch'): string {
@@ -52,6 +54,8 @@ const checkKey = 'flotilla-crc32';
  */
 const clientKeys = ['flotilla-client-address'] as const;
 const clientCheckKey = 'flotilla-client-crc32';
+const siteKeys = ['flotilla-site'] as const;
+const siteCheckKey = 'flotilla-site-crc32';
 
 function only(metadata: Metadata, key: string): string {
   const value = metadata.get(key)[0];
@@ -87,26 +91,34 @@ export function linkMetadata(self: TransportIdentity, peer: NodeId): Metadata {
   return metadata;
 }
 
-/** Builds the gRPC response headers with which this broker accepts a peer's stream. They include its disk id and data formats. */
+/** Builds the gRPC response headers with which this broker accepts a peer's stream. They include its disk id, site and data formats. */
 export function responseMetadata(self: TransportIdentity): Metadata {
   const metadata = new Metadata();
   metadata.set('flotilla-disk-id', self.diskId);
   metadata.set(checkKey, checkOf(metadata, responseKeys));
   advertiseFormats(metadata, self.format ?? dataFormats.first);
+  if (self.site !== undefined) {
+    metadata.set('flotilla-site', self.site);
+    metadata.set(siteCheckKey, checkOf(metadata, siteKeys));
+  }
   offerPieces(metadata);
   return metadata;
 }
 
-/** The disk id and data formats that a peer reported when it accepted a stream from this broker. */
+/** The disk id, site and data formats that a peer reported when it accepted a stream from this broker. */
 export interface Responder {
   readonly diskId: string;
   readonly formats: AdvertisedFormats;
+  readonly site?: string;
 }
 
-/** Reads the peer's disk id and data formats from its response headers. Returns undefined if the headers were corrupted in transit. */
+/** Reads a peer's response headers. Returns undefined if they were corrupted in transit. */
 export function readResponse(response: Metadata): Responder | undefined {
   if (only(response, checkKey) !== checkOf(response, responseKeys)) return undefined;
-  return { diskId: only(response, 'flotilla-disk-id'), formats: advertisedFormats(response) };
+  const responder = { diskId: only(response, 'flotilla-disk-id'), formats: advertisedFormats(response) };
+  const [site, siteCheck] = [only(response, 'flotilla-site'), only(response, siteCheckKey)];
+  if (site === '' && siteCheck === '') return responder;
+  return siteCheck === checkOf(response, siteKeys) ? { ...responder, site } : undefined;
 }
 
 /**

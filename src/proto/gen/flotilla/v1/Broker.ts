@@ -10,6 +10,10 @@ export interface Broker {
    * Routes omit a drained broker, unless its group has no other broker available.
    */
   'drained'?: (boolean);
+  /**
+   * A standby replicates at another site. Routes omit it, and it refuses clients.
+   */
+  'standby'?: (boolean);
 }
 
 export interface Broker__Output {
@@ -21,4 +25,8 @@ export interface Broker__Output {
    * Routes omit a drained broker, unless its group has no other broker available.
    */
   'drained': (boolean);
+  /**
+   * A standby replicates at another site. Routes omit it, and it refuses clients.
+   */
+  'standby': (boolean);
 }

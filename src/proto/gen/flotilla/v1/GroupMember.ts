@@ -47,6 +47,15 @@ export interface GroupMember {
    * For how long it has responded to heartbeats without confirming entries; 0 unless the leader considers it stalled.
    */
   'stalledMs'?: (number | string | Long);
+  'site'?: (string);
+  /**
+   * The member is a learner at a site that has no voter.
+   */
+  'isStandby'?: (boolean);
+  /**
+   * The age of the oldest entry that the member has not confirmed.
+   */
+  'lagMs'?: (number | string | Long);
 }
 
 export interface GroupMember__Output {
@@ -94,4 +103,13 @@ export interface GroupMember__Output {
    * For how long it has responded to heartbeats without confirming entries; 0 unless the leader considers it stalled.
    */
   'stalledMs': (number);
+  'site': (string);
+  /**
+   * The member is a learner at a site that has no voter.
+   */
+  'isStandby': (boolean);
+  /**
+   * The age of the oldest entry that the member has not confirmed.
+   */
+  'lagMs': (number);
 }

@@ -11,6 +11,10 @@ export interface RecoverGroupRequest {
    * Treats a voter without a replication link as lost, even if its ports accept connections.
    */
   'ignoreOpenPorts'?: (boolean);
+  /**
+   * Keeps the standbys and the other members at the broker's site as learners.
+   */
+  'keepSite'?: (boolean);
 }
 
 export interface RecoverGroupRequest__Output {
@@ -23,4 +27,8 @@ export interface RecoverGroupRequest__Output {
    * Treats a voter without a replication link as lost, even if its ports accept connections.
    */
   'ignoreOpenPorts': (boolean);
+  /**
+   * Keeps the standbys and the other members at the broker's site as learners.
+   */
+  'keepSite': (boolean);
 }

@@ -24,6 +24,10 @@ export interface RecoverGroupResponse {
    * Why the broker cannot continue alone, or empty if it can.
    */
   'obstacle'?: (string);
+  /**
+   * The broker's site, or empty if the group's data format does not store sites.
+   */
+  'site'?: (string);
 }
 
 export interface RecoverGroupResponse__Output {
@@ -47,4 +51,8 @@ export interface RecoverGroupResponse__Output {
    * Why the broker cannot continue alone, or empty if it can.
    */
   'obstacle': (string);
+  /**
+   * The broker's site, or empty if the group's data format does not store sites.
+   */
+  'site': (string);
 }

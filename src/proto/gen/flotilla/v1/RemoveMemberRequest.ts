@@ -8,6 +8,10 @@ export interface RemoveMemberRequest {
    * Removes the member even if the group then loses its ability to survive one more broker failure.
    */
   'force'?: (boolean);
+  /**
+   * Adds the member again as a learner, with its disk, as soon as the removal is committed.
+   */
+  'keepAsLearner'?: (boolean);
 }
 
 export interface RemoveMemberRequest__Output {
@@ -17,4 +21,8 @@ export interface RemoveMemberRequest__Output {
    * Removes the member even if the group then loses its ability to survive one more broker failure.
    */
   'force': (boolean);
+  /**
+   * Adds the member again as a learner, with its disk, as soon as the removal is committed.
+   */
+  'keepAsLearner': (boolean);
 }

@@ -53,6 +53,10 @@ export interface ReplicaState {
    * The names of all members of its broker group.
    */
   'members'?: (string)[];
+  /**
+   * Whether the broker is a standby, which refuses clients.
+   */
+  'standby'?: (boolean);
 }
 
 /**
@@ -85,4 +89,8 @@ export interface ReplicaState__Output {
    * The names of all members of its broker group.
    */
   'members': (string)[];
+  /**
+   * Whether the broker is a standby, which refuses clients.
+   */
+  'standby': (boolean);
 }

@@ -15,6 +15,10 @@ export interface RouteBroker {
    * Whether clients should use other brokers of the group.
    */
   'drained'?: (boolean);
+  /**
+   * Whether the broker is a standby, which refuses clients.
+   */
+  'standby'?: (boolean);
 }
 
 export interface RouteBroker__Output {
@@ -31,4 +35,8 @@ export interface RouteBroker__Output {
    * Whether clients should use other brokers of the group.
    */
   'drained': (boolean);
+  /**
+   * Whether the broker is a standby, which refuses clients.
+   */
+  'standby': (boolean);
 }
