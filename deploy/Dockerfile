@@ -7,7 +7,9 @@ WORKDIR /src
 COPY . .
 RUN npm ci && npm pack --silent --pack-destination /tmp
 WORKDIR /app
-RUN npm install --omit=dev --omit=optional /tmp/flotilla-*.tgz && mkdir /data
+# Of the optional dependencies, the image needs only the S3 client.
+RUN s3=$(node -p "require('/src/package.json').optionalDependencies['@aws-sdk/client-s3']") \
+  && npm install --omit=dev --omit=optional /tmp/flotilla-*.tgz "@aws-sdk/client-s3@$s3" && mkdir /data
 
 # The base image has no shell or package manager. Its `nonroot` user has id 65532.
 FROM gcr.io/distroless/nodejs24-debian13:nonroot

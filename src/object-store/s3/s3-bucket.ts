@@ -1,0 +1,167 @@
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  type S3Client,
+} from '@aws-sdk/client-s3';
+import { FlotillaError, toError, unreachable } from '../../errors/flotilla-error.ts';
+import type { ByteRange, ListRequest, StoredObject } from '../../runtime/object-store.ts';
+import { Clients } from './clients.ts';
+import { explain, statusOf } from './failures.ts';
+import type { Operation, Result, ThreadStart } from './messages.ts';
+
+/** How much of a body arrives between two extensions of its deadline. */
+const progressBytes = 512 * 1024;
+
+interface Call {
+  readonly client: S3Client;
+  readonly abortSignal: AbortSignal;
+  readonly onReceived: (bytes: number) => void;
+}
+
+/** Runs the four operations with the AWS SDK. Only the S3 thread loads this file. */
+export class S3Bucket {
+  readonly #name: string;
+  /** The URL's path, which is '' or ends with a slash. */
+  readonly #root: string;
+  readonly #clients: Clients;
+  #isVerified = false;
+
+  constructor({ url, access }: ThreadStart) {
+    const [name = '', ...folders] = url.slice('s3://'.length).split('/');
+    this.#name = name;
+    this.#root = folders.map((folder) => `${folder}/`).join('');
+    this.#clients = new Clients(access);
+  }
+
+  async run(operation: Operation, abortSignal: AbortSignal, onReceived: Call['onReceived']): Promise<Result> {
+    const call = { client: this.#clients.current(), abortSignal, onReceived };
+    const secrets = await secretsOf(call.client);
+    try {
+      // Some servers create a missing bucket on a put, or report its objects as missing. A listing detects a wrong bucket.
+      if (!this.#isVerified) await this.#list(call, { prefix: '', limit: 1 });
+      this.#isVerified = true;
+      return await this.#dispatch(call, operation);
+    } catch (error) {
+      const failure = explain(error, secrets);
+      if (failure.code === 'CONFIG_INVALID') this.#isVerified = false;
+      throw failure;
+    }
+  }
+
+  async #dispatch(call: Call, operation: Operation): Promise<Result> {
+    switch (operation.kind) {
+      case 'put':
+        return this.#put(call, operation.key, Buffer.from(operation.data));
+      case 'get':
+        return { data: await this.#get(call, operation.key, operation.range) };
+      case 'list':
+        return { objects: await this.#list(call, operation.request) };
+      case 'delete':
+        return this.#delete(call, operation.key);
+      default:
+        return unreachable(operation);
+    }
+  }
+
+  #object(key: string): { Bucket: string; Key: string } {
+    return { Bucket: this.#name, Key: this.#root + key };
+  }
+
+  async #put({ client, abortSignal }: Call, key: string, data: Buffer): Promise<Result> {
+    const md5 = createHash('md5').update(data).digest('base64');
+    const command = new PutObjectCommand({ ...this.#object(key), Body: data, ContentMD5: md5 });
+    if ((await client.send(command, { abortSignal })).ETag === undefined) throw notS3();
+    return {};
+  }
+
+  async #get(call: Call, key: string, range: ByteRange | undefined): Promise<ArrayBuffer | undefined> {
+    // HTTP cannot express an empty range.
+    const header = range && `bytes=${range.at}-${range.at + Math.max(range.bytes, 1) - 1}`;
+    try {
+      const command = new GetObjectCommand({ ...this.#object(key), Range: header });
+      const response = await call.client.send(command, { abortSignal: call.abortSignal });
+      if (!(response.Body instanceof Readable)) throw notS3();
+      const body = await readBody(response.Body, call.onReceived);
+      if (range === undefined) return body;
+      // A server may ignore the range and return the whole object.
+      const at = response.ContentRange === undefined ? range.at : 0;
+      return at === 0 && body.byteLength <= range.bytes ? body : body.slice(at, at + range.bytes);
+    } catch (error) {
+      if (toError(error).name === 'NoSuchKey') return undefined;
+      if (statusOf(error) === 416) return new ArrayBuffer(0);
+      throw error;
+    }
+  }
+
+  async #list(call: Call, { prefix, after = '', limit }: ListRequest): Promise<StoredObject[]> {
+    const objects: StoredObject[] = [];
+    // Servers disagree about a start that lies outside the prefix.
+    const isInside = after > prefix && after.startsWith(prefix);
+    if (after > prefix && !isInside) return objects;
+    for (let token: string | undefined; objects.length < limit;) {
+      const command = new ListObjectsV2Command({
+        Bucket: this.#name,
+        Prefix: this.#root + prefix,
+        StartAfter: isInside && token === undefined ? this.#root + after : undefined,
+        ContinuationToken: token,
+        MaxKeys: limit - objects.length,
+      });
+      const page = await call.client.send(command, { abortSignal: call.abortSignal });
+      if (page.IsTruncated === undefined) throw notS3();
+      for (const { Key: key, Size: bytes, LastModified: time } of page.Contents ?? []) {
+        if (key === undefined || bytes === undefined || time === undefined) throw notS3();
+        // A key that ends with a slash is a folder that a console has created.
+        if (!key.endsWith('/'))
+          objects.push({ key: key.slice(this.#root.length), bytes, modifiedMs: time.getTime() });
+      }
+      if (!page.IsTruncated) break;
+      token = page.NextContinuationToken;
+      if (token === undefined) throw notS3();
+    }
+    return objects;
+  }
+
+  async #delete({ client, abortSignal }: Call, key: string): Promise<Result> {
+    try {
+      await client.send(new DeleteObjectCommand(this.#object(key)), { abortSignal });
+    } catch (error) {
+      if (toError(error).name !== 'NoSuchKey') throw error;
+    }
+    return {};
+  }
+}
+
+function notS3(): FlotillaError {
+  return new FlotillaError('CONFIG_INVALID', 'the endpoint did not respond like an S3 service');
+}
+
+async function secretsOf(client: S3Client): Promise<readonly (string | undefined)[]> {
+  try {
+    const { accessKeyId, secretAccessKey, sessionToken } = await client.config.credentials();
+    return [accessKeyId, secretAccessKey, sessionToken];
+  } catch (error) {
+    // The error's message may quote a credential.
+    const message = `the AWS credential chain returned no credentials (${toError(error).name}); set up the chain or a credentials file`;
+    throw new FlotillaError('CONFIG_INVALID', message);
+  }
+}
+
+/** Reads a body into memory of its own, which can be transferred. The stream fails if the body is shorter than announced. */
+async function readBody(body: AsyncIterable<Buffer>, onReceived: Call['onReceived']): Promise<ArrayBuffer> {
+  const chunks: Buffer[] = [];
+  let [bytes, reported] = [0, 0];
+  for await (const chunk of body) {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes - reported < progressBytes) continue;
+    onReceived(bytes - reported);
+    reported = bytes;
+  }
+  const whole = new Uint8Array(bytes);
+  chunks.reduce((at, chunk) => at + chunk.copy(whole, at), 0);
+  return whole.buffer;
+}
