@@ -10,6 +10,7 @@ import { brokerGroupModes } from '../model/cluster.ts';
 import type { GroupMember } from '../model/members.ts';
 import { membersWithLag } from './members/member-lag.ts';
 import type { Replica } from './replica/replica.ts';
+import { observeArchive } from './archive/archive-metrics.ts';
 import { observeUsage } from './usage/usage-metrics.ts';
 
 interface BrokerParts {
@@ -26,6 +27,7 @@ export function observeBroker(metrics: Metrics, parts: BrokerParts): void {
   observeStandbys(metrics, parts);
   observeStorage(metrics, parts);
   observeUsage(metrics, parts);
+  observeArchive(metrics, parts.replica.archiver);
   observeTraffic(metrics, parts);
   observeMessages(metrics, parts);
 }

@@ -23,6 +23,7 @@ import { ClientPort } from '../fronts/client-port.ts';
 import { channelOptions } from '../net/channel.ts';
 import { DeviceAuthenticator } from '../gateway/access/device-authenticator.ts';
 import type { MemberMode } from '../model/members.ts';
+import { objectStores } from '../object-store/open.ts';
 import { GrpcServer } from '../net/grpc-server.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { AdminHttp } from '../metrics/admin-http.ts';
@@ -355,6 +356,7 @@ function machine(config: BrokerConfig, security: Security, clock: Clock): Replic
     lock: (dir) => DirLock.take(dir),
     writer: threadWriter,
     openDb: openLevelDb,
+    openObjectStore: objectStores(config.archive?.access ?? {}),
     openTransport: (identity) => {
       const { peerAddress: address, clientAddress } = ownAddresses(config);
       const self = { ...identity, address, clientAddress, site: config.site };

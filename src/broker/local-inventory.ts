@@ -35,7 +35,14 @@ export function localInventory(
     topicSizes: async () => {
       const { topics, isCounting } = await counter.sizes();
       const held = new Map(replica.usage?.heldTopics()?.map((one) => [one.topic, { held: one }]));
-      return { topics: topics.map((size) => ({ ...size, ...held.get(size.name) })), isCounting };
+      return {
+        topics: topics.map((size) => ({
+          ...size,
+          ...held.get(size.name),
+          archivedBytes: store.state.archive.bytesOf([size.name]),
+        })),
+        isCounting,
+      };
     },
     settings: () => config$.value.settings ?? [],
     nameServers: stack.use(new NameServerClientLists(() => config$.value.namesrv, security.namesrvDialer)),

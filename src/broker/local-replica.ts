@@ -37,6 +37,7 @@ export function localReplica(
     }),
     readQueue: (...place) => replica.store.readQueue(...place),
     describeLog: () => describeLog(config, replica),
+    relocateArchive: (takesOver) => replica.archiver.relocate(takesOver),
     readLog: (part) => readLog(replica, part),
   };
 }
@@ -47,7 +48,7 @@ export function localReplica(
  */
 async function describeLog(
   { clusterName, group, commitLog }: BrokerConfig,
-  { node, log }: Replica,
+  { node, log, store }: Replica,
 ): Promise<Outcome<LogExtent>> {
   const leads = await new Promise<boolean>((reply) => {
     node.readIndex((index) => reply(index !== undefined));
@@ -60,6 +61,7 @@ async function describeLog(
     format: log.identity.format,
     floor: log.floorPayload(),
     endIndex: node.status().commit,
+    hasArchive: store.state.archive.historyRows.size > 0,
   });
 }
 
@@ -98,11 +100,17 @@ function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness):
     seeding,
     ready: readiness.failure() === undefined,
     membership,
-    problems: [...problemsOf(status), ...replica.queueRepair.problems, ...replica.time.problems],
+    problems: [
+      ...problemsOf(status),
+      ...replica.queueRepair.problems,
+      ...replica.time.problems,
+      ...replica.archiver.problems,
+    ],
     clockMs: Date.now(),
     storeTimeLeadMs: replica.time.storeTimeLeadMs,
     version: readVersion(),
     startedAtMs: Math.round(performance.timeOrigin),
+    archive: replica.archiver.status,
     disk: replica.usage?.report(),
     diskUsedPercent: Math.ceil(replica.diskUsedPercent),
   };

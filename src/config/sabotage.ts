@@ -22,9 +22,17 @@ export const retentionSabotageKinds = [
   'silent-discards',
 ] as const satisfies readonly Sabotage[];
 
+/** The bugs that runs with an archive detect. */
+export const archiveSabotageKinds = [
+  'delete-by-current-state',
+  'head-passes-hole',
+  'archive-id-is-epoch',
+] as const satisfies readonly Sabotage[];
+
 export const sabotageKinds: readonly Sabotage[] = [
   ...grpcSabotageKinds,
   ...retentionSabotageKinds,
+  ...archiveSabotageKinds,
   'ack-wrong-offset',
   'resume-at-end',
   'drop-retries',

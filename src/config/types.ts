@@ -143,6 +143,12 @@ export type Sabotage =
   | 'drop-before-sync'
   /** The leader never moves the floor, so consumed messages fill the disk. */
   | 'hold-floor'
+  /** The leader deletes the archived objects that its current state does not need, although earlier times need them. */
+  | 'delete-by-current-state'
+  /** The leader treats a failed upload as done. */
+  | 'head-passes-hole'
+  /** A history's folder is named after its Raft epoch, which two restores of one backup share. */
+  | 'archive-id-is-epoch'
   /** The broker never deletes a queue file. */
   | 'keep-queue-files'
   /** The leader never deletes an expired session. */

@@ -1,5 +1,6 @@
 import { lagMetrics } from './lag-catalog.ts';
 import { memoryCatalog } from './memory-catalog.ts';
+import { archiveMetrics } from './archive-catalog.ts';
 import { usageMetrics } from './usage-catalog.ts';
 
 /**
@@ -167,6 +168,7 @@ export const storageMetrics = {
     help: 'Disk space level: 0 = enough space, 1 = soft limit (sends are refused), 2 = hard limit (the broker also gives up leadership).',
   },
   ...usageMetrics,
+  ...archiveMetrics,
   flotilla_clock_skew_seconds: {
     kind: 'gauge',
     help: "How far this broker's system clock is ahead of its broker group's time. Differences of up to 5 s may be reported as 0.",

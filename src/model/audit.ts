@@ -33,6 +33,7 @@ export const auditActions = [
   'migrate.begin-queue',
   'login',
   'audit.gap',
+  'backup.relocate',
 ] as const;
 export type AuditAction = (typeof auditActions)[number];
 

@@ -1,3 +1,4 @@
+import type { ArchiveStatus } from './archive.ts';
 import type { DiskUsage } from './disk-usage.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
@@ -60,6 +61,8 @@ export interface BrokerStatus {
   readonly sendLatency?: { readonly p50Ms: number; readonly p99Ms: number } | undefined;
   readonly clients?: BusyClients | undefined;
   readonly disk?: DiskUsage | undefined;
+  /** Only a leader with an archive reports this. */
+  readonly archive?: ArchiveStatus | undefined;
   readonly diagnostics?: Diagnostics | undefined;
   /** How far the leader's store times are ahead of the clock, if the data format is too old to correct them. */
   readonly storeTimeLeadMs?: number | undefined;

@@ -13,6 +13,7 @@ import { isOrdered, namesRetention, type TopicRetentionChange, type TopicType } 
  * 7. Queue files, a first offset for each queue, and segments that end early. Retention and backlog limits per topic, and
  * dead-letter retention, idle expiry and pausing per consumer group. Read-only broker groups. JMS message groups.
  * Acknowledgements of ranges. Sites.
+ * Acknowledgements of ranges. The archive.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -36,6 +37,7 @@ export const dataFormats = {
   messageGroups: 7,
   ackRanges: 7,
   sites: 7,
+  archive: 7,
   newest: 7,
 } as const;
 

@@ -15,6 +15,8 @@ export interface LogExtent {
    * at or below this index.
    */
   readonly endIndex: number;
+  /** Whether messages may have moved to an archive, in which case a backup does not contain them. */
+  readonly hasArchive?: boolean;
 }
 
 /**

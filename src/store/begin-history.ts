@@ -1,7 +1,9 @@
 import { claimsTopic } from '../model/sessions/claims.ts';
 import { encodeStaleIds, maxPacketId, sessionField } from '../model/mqtt/session-fields.ts';
 import type { Random } from '../runtime/random.ts';
+import type { ArchiveTable } from './archive-table.ts';
 import { encodeCommand } from './commands/commands.ts';
+import type { BeginHistoryCommand, RestoredArchive } from './commands/recovery.ts';
 import type { QueueProgress } from './consumers/progress.ts';
 import type { SessionTable } from './sessions/session-table.ts';
 import type { TopicTable } from './topics/topic-table.ts';
@@ -18,6 +20,7 @@ interface HistoryState {
   readonly timeline: { readonly offsetMs: number };
   readonly topics: TopicTable;
   readonly sessions: SessionTable;
+  readonly archive: ArchiveTable;
   readonly dirtyTopics: Set<TopicState>;
   readonly dirtyProgress: Set<QueueProgress>;
 }
@@ -26,12 +29,16 @@ interface HistoryState {
 const lowestId = 2 ** 40;
 
 /** Encodes the command that begins a history. Its id is random, because two restores of one backup get the same Raft epoch. */
-export function newHistoryRecord(random: Random): Buffer {
-  return encodeCommand({ kind: 'beginHistory', id: lowestId + random.nextU32() * 256 });
+export function newHistoryRecord(random: Random, restored?: RestoredArchive): Buffer {
+  return encodeCommand({ kind: 'beginHistory', id: lowestId + random.nextU32() * 256, restored });
 }
 
 /** Ensures that nothing that clients remember from the lost history affects a new message (S48). */
-export function beginHistory(state: HistoryState, id: number, writtenMs: number): void {
+export function beginHistory(
+  state: HistoryState,
+  { id, restored }: BeginHistoryCommand,
+  writtenMs: number,
+): void {
   // No leader has written this entry, so its time may be far behind the log's.
   const beganMs = Math.max(writtenMs, state.lastTimestampMs + state.timeline.offsetMs);
   state.topics.history = { id, beganMs };
@@ -47,6 +54,7 @@ export function beginHistory(state: HistoryState, id: number, writtenMs: number)
     }
   }
   closeSessions(state.sessions, beganMs);
+  state.archive.beginHistory(restored);
 }
 
 /** Disconnects all sessions, because their holders' positions and marks are offsets of the lost history. */

@@ -10,6 +10,7 @@ import { DeviceTable } from './device-table.ts';
 import { applyOffsetsCommand } from './topics/apply-offsets-command.ts';
 import { applyRetentionCommand } from './topics/apply-retention-command.ts';
 import { applyTopicCommand } from './topics/apply-topic-command.ts';
+import { ArchiveTable } from './archive-table.ts';
 import { AuditTable } from './audit/audit-table.ts';
 import { beginHistory } from './begin-history.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
@@ -51,6 +52,7 @@ import type { OwnerCommand } from './commands/owners.ts';
 export class ReplicatedState {
   readonly topics = new TopicTable();
   readonly owners = new OwnerTable(this.topics);
+  readonly archive = new ArchiveTable(this.topics);
   readonly access = new AccessTable();
   readonly devices = new DeviceTable(this.access);
   readonly groups = new GroupTable();
@@ -227,7 +229,9 @@ export class ReplicatedState {
     if (command.kind === 'beginSegment') return;
     if ('position' in command) return this.#advanceFloor(command);
     const topic = applyRetentionCommand(this, command);
-    if (topic !== undefined) this.#touch(topic);
+    if (topic === undefined) return;
+    this.archive.trim(topic);
+    this.#touch(topic);
   }
 
   /**
@@ -250,7 +254,8 @@ export class ReplicatedState {
     if (hasSubject(command, 'leases')) this.#applyLeasing(command, nowMs);
     else if (hasSubject(command, 'clock')) this.#correctClock(command.offsetMs, batch);
     else if (hasSubject(command, 'audit')) this.audit.apply(command.record);
-    else if (hasSubject(command, 'recovery')) beginHistory(this, command.id, nowMs);
+    else if (hasSubject(command, 'recovery')) beginHistory(this, command, nowMs);
+    else if (hasSubject(command, 'archive')) this.archive.apply(command);
     else if (hasSubject(command, 'settings')) this.#applySettings(command);
     else if (hasSubject(command, 'floor')) this.#applyRetention(command);
     else if (hasSubject(command, 'pending')) applyPendingCommand(this, command);
@@ -348,6 +353,7 @@ export class ReplicatedState {
     this.sessions.removeTopic(name);
     this.retained.removeTopic(name);
     this.relocations.remove(name);
+    this.archive.queueRows.removeTopic(name);
     this.#touch(topic);
   }
 }

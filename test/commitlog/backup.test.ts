@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { BackupDir } from '../../src/commitlog/backup/backup-dir.ts';
 import { copyLog, openBackup } from '../../src/commitlog/backup/copy-log.ts';
-import { restoreBackup } from '../../src/commitlog/backup/restore.ts';
+import { copyBackup, finishRestore, requireEmpty } from '../../src/commitlog/backup/restore.ts';
 import { listSegments, paths } from '../../src/commitlog/format/paths.ts';
 import { verifyLog } from '../../src/commitlog/offline/verify.ts';
 import { DirLock } from '../../src/commitlog/open/dir-lock.ts';
@@ -135,9 +135,10 @@ test('a restored log has everything, one member with a new disk, and a higher te
   const deps = {
     firstRecord: newHistoryRecord(systemRandom),
     lock: (path: string) => DirLock.take(path),
-    onCopied: (bytes: number) => copied.push(bytes),
   };
-  await restoreBackup(onDisk(dir), home, broker, deps);
+  requireEmpty(home);
+  copyBackup(onDisk(dir), home, (bytes) => copied.push(bytes));
+  await finishRestore(home, broker, deps);
   t.true((copied.at(-1) ?? 0) > 200_000);
   const report = verifyLog(home);
   t.like(report.summary.identity, { clusterId: 'new', groupId: 'g9', nodeId: 'broker-7' });
@@ -151,7 +152,7 @@ test('a restored log has everything, one member with a new disk, and a higher te
     [['broker-7', 'voter', report.summary.identity.diskId]],
   );
   await log.log.close();
-  await t.throwsAsync(restoreBackup(onDisk(dir), home, broker, deps), {
+  t.throws(() => requireEmpty(home), {
     code: 'USAGE',
     message: /not empty/,
   });

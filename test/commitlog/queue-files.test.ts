@@ -148,7 +148,7 @@ test('a sequential read prefetches across file ends, and a single read loads one
 
 test('concurrent readers all advance through a cache that is too small for them', async (t) => {
   const { files } = await open(t, encoded(0, 100, 16_000));
-  const reader = new QueueFileReader(files, 500_000);
+  const reader = new QueueFileReader(files, { cacheBytes: 500_000 });
   const scans = [0, 20, 40, 60, 80].map(async (start) => {
     for (let offset = start; offset < 100;) {
       const units = await reader.read(queue, offset, 4);

@@ -2,15 +2,24 @@ import { QueueFileReader } from '../../commitlog/queue-files/file-reader.ts';
 import type { QueueName } from '../../commitlog/queue-files/queue-file.ts';
 import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
+import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { toError } from '../../errors/flotilla-error.ts';
 import { mustBeReadable } from '../../store/sources.ts';
 import type { Store } from '../../store/store.ts';
 
+/** Reads archived messages. Returns undefined if the offset is not archived. */
+export type ArchivedRead = (
+  queue: QueueName,
+  from: number,
+  maxUnits: number,
+) => ReturnType<QueueFileReader['read']> | undefined;
+
 /** Returns the function that serves reads below the local floor. It fails for a retained message that it cannot read (S30). */
 export function readerBelowFloor(
   store: Pick<Store, 'state'>,
   files: QueueFiles,
+  readArchived: ArchivedRead = () => undefined,
 ): ConsumeQueues['readBelowFloor'] {
   const reader = new QueueFileReader(files);
   const isRetained = ({ topic, queueId }: QueueName, offset: number): boolean => {
@@ -22,10 +31,15 @@ export function readerBelowFloor(
     if (maxUnits <= 0 || !isRetained(queue, from)) return indexed;
     try {
       // A damaged ConsumeQueue entry can point below the floor. The reader of its record reports that damage.
-      if (indexed.count > 0 && files.find(queue, from) === undefined) return indexed;
-      const units = reader.read(queue, from, maxUnits);
+      const archived = readArchived(queue, from, maxUnits);
+      if (archived === undefined && indexed.count > 0 && files.find(queue, from) === undefined)
+        return indexed;
+      const units = archived ?? reader.read(queue, from, maxUnits);
       if (!(units instanceof Promise)) return units;
       return units.catch((error: unknown) => {
+        // The file may have moved to the archive during the read.
+        const moved = archived === undefined ? readArchived(queue, from, maxUnits) : undefined;
+        if (moved !== undefined) return moved;
         if (isRetained(queue, from)) throw error;
         return indexed;
       });
@@ -35,4 +49,20 @@ export function readerBelowFloor(
       );
     }
   };
+}
+
+/** Yields the offsets of each queue that the local queue files must hold. A range is valid when it is yielded, and may be empty. */
+export function* rangesBelowFloor(store: Store): Generator<QueueRange> {
+  const { state, queues } = store;
+  if (!state.keepsBelowFloor) return;
+  for (const name of state.topics.live.keys())
+    for (const at of state.topics.get(name)?.ends.keys() ?? []) {
+      const topic = state.topics.get(name);
+      // The caller pauses between queues, so the topic may be gone, and a seed may have replaced the state.
+      if (topic === undefined || store.state !== state) break;
+      const queueId = topic.firstQueue + at;
+      const [from, end] = [state.archive.localFrom(topic, queueId), topic.maxOffset(queueId)];
+      if (from < end)
+        yield { topic: name, queueId, from, to: Math.min(end, queues.minOffset(name, queueId)) };
+    }
 }

@@ -31,7 +31,7 @@ interface FileCleanerDeps extends OutputDeps {
   onFailed(error: Error): void;
 }
 
-/** The work that a sweep has found for one queue, whose offsets below `first` are no longer retained. */
+/** The work that a sweep has found for one queue, whose offsets below `first` are deleted or archived. */
 interface Work {
   readonly queue: QueueName;
   readonly first: number;
@@ -135,8 +135,9 @@ export class FileCleaner implements AsyncDisposable {
   }
 
   #firstOffset({ topic, queueId }: QueueName): number | undefined {
-    const state = this.#deps.store.state.topics.get(topic);
-    return state?.has(queueId) === true ? state.firstOffset(queueId) : undefined;
+    const { topics, archive } = this.#deps.store.state;
+    const state = topics.get(topic);
+    return state?.has(queueId) === true ? archive.localFrom(state, queueId) : undefined;
   }
 
   /**

@@ -35,15 +35,23 @@ interface SegmentCopierDeps extends OutputDeps {
   readonly logger: LogSink;
 }
 
-/** Returns the retained offsets of every queue that is not empty. */
-export async function retainedRanges({ topics }: ReplicatedState, pacer: Pacer): Promise<RetainedRanges> {
+/** Returns the retained offsets of every queue that are not archived. */
+export async function retainedRanges(
+  { topics, archive }: ReplicatedState,
+  pacer: Pacer,
+): Promise<RetainedRanges> {
   const retained = new Map<string, Map<number, QueueRange>>();
   for (const state of topics.all()) {
     if (pacer.isDue) await pacer.pause();
     if (state.deleted) continue;
     const topic = state.config.name;
     const ranges = state.queueIds
-      .map((queueId) => ({ topic, queueId, from: state.firstOffset(queueId), to: state.maxOffset(queueId) }))
+      .map((queueId) => ({
+        topic,
+        queueId,
+        from: archive.localFrom(state, queueId),
+        to: state.maxOffset(queueId),
+      }))
       .filter(({ from, to }) => from < to);
     if (ranges.length > 0) retained.set(topic, new Map(ranges.map((range) => [range.queueId, range])));
   }

@@ -19,7 +19,7 @@ import { MessageIndex } from '../../store/history/message-index.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import { Store } from '../../store/store.ts';
-import { readerBelowFloor } from '../queue-files/below-floor.ts';
+import { readerBelowFloor, type ArchivedRead } from '../queue-files/below-floor.ts';
 
 export interface OpenStoreOptions {
   readonly disk: Disk;
@@ -32,6 +32,7 @@ export interface OpenStoreOptions {
   readonly logger: LogSink;
   /** Injects a fault for tests. */
   readonly skipQueueFileSync?: boolean;
+  readonly readArchived?: ArchivedRead;
   readonly limits?: Partial<StoreLimits> | undefined;
 }
 
@@ -105,7 +106,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
       maxEntryBytes: log.recordBytesMax,
     }),
   );
-  queues.readBelowFloor = readerBelowFloor(store, queueFiles);
+  queues.readBelowFloor = readerBelowFloor(store, queueFiles, options.readArchived);
   return { queues, queueFiles, boundaries, store, resources: stack.move() };
 }
 

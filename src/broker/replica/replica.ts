@@ -1,14 +1,14 @@
-import { CommitLog } from '../../commitlog/commit-log.ts';
+import type { CommitLog } from '../../commitlog/commit-log.ts';
 import type { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
 import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { RepairSource } from '../../commitlog/repair/log-repair.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { CommitLogOptions } from '../../commitlog/open/open-log.ts';
 import { defaultAvoidTable, type AvoidTable } from '../../config/avoid-table.ts';
-import type { BrokerConfig, MemberAddress, TransactionSettings } from '../../config/types.ts';
+import type { BrokerConfig, TransactionSettings } from '../../config/types.ts';
 import { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import type { DurationHistogram } from '../../metrics/duration-histogram.ts';
-import type { GroupConfig, NodeId } from '../../raft/core/types.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 import type { LogIdentity } from '../../raft/driver/raft-log.ts';
 import { RaftNode } from '../../raft/driver/raft-node.ts';
 import { fetchBytesMax, type FetchRequest, type Transport } from '../../raft/driver/transport/transport.ts';
@@ -18,6 +18,12 @@ import type { Random } from '../../runtime/random.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import type { Store } from '../../store/store.ts';
+import type { OpenObjectStore } from '../../runtime/object-store.ts';
+import { ArchiveReader } from '../archive/archive-reader.ts';
+import { Archiver } from '../archive/archiver.ts';
+import { noArchive, type ArchiveDeps } from '../archive/context.ts';
+import { Archives } from '../archive/archives.ts';
+import { openReplicaLog, type LogConfig } from './open-log.ts';
 import { openMessageIndex, openStore } from './open-store.ts';
 import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import { GroupClock } from './group-clock.ts';
@@ -49,6 +55,7 @@ export interface ReplicaPlatform<T extends Transport> {
   readonly lock: CommitLogOptions['lock'];
   readonly writer: CommitLogOptions['writer'];
   readonly openDb: OpenStateDb;
+  readonly openObjectStore?: OpenObjectStore;
   /** Creates the Raft transport. The replica calls this once, after reading its identity from disk, and later closes the transport. */
   openTransport(self: LogIdentity): T;
 }
@@ -63,27 +70,15 @@ interface ReplicaDeps<T extends Transport> {
   readonly onLeading?: (session: LeaderSession | undefined) => void;
 }
 
-type ReplicaConfig = Pick<
-  BrokerConfig,
-  | 'clusterName'
-  | 'group'
-  | 'name'
-  | 'site'
-  | 'dataDir'
-  | 'raft'
-  | 'commitLog'
-  | 'sabotage'
-  | 'idleExpiryMs'
-  | 'maxOfflineMessages'
-  | 'quotas'
-> & {
+interface ReplicaConfig
+  extends LogConfig, Pick<BrokerConfig, 'idleExpiryMs' | 'maxOfflineMessages' | 'quotas' | 'site'> {
+  readonly archive?: ArchiveDeps['settings'] | undefined;
   readonly transactions?: TransactionSettings;
   readonly avoid?: AvoidTable;
   readonly limits?: Partial<Store['limits']>;
-  readonly members: readonly (Pick<MemberAddress, 'name'> & Partial<Pick<MemberAddress, 'peerAddress'>>)[];
   /** The interval between checkpoints of the replicated state. */
   readonly checkpointMs: number;
-};
+}
 
 interface ReplicaParts {
   readonly state: StoreStateMachine;
@@ -91,6 +86,7 @@ interface ReplicaParts {
   readonly boundaries: BoundaryStates;
   readonly seeder: Seeder;
   readonly queueRepair: QueueRepair;
+  readonly archiver: Archiver;
   readonly counters: { readonly expired: number };
   readonly config: ReplicaConfig;
 }
@@ -133,7 +129,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     const time: GroupClock = stack.use(new GroupClock(platform.clock, logger, () => opened));
     const { clock } = time;
     await makeRoom(disk, config.dataDir, config.commitLog.disk);
-    const log = stack.use(await openLog(config, deps));
+    const log = stack.use(await openReplicaLog(config, deps));
     deps.onPhase?.('loading the replicated state');
     const { store, queues, queueFiles, boundaries, resources } = await openStore({
       disk,
@@ -145,6 +141,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       log,
       logger,
       skipQueueFileSync: config.sabotage.includes('drop-before-sync'),
+      readArchived: (...read) => archiveReader.read(...read),
       limits: {
         ...config.transactions,
         avoid: config.avoid ?? defaultAvoidTable,
@@ -156,6 +153,8 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       },
     });
     stack.use(resources);
+    const archives = stack.use(new Archives(platform.openObjectStore));
+    const archiveReader: ArchiveReader = stack.use(new ArchiveReader(store, archives, clock));
     const transport = stack.use(platform.openTransport(log.identity));
     sabotage.intercept(transport);
     sabotage.forget(store);
@@ -176,6 +175,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       onLeading: (session) => {
         reportLeading(logger, session);
         if (session !== undefined) bindDisks(opened.#diskBinding);
+        archiver.lead(session);
         deps.onLeading?.(session);
         if (session === undefined) return;
         sabotage.lead(session);
@@ -218,8 +218,12 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     );
     stack.use(seeder);
     const storage = { log, store, queues, queueFiles, queueRepair, boundaries };
+    const archiving = { archives, settings: config.archive ?? noArchive, sabotage: config.sabotage };
+    const archiver: Archiver = stack.use(
+      new Archiver({ ...storage, ...archiving, clock, random, node, logger, onFatal }, archiveReader),
+    );
     stack.defer(() => state.close());
-    const parts = { ...storage, seeder, node, transport, time, state, counters, config };
+    const parts = { ...storage, archiver, seeder, node, transport, time, state, counters, config };
     const opened: Replica<T> = new Replica(parts, deps, stack.move());
     return opened;
   }
@@ -231,6 +235,10 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
 
   get queueRepair(): QueueRepair {
     return this.#parts.queueRepair;
+  }
+
+  get archiver(): Archiver {
+    return this.#parts.archiver;
   }
 
   start(): void {
@@ -357,39 +365,4 @@ export function peerAddresses({ members }: Pick<ReplicaConfig, 'members'>): Read
   return new Map(
     members.flatMap(({ name, peerAddress }) => (peerAddress === undefined ? [] : [[name, peerAddress]])),
   );
-}
-
-/** Returns the initial member list for a new disk. If `raft.join` is set, the list is empty, so no election starts (R59). */
-function initialConfig({ members, raft }: ReplicaConfig): GroupConfig {
-  if (raft.join) return { version: 0, members: [] };
-  return {
-    version: 1,
-    members: members.map(({ name, peerAddress }) => ({
-      id: name,
-      role: 'voter',
-      diskId: undefined,
-      address: peerAddress,
-    })),
-  };
-}
-
-async function openLog<T extends Transport>(
-  config: ReplicaConfig,
-  { platform, logger, onPhase }: ReplicaDeps<T>,
-): Promise<CommitLog> {
-  const { segmentBytes, cacheBytes, durability } = config.commitLog;
-  return CommitLog.open({
-    dir: config.dataDir,
-    clusterId: config.clusterName,
-    groupId: config.group,
-    nodeId: config.name,
-    initialConfig: initialConfig(config),
-    segmentBytes,
-    cacheBytes,
-    durability,
-    skipFsync: config.sabotage.includes('no-fsync'),
-    logger,
-    onRecovering: (percent) => onPhase?.('preparing the log', percent),
-    ...platform,
-  });
 }

@@ -12,6 +12,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
+import type { Archiver } from '../archive/archiver.ts';
 import { FileCleaner } from '../queue-files/file-cleaner.ts';
 import { SegmentCopier } from '../queue-files/segment-copier.ts';
 import type { QueueRepair } from '../queue-repair/queue-repair.ts';
@@ -46,6 +47,7 @@ interface StorageDeps {
   readonly queues: ConsumeQueues;
   readonly boundaries: BoundaryStates;
   readonly seeder: Seeder;
+  readonly archiver: Archiver;
   readonly platform: { readonly disk: Disk };
   readonly logger: LogSink;
   readonly onFatal: (error: Error) => void;
@@ -147,6 +149,7 @@ export function startStorageServices(
       space,
       hasLeader: () => node.soft.leader !== undefined,
       spaceShort: () => space.level !== 'none',
+      archivedTo: (isUrgent) => deps.archiver.deletableTo(isUrgent),
       neededFrom: () => node.status().seedFloor,
     }),
   );

@@ -56,6 +56,8 @@ interface RetentionDeps {
    * one. Returns undefined if no follower is doing so.
    */
   neededFrom(): Index | undefined;
+  /** Returns the highest log index that the archive no longer needs. @param isUrgent whether the disk is filling up */
+  archivedTo?(isUrgent: boolean): number;
 }
 
 /**
@@ -243,7 +245,11 @@ export class Retention implements Disposable {
       oldTo: await this.#oldTo(boundaries, oldBeforeMs),
       oldBytesMax: this.#refillAllowance(now.monotonicMs) * segmentBytes,
       wantedBytes: needsCleanup ? stepBytes + writtenBytes : 0,
-      indexMax: Math.min(store.persistedIndex, isUrgent ? Infinity : this.#needed(boundaries, now)),
+      indexMax: Math.min(
+        store.persistedIndex,
+        isUrgent ? Infinity : this.#needed(boundaries, now),
+        this.#deps.archivedTo?.(needsCleanup) ?? Infinity,
+      ),
       pendingBytes: store.state.delays.bytes + store.state.transactions.messages.bytes,
       bytesBetween: (from, to) => log.bytesBetween(from, to),
       snapshotBytesAt: (position) => this.#deps.snapshots?.bytesAt(position),

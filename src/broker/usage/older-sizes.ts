@@ -2,6 +2,7 @@ import type { QueueName } from '../../commitlog/queue-files/queue-file.ts';
 import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import { holdersOf, readersOf, type HolderSource } from '../../store/retention/holders.ts';
 import { minOffset } from '../../store/sources.ts';
+import type { ReplicatedState } from '../../store/state.ts';
 import type { TopicState } from '../../store/topics/topics.ts';
 
 /** Each step reads at most this many index entries, and takes them as a sample of a longer range in a large queue. */
@@ -9,7 +10,7 @@ const sampleUnits = 2048;
 const stepShare = 1 / 8;
 
 export interface SizeSources {
-  readonly store: HolderSource;
+  readonly store: HolderSource & { readonly state: Pick<ReplicatedState, 'archive'> };
   readonly queueFiles: Pick<QueueFiles, 'find' | 'sizeOf'>;
 }
 
@@ -45,6 +46,12 @@ async function stepBelow(
   wanted: number,
   to: number,
 ): Promise<Step | undefined> {
+  const archived = store.state.archive.rangeAt(queue.topic, queue.queueId, to - 1);
+  if (archived !== undefined)
+    return {
+      from: archived.from,
+      bytes: (archived.bytes * (to - archived.from)) / (archived.to - archived.from),
+    };
   const file = queueFiles.find(queue, to - 1);
   if (file !== undefined)
     return {

@@ -3,18 +3,24 @@ import { copyLog, checkContinuity, openBackup } from '../../commitlog/backup/cop
 import { copyQueueFiles } from '../../commitlog/backup/copy-queue-files.ts';
 import { expandHome } from '../../config/home-path.ts';
 import { DirLock } from '../../commitlog/open/dir-lock.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { LogExtent, LogPart } from '../../model/log-copy.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { openBrokerGroup, type BrokerGroupOptions } from '../cluster/broker-group.ts';
-import { printObject, type OutputOptions } from '../shared/format.ts';
+import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';
 import { bytes } from '../shared/table.ts';
 import { LogSource } from './log-source.ts';
 import { privateDisk } from './private-files.ts';
-import { warnIfIncomplete } from './restore.ts';
+import { warnIfIncomplete } from './verify-directory.ts';
 
 /** Creates or extends a backup of a broker group. An existing backup continues after its last complete log entry. */
 export async function createBackup(path: string, options: BrokerGroupOptions & OutputOptions): Promise<void> {
+  if (path.includes('://'))
+    throw new FlotillaError(
+      'USAGE',
+      "`backup create` writes to a directory; to back up to a URL, set the brokers' archive.url",
+    );
   const dir = resolve(expandHome(path));
   await copyInto(dir, options).catch((error: unknown) => {
     throw storageError(error, `cannot write the backup to ${dir}`);
@@ -54,6 +60,10 @@ async function copyInto(dir: string, options: BrokerGroupOptions & OutputOptions
     });
   }
   warnIfIncomplete(home);
+  if (extent.hasArchive === true)
+    note(
+      'warning: this backup lacks the messages that have moved to the archive; a restored cluster reads them from there, for as long as the archive keeps them',
+    );
   const seconds = Number(((performance.now() - startedAt) / 1000).toFixed(3));
   const { cluster, group: name } = extent;
   const lastIndex = backup.last.index;

@@ -6,7 +6,13 @@ import { withAdmin } from '../shared/cluster-client.ts';
 import { printList, type OutputOptions } from '../shared/format.ts';
 import { demandComplete } from '../shared/missing-parts.ts';
 import type { ClusterOptions } from '../shared/options.ts';
-import { bytes, count } from '../shared/table.ts';
+import { bytes, count, type Column } from '../shared/table.ts';
+
+const archivedColumn: Column<Pick<TopicSize, 'archivedBytes'>> = {
+  header: 'archived',
+  align: 'right',
+  cell: ({ archivedBytes }) => (archivedBytes === undefined ? '-' : bytes(archivedBytes)),
+};
 
 export async function topicSizes(
   topic: string | undefined,
@@ -22,6 +28,7 @@ export async function topicSizes(
       { header: 'topic', cell: ({ name }) => name },
       { header: 'messages', align: 'right', cell: (size) => sumText(size.messages, size, count) },
       { header: 'size', align: 'right', cell: (size) => sumText(size.bytes, size, bytes) },
+      ...(sizes.topics.some((size) => size.archivedBytes !== undefined) ? [archivedColumn] : []),
       { header: 'held', align: 'right', cell: ({ held }) => (held === undefined ? '-' : bytes(held.bytes)) },
       { header: 'held for', cell: ({ held }) => (held === undefined ? '-' : heldText(held)) },
     ],

@@ -220,6 +220,7 @@ export class AdminClient implements Disposable {
       sendLatency: response.sendLatency ?? undefined,
       clients: response.clients ?? undefined,
       disk: response.disk ?? undefined,
+      archive: response.archive ?? undefined,
       diagnostics: response.diagnostics ?? undefined,
     };
   }

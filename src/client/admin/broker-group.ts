@@ -62,6 +62,13 @@ export class BrokerGroupClient implements Disposable {
     return this.#call((leader) => leader.logExtent(this.name));
   }
 
+  /** Makes the broker group accept its leader's `archive.url`, and returns that URL. The call is idempotent. */
+  relocateArchive(takeOver: boolean): Promise<{ readonly url: string }> {
+    return this.#call((leader) =>
+      leader.call('RelocateArchive', { group: this.name, takeOver }, { kind: 'change' }),
+    );
+  }
+
   finalizeUpgrade(format: number): Promise<GroupMembers> {
     return this.#call((leader) => leader.finalizeUpgrade(this.name, format));
   }

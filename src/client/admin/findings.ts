@@ -6,7 +6,7 @@ import type { GroupMember, GroupMembers } from '../../model/members.ts';
 import { diskFullProblem } from '../../model/disk-usage.ts';
 import { fullDiskAdvice, refusedTopics } from './disk-findings.ts';
 import {
-  clockAdvice,
+  problemAdvice,
   mergeProblems,
   processProblems,
   registrationAdvice,
@@ -221,9 +221,7 @@ function replicas(facts: BrokerGroupFacts): Finding[] {
   return facts.statuses.flatMap((status) => {
     const troubles: [string, string][] = status.problems.map((problem) => [
       `"${status.name}": ${problem}`,
-      problem === diskFullProblem
-        ? fullDiskAdvice(status, facts.statuses)
-        : (clockAdvice(problem) ?? 'read its log; check its data with `flotilla log verify DIR`'),
+      problem === diskFullProblem ? fullDiskAdvice(status, facts.statuses) : problemAdvice(problem),
     ]);
     if (!status.ready && names.has(status.name) && troubles.length === 0)
       troubles.push([

@@ -1,4 +1,5 @@
 import { validityFault, type CertificateStatus, type Diagnostics } from '../../model/diagnostics.ts';
+import { archiveProblem } from '../../model/archive.ts';
 import { span } from '../../model/figures.ts';
 import { clockSkewProblem, type BrokerStatus } from '../../model/brokers.ts';
 
@@ -19,11 +20,13 @@ export function tlsAdvice(cause: string): string | undefined {
     : undefined;
 }
 
-/** Returns advice for one of a broker's problems if it concerns a clock, and undefined otherwise. */
-export function clockAdvice(problem: string): string | undefined {
+/** Returns advice for one of the problems that a broker reports about itself. */
+export function problemAdvice(problem: string): string {
+  if (problem.startsWith(archiveProblem))
+    return 'sends are not affected, but the backup may be incomplete; see docs/runbooks/archive-problem.md';
   return problem.startsWith(clockSkewProblem)
     ? 'synchronize the clocks of all brokers; a broker accepts a forward jump after ten minutes or a restart'
-    : undefined;
+    : 'read its log; check its data with `flotilla log verify DIR`';
 }
 
 /** Reveals a clock error that a whole broker group shares. It is only a notice, because the client's clock may be the wrong one. */

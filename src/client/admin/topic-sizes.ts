@@ -20,6 +20,7 @@ interface GroupSize {
   readonly brokerGroup: string;
   readonly messages?: number | undefined;
   readonly bytes?: number | undefined;
+  readonly archivedBytes?: number;
   readonly held?: TopicHolding | null;
 }
 
@@ -105,7 +106,15 @@ function sumOf(name: string, sizes: readonly GroupSize[]): TopicSize {
   const sum = (field: 'messages' | 'bytes'): number | undefined =>
     sizes.every(isUnknown) ? undefined : sizes.reduce((total, size) => total + (size[field] ?? 0), 0);
   const missing = sizes.filter(isUnknown).map(({ brokerGroup }) => brokerGroup);
-  return { name, messages: sum('messages'), bytes: sum('bytes'), ...heldOf(sizes), missing };
+  const archivedBytes = sizes.reduce((total, size) => total + (size.archivedBytes ?? 0), 0);
+  return {
+    name,
+    messages: sum('messages'),
+    bytes: sum('bytes'),
+    ...(archivedBytes > 0 && { archivedBytes }),
+    ...heldOf(sizes),
+    missing,
+  };
 }
 
 function heldOf(sizes: readonly GroupSize[]): Pick<TopicSize, 'held'> {

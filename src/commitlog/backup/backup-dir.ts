@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { toIndex, toTerm } from '../../raft/core/types.ts';
+import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { type DiskFile, withFile, writeWholeDurably } from '../../runtime/disk.ts';
 import { chainAt, parseBatches, previousChainAt } from '../format/batch.ts';
 import { encodeFooter } from '../format/footer.ts';
@@ -99,17 +100,20 @@ export class BackupDir implements Disposable {
    * @throws FlotillaError DATA_CORRUPT if the entries do not follow the backup's last entry
    */
   add(frame: Buffer): void {
-    for (const batch of parseBatches(frame)) {
-      const { index, term, offset, bytes, data } = batch;
-      if (index !== this.#last.index + 1 || !previousChainAt(data).equals(this.#last.chain))
-        throw new FlotillaError(
-          'DATA_CORRUPT',
-          `the log of the broker group diverges from this backup at entry ${index}, which happens after a recovery or a restore; back up into a new folder`,
-        );
-      const { file, base } = this.#segment(offset, bytes);
-      file.write(data, offset - base);
-      this.#last = { index, term, end: offset + bytes, chain: Buffer.from(chainAt(data)) };
-    }
+    for (const batch of parseBatches(frame)) this.append(batch);
+  }
+
+  /** Like `add`, for one verified entry. */
+  append(batch: BatchInfo): void {
+    const { index, term, offset, bytes, data } = batch;
+    if (index !== this.#last.index + 1 || !previousChainAt(data).equals(this.#last.chain))
+      throw new FlotillaError(
+        'DATA_CORRUPT',
+        `the log of the broker group diverges from this backup at entry ${index}, which happens after a recovery or a restore; back up into a new folder`,
+      );
+    const { file, base } = this.#segment(offset, bytes);
+    file.write(data, offset - base);
+    this.#last = { index, term, end: offset + bytes, chain: Buffer.from(chainAt(data)) };
   }
 
   /** Syncs the added entries and records the last one in the flush mark file, so that the next backup run can resume there. */

@@ -82,8 +82,17 @@ export function checkEmpty(home: DataDir): void {
     );
 }
 
+/** Writes and verifies the state snapshot file at a new backup's floor. @throws FlotillaError DATA_CORRUPT */
+export function saveFloorState(home: DataDir, position: number, content: Buffer): void {
+  const path = paths.boundaryState(home.dir, position);
+  withFile(home.disk, path, 'create', (file) => {
+    file.write(content, 0);
+    file.sync();
+  });
+  loadState(home, path, position);
+}
+
 async function begin(home: DataDir, { extent, read }: CopySource): Promise<void> {
-  const { disk, dir } = home;
   checkEmpty(home);
   const { floor, state } = decodeSeedOffer(extent.floor);
   if (floor.index > 0) {
@@ -96,12 +105,7 @@ async function begin(home: DataDir, { extent, read }: CopySource): Promise<void>
       parts.push(part);
       done += part.length;
     }
-    const path = paths.boundaryState(dir, position);
-    withFile(disk, path, 'create', (file) => {
-      file.write(Buffer.concat(parts), 0);
-      file.sync();
-    });
-    loadState(home, path, position);
+    saveFloorState(home, position, Buffer.concat(parts));
   }
   const { cluster: clusterId, group: groupId, segmentBytes, format } = extent;
   beginBackup(home, { clusterId, groupId, segmentBytes, format }, floor);

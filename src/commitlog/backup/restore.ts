@@ -10,7 +10,7 @@ import { CommitLog } from '../commit-log.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 import { singleRecordDraft } from '../format/record.ts';
 import { readIdentity, saveIdentity } from '../open/identity.ts';
-import type { DirLock } from '../open/dir-lock.ts';
+import type { CommitLogOptions } from '../open/open-log.ts';
 import { listQueueFiles } from '../offline/queue-files.ts';
 import { queueFilePath, queueFolder } from '../queue-files/queue-file.ts';
 import { threadWriter } from '../write/log-writer.ts';
@@ -25,83 +25,96 @@ export interface NewBroker {
   readonly address?: string | undefined;
 }
 
-interface RestoreDeps {
+interface RestoreDeps extends Partial<Pick<CommitLogOptions, 'clock' | 'random' | 'writer'>> {
   /** The command record that begins the restored log's new history. */
   readonly firstRecord: Buffer;
-  readonly lock: (dir: string) => Promise<DirLock>;
-  /** Called after each file is copied, with the total number of bytes copied so far. */
-  readonly onCopied: (bytes: number) => void;
+  readonly lock: CommitLogOptions['lock'];
+}
+
+/** Creates the folder if it does not exist. @throws FlotillaError USAGE */
+export function requireEmpty(home: DataDir): void {
+  const { disk, dir } = home;
+  disk.makeDirectory(dir);
+  const hasSegments = disk.exists(paths.segments(dir)) && disk.list(paths.segments(dir)).length > 0;
+  if (hasSegments || namesIn(home).some((name) => name !== 'commitlog'))
+    throw new FlotillaError('USAGE', `${dir} is not empty; restore into a new directory`);
 }
 
 /**
- * Creates a new broker's data directory from a verified backup. The broker becomes the only member of its broker group. Its Raft
+ * Turns the copy of a backup into a new broker's data directory. The broker becomes the only member of its broker group. Its Raft
  * term jumps to a new range of terms, called an epoch (R61). The broker's name is written to the identity file last, so that no
  * broker can start on a partially restored directory.
  */
-export async function restoreBackup(
-  backup: DataDir,
+export async function finishRestore(
   home: DataDir,
   broker: NewBroker,
-  { firstRecord, lock, onCopied }: RestoreDeps,
+  { firstRecord, lock, clock = systemClock, random = systemRandom, writer = threadWriter }: RestoreDeps,
 ): Promise<void> {
-  const { disk, dir } = home;
-  const { format, segmentBytes } = readIdentity(backup);
-  disk.makeDirectory(paths.segments(dir));
-  const found = namesIn(home).filter((name) => name !== 'commitlog');
-  if (found.length > 0 || disk.list(paths.segments(dir)).length > 0)
-    throw new FlotillaError('USAGE', `${dir} is not empty; restore into a new directory`);
-  copyFiles(backup, home, onCopied);
-  const diskId = systemRandom.uuid();
+  const { format, segmentBytes } = readIdentity(home);
+  const diskId = random.uuid();
   const identity = { segmentBytes, clusterId: broker.cluster, groupId: broker.group, nodeId: backupNode };
   saveIdentity(home, { ...identity, format, diskId });
   {
     await using log = await CommitLog.open({
       ...identity,
-      disk,
-      dir,
-      clock: systemClock,
-      random: systemRandom,
+      disk: home.disk,
+      dir: home.dir,
+      clock,
+      random,
       lock,
-      writer: threadWriter,
+      writer,
       initialConfig: { version: 0, members: [] },
       cacheBytes: 1 << 20,
       durability: 'fsync',
     });
-    await becomeOnlyMember(
-      log,
-      { id: broker.name, role: 'voter', diskId, address: broker.address },
-      firstRecord,
-    );
+    const self: Member = { id: broker.name, role: 'voter', diskId, address: broker.address };
+    await becomeOnlyMember(log, self, firstRecord, clock.wallMs());
   }
   saveIdentity(home, { ...readIdentity(home), nodeId: broker.name });
 }
 
-function copyFiles(backup: DataDir, home: DataDir, onCopied: (bytes: number) => void): void {
+/** Copies a whole backup into an empty folder. `onCopied` receives the number of bytes copied so far. */
+export function copyBackup(backup: DataDir, home: DataDir, onCopied: (bytes: number) => void): void {
   const { disk } = home;
   let copied = 0;
-  const copy = (path: (dir: string) => string): void => {
-    disk.copy(path(backup.dir), path(home.dir));
-    withFile(disk, path(home.dir), 'write', (file) => {
-      file.sync();
-      copied += file.size;
-    });
-    onCopied(copied);
-  };
-  for (const name of disk.list(paths.segments(backup.dir))) copy((dir) => `${paths.segments(dir)}/${name}`);
+  const add = (bytes: number): void => onCopied((copied += bytes));
+  disk.makeDirectory(paths.segments(home.dir));
+  for (const name of disk.list(paths.segments(backup.dir)))
+    add(copyFile(backup, home, (dir) => `${paths.segments(dir)}/${name}`));
   disk.syncDirectory(paths.segments(home.dir));
+  copyQueueFolders(backup, home, add);
+  for (const path of [paths.floor, paths.flushMark, paths.hardState]) add(copyFile(backup, home, path));
+  saveIdentity(home, readIdentity(backup));
+}
+
+/** Copies all queue files durably. `onFile` receives the size of each. */
+export function copyQueueFolders(backup: DataDir, home: DataDir, onFile: (bytes: number) => void): void {
   const folders = new Set<string>();
   for (const file of listQueueFiles(backup)) {
     const folder = queueFolder(home.dir, file);
-    disk.makeDirectory(folder);
+    home.disk.makeDirectory(folder);
     folders.add(folder).add(dirname(folder)).add(paths.queueFiles(home.dir));
-    copy((dir) => queueFilePath(dir, file));
+    onFile(copyFile(backup, home, (dir) => queueFilePath(dir, file)));
   }
-  for (const folder of folders) disk.syncDirectory(folder);
-  for (const path of [paths.floor, paths.flushMark, paths.hardState]) copy(path);
+  for (const folder of folders) home.disk.syncDirectory(folder);
+}
+
+/** Returns the file's size. */
+function copyFile(backup: DataDir, { disk, dir }: DataDir, path: (dir: string) => string): number {
+  disk.copy(path(backup.dir), path(dir));
+  return withFile(disk, path(dir), 'write', (file) => {
+    file.sync();
+    return file.size;
+  });
 }
 
 /** Appends `firstRecord`, and the Raft configurations that remove the backed-up members and leave `self` as the only member. */
-async function becomeOnlyMember(log: CommitLog, self: Member, firstRecord: Buffer): Promise<void> {
+async function becomeOnlyMember(
+  log: CommitLog,
+  self: Member,
+  firstRecord: Buffer,
+  nowMs: number,
+): Promise<void> {
   const { floor, configs, last, terms } = log.restored;
   const before: GroupConfig = configs.at(-1)?.config ?? floor.config;
   const lastTerm = terms.at(-1)?.term ?? floor.term;
@@ -109,7 +122,6 @@ async function becomeOnlyMember(log: CommitLog, self: Member, firstRecord: Buffe
   const existing = before.members.find(({ id }) => id === self.id);
   // A broker with a new name must join the broker group before the old members are removed.
   const steps = stepsToOne(before, { ...self, role: existing?.role ?? 'learner' }, dataFormats.newest);
-  const nowMs = systemClock.wallMs();
   const drafts = [
     singleRecordDraft(firstRecord, nowMs),
     ...steps.map((config) => log.configDraft(config, nowMs)),

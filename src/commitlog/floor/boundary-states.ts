@@ -118,6 +118,11 @@ export class BoundaryStates {
 
   /** Like `load`, but does not block the event loop. */
   async loadPaced(base: number, pacer: Pacer): Promise<Buffer> {
+    return (await this.loadFile(base, pacer)).subarray(layout.header);
+  }
+
+  /** Like `loadPaced`, but includes the file's header. */
+  async loadFile(base: number, pacer: Pacer): Promise<Buffer> {
     const { disk, dir } = this.#home;
     const path = paths.boundaryState(dir, base);
     const file = await withAsyncFile(disk, path, 'read', (opened) => opened.read(0, disk.size(path)));
@@ -126,7 +131,8 @@ export class BoundaryStates {
       crc = crc32(chunk, crc);
       await pacer.pause();
     }
-    return checkedState(file, { path, base, crc });
+    checkedState(file, { path, base, crc });
+    return file;
   }
 
   async #write(base: number, parts: readonly Buffer[], bytes: number): Promise<void> {

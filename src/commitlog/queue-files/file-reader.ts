@@ -3,13 +3,18 @@ import { storageError } from '../../runtime/disk-error.ts';
 import { Block, BlockUnits } from './block-units.ts';
 import type { BlockPlace, BlockTable } from './file-format.ts';
 import type { QueueFile, QueueName } from './queue-file.ts';
-import type { QueueFiles } from './queue-files.ts';
 
 const defaultCacheBytes = 64 * 1024 * 1024;
 /** The approximate memory that a cached block needs in addition to its bytes and its index. */
 const blockOverheadBytes = 1024;
 const tablesMax = 2048;
-const prefetchBlocks = 4;
+
+/** Where the files are: on the broker's disk, or in the archive. */
+interface BlockSource<File extends QueueFile> {
+  find(queue: QueueName, offset: number): File | undefined;
+  readTable(file: File): Promise<BlockTable>;
+  readBlock(file: File, place: BlockPlace): Promise<Buffer>;
+}
 
 interface CachedBlock {
   block: Block | Promise<Block>;
@@ -20,15 +25,17 @@ interface CachedBlock {
 }
 
 /** Reads messages from queue files through an LRU cache of blocks. Concurrent reads of a block share one disk read. */
-export class QueueFileReader {
-  readonly #files: QueueFiles;
+export class QueueFileReader<File extends QueueFile = QueueFile> {
+  readonly #files: BlockSource<File>;
+  readonly #prefetchBlocks: number;
   readonly #bytesMax: number;
   readonly #tables = new Map<QueueFile, BlockTable | Promise<BlockTable>>();
   readonly #blocks = new Map<BlockPlace, CachedBlock>();
   #bytes = 0;
   #unusedBytes = 0;
 
-  constructor(files: QueueFiles, cacheBytes: number = defaultCacheBytes) {
+  constructor(files: BlockSource<File>, { cacheBytes = defaultCacheBytes, prefetchBlocks = 4 } = {}) {
+    this.#prefetchBlocks = prefetchBlocks;
     this.#files = files;
     this.#bytesMax = cacheBytes;
   }
@@ -63,7 +70,7 @@ export class QueueFileReader {
     );
   }
 
-  #use(file: QueueFile, place: BlockPlace, prefetches: boolean): Block | Promise<Block> {
+  #use(file: File, place: BlockPlace, prefetches: boolean): Block | Promise<Block> {
     const cached = this.#blocks.get(place) ?? this.#load(file, place);
     this.#blocks.delete(place);
     this.#blocks.set(place, cached);
@@ -79,7 +86,7 @@ export class QueueFileReader {
 
   /** Unused blocks may fill only half of the cache. Otherwise, the prefetches for many queues would evict each other. */
   async #prefetch(queue: QueueName, from: number): Promise<void> {
-    for (let count = 0, offset = from; count < prefetchBlocks; count++) {
+    for (let count = 0, offset = from; count < this.#prefetchBlocks; count++) {
       const file = this.#files.find(queue, offset);
       if (file === undefined) return;
       const place = placeOf(await this.#table(file), offset);
@@ -89,7 +96,7 @@ export class QueueFileReader {
     }
   }
 
-  #load(file: QueueFile, place: BlockPlace): CachedBlock {
+  #load(file: File, place: BlockPlace): CachedBlock {
     this.#bytes += memoryOf(place);
     this.#unusedBytes += memoryOf(place);
     for (const oldest of this.#blocks.keys()) {
@@ -114,14 +121,14 @@ export class QueueFileReader {
     if (!cached.isUsed) this.#unusedBytes -= memoryOf(place);
   }
 
-  #table(file: QueueFile): BlockTable | Promise<BlockTable> {
+  #table(file: File): BlockTable | Promise<BlockTable> {
     const table = this.#tables.get(file) ?? this.#loadTable(file);
     this.#tables.delete(file);
     this.#tables.set(file, table);
     return table;
   }
 
-  #loadTable(file: QueueFile): Promise<BlockTable> {
+  #loadTable(file: File): Promise<BlockTable> {
     const [oldest] = this.#tables.keys();
     if (oldest !== undefined && this.#tables.size >= tablesMax) this.#tables.delete(oldest);
     const table = this.#files.readTable(file);

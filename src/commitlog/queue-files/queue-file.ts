@@ -43,7 +43,10 @@ export function queueFilePath(dir: string, file: QueueFile): string {
 }
 
 /** Returns the parts of a range that no file covers, in ascending order. The files must be ordered by name. */
-export function uncovered(files: readonly QueueFile[], { from, to }: OffsetRange): OffsetRange[] {
+export function uncovered(
+  files: readonly Pick<QueueFile, 'start' | 'end'>[],
+  { from, to }: OffsetRange,
+): OffsetRange[] {
   const gaps: OffsetRange[] = [];
   let lowest = to;
   for (let i = files.length - 1; lowest > from; i--) {

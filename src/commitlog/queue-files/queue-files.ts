@@ -129,6 +129,14 @@ export class QueueFiles implements AsyncDisposable {
     return this.#read(file, { at: offset, bytes: length }, (data) => data);
   }
 
+  /** Reads and verifies a whole file. @throws FlotillaError DATA_CORRUPT */
+  readWhole(file: QueueFile): Promise<Buffer> {
+    return this.#read(file, { at: 0, bytes: this.sizeOf(file) }, (data) => {
+      checkedBlocks(file, data);
+      return data;
+    });
+  }
+
   /** @throws FlotillaError DATA_CORRUPT */
   readTable(file: QueueFile): Promise<BlockTable> {
     return this.#read(file, { at: 0, bytes: tableBytesMax }, (data) => decodeTable(file, data));

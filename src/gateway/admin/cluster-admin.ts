@@ -43,15 +43,9 @@ const authDisabled = refused(
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
 export interface ClusterQueries extends Pick<
   ClusterAdmin,
-  | 'listUsers'
-  | 'listDevices'
-  | 'compareSecrets'
-  | 'auditRecords'
-  | 'remains'
-  | 'diagnostics'
-  | 'brokerStatus'
-  | 'replicaOf'
+  'listUsers' | 'listDevices' | 'compareSecrets' | 'auditRecords' | 'remains' | 'diagnostics' | 'brokerStatus'
 > {
+  replicaOf(group: string): Outcome<Omit<LocalReplica, 'relocateArchive'>>;
   membersOf(group: string): Outcome<Pick<MemberService, 'members'>>;
 }
 

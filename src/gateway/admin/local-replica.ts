@@ -15,6 +15,8 @@ export interface LocalReplica {
    * @throws FlotillaError if this replica does not have the requested bytes
    */
   readLog(part: LogPart): Promise<Buffer>;
+  /** Makes the broker group accept this broker's `archive.url`, and returns it. Only the leader serves this request. */
+  relocateArchive(takesOver: boolean): Promise<Outcome<{ readonly url: string }>>;
 }
 
 /** The sizes of the topics on this broker. A topic has no `messages` and `bytes` if its size is unknown. */
@@ -23,6 +25,7 @@ export interface StoredSizes {
     readonly name: string;
     readonly messages?: number;
     readonly bytes?: number;
+    readonly archivedBytes?: number;
     readonly held?: TopicHolding;
   }[];
   /** Whether the broker is still counting, so that a later request may return more sizes. */

@@ -38,6 +38,7 @@ export const adminMethods = {
   ReadQueue: ['ReadQueueRequest', 'ReadQueueResponse'],
   DescribeLog: ['DescribeLogRequest', 'DescribeLogResponse'],
   ReadLog: ['ReadLogRequest', 'ReadLogResponse'],
+  RelocateArchive: ['RelocateArchiveRequest', 'RelocateArchiveResponse'],
   GroupMembers: ['GroupMembersRequest', 'GroupMembersResponse'],
   AddMember: ['AddMemberRequest', 'GroupMembersResponse'],
   PromoteMember: ['PromoteMemberRequest', 'GroupMembersResponse'],
@@ -282,6 +283,7 @@ export const adminMessages = {
     { name: 'messages', number: 2, type: 'uint64', label: 'optional' },
     { name: 'bytes', number: 3, type: 'uint64', label: 'optional' },
     { name: 'held', number: 4, type: 'TopicHolding', label: 'single' },
+    { name: 'archivedBytes', number: 5, type: 'uint64', label: 'single' },
   ],
   TopicTotalsRequest: [
     { name: 'brokerGroup', number: 1, type: 'string', label: 'single' },
@@ -632,6 +634,12 @@ export const adminMessages = {
     { name: 'diagnostics', number: 28, type: 'Diagnostics', label: 'single' },
     { name: 'disk', number: 29, type: 'DiskUsage', label: 'single' },
     { name: 'storeTimeLeadMs', number: 30, type: 'uint64', label: 'single' },
+    { name: 'archive', number: 31, type: 'ArchiveStatus', label: 'single' },
+  ],
+  ArchiveStatus: [
+    { name: 'url', number: 1, type: 'string', label: 'single' },
+    { name: 'lagMs', number: 2, type: 'uint64', label: 'single' },
+    { name: 'bytes', number: 3, type: 'uint64', label: 'single' },
   ],
   DiskUsage: [
     { name: 'roomBytes', number: 1, type: 'uint64', label: 'single' },
@@ -870,6 +878,14 @@ export const adminMessages = {
     { name: 'format', number: 4, type: 'uint32', label: 'single' },
     { name: 'floor', number: 5, type: 'bytes', label: 'single' },
     { name: 'endIndex', number: 6, type: 'uint64', label: 'single' },
+    { name: 'hasArchive', number: 7, type: 'bool', label: 'single' },
+  ],
+  RelocateArchiveRequest: [
+    { name: 'group', number: 1, type: 'string', label: 'single' },
+    { name: 'takeOver', number: 2, type: 'bool', label: 'single' },
+  ],
+  RelocateArchiveResponse: [
+    { name: 'url', number: 1, type: 'string', label: 'single' },
   ],
   ReadLogRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },

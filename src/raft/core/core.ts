@@ -11,7 +11,7 @@ import { followPreference, transferIfDrained, preferCooldown } from './leader/pr
 import { proposeConfig, proposeData } from './leader/proposal.ts';
 import type { ConfigProposal, DataProposal, Proposal } from './log/proposals.ts';
 import { readIndex, restartReads } from './leader/read-index.ts';
-import { isOfOurEpoch, recover, type RecoveryRefusal } from './membership/recovery.ts';
+import { becomeOutdated, isOfOurEpoch, recover, type RecoveryRefusal } from './membership/recovery.ts';
 import { checkMembership, onRemoved } from './membership/removal.ts';
 import { announceCommit, onAppendResponse, sendToPeers } from './leader/append.ts';
 import { advanceCommit } from './leader/commit.ts';
@@ -193,6 +193,8 @@ export class RaftCore {
         return this.#onPaused();
       case 'damaged':
         return this.#onDamaged();
+      case 'superseded':
+        return becomeOutdated(s);
       case 'diskSucceeded':
         return s.configs.succeed(input);
       case 'storageFailed':

@@ -231,6 +231,8 @@ export type Input =
   | { readonly kind: 'paused' }
   /** Entries in this node's log are damaged, and no other broker could take over leadership (S17). */
   | { readonly kind: 'damaged' }
+  /** A later history has taken over the broker group's archive (S79). */
+  | { readonly kind: 'superseded' }
   | { readonly kind: 'incomplete'; readonly incomplete: boolean }
   /** The peer's disk was replaced after the configuration at `configIndex`, and the new disk holds this broker group's log (R0). */
   | {

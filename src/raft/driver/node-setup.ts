@@ -1,9 +1,24 @@
 import type { Clock } from '../../runtime/clock.ts';
-import type { CoreDeps, CoreOptions, SeedOrder } from '../core/types.ts';
+import type { CoreDeps, CoreOptions, Input, SeedOrder } from '../core/types.ts';
 import type { RaftLog } from './raft-log.ts';
 import type { StallLogger } from './stall-watchdog.ts';
 import type { StateMachine } from './state-machine.ts';
 import type { FetchRequest, Transport } from './transport/transport.ts';
+
+/** The inputs that the broker passes to its Raft node. */
+export type BrokerEvent = Extract<
+  Input,
+  {
+    kind:
+      | 'damaged'
+      | 'superseded'
+      | 'diskFull'
+      | 'diskSucceeded'
+      | 'floorAdvanced'
+      | 'incomplete'
+      | 'seedFetched';
+  }
+>;
 
 export interface RaftNodeOptions extends CoreOptions {
   /** The interval at which the Raft core checks its timers. An election that is due between two ticks triggers an extra tick. */

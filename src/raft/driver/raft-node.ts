@@ -19,7 +19,7 @@ import { toIndex, toMillis } from '../core/types.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { Applier } from './applier.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import type { RaftNodeDeps, RaftNodeOptions } from './node-setup.ts';
+import type { BrokerEvent, RaftNodeDeps, RaftNodeOptions } from './node-setup.ts';
 import { configProposal, dataProposal, releaseReceived } from './payloads.ts';
 import { PeerSender } from './peer-sender.ts';
 import { PendingChanges, type ChangeOutcome } from './pending-changes.ts';
@@ -32,11 +32,6 @@ import { SuspendWatch } from './suspend-watch.ts';
 import { Ticker } from './ticker.ts';
 import type { FetchRequest } from './transport/transport.ts';
 import { withBatches, withFloor } from './transport/wire.ts';
-
-type BrokerEvent = Extract<
-  Input,
-  { kind: 'damaged' | 'diskFull' | 'diskSucceeded' | 'floorAdvanced' | 'incomplete' | 'seedFetched' }
->;
 
 /**
  * While an earlier batch is uncommitted, the leader proposes another batch only if at least this many bytes are waiting. A

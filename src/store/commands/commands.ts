@@ -1,6 +1,7 @@
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
 import { assert } from '../../errors/flotilla-error.ts';
+import { readArchiveCommand, writeArchiveCommand, type ArchiveCommand } from './archive.ts';
 import { readAuditCommand, writeAuditCommand, type AuditCommand } from './audit.ts';
 import { readClassicCommand, writeClassicCommand, type ClassicCommand } from './classic.ts';
 import { readClientEvent, writeClientEvent, type ClientEventCommand } from './client-events.ts';
@@ -33,6 +34,7 @@ interface Commands {
   readonly audit: AuditCommand;
   readonly sessions: SessionCommand;
   readonly sweeps: SweepCommand;
+  readonly archive: ArchiveCommand;
   readonly recovery: BeginHistoryCommand;
 }
 type Subject = keyof Commands;
@@ -106,6 +108,8 @@ export const commandKinds: KindTable = {
   stageState: { code: 83, subject: 'relocations' },
   activateTopics: { code: 84, subject: 'relocations' },
   ackRanges: { code: 85, subject: 'leases' },
+  setArchive: { code: 86, subject: 'archive' },
+  markArchived: { code: 87, subject: 'archive' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)
@@ -133,6 +137,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   audit: { write: writeAuditCommand, read: readAuditCommand },
   sessions: { write: writeSessionCommand, read: readSessionCommand },
   sweeps: { write: writeSweepCommand, read: readSweepCommand },
+  archive: { write: writeArchiveCommand, read: readArchiveCommand },
   recovery: { write: writeBeginHistory, read: readBeginHistory },
 };
 

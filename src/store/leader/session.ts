@@ -57,6 +57,7 @@ import { SessionProcessors } from './sessions/sessions.ts';
 import { HistoryProcessor } from './history.ts';
 import { DoubtfulLeases } from './leases/doubtful-leases.ts';
 import { SessionClocks } from './leader-time.ts';
+import type { ArchiveCommand } from '../commands/archive.ts';
 import type { Processor } from './processor.ts';
 import { createContext } from './create-context.ts';
 
@@ -368,6 +369,10 @@ export class LeaderSession implements BrokerGroupLeader {
   beginSegment(reply: Reply<null>): void {
     const work = fixedWork([{ kind: 'beginSegment' }], reply);
     this.#context.workQueue.submit({ since: dataFormats.retention, ...work });
+  }
+  /** Only the broker's archiver calls this method. */
+  changeArchive(command: ArchiveCommand, reply: Reply<null>): void {
+    this.#context.workQueue.submit({ since: dataFormats.archive, ...fixedWork([command], reply) });
   }
   clientAlive(clientId: string): void {
     this.#context.clients.reportedAlive(clientId, this.#context.clock());

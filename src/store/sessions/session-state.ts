@@ -1,5 +1,6 @@
 import { Writer, type Reader } from '../../bytes/bytes.ts';
 import { notInQueue } from '../api.ts';
+import type { ArchiveTable } from '../archive-table.ts';
 import type { DedupWindow } from '../messages/dedup-window.ts';
 import { pinsTopic, type SessionCommand } from '../commands/sessions.ts';
 import type { RelocationTable } from '../relocation-table.ts';
@@ -15,6 +16,7 @@ export interface SessionState {
   readonly owners: EncodedRows & { readonly size: number };
   readonly devices: EncodedRows & { readonly size: number };
   readonly relocations: RelocationTable;
+  readonly archive: ArchiveTable;
   readonly ids: DedupWindow;
 }
 
@@ -28,7 +30,7 @@ export function applySessionCommand(state: SessionState, command: SessionCommand
 
 /** Returns the tables in the order of the state image, each with the prefix of its keys in the checkpoint. */
 export function rowTables(
-  { sessions, retained, owners, devices, relocations }: SessionState,
+  { sessions, retained, owners, devices, relocations, archive }: SessionState,
   withSweeps = true,
 ): readonly (readonly [string, EncodedRows])[] {
   const sweeps = [
@@ -38,6 +40,8 @@ export function rowTables(
     ['e', devices],
     ['m', relocations],
     ['i', relocations.transfers],
+    ['y', archive.historyRows],
+    ['z', archive.queueRows],
   ] as const;
   return [
     ['s', sessions],
@@ -49,8 +53,14 @@ export function rowTables(
 }
 
 /** Whether the state has rows that only data format 7 can store. */
-export function hasSweeps({ sessions: { saved }, owners, devices, relocations }: SessionState): boolean {
-  return [saved, saved.sweeps, owners, devices, relocations, relocations.transfers].some(
+export function hasSweeps({
+  sessions: { saved },
+  owners,
+  devices,
+  relocations,
+  archive,
+}: SessionState): boolean {
+  return [saved, saved.sweeps, owners, devices, relocations, relocations.transfers, archive.historyRows].some(
     ({ size }) => size > 0,
   );
 }

@@ -63,6 +63,7 @@ const replica: LocalReplica = {
   status: () => brokerStatus,
   readQueue: (name, queueId, from, max) =>
     Promise.resolve(queueId === 1 && from === 2 && max === 3 ? [stored(name, 'id-1')] : []),
+  relocateArchive: () => Promise.resolve(done({ url: '' })),
   describeLog: () => Promise.resolve(done(extent)),
   readLog: (part) => Promise.resolve(Buffer.from(JSON.stringify(part))),
 };

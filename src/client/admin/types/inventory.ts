@@ -62,6 +62,8 @@ export interface TopicSize {
   readonly messages: number | undefined;
   /** The bytes that the messages occupy on one replica, or undefined if no broker group reported them. */
   readonly bytes: number | undefined;
+  /** The approximate size of the messages that have moved to the archive, which `bytes` does not include. Absent if there are none. */
+  readonly archivedBytes?: number;
   /** The estimated bytes that cleanup cannot delete, and their largest holder. Absent if no leader reported any. */
   readonly held?: TopicHolding;
   /** The topic's broker groups that the sums do not include. */

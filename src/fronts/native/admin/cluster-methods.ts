@@ -9,6 +9,7 @@ import type { DescribeLogRequest__Output } from '../../../proto/gen/flotilla/v1/
 import type { HistoryRequest__Output } from '../../../proto/gen/flotilla/v1/HistoryRequest.ts';
 import { historyMessage } from '../../../proto/history-wire.ts';
 import type { ReadLogRequest__Output } from '../../../proto/gen/flotilla/v1/ReadLogRequest.ts';
+import type { RelocateArchiveRequest__Output } from '../../../proto/gen/flotilla/v1/RelocateArchiveRequest.ts';
 import { modeOf, type ClusterView } from '../../../model/cluster.ts';
 
 export function clusterMethods(gateway: Gateway): UntypedServiceImplementation {
@@ -51,6 +52,18 @@ export function clusterMethods(gateway: Gateway): UntypedServiceImplementation {
       const replica = admin.replicaOf(group);
       return replica.kind === 'done' ? replica.value.describeLog() : replica;
     }),
+    RelocateArchive: unaryMethod(
+      gateway,
+      ({ change }, { group, takeOver }: RelocateArchiveRequest__Output, limits) =>
+        change.cluster(
+          { action: 'backup.relocate', kind: 'broker-group', name: group, details: { takeOver } },
+          limits,
+          async (admin) => {
+            const replica = admin.replicaOf(group);
+            return replica.kind === 'done' ? replica.value.relocateArchive(takeOver) : replica;
+          },
+        ),
+    ),
     ReadLog: administratorMethod(gateway, readLog),
   };
 }

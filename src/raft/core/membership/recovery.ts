@@ -89,10 +89,14 @@ export function isOfOurEpoch(s: CoreState, m: Message): boolean {
   if (later < 0) sendRemovalNotice(s, m.from, toIndex(0));
   if (later <= 0) return later === 0 && !s.outdated;
   if (s.configs.latest.members.length === 0) return true;
-  if (!s.outdated) {
-    mark('outdated');
-    s.outdated = true;
-    becomeFollower(s, undefined);
-  }
+  becomeOutdated(s);
   return false;
+}
+
+/** Stops participating, because a later history has replaced this node's log. */
+export function becomeOutdated(s: CoreState): void {
+  if (s.outdated) return;
+  mark('outdated');
+  s.outdated = true;
+  becomeFollower(s, undefined);
 }

@@ -31,6 +31,8 @@ interface Measured extends Holding {
 
 /** Caches what each topic holds. Between two measurements, the total counts all new messages as held. */
 export class Holdings {
+  /** Whether the archive takes the messages that leave the log. If so, cleanup can free them, and only queue files count as held. */
+  isArchiving: () => boolean = () => false;
   readonly #context: SessionContext;
   readonly #topics = new Map<TopicState, Measured>();
   readonly #deadLetterTopics = new Set<TopicState>();
@@ -83,7 +85,7 @@ export class Holdings {
   measure(topic: TopicState): Measured {
     const { state, steadyClock } = this.#context;
     const [before, atMs, { appended }] = [this.#topics.get(topic), steadyClock(), topic.bytes];
-    const holding = holdingOf(this.#context, topic);
+    const holding = holdingOf(this.#context, topic, this.isArchiving());
     const releasedBytes =
       before === undefined
         ? 0
@@ -121,15 +123,18 @@ export function reuseMs({ state }: HolderSource, topic: TopicState): number {
   return Math.floor(state.sessions.of(topic.config.name).size / sessionsPerMs);
 }
 
-function holdingOf(store: HolderSource, topic: TopicState): Holding {
+function holdingOf(store: SessionContext, topic: TopicState, isArchiving: boolean): Holding {
   const shares = new Map<string, number>();
   let [bytes, unreadBytes] = [pendingBytesOf(store, topic), 0];
   let largestBytes = bytes;
   let holder: DiskHolder | undefined = bytes > 0 ? { kind: 'pending', name: '' } : undefined;
   for (const queueId of topic.queueIds) {
     let [held, unread] = [0, 0];
+    const localFrom = store.state.archive.localFrom(topic, queueId);
+    const logFrom = isArchiving ? store.queues.minOffset(topic.config.name, queueId) : Infinity;
     for (const { kind, name, offset } of holdersOf(store, topic, queueId)) {
-      const size = topic.bytes.from(queueId, offset);
+      const from = Math.max(offset, localFrom);
+      const size = topic.bytes.from(queueId, from) - topic.bytes.from(queueId, Math.max(from, logFrom));
       unread = Math.max(unread, size);
       if (kind === 'no-consumer') continue;
       held = Math.max(held, size);

@@ -88,6 +88,8 @@ import type { RedriveOneRequest as _flotilla_v1_RedriveOneRequest, RedriveOneReq
 import type { RedriveOneResponse as _flotilla_v1_RedriveOneResponse, RedriveOneResponse__Output as _flotilla_v1_RedriveOneResponse__Output } from '../../flotilla/v1/RedriveOneResponse.ts';
 import type { RedriveRequest as _flotilla_v1_RedriveRequest, RedriveRequest__Output as _flotilla_v1_RedriveRequest__Output } from '../../flotilla/v1/RedriveRequest.ts';
 import type { RedriveResponse as _flotilla_v1_RedriveResponse, RedriveResponse__Output as _flotilla_v1_RedriveResponse__Output } from '../../flotilla/v1/RedriveResponse.ts';
+import type { RelocateArchiveRequest as _flotilla_v1_RelocateArchiveRequest, RelocateArchiveRequest__Output as _flotilla_v1_RelocateArchiveRequest__Output } from '../../flotilla/v1/RelocateArchiveRequest.ts';
+import type { RelocateArchiveResponse as _flotilla_v1_RelocateArchiveResponse, RelocateArchiveResponse__Output as _flotilla_v1_RelocateArchiveResponse__Output } from '../../flotilla/v1/RelocateArchiveResponse.ts';
 import type { RemoveMemberRequest as _flotilla_v1_RemoveMemberRequest, RemoveMemberRequest__Output as _flotilla_v1_RemoveMemberRequest__Output } from '../../flotilla/v1/RemoveMemberRequest.ts';
 import type { ResetGroupRequest as _flotilla_v1_ResetGroupRequest, ResetGroupRequest__Output as _flotilla_v1_ResetGroupRequest__Output } from '../../flotilla/v1/ResetGroupRequest.ts';
 import type { ResetGroupResponse as _flotilla_v1_ResetGroupResponse, ResetGroupResponse__Output as _flotilla_v1_ResetGroupResponse__Output } from '../../flotilla/v1/ResetGroupResponse.ts';
@@ -780,6 +782,23 @@ export interface AdminClient extends grpc.Client {
   redriveOne(argument: _flotilla_v1_RedriveOneRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
   redriveOne(argument: _flotilla_v1_RedriveOneRequest, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
   
+  /**
+   * Makes a broker group accept its leader's `archive.url`. Only the leader serves it. It fails with CHANGE_REFUSED if archived
+   * messages would become unreadable.
+   */
+  RelocateArchive(argument: _flotilla_v1_RelocateArchiveRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RelocateArchiveResponse__Output>): grpc.ClientUnaryCall;
+  RelocateArchive(argument: _flotilla_v1_RelocateArchiveRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RelocateArchiveResponse__Output>): grpc.ClientUnaryCall;
+  RelocateArchive(argument: _flotilla_v1_RelocateArchiveRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RelocateArchiveResponse__Output>): grpc.ClientUnaryCall;
+  RelocateArchive(argument: _flotilla_v1_RelocateArchiveRequest, callback: grpc.requestCallback<_flotilla_v1_RelocateArchiveResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Makes a broker group accept its leader's `archive.url`. Only the leader serves it. It fails with CHANGE_REFUSED if archived
+   * messages would become unreadable.
+   */
+  relocateArchive(argument: _flotilla_v1_RelocateArchiveRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RelocateArchiveResponse__Output>): grpc.ClientUnaryCall;
+  relocateArchive(argument: _flotilla_v1_RelocateArchiveRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RelocateArchiveResponse__Output>): grpc.ClientUnaryCall;
+  relocateArchive(argument: _flotilla_v1_RelocateArchiveRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RelocateArchiveResponse__Output>): grpc.ClientUnaryCall;
+  relocateArchive(argument: _flotilla_v1_RelocateArchiveRequest, callback: grpc.requestCallback<_flotilla_v1_RelocateArchiveResponse__Output>): grpc.ClientUnaryCall;
+  
   RemoveMember(argument: _flotilla_v1_RemoveMemberRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   RemoveMember(argument: _flotilla_v1_RemoveMemberRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   RemoveMember(argument: _flotilla_v1_RemoveMemberRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
@@ -1228,6 +1247,12 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    */
   RedriveOne: grpc.handleUnaryCall<_flotilla_v1_RedriveOneRequest__Output, _flotilla_v1_RedriveOneResponse>;
   
+  /**
+   * Makes a broker group accept its leader's `archive.url`. Only the leader serves it. It fails with CHANGE_REFUSED if archived
+   * messages would become unreadable.
+   */
+  RelocateArchive: grpc.handleUnaryCall<_flotilla_v1_RelocateArchiveRequest__Output, _flotilla_v1_RelocateArchiveResponse>;
+  
   RemoveMember: grpc.handleUnaryCall<_flotilla_v1_RemoveMemberRequest__Output, _flotilla_v1_GroupMembersResponse>;
   
   /**
@@ -1352,6 +1377,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   RecoverGroup: MethodDefinition<_flotilla_v1_RecoverGroupRequest, _flotilla_v1_RecoverGroupResponse, _flotilla_v1_RecoverGroupRequest__Output, _flotilla_v1_RecoverGroupResponse__Output>
   Redrive: MethodDefinition<_flotilla_v1_RedriveRequest, _flotilla_v1_RedriveResponse, _flotilla_v1_RedriveRequest__Output, _flotilla_v1_RedriveResponse__Output>
   RedriveOne: MethodDefinition<_flotilla_v1_RedriveOneRequest, _flotilla_v1_RedriveOneResponse, _flotilla_v1_RedriveOneRequest__Output, _flotilla_v1_RedriveOneResponse__Output>
+  RelocateArchive: MethodDefinition<_flotilla_v1_RelocateArchiveRequest, _flotilla_v1_RelocateArchiveResponse, _flotilla_v1_RelocateArchiveRequest__Output, _flotilla_v1_RelocateArchiveResponse__Output>
   RemoveMember: MethodDefinition<_flotilla_v1_RemoveMemberRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_RemoveMemberRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   ResetGroup: MethodDefinition<_flotilla_v1_ResetGroupRequest, _flotilla_v1_ResetGroupResponse, _flotilla_v1_ResetGroupRequest__Output, _flotilla_v1_ResetGroupResponse__Output>
   ScanMessages: MethodDefinition<_flotilla_v1_ScanMessagesRequest, _flotilla_v1_ScanMessagesResponse, _flotilla_v1_ScanMessagesRequest__Output, _flotilla_v1_ScanMessagesResponse__Output>

@@ -5,6 +5,7 @@ import type { SendLatency as _flotilla_v1_SendLatency, SendLatency__Output as _f
 import type { BusyClients as _flotilla_v1_BusyClients, BusyClients__Output as _flotilla_v1_BusyClients__Output } from '../../flotilla/v1/BusyClients.ts';
 import type { Diagnostics as _flotilla_v1_Diagnostics, Diagnostics__Output as _flotilla_v1_Diagnostics__Output } from '../../flotilla/v1/Diagnostics.ts';
 import type { DiskUsage as _flotilla_v1_DiskUsage, DiskUsage__Output as _flotilla_v1_DiskUsage__Output } from '../../flotilla/v1/DiskUsage.ts';
+import type { ArchiveStatus as _flotilla_v1_ArchiveStatus, ArchiveStatus__Output as _flotilla_v1_ArchiveStatus__Output } from '../../flotilla/v1/ArchiveStatus.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface BrokerStatusResponse {
@@ -88,6 +89,10 @@ export interface BrokerStatusResponse {
    * How far the leader's store times are ahead of the clock, if the data format is too old to correct them. Otherwise 0.
    */
   'storeTimeLeadMs'?: (number | string | Long);
+  /**
+   * Only a leader with an archive reports it.
+   */
+  'archive'?: (_flotilla_v1_ArchiveStatus | null);
 }
 
 export interface BrokerStatusResponse__Output {
@@ -171,4 +176,8 @@ export interface BrokerStatusResponse__Output {
    * How far the leader's store times are ahead of the clock, if the data format is too old to correct them. Otherwise 0.
    */
   'storeTimeLeadMs': (number);
+  /**
+   * Only a leader with an archive reports it.
+   */
+  'archive': (_flotilla_v1_ArchiveStatus__Output | null);
 }

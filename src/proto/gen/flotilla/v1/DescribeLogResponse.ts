@@ -18,6 +18,10 @@ export interface DescribeLogResponse {
    * Everything that was acknowledged before this request is at or below this index.
    */
   'endIndex'?: (number | string | Long);
+  /**
+   * Whether messages may have moved to an archive, in which case a backup does not contain them.
+   */
+  'hasArchive'?: (boolean);
 }
 
 export interface DescribeLogResponse__Output {
@@ -36,4 +40,8 @@ export interface DescribeLogResponse__Output {
    * Everything that was acknowledged before this request is at or below this index.
    */
   'endIndex': (number);
+  /**
+   * Whether messages may have moved to an archive, in which case a backup does not contain them.
+   */
+  'hasArchive': (boolean);
 }

@@ -14,6 +14,10 @@ export interface TopicSize {
    * Absent if the topic holds nothing, or if the broker is not the leader.
    */
   'held'?: (_flotilla_v1_TopicHolding | null);
+  /**
+   * The approximate size of the messages that have moved to the archive. `bytes` does not include them.
+   */
+  'archivedBytes'?: (number | string | Long);
   '_messages'?: "messages";
   '_bytes'?: "bytes";
 }
@@ -29,6 +33,10 @@ export interface TopicSize__Output {
    * Absent if the topic holds nothing, or if the broker is not the leader.
    */
   'held': (_flotilla_v1_TopicHolding__Output | null);
+  /**
+   * The approximate size of the messages that have moved to the archive. `bytes` does not include them.
+   */
+  'archivedBytes': (number);
   '_messages'?: "messages";
   '_bytes'?: "bytes";
 }

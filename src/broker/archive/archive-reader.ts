@@ -1,0 +1,113 @@
+import { ArchivedFiles } from '../../commitlog/archive/archived-files.ts';
+import { ArchiveFolder } from '../../commitlog/archive/folder.ts';
+import type { BlockUnits } from '../../commitlog/queue-files/block-units.ts';
+import type { QueueName } from '../../commitlog/queue-files/queue-file.ts';
+import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { archiveProblem } from '../../model/archive.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import type { ObjectStore } from '../../runtime/object-store.ts';
+import type { Store } from '../../store/store.ts';
+import type { Archives } from './archives.ts';
+
+const probeIntervalMs = 200;
+/** A failed read is reported in the broker's status for this long. */
+const reportedMs = 60_000;
+
+type Reads = Pick<ObjectStore, 'get' | 'list'>;
+
+/**
+ * After a failed request, refuses further requests until a probe succeeds. Retention and the metrics also read messages, and must
+ * not wait for a timeout on each of them.
+ */
+class GuardedStore implements ObjectStore {
+  readonly #store: ObjectStore;
+  readonly #clock: Clock;
+  #failure: { readonly error: FlotillaError; probedMs: number } | undefined;
+
+  constructor(store: ObjectStore, clock: Clock) {
+    this.#store = store;
+    this.#clock = clock;
+  }
+
+  readonly get: Reads['get'] = (...request) => this.#guard(() => this.#store.get(...request));
+  readonly list: Reads['list'] = (...request) => this.#guard(() => this.#store.list(...request));
+  readonly put: ObjectStore['put'] = (...request) => this.#store.put(...request);
+  readonly delete: ObjectStore['delete'] = (...request) => this.#store.delete(...request);
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    // `Archives` closes the store.
+  }
+
+  async #guard<T>(request: () => Promise<T>): Promise<T> {
+    const failure = this.#failure;
+    if (failure === undefined) return this.#attempt(request);
+    if (this.#clock.monotonicMs() - failure.probedMs >= probeIntervalMs) {
+      failure.probedMs = Infinity;
+      this.#attempt(request).catch(() => undefined);
+    }
+    throw failure.error;
+  }
+
+  async #attempt<T>(request: () => Promise<T>): Promise<T> {
+    try {
+      const result = await request();
+      this.#failure = undefined;
+      return result;
+    } catch (cause) {
+      // Every front retries OVERLOADED while its client waits.
+      const error = new FlotillaError('OVERLOADED', `the archive is unavailable: ${toError(cause).message}`);
+      this.#failure = { error, probedMs: this.#clock.monotonicMs() };
+      throw error;
+    }
+  }
+}
+
+/** Serves reads of the messages that have moved to the archive. */
+export class ArchiveReader implements Disposable {
+  readonly #store: Pick<Store, 'state'>;
+  readonly #clock: Clock;
+  readonly #abort = new AbortController();
+  readonly #files: ArchivedFiles;
+  #failed: { readonly message: string; readonly atMs: number } | undefined;
+
+  constructor(store: Pick<Store, 'state'>, archives: Archives, clock: Clock) {
+    this.#store = store;
+    this.#clock = clock;
+    const guarded = new Map<string, GuardedStore>();
+    this.#files = new ArchivedFiles({
+      signal: this.#abort.signal,
+      rangeAt: ({ topic, queueId }, offset) => store.state.archive.rangeAt(topic, queueId, offset),
+      folderOf(history) {
+        const objects = guarded.get(history.url) ?? new GuardedStore(archives.storeAt(history.url), clock);
+        guarded.set(history.url, objects);
+        return new ArchiveFolder(objects, history);
+      },
+    });
+  }
+
+  get problems(): readonly string[] {
+    const failed = this.#failed;
+    const isRecent = failed !== undefined && this.#clock.monotonicMs() - failed.atMs < reportedMs;
+    return isRecent ? [`${archiveProblem} failed a read in the last minute: ${failed.message}`] : [];
+  }
+
+  /** Returns undefined if the offset is not archived. */
+  read(
+    { topic, queueId }: QueueName,
+    from: number,
+    maxUnits: number,
+  ): BlockUnits | Promise<BlockUnits> | undefined {
+    const range = this.#store.state.archive.rangeAt(topic, queueId, from);
+    const units = range && this.#files.read(range, from, maxUnits);
+    if (!(units instanceof Promise)) return units;
+    return units.catch((error: unknown) => {
+      if (this.#store.state.archive.rangeAt(topic, queueId, from) !== undefined)
+        this.#failed = { message: toError(error).message, atMs: this.#clock.monotonicMs() };
+      throw error;
+    });
+  }
+
+  [Symbol.dispose](): void {
+    this.#abort.abort();
+  }
+}

@@ -1,0 +1,92 @@
+import { setMaxListeners } from 'node:events';
+import { asFlotillaError } from '../../errors/flotilla-error.ts';
+import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
+import type { ArchiveStatus } from '../../model/archive.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { formatOf } from '../../raft/core/membership/config-stack.ts';
+import type { LeaderSession } from '../../store/leader/session.ts';
+import type { ArchiveReader } from './archive-reader.ts';
+import type { ArchiveDeps, LeaderContext } from './context.ts';
+import { relocate } from './histories.ts';
+import { LeaderArchive } from './leader-archive.ts';
+
+/** While the disk is filling up, the floor waits for an upload only this long. A longer wait would slow sends down. */
+const urgentWaitMs = 3000;
+
+/** A replica's continuous backup. It works while the replica leads a broker group that has an archive. */
+export class Archiver implements AsyncDisposable {
+  readonly counters = { uploadedBytes: 0, failures: 0 };
+  readonly #deps: ArchiveDeps;
+  readonly #reader: ArchiveReader;
+  #abort = new AbortController();
+  #context: LeaderContext | undefined;
+  #run: LeaderArchive | undefined;
+  #ended: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(deps: ArchiveDeps, reader: ArchiveReader) {
+    this.#deps = deps;
+    this.#reader = reader;
+  }
+
+  /** Called with the new session when the replica becomes the leader, and with undefined when it steps down. */
+  lead(session: LeaderSession | undefined): void {
+    this.#abort.abort();
+    this.#context = this.#run = undefined;
+    if (session === undefined || this.#isClosed) return;
+    this.#abort = new AbortController();
+    setMaxListeners(0, this.#abort.signal);
+    this.#context = { ...this.#deps, session, signal: this.#abort.signal, counters: this.counters };
+    if (this.#url !== undefined) {
+      this.#run = new LeaderArchive(this.#context);
+      this.#ended = Promise.all([this.#ended, this.#run.ended]);
+    }
+    session.sends.isolation.holdings.isArchiving = () => this.#run?.takesQueueFiles === true;
+  }
+
+  get #url(): string | undefined {
+    return this.#deps.store.state.archive.current?.url ?? this.#deps.settings.url;
+  }
+
+  get status(): ArchiveStatus | undefined {
+    const [run, url] = [this.#run, this.#url];
+    if (run === undefined || url === undefined) return undefined;
+    return { url, lagMs: Math.round(run.lagMs), bytes: this.#deps.store.state.archive.bytesOf() };
+  }
+
+  get problems(): readonly string[] {
+    return [...(this.#run?.problems ?? []), ...this.#reader.problems];
+  }
+
+  /** Returns the highest index that retention may delete (S74). @param isUrgent whether the disk is filling up */
+  deletableTo(isUrgent: boolean): number {
+    const run = this.#run;
+    if (run === undefined || formatOf(this.#deps.node.config) < dataFormats.archive) return Infinity;
+    return isUrgent && run.lagMs > urgentWaitMs ? Infinity : run.archivedIndex;
+  }
+
+  /** Makes the broker group accept this broker's `archive.url`. */
+  async relocate(takesOver: boolean): Promise<Outcome<{ readonly url: string }>> {
+    const context = this.#context;
+    if (context === undefined) return refused('NOT_LEADER', 'this broker is not the leader');
+    try {
+      await relocate(context, { takesOver, hasDiverged: this.#run?.hasDiverged === true });
+      return done({ url: this.#deps.settings.url ?? '' });
+    } catch (thrown) {
+      const { code, message } = asFlotillaError(thrown);
+      if (code === 'OUTCOME_UNKNOWN' || context.signal.aborted) return unknown(message);
+      return refused(
+        'CHANGE_REFUSED',
+        code === 'CHANGE_REFUSED' ? message : `the archive cannot be read: ${message}`,
+      );
+    } finally {
+      if (this.#context === context) this.lead(context.session);
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    this.lead(undefined);
+    await this.#ended;
+  }
+}

@@ -1,0 +1,61 @@
+import type { CommitLog } from '../../commitlog/commit-log.ts';
+import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
+import type { LogSink } from '../../commitlog/log-sink.ts';
+import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
+import type { ArchiveSettings } from '../../config/archive-config.ts';
+import type { Sabotage } from '../../config/types.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { RaftNode } from '../../raft/driver/raft-node.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import type { Random } from '../../runtime/random.ts';
+import type { ArchiveCommand } from '../../store/commands/archive.ts';
+import type { LeaderSession } from '../../store/leader/session.ts';
+import type { Store } from '../../store/store.ts';
+import type { Archives } from './archives.ts';
+
+/** The parts of a replica that archiving uses. */
+export interface ArchiveDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: CommitLog;
+  readonly store: Store;
+  readonly node: RaftNode;
+  readonly queueFiles: QueueFiles;
+  readonly boundaries: BoundaryStates;
+  readonly archives: Archives;
+  readonly settings: Omit<ArchiveSettings, 'access'>;
+  readonly sabotage: readonly Sabotage[];
+  readonly logger: LogSink;
+  readonly onFatal: (error: Error) => void;
+}
+
+export const noArchive: ArchiveDeps['settings'] = {
+  url: undefined,
+  intervalMs: 1000,
+  restoreWindowMs: Infinity,
+};
+
+/** What the archive's tasks share during one term of leadership. */
+export interface LeaderContext extends ArchiveDeps {
+  readonly session: LeaderSession;
+  /** Aborts when the leadership ends. */
+  readonly signal: AbortSignal;
+  readonly counters: { uploadedBytes: number; failures: number };
+}
+
+/** Resolves when the command has been applied. */
+export function commit({ session, signal }: LeaderContext, command: ArchiveCommand): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(new FlotillaError('CLOSED', 'the broker no longer leads'));
+    if (signal.aborted) return abort();
+    signal.addEventListener('abort', abort);
+    session.changeArchive(command, (outcome) => {
+      signal.removeEventListener('abort', abort);
+      if (outcome.kind === 'done') resolve();
+      else
+        reject(
+          new FlotillaError(outcome.kind === 'refused' ? outcome.code : 'OUTCOME_UNKNOWN', outcome.message),
+        );
+    });
+  });
+}

@@ -1,0 +1,120 @@
+import { missingMessages, missingRanges } from '../../commitlog/archive/coverage.ts';
+import { listHistories } from '../../commitlog/archive/folder.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { ArchivedHistory } from '../../model/archive.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { formatOf } from '../../raft/core/membership/config-stack.ts';
+import { epochOf } from '../../raft/core/membership/recovery.ts';
+import { commit, type LeaderContext } from './context.ts';
+
+/** Returns the history to upload to, and begins one if the log has none. @throws FlotillaError if the operator must act */
+export async function openHistory(context: LeaderContext): Promise<ArchivedHistory> {
+  const { store, settings, log, logger } = context;
+  const { url } = settings;
+  const { current } = store.state.archive;
+  if (current !== undefined && current.url === url) return current;
+  if (current !== undefined || url === undefined)
+    throw new FlotillaError(
+      'CONFIG_INVALID',
+      `the broker group archives to ${current?.url ?? 'no URL'}, but this broker's archive.url is ${url ?? 'not set'}; correct the key, or accept the change with \`flotilla backup relocate\``,
+    );
+  requireFormat(context);
+  const rivals = await rivalsAt(context, url);
+  if (rivals.length > 0) throw new FlotillaError('CONFIG_INVALID', rivalsText(rivals));
+  const { clusterId: cluster, groupId: group } = log.identity;
+  const history = { id: newId(context), url, cluster, group, isOwned: true };
+  await commit(context, { kind: 'setArchive', histories: [history], current: history.id });
+  logger.info({ url, history: history.id }, 'began a history in the archive');
+  return history;
+}
+
+function requireFormat({ node }: LeaderContext): void {
+  if (formatOf(node.config) < dataFormats.archive)
+    throw new FlotillaError(
+      'CHANGE_REFUSED',
+      `an archive needs data format ${dataFormats.archive}; run \`flotilla cluster finalize-upgrade\``,
+    );
+}
+
+/** The id starts with the time, so that listings are in order. It is random, because two restores of one backup share an epoch (S76). */
+function newId({ clock, random, node, sabotage }: LeaderContext): string {
+  if (sabotage.includes('archive-id-is-epoch')) return `epoch-${epochOf(node.soft.term)}`;
+  const time = new Date(clock.wallMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
+  return `${time}-${random.nextU32().toString(16).padStart(8, '0')}`;
+}
+
+/** Returns the histories with this broker group's name that belong to another cluster, which may still be running. */
+export async function rivalsAt(context: LeaderContext, url: string): Promise<ArchivedHistory[]> {
+  const { store, archives, log, signal } = context;
+  const { clusterId, groupId } = log.identity;
+  const rivals: ArchivedHistory[] = [];
+  for (const folder of await listHistories(archives.storeAt(url), signal, `${clusterId}/${groupId}/`)) {
+    const isOurs = store.state.archive.histories.some(({ id, isOwned }) => isOwned && id === folder.place.id);
+    if (!isOurs && (await folder.successor(signal)) === undefined)
+      rivals.push({ ...folder.place, url, isOwned: false });
+  }
+  return rivals;
+}
+
+export function rivalsText(rivals: readonly ArchivedHistory[]): string {
+  const folders = rivals.map(({ url, cluster, group, id }) => `${url}/${cluster}/${group}/${id}`).join(', ');
+  return `${folders} belongs to another cluster with the same name; choose another archive.url or, if that cluster is gone for good, run \`flotilla backup relocate --take-over\``;
+}
+
+/** Marks the histories that this one has taken over, so that their brokers stop if they are still running (S79). */
+export async function supersedeEarlier({ store, archives, log, signal }: LeaderContext): Promise<void> {
+  for (const history of store.state.archive.histories) {
+    if (!history.isOwned || history.id === store.state.archive.current?.id) continue;
+    const folder = archives.folderOf(history);
+    if ((await folder.successor(signal)) === undefined)
+      await folder.supersede(log.identity.clusterId, signal);
+  }
+}
+
+/**
+ * Accepts this broker's `archive.url`. Histories that have been copied there continue there. The others stay where they are, and
+ * the broker group only reads them.
+ * @throws FlotillaError CHANGE_REFUSED
+ */
+export async function relocate(
+  context: LeaderContext,
+  { takesOver, hasDiverged }: { readonly takesOver: boolean; readonly hasDiverged: boolean },
+): Promise<void> {
+  const { store, archives, settings, signal } = context;
+  const { url } = settings;
+  const { archive } = store.state;
+  requireFormat(context);
+  const histories = new Map<string, ArchivedHistory>();
+  for (const history of archive.histories) histories.set(history.id, await relocated(context, history));
+  const before = archive.current;
+  const stays = before !== undefined && histories.get(before.id)?.url === url;
+  const rivals = url === undefined ? [] : await rivalsAt(context, url);
+  if (stays && hasDiverged) rivals.push(before);
+  if (rivals.length > 0 && !takesOver) throw new FlotillaError('CHANGE_REFUSED', rivalsText(rivals));
+  for (const rival of rivals) histories.set(rival.id, { ...rival, isOwned: true });
+  const ranges = archive
+    .ranges()
+    .map((range) => ({ ...range, history: histories.get(range.history.id) ?? range.history }));
+  const [missing] =
+    before?.url === url
+      ? []
+      : await missingRanges(ranges, ({ history }) => archives.folderOf(history), signal);
+  if (missing !== undefined)
+    throw new FlotillaError(
+      'CHANGE_REFUSED',
+      `at ${missing.history.url}, ${missingMessages(archives.folderOf(missing.history), missing)}; copy the whole archive to the new URL first`,
+    );
+  const current = stays && !hasDiverged ? before.id : '';
+  await commit(context, { kind: 'setArchive', histories: [...histories.values()], current });
+}
+
+async function relocated(
+  { archives, settings, signal }: LeaderContext,
+  history: ArchivedHistory,
+): Promise<ArchivedHistory> {
+  const { url } = settings;
+  if (history.url === url) return history;
+  const copy = url === undefined ? undefined : { ...history, url };
+  const isCopied = copy !== undefined && (await archives.folderOf(copy).readHead(signal)) !== undefined;
+  return isCopied ? copy : { ...history, isOwned: false };
+}

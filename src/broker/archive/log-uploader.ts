@@ -1,0 +1,176 @@
+import type { ArchiveFolder, LogObject } from '../../commitlog/archive/folder.ts';
+import { endOf, LogChain, readEntries } from '../../commitlog/archive/log-chain.ts';
+import type { LogEnd } from '../../commitlog/read/log-facts.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { toIndex, type Index } from '../../raft/core/types.ts';
+import { delay } from '../../runtime/clock.ts';
+import type { LeaderContext } from './context.ts';
+
+const objectBytes = 8 * 1024 * 1024;
+const uploadsMax = 4;
+const pollMs = 50;
+
+interface Upload {
+  readonly last: LogEnd;
+  /** When its first entry was stored. */
+  readonly firstMs: number;
+  readonly ended: Promise<unknown>;
+  outcome?: 'done' | { readonly error: unknown };
+}
+
+/** Uploads the committed log to one history. Uploads may overlap, but never disagree, because committed bytes never change (S74). */
+export class LogUploader {
+  /** Whether the archive holds entries that differ from the log, in which case nothing is uploaded. */
+  hasDiverged = false;
+  /** The position from which the archived log is known to have no gap. */
+  gaplessFrom = 0;
+  readonly #context: LeaderContext;
+  readonly #folder: ArchiveFolder;
+  #archived: LogEnd | undefined;
+  /** When the first entry after `#archived` was stored. Undefined if there was none at the last check. */
+  #oldestMs: number | undefined;
+  /** When the latest upload started, on the monotonic clock. */
+  #startedMs = -Infinity;
+
+  constructor(context: LeaderContext, folder: ArchiveFolder) {
+    this.#context = context;
+    this.#folder = folder;
+  }
+
+  /** The entry up to which the archive is complete. Undefined until `resume` has succeeded. */
+  get archived(): LogEnd | undefined {
+    return this.#archived;
+  }
+
+  get lagMs(): number {
+    return this.#oldestMs === undefined ? 0 : Math.max(0, this.#context.clock.wallMs() - this.#oldestMs);
+  }
+
+  /** Finds the end of what earlier leaders have uploaded, and checks that it belongs to this log. */
+  async resume(): Promise<void> {
+    const { log, signal } = this.#context;
+    const head = await this.#folder.readHead(signal);
+    let archived: LogEnd = head?.last ?? log.floor;
+    let newest: LogObject | undefined;
+    for await (const object of new LogChain(this.#folder, archived, signal).objects()) newest = object;
+    if (newest !== undefined) archived = (await this.#endOf(newest)) ?? archived;
+    const [own] = archived.index > log.floor.index ? await log.read(archived.index, archived.index, 1) : [];
+    this.hasDiverged =
+      archived.index > log.floor.index && (own === undefined || !endOf(own).chain.equals(archived.chain));
+    if (this.hasDiverged)
+      throw new FlotillaError(
+        'CONFIG_INVALID',
+        `entry ${archived.index} in ${this.#folder.prefix} differs from the log, which happens if the brokers' disks were copied or rolled back; stop any copy of this cluster, and run \`flotilla backup relocate --take-over\``,
+      );
+    this.#archived = archived;
+  }
+
+  /** Uploads until the leadership ends or a request fails. After a failure, the next call continues at the first hole. */
+  async run(onProgress: () => void): Promise<void> {
+    const { clock, signal } = this.#context;
+    const uploads: Upload[] = [];
+    try {
+      while (!signal.aborted && this.#archived !== undefined) {
+        if (this.#confirm(uploads)) onProgress();
+        if (uploads.length === 0) await this.#findOldest(this.#archived);
+        const after = uploads.at(-1)?.last ?? this.#archived;
+        const upload = uploads.length < uploadsMax ? await this.#start(after) : undefined;
+        if (upload === undefined) await delay(clock, pollMs, signal);
+        else uploads.push(upload);
+      }
+    } finally {
+      await Promise.all(uploads.map(({ ended }) => ended));
+    }
+  }
+
+  async writeHead(): Promise<void> {
+    const { clock, node, log, signal } = this.#context;
+    const nowMs = clock.wallMs();
+    // Only a confirmed leader knows that nothing else has been committed.
+    const commit = await new Promise<Index | undefined>((reply) => node.readIndex(reply));
+    const last = this.#archived;
+    if (last === undefined || commit === undefined) return;
+    const [next] = last.index < commit ? await this.#read(toIndex(last.index + 1)) : [];
+    const completeMs = last.index >= commit ? nowMs : Math.max(0, (next?.storeTimestampMs ?? 0) - 1);
+    const { segmentBytes } = log.identity;
+    await this.#folder.writeHead({ last, completeMs: Math.floor(completeMs), segmentBytes }, signal);
+  }
+
+  /** A damaged last object is uploaded again. */
+  async #endOf(object: LogObject): Promise<LogEnd | undefined> {
+    try {
+      const last = (await readEntries(this.#folder, object, this.#context.signal)).at(-1);
+      return last && endOf(last);
+    } catch (error) {
+      if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
+      await this.#folder.store.delete(object.key, this.#context.signal);
+      return undefined;
+    }
+  }
+
+  /** Removes the finished uploads at the front, and returns whether there were any. @throws if the first remaining one has failed */
+  #confirm(uploads: Upload[]): boolean {
+    const isSabotaged = this.#context.sabotage.includes('head-passes-hole');
+    const before = uploads.length;
+    for (let first = uploads[0]; first?.outcome !== undefined; first = uploads[0]) {
+      if (first.outcome !== 'done' && !isSabotaged) throw first.outcome.error;
+      uploads.shift();
+      this.#archived = first.last;
+      this.#oldestMs = uploads[0]?.firstMs;
+    }
+    return uploads.length < before;
+  }
+
+  /** Also skips the entries that retention had to delete before they were uploaded. */
+  async #findOldest(archived: LogEnd): Promise<void> {
+    const { log, node, logger } = this.#context;
+    if (archived.index < log.floor.index) {
+      logger.error(
+        { from: archived.index + 1, to: log.floor.index },
+        'the archive has a gap, because these entries were deleted before they could be uploaded',
+      );
+      archived = this.#archived = log.floor;
+      this.gaplessFrom = archived.end;
+      this.#oldestMs = undefined;
+    }
+    if (this.#oldestMs !== undefined || node.applied <= archived.index) return;
+    const [oldest] = await this.#read(toIndex(archived.index + 1));
+    this.#oldestMs = oldest?.storeTimestampMs;
+  }
+
+  /** Starts to upload the entries after `after`, if they fill an object, complete a segment or have waited long enough. */
+  async #start(after: LogEnd): Promise<Upload | undefined> {
+    const { log, node, clock, settings, counters, signal } = this.#context;
+    const from = toIndex(after.index + 1);
+    if (from > node.applied || from <= log.floor.index) return undefined;
+    const { count } = log.fit(from, node.applied, objectBytes);
+    const to = toIndex(from + count - 1);
+    const isDue = clock.monotonicMs() - this.#startedMs >= settings.intervalMs - pollMs;
+    const endsSegment = from <= (log.boundaries().at(-1)?.index ?? 0);
+    if (!isDue && !endsSegment && to === node.applied) return undefined;
+    this.#startedMs = clock.monotonicMs();
+    // Cached entries are only borrowed, so they are copied before the next await (S71).
+    const batches = log.recent(from, to) ?? (await log.read(from, to, objectBytes));
+    const [first, newest] = [batches[0], batches.at(-1)];
+    if (first === undefined || newest === undefined) return undefined;
+    const [last, data] = [endOf(newest), Buffer.concat(batches.map((batch) => batch.data))];
+    const bytes = data.length;
+    const ended = this.#folder.store
+      .put(this.#folder.logKey({ start: after.end, end: last.end }), data, signal)
+      .then(
+        () => {
+          upload.outcome = 'done';
+          counters.uploadedBytes += bytes;
+        },
+        (error: unknown) => (upload.outcome = { error }),
+      );
+    const upload: Upload = { last, firstMs: first.storeTimestampMs, ended };
+    return upload;
+  }
+
+  /** Only the header fields of the result may be used. Unlike `read`, `recent` leaves the entry's slab reusable. */
+  async #read(index: Index): Promise<readonly { readonly storeTimestampMs: number }[]> {
+    const { log } = this.#context;
+    return log.recent(index, index) ?? log.read(index, index, 1);
+  }
+}

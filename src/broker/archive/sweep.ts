@@ -1,0 +1,47 @@
+import { logHoles, logRuns, missingMessages, missingRanges } from '../../commitlog/archive/coverage.ts';
+import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
+import { deleteObsolete } from '../../commitlog/archive/obsolete.ts';
+import type { LeaderContext } from './context.ts';
+
+/**
+ * Deletes what the newest base before the restore window does not need, also from the histories that were taken over (S78). The
+ * window must have passed on the store's clock too, so that one wrong clock cannot shorten it.
+ */
+export async function deleteExpired(context: LeaderContext, folder: ArchiveFolder): Promise<void> {
+  const { clock, store, log, archives, settings, sabotage, signal } = context;
+  const storeNowMs = (await folder.headWrittenMs(signal)) ?? -Infinity;
+  const object = (await folder.bases(signal)).findLast(
+    ({ timeMs, modifiedMs }) =>
+      Math.min(clock.wallMs() - timeMs, storeNowMs - modifiedMs) >= settings.restoreWindowMs,
+  );
+  if (object === undefined || (await folder.successor(signal)) !== undefined) return;
+  const kept = sabotage.includes('delete-by-current-state')
+    ? { position: log.floor.end, ranges: store.state.archive.ranges() }
+    : { position: object.position, ranges: (await folder.readBase(object, signal)).ranges };
+  await deleteObsolete(folder, object, kept, signal);
+  for (const history of store.state.archive.histories)
+    if (history.isOwned && history.id !== folder.place.id)
+      await deleteObsolete(archives.folderOf(history), undefined, kept, signal);
+}
+
+/** Describes the objects that should exist and do not, for example because a lifecycle rule has removed them. */
+export async function findHoles(
+  context: LeaderContext,
+  folder: ArchiveFolder,
+  archivedTo: number,
+): Promise<string[]> {
+  const { store, log, archives, signal } = context;
+  const runs = await logRuns(folder, signal);
+  const start = Math.min(...(await folder.bases(signal)).map(({ position }) => position));
+  const missing = await missingRanges(
+    store.state.archive.ranges(),
+    ({ history }) => archives.folderOf(history),
+    signal,
+  );
+  return [
+    ...logHoles(folder, runs, { start, end: archivedTo, segmentBytes: log.identity.segmentBytes }),
+    ...missing
+      .filter(({ topic, queueId, to }) => store.state.archive.rangeAt(topic, queueId, to - 1) !== undefined)
+      .map((range) => missingMessages(archives.folderOf(range.history), range)),
+  ];
+}

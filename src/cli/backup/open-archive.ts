@@ -1,0 +1,74 @@
+import { Archives } from '../../broker/archive/archives.ts';
+import { listHistories, type ArchiveFolder } from '../../commitlog/archive/folder.ts';
+import { parseArchiveUrl } from '../../config/archive-config.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { ArchivedHistory } from '../../model/archive.ts';
+import { objectStores } from '../../object-store/open.ts';
+
+export interface ArchiveOptions {
+  readonly endpoint?: string | undefined;
+  readonly region?: string | undefined;
+  readonly pathStyle?: string | undefined;
+  readonly archiveCredentials?: string | undefined;
+  readonly archiveCa?: string | undefined;
+}
+
+export function isUrl(source: string): boolean {
+  return source.includes('://');
+}
+
+/** An archive that a command reads. No command writes to an archive. */
+export class OpenArchive implements AsyncDisposable {
+  readonly url: string;
+  readonly #archives: Archives;
+  readonly #abort = new AbortController();
+  #folders: readonly ArchiveFolder[] = [];
+
+  private constructor(url: string, options: ArchiveOptions) {
+    const { endpoint, region, pathStyle, archiveCredentials: credentialsFile, archiveCa: caFile } = options;
+    const access = { endpoint, region, credentialsFile, caFile };
+    this.url = url;
+    this.#archives = new Archives(
+      objectStores({ ...access, pathStyle: pathStyle === undefined ? undefined : pathStyle === 'true' }),
+    );
+  }
+
+  /** @throws FlotillaError USAGE if the text is no archive URL, or if nothing has been archived there */
+  static async open(text: string, options: ArchiveOptions): Promise<OpenArchive> {
+    const url = parseArchiveUrl(text);
+    // The text is not repeated, because it may contain a credential.
+    if (url === undefined)
+      throw new FlotillaError(
+        'USAGE',
+        "expected an archive's URL, such as s3://BUCKET/PREFIX or file:///PATH",
+      );
+    const archive = new OpenArchive(url, options);
+    try {
+      archive.#folders = await listHistories(archive.#archives.storeAt(url), archive.signal);
+      if (archive.#folders.length > 0) return archive;
+      throw new FlotillaError('USAGE', `there is no archive at ${url}`, {
+        next: "pass the brokers' archive.url; if that is the URL, `flotilla cluster health` shows why they upload nothing",
+      });
+    } catch (error) {
+      await archive[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  get signal(): AbortSignal {
+    return this.#abort.signal;
+  }
+
+  get folders(): readonly ArchiveFolder[] {
+    return this.#folders;
+  }
+
+  /** Prefers this archive to the recorded URL, because the archive may have been copied or mounted elsewhere. */
+  readonly folderOf = (history: ArchivedHistory): ArchiveFolder =>
+    this.#folders.find(({ place }) => place.id === history.id) ?? this.#archives.folderOf(history);
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#abort.abort();
+    await this.#archives[Symbol.asyncDispose]();
+  }
+}

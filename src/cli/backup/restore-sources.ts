@@ -1,0 +1,144 @@
+import { resolve } from 'node:path';
+import { missingMessages, missingRanges } from '../../commitlog/archive/coverage.ts';
+import { downloadArchive } from '../../commitlog/archive/download.ts';
+import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
+import { cutBackup } from '../../commitlog/backup/cut-backup.ts';
+import { copyBackup } from '../../commitlog/backup/restore.ts';
+import type { DataDir } from '../../commitlog/format/paths.ts';
+import { expandHome } from '../../config/home-path.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { ArchivedHistory } from '../../model/archive.ts';
+import { systemDisk } from '../../runtime/disk.ts';
+import type { Progress } from '../shared/progress.ts';
+import { bytes } from '../shared/table.ts';
+import { chooseHistory, type HistoryChoice } from './choose-history.ts';
+import { OpenArchive, type ArchiveOptions } from './open-archive.ts';
+import { verifyDirectory } from './verify-directory.ts';
+
+export interface Copied {
+  readonly lastIndex: number;
+  /** When the last entry was stored, in ISO 8601 format. Null if the backup has no entries. */
+  readonly storedUntil: string | null;
+  readonly warnings: readonly string[];
+}
+
+/** A backup directory or a history in an archive. */
+export interface RestoreSource extends AsyncDisposable {
+  readonly cluster: string;
+  readonly group: string;
+  /** The id of the history, if the source is an archive. */
+  readonly history?: string;
+  /** The histories that the restored state should know about. See `RestoredArchive`. */
+  readonly histories: readonly ArchivedHistory[];
+  /** Writes the log into an empty folder, in the layout of a backup. */
+  copyTo(home: DataDir, progress: Progress): Promise<Copied>;
+}
+
+export interface SourceOptions extends ArchiveOptions, HistoryChoice {
+  readonly takeOver: boolean;
+}
+
+export function directorySource(
+  path: string,
+  options: SourceOptions,
+  atMs: number | undefined,
+): RestoreSource {
+  if ((options.history ?? options.sourceCluster) !== undefined)
+    throw new FlotillaError('USAGE', "--history and --source-cluster apply only to an archive's URL");
+  const backup = { disk: systemDisk, dir: resolve(expandHome(path)) };
+  const found = verifyDirectory(backup);
+  return {
+    cluster: found.cluster,
+    group: options.group ?? found.group,
+    histories: [],
+    copyTo(home, progress) {
+      const onCopied = (done: number): void =>
+        progress.show(() => `copied ${bytes(done)} of ${bytes(found.bytes)}`);
+      if (atMs === undefined) {
+        copyBackup(backup, home, onCopied);
+        return Promise.resolve({ ...found, warnings: [] });
+      }
+      const { lastIndex, storedMs } = cutBackup(backup, home, atMs, onCopied);
+      return Promise.resolve({ lastIndex, storedUntil: new Date(storedMs).toISOString(), warnings: [] });
+    },
+    [Symbol.asyncDispose]: () => Promise.resolve(),
+  };
+}
+
+export async function archiveSource(
+  url: string,
+  options: SourceOptions,
+  atMs: number | undefined,
+): Promise<RestoreSource> {
+  const archive = await OpenArchive.open(url, options);
+  try {
+    const folder = await chooseHistory(archive, options, atMs);
+    const { cluster, group, id } = folder.place;
+    const successor = await folder.successor(archive.signal);
+    if (options.takeOver) await checkTakeOver(archive, folder, options.cluster);
+    else if (options.cluster === cluster)
+      throw new FlotillaError('USAGE', `the archive belongs to the cluster "${cluster}"`, {
+        next: 'for a drill, choose another --cluster; to replace the cluster, pass --take-over',
+      });
+    const isTaken = (name: string): boolean => options.takeOver && [cluster, options.cluster].includes(name);
+    return {
+      cluster,
+      group,
+      history: id,
+      histories: archive.folders
+        .filter(({ place }) => place.group === group)
+        .map(({ place }) => ({ ...place, url: archive.url, isOwned: isTaken(place.cluster) })),
+      async copyTo(home, progress) {
+        const copied = await download(archive, folder, home, { atMs, progress });
+        if (successor === undefined || atMs !== undefined) return copied;
+        const warning = `the cluster "${successor}" has taken this history over, so it may have newer data`;
+        return { ...copied, warnings: [...copied.warnings, warning] };
+      },
+      [Symbol.asyncDispose]: () => archive[Symbol.asyncDispose](),
+    };
+  } catch (error) {
+    await archive[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** Two clusters must not own one history, because each would delete messages that the other still needs (S76). */
+async function checkTakeOver(
+  { folders, signal }: OpenArchive,
+  { place }: ArchiveFolder,
+  cluster: string,
+): Promise<void> {
+  for (const folder of folders) {
+    if (folder.place.cluster !== place.cluster || folder.place.group !== place.group) continue;
+    const successor = await folder.successor(signal);
+    if (successor !== undefined && successor !== place.cluster && successor !== cluster)
+      throw new FlotillaError(
+        'USAGE',
+        `the cluster "${successor}" has already taken over the history ${folder.place.id}`,
+        {
+          next: `omit --take-over or, to replace that cluster too, pass --cluster ${successor}`,
+        },
+      );
+  }
+}
+
+async function download(
+  { signal, folderOf }: OpenArchive,
+  folder: ArchiveFolder,
+  home: DataDir,
+  { atMs, progress }: { readonly atMs: number | undefined; readonly progress: Progress },
+): Promise<Copied> {
+  const onProgress = (done: number, storedMs: number): void =>
+    progress.show(() => `downloaded ${bytes(done)}, up to ${new Date(storedMs).toISOString()}`);
+  const { base, lastIndex, storedMs, warnings } = await downloadArchive(folder, home, {
+    atMs,
+    signal,
+    onProgress,
+  });
+  const missing = await missingRanges(base.ranges, ({ history }) => folderOf(history), signal);
+  return {
+    lastIndex,
+    storedUntil: new Date(storedMs).toISOString(),
+    warnings: [...warnings, ...missing.map((range) => missingMessages(folderOf(range.history), range))],
+  };
+}

@@ -1,0 +1,179 @@
+import { unescape } from 'node:querystring';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { HistoryPlace } from '../../model/archive.ts';
+import type { ByteRange, ObjectStore, StoredObject } from '../../runtime/object-store.ts';
+import { positionName } from '../format/bytes.ts';
+import { topicFolder } from '../format/paths.ts';
+import { parseQueueFile, type QueueFile, type QueueName } from '../queue-files/queue-file.ts';
+import { decodeBase, decodeHead, encodeBase, encodeHead, type Base, type Head } from './objects.ts';
+
+const pageObjects = 1000;
+/** Sorts after every character of a key's name, so that a listing can skip a folder or a number. */
+const highest = '~';
+
+/** The positions or offsets [start, end). */
+export interface Extent {
+  readonly start: number;
+  readonly end: number;
+}
+export type LogObject = StoredObject & Extent;
+export type QueueObject = StoredObject & QueueFile;
+export interface BaseObject extends StoredObject {
+  /** The earliest time to which the base can be restored. */
+  readonly timeMs: number;
+  readonly position: number;
+}
+
+export function damagedObject(key: string, reason: string): FlotillaError {
+  return new FlotillaError('DATA_CORRUPT', `the object ${key} ${reason}`, {
+    next: 'restore the object from a version or a copy of the bucket; `flotilla backup verify` lists all damage',
+  });
+}
+
+/** The objects of one history (docs/file-formats.md). All methods pass on the store's errors. */
+export class ArchiveFolder {
+  readonly store: ObjectStore;
+  readonly place: HistoryPlace;
+  readonly prefix: string;
+
+  constructor(store: ObjectStore, place: HistoryPlace) {
+    this.store = store;
+    this.place = place;
+    this.prefix = `${place.cluster}/${place.group}/${place.id}/`;
+  }
+
+  logKey({ start, end }: Extent): string {
+    return `${this.prefix}log/${positionName(end)}-${positionName(start)}`;
+  }
+
+  queuePrefix({ topic, queueId }: QueueName): string {
+    return `${this.prefix}queues/${topicFolder(topic)}/${queueId}/`;
+  }
+
+  /** @throws FlotillaError DATA_CORRUPT if the object is missing */
+  async read(key: string, signal: AbortSignal, range?: ByteRange): Promise<Buffer> {
+    const data = await this.store.get(key, signal, range);
+    if (data === undefined) throw damagedObject(key, 'is missing');
+    return data;
+  }
+
+  /** Resolves to undefined if the head is missing or damaged, because a restore and a new leader can do without it. */
+  async readHead(signal: AbortSignal): Promise<Head | undefined> {
+    const key = `${this.prefix}head`;
+    try {
+      return decodeHead(key, await this.read(key, signal));
+    } catch (error) {
+      if (FlotillaError.is(error, 'DATA_CORRUPT')) return undefined;
+      throw error;
+    }
+  }
+
+  writeHead(head: Head, signal: AbortSignal): Promise<void> {
+    return this.store.put(`${this.prefix}head`, encodeHead(head), signal);
+  }
+
+  /** Returns when the head was last written, on the store's clock. */
+  async headWrittenMs(signal: AbortSignal): Promise<number | undefined> {
+    const [found] = await this.store.list(
+      { prefix: this.prefix, after: `${this.prefix}h`, limit: 1 },
+      signal,
+    );
+    return found?.key === `${this.prefix}head` ? found.modifiedMs : undefined;
+  }
+
+  /** Returns the name of the cluster that has taken this history over, if any. */
+  async successor(signal: AbortSignal): Promise<string | undefined> {
+    return (await this.store.get(`${this.prefix}superseded`, signal))?.toString();
+  }
+
+  supersede(cluster: string, signal: AbortSignal): Promise<void> {
+    return this.store.put(`${this.prefix}superseded`, Buffer.from(cluster), signal);
+  }
+
+  writeBase(base: Base, timeMs: number, signal: AbortSignal): Promise<void> {
+    const key = `${this.prefix}bases/${positionName(timeMs)}-${positionName(base.floor.end)}`;
+    return this.store.put(key, encodeBase(base), signal);
+  }
+
+  async readBase({ key }: BaseObject, signal: AbortSignal): Promise<Base> {
+    return decodeBase(key, await this.read(key, signal));
+  }
+
+  /** Lists the bases, oldest first. */
+  async bases(signal: AbortSignal): Promise<BaseObject[]> {
+    const bases: BaseObject[] = [];
+    for await (const object of this.#objects(`${this.prefix}bases/`, signal)) {
+      const [timeMs, position] = numbersIn(object.key);
+      if (timeMs !== undefined && position !== undefined) bases.push({ ...object, timeMs, position });
+    }
+    return bases;
+  }
+
+  /** Lists the log's objects that end after a position, in the order of their ends. They may overlap. */
+  async *logObjects(after: number, signal: AbortSignal): AsyncGenerator<LogObject> {
+    for await (const object of this.#objects(`${this.prefix}log/`, signal, after)) {
+      const [end, start] = numbersIn(object.key);
+      if (start !== undefined && end !== undefined) yield { ...object, start, end };
+    }
+  }
+
+  /** Lists the objects of all queues, or those of one queue that end after an offset. A queue's objects are ordered by their ends. */
+  async *queueObjects(
+    signal: AbortSignal,
+    of?: QueueName & { readonly after: number },
+  ): AsyncGenerator<QueueObject> {
+    const all = `${this.prefix}queues/`;
+    for await (const object of this.#objects(
+      of === undefined ? all : this.queuePrefix(of),
+      signal,
+      of?.after,
+    )) {
+      const [topic = '', queueId, name = ''] = object.key.slice(all.length).split('/');
+      const file = parseQueueFile({ topic: unescape(topic), queueId: Number(queueId) }, name);
+      if (file !== undefined) yield { ...object, ...file };
+    }
+  }
+
+  async *#objects(prefix: string, signal: AbortSignal, afterNumber?: number): AsyncGenerator<StoredObject> {
+    let after = afterNumber === undefined ? undefined : prefix + positionName(afterNumber) + highest;
+    for (;;) {
+      const page = await this.store.list({ prefix, after, limit: pageObjects }, signal);
+      yield* page;
+      if (page.length < pageObjects) return;
+      after = page.at(-1)?.key;
+    }
+  }
+}
+
+function numbersIn(key: string): readonly number[] {
+  return /\/(\d{20})-(\d{20})$/.exec(key)?.slice(1).map(Number) ?? [];
+}
+
+/** Limits the search for histories, because a wrong URL may lead to a bucket with millions of other objects. */
+const foreignEntriesMax = 1000;
+
+/**
+ * Finds the histories in an archive, or in one folder `CLUSTER/GROUP/` of it. They are ordered by cluster, broker group and id.
+ * @throws FlotillaError CONFIG_INVALID if the store holds many other objects
+ */
+export async function listHistories(
+  store: ObjectStore,
+  signal: AbortSignal,
+  prefix = '',
+): Promise<ArchiveFolder[]> {
+  const folders: ArchiveFolder[] = [];
+  for (let after: string | undefined, foreign = 0; foreign <= foreignEntriesMax;) {
+    const [object] = await store.list({ prefix, after, limit: 1 }, signal);
+    if (object === undefined) return folders;
+    const [cluster = '', group = '', id = '', part = ''] = object.key.split('/');
+    if (/^(?:bases|head|log|queues|superseded)$/.test(part))
+      folders.push(new ArchiveFolder(store, { cluster, group, id }));
+    else foreign += 1;
+    const folderEnd = `${cluster}/${group}/${id}/${highest}`;
+    after = part !== '' && folderEnd > object.key ? folderEnd : object.key;
+  }
+  throw new FlotillaError(
+    'CONFIG_INVALID',
+    'the URL leads to many objects that belong to no archive; check its prefix',
+  );
+}

@@ -1,0 +1,94 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { inParallel } from '../../lifecycle/in-parallel.ts';
+import type { ArchivedRange } from '../../model/archive.ts';
+import type { StoredObject } from '../../runtime/object-store.ts';
+import { decodeTable, tableBytesMax } from '../queue-files/file-format.ts';
+import type { ArchiveFolder, BaseObject, QueueObject } from './folder.ts';
+
+const concurrency = 8;
+/** Limits how many listed objects wait for their deletion. */
+const stepObjects = 256;
+
+/** What the oldest base that is kept still needs: the log from its position on, and its archived messages. */
+export interface Kept {
+  readonly position: number;
+  readonly ranges: readonly ArchivedRange[];
+}
+
+/**
+ * Deletes the objects that no restore from the kept base or a later one needs (S78). Bases go first, so that no base outlives its log.
+ * @param base the kept base, or undefined if `folder` is an earlier history, of which only archived messages remain
+ */
+export async function deleteObsolete(
+  folder: ArchiveFolder,
+  base: BaseObject | undefined,
+  kept: Kept,
+  signal: AbortSignal,
+): Promise<void> {
+  const isOlder = ({ key, position }: BaseObject): boolean =>
+    base === undefined || (key !== base.key && (key < base.key || position <= base.position));
+  await deleteAll(folder, (await folder.bases(signal)).filter(isOlder), signal);
+  await deleteAll(folder, logBelow(folder, base === undefined ? Infinity : kept.position, signal), signal);
+  await deleteAll(folder, obsoleteMessages(folder, kept, signal), signal);
+}
+
+async function deleteAll(
+  { store }: ArchiveFolder,
+  objects: Iterable<StoredObject> | AsyncIterable<StoredObject>,
+  signal: AbortSignal,
+): Promise<void> {
+  const keys: string[] = [];
+  const flush = (): Promise<void> =>
+    inParallel(keys.splice(0), concurrency, (key) => store.delete(key, signal));
+  for await (const { key } of objects) if (keys.push(key) === stepObjects) await flush();
+  await flush();
+}
+
+async function* logBelow(
+  folder: ArchiveFolder,
+  position: number,
+  signal: AbortSignal,
+): AsyncGenerator<StoredObject> {
+  for await (const object of folder.logObjects(0, signal)) {
+    if (object.end > position) return;
+    yield object;
+  }
+}
+
+/** An object is obsolete if the base does not refer to it, and all of its records are older than the base's floor. */
+async function* obsoleteMessages(
+  folder: ArchiveFolder,
+  kept: Kept,
+  signal: AbortSignal,
+): AsyncGenerator<StoredObject> {
+  const own = kept.ranges.filter(({ history }) => history.id === folder.place.id);
+  const needed = new Map(own.map((range) => [folder.queuePrefix(range), range]));
+  /** The queue whose remaining objects are all newer than the floor. */
+  let newer: string | undefined;
+  for await (const object of folder.queueObjects(signal)) {
+    const queue = folder.queuePrefix(object);
+    const range = needed.get(queue);
+    if (queue === newer || (range !== undefined && object.start < range.to && object.end > range.from))
+      continue;
+    const isBelowRange = range !== undefined && object.end <= range.from;
+    const position = isBelowRange ? 0 : await lastPositionOf(folder, object, signal);
+    if (position === undefined) continue;
+    if (isBelowRange || position < kept.position) yield object;
+    else newer = queue;
+  }
+}
+
+/** Resolves to undefined if the object is gone or damaged. */
+async function lastPositionOf(
+  folder: ArchiveFolder,
+  object: QueueObject,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  try {
+    return decodeTable(object, await folder.read(object.key, signal, { at: 0, bytes: tableBytesMax }))
+      .lastPosition;
+  } catch (error) {
+    if (FlotillaError.is(error, 'DATA_CORRUPT')) return undefined;
+    throw error;
+  }
+}

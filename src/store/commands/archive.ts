@@ -1,0 +1,45 @@
+import type { Reader, Writer } from '../../bytes/bytes.ts';
+import {
+  readHistories,
+  writeHistories,
+  type ArchivedHistory,
+  type ArchivedRange,
+} from '../../model/archive.ts';
+
+/** Adds or replaces histories, and selects the one to which the leader uploads. */
+interface SetArchiveCommand {
+  readonly kind: 'setArchive';
+  readonly histories: readonly ArchivedHistory[];
+  /** The id of a history, or '' for none. */
+  readonly current: string;
+}
+
+/** Records that a range of a queue is in the archive, which lets the replicas delete their copies (S75). */
+export interface MarkArchivedCommand {
+  readonly kind: 'markArchived';
+  readonly history: string;
+  readonly range: Omit<ArchivedRange, 'history'>;
+  readonly bytes: number;
+}
+
+export type ArchiveCommand = SetArchiveCommand | MarkArchivedCommand;
+
+export function writeArchiveCommand(writer: Writer, command: ArchiveCommand): void {
+  if (command.kind === 'setArchive') return writeHistories(writer.string(command.current), command.histories);
+  const {
+    history,
+    range: { topic, queueId, from, to },
+    bytes,
+  } = command;
+  writer.string(history).string(topic).varint(queueId).varint(from).varint(to).varint(bytes);
+}
+
+export function readArchiveCommand(kind: ArchiveCommand['kind'], reader: Reader): ArchiveCommand {
+  if (kind === 'setArchive') return { kind, current: reader.string(), histories: readHistories(reader) };
+  return {
+    kind,
+    history: reader.string(),
+    range: { topic: reader.string(), queueId: reader.varint(), from: reader.varint(), to: reader.varint() },
+    bytes: reader.varint(),
+  };
+}
