@@ -1,10 +1,12 @@
 import type { Logger } from 'pino';
-import { distinctUntilChanged, filter, map } from 'rxjs';
+import { distinctUntilChanged, EMPTY, map, switchMap, timer } from 'rxjs';
 import type { Clock } from '../runtime/clock.ts';
 import { notMember, outdatedText } from './readiness.ts';
 import type { Replica } from './replica/replica.ts';
 
 const checkIntervalMs = 1000;
+/** How long an outdated broker gets to enter the new epoch before it reports that it is idle (R65). */
+const entryMs = 2000;
 
 /**
  * Logs a warning when this broker is removed from its broker group, or when the broker group leaves the cluster. In both cases
@@ -16,7 +18,9 @@ export function reportIdleness(replica: Replica, logger: Logger, clock: Clock): 
     .pipe(
       map(({ removed }) => removed),
       distinctUntilChanged(),
-      filter((removed) => removed),
+      switchMap((removed) =>
+        removed ? timer(node.status().laterLeader === undefined ? 0 : entryMs) : EMPTY,
+      ),
     )
     .subscribe(() =>
       logger.warn(
@@ -25,15 +29,15 @@ export function reportIdleness(replica: Replica, logger: Logger, clock: Clock): 
           : 'removed from the broker group: staying idle; this broker can be stopped',
       ),
     );
-  const timer = clock.every(checkIntervalMs, () => {
+  const check = clock.every(checkIntervalMs, () => {
     if (replica.membership !== 'retired') return;
     logger.warn(notMember.retired);
-    timer[Symbol.dispose]();
+    check[Symbol.dispose]();
   });
   return {
     [Symbol.dispose]: () => {
       removal.unsubscribe();
-      timer[Symbol.dispose]();
+      check[Symbol.dispose]();
     },
   };
 }

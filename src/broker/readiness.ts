@@ -8,7 +8,7 @@ type ReadyNode = Pick<RaftNode, 'soft' | 'leaderCommit' | 'applied' | 'stalledFo
 
 /** The status text of a broker that cannot rejoin, because its broker group lost its majority and was recovered without it (R61). */
 export const outdatedText =
-  'the broker group lost its majority and was recovered without this broker; it stays idle and keeps its data; to add it again, start it with an empty data directory and raft.join, then run `flotilla cluster add`';
+  'the broker group lost its majority and was recovered without this broker; it stays idle and keeps its data; to add it again, stop it, run `flotilla broker rejoin`, start it and run `flotilla cluster add`';
 
 /** The status text for each way in which a broker can be outside its broker group or the cluster. */
 export const notMember = {

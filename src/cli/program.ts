@@ -24,6 +24,7 @@ import { CliCommand, helpStyle } from './shared/command.ts';
 import { resolveDestinations } from './shared/destinations.ts';
 import { writeNow } from './shared/stdout.ts';
 import { readVersion } from '../runtime/version.ts';
+import { addSiteCommands } from './site/commands.ts';
 import { addTopicCommands } from './topic/commands.ts';
 import { addVersionCommand } from './version/commands.ts';
 
@@ -47,6 +48,7 @@ export function buildProgram(): CliCommand {
   addLocalCommands(program);
   addChaosCommand(program);
   addClusterCommands(program);
+  addSiteCommands(program);
   addTopicCommands(program);
   addMessageCommands(program);
   addBenchCommands(program);

@@ -46,6 +46,7 @@ export const markNames = [
   'removed',
   'recovered',
   'outdated',
+  'epochEntered',
   'learnerVotes',
   'seedOffered',
   'seedInstalled',

@@ -3,9 +3,9 @@ import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import type { CallLimits } from '../../gateway/call-limits.ts';
 import type { RecoverOptions, Survivor } from '../../model/members.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { formatOf } from '../../raft/core/membership/config-stack.ts';
+import { formatOf, isStandby } from '../../raft/core/membership/config-stack.ts';
 import { stepsToOne, type RecoveryRefusal } from '../../raft/core/membership/recovery.ts';
-import type { Member, NodeId } from '../../raft/core/types.ts';
+import type { GroupConfig, Member, NodeId } from '../../raft/core/types.ts';
 import type { RaftLog } from '../../raft/driver/raft-log.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
@@ -56,8 +56,9 @@ export async function survivorOf(deps: RecoveryDeps, options: RecoverOptions = {
 }
 
 /**
- * Recovers from a lost majority by removing all other members, so that this broker continues as the only member (R61). Refuses
- * while a majority of the voters is reachable, because that majority holds every acknowledged entry.
+ * Recovers from a lost majority by removing all other members, so that this broker continues as the only voter (R61). A site
+ * failover keeps some members as learners. Refuses while a majority of the voters is reachable, because that majority holds every
+ * acknowledged entry.
  */
 export async function recoverAlone(
   deps: RecoveryDeps,
@@ -74,8 +75,15 @@ export async function recoverAlone(
       'CHANGE_REFUSED',
       `cannot use "${self.id}" to recover the broker group: ${obstacle ?? obstacles.notMember}`,
     );
-  const steps = stepsToOne(config, { ...seat, diskId: self.diskId }, dataFormats.newest);
-  const refusal = node.recover(steps, singleRecordDraft(newHistoryRecord(deps.random), clock.wallMs()));
+  const kept = options.keepSite === true ? keptMembers(config, self) : [];
+  const steps = stepsToOne(config, { ...seat, diskId: self.diskId }, dataFormats.newest, kept);
+  // An unreachable member may be the survivor of an earlier failover that this broker missed (R67).
+  const skippedEpochs = kept.filter((member) => !answers(member, deps)).length;
+  const refusal = node.recover(
+    steps,
+    singleRecordDraft(newHistoryRecord(deps.random), clock.wallMs()),
+    skippedEpochs,
+  );
   if (refusal !== undefined)
     return refused(
       'CHANGE_REFUSED',
@@ -85,11 +93,20 @@ export async function recoverAlone(
   while (node.soft.role !== 'leader' || node.status().commit < configIndex) {
     if (limits.signal.aborted || clock.monotonicMs() > limits.deadlineMs)
       return unknown(
-        `"${self.id}" is now the only member but has not become leader yet; see \`flotilla cluster members\``,
+        `"${self.id}" is now the only voter but has not become leader yet; see \`flotilla cluster members\``,
       );
     await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
   return done(await survivorOf(deps));
+}
+
+/** Returns the members that stay through a site failover: the others at this broker's site, and the standbys of third sites. */
+function keptMembers(config: GroupConfig, self: RecoveryDeps['self']): readonly Member[] {
+  const isAtSite = (member: Member): boolean =>
+    member.diskId !== undefined && siteOf(member) === siteOf(self);
+  return config.members.filter(
+    (member) => member.id !== self.id && (isAtSite(member) || isStandby(config, member)),
+  );
 }
 
 /** Prepares the disk for a recovery, or returns the reason to refuse the recovery. */

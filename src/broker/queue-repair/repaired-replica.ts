@@ -1,5 +1,6 @@
 import type { CommitLog } from '../../commitlog/commit-log.ts';
-import type { NodeId } from '../../raft/core/types.ts';
+import { isStandby } from '../../raft/core/membership/config-stack.ts';
+import type { Member, NodeId } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
@@ -36,11 +37,12 @@ export function repairedReplica(parts: ReplicaParts): RepairedReplica {
   };
 }
 
-/** Returns the other members. The leader comes first, because it has every entry. */
+/** Returns the other members. The leader comes first, because it has every entry, and the distant standbys come last. */
 export function repairPeers(node: RaftNode): NodeId[] {
   const { config, leader } = node.status();
-  const others = config.members.map(({ id }) => id).filter((id) => id !== node.options.id);
-  return others.toSorted((a, b) => Number(b === leader) - Number(a === leader));
+  const rank = (member: Member): number => (member.id === leader ? -1 : Number(isStandby(config, member)));
+  const others = config.members.filter(({ id }) => id !== node.options.id);
+  return others.toSorted((a, b) => rank(a) - rank(b)).map(({ id }) => id);
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { DiskBudget } from '../../model/disk-usage.ts';
 import type { DiskReport, LocalDisk } from '../../raft/core/disk-report.ts';
+import { isStandby } from '../../raft/core/membership/config-stack.ts';
 import type { DiskFullLevel } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Clock } from '../../runtime/clock.ts';
@@ -133,8 +134,10 @@ export class GroupSpace implements Disposable {
     this.#measuredBytes = dataBytes();
     this.#reportedLevel = level;
     const voters = config.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+    // A standby's disk must not shorten the retention at the active site (R68).
+    const standbys = config.members.filter((member) => isStandby(config, member)).map(({ id }) => id);
     const followers = peers
-      .filter(({ lastAckAt }) => this.#refreshedMs - lastAckAt < silenceMs)
+      .filter(({ id, lastAckAt }) => this.#refreshedMs - lastAckAt < silenceMs && !standbys.includes(id))
       .map(({ id, disk }) => ({ isVoter: voters.includes(id), disk }));
     const report = { level, ...budget };
     const disks = combineDisks(report, followers, voters.length);

@@ -30,6 +30,7 @@ import { GroupClock } from './group-clock.ts';
 import { makeRoom } from './disk-space.ts';
 import { bindDisks, keepDisksBound, type DiskBindingDeps } from '../members/disk-binding.ts';
 import { StoreStateMachine } from './store-state-machine.ts';
+import { EpochEntry } from '../members/epoch-entry.ts';
 import { handOver } from '../members/hand-over.ts';
 import type { MemberMode } from '../../model/members.ts';
 import { membershipOf, modeOf, standsBy, type Membership } from '../members/membership.ts';
@@ -206,7 +207,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         logger,
         commitRule: sabotage.commitRule,
         onFatal,
-        serveFetch: (request) => serveFetch({ log, boundaries, queueRepair }, request),
+        serveFetch: (request) => serveFetch({ log, node, boundaries, queueRepair }, request),
         onSeed: (order) => seeder.order(order),
       },
       store.appliedIndex,
@@ -257,6 +258,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     this.#parts.state.space = this.#storage.space;
     this.#stack.use(keepDisksBound(this.#diskBinding));
     this.#stack.use(new SuccessorCheck({ clock, log, node, transport }));
+    this.#stack.use(new EpochEntry(this, { clock, logger }));
   }
 
   get #diskBinding(): DiskBindingDeps {
@@ -318,7 +320,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
 
   /** Reads raw bytes from the log, a state snapshot or a queue file, for another member or a backup. @throws FlotillaError */
   fetch(request: FetchRequest): Promise<Buffer> {
-    return serveFetch({ ...this.#parts, log: this.log }, request);
+    return serveFetch({ ...this.#parts, log: this.log, node: this.node }, request);
   }
 
   /** Transfers leadership if this broker is the leader. Returns false if this broker is still the leader. */

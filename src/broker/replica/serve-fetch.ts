@@ -2,22 +2,26 @@ import type { CommitLog } from '../../commitlog/commit-log.ts';
 import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import { buggify } from '../../marks/buggify.ts';
 import { fetchBytesMax, type FetchRequest } from '../../raft/driver/transport/transport.ts';
+import type { RaftNode } from '../../raft/driver/raft-node.ts';
+import { judgeEntry } from '../members/epoch-verdict.ts';
 import type { QueueRepair } from '../queue-repair/queue-repair.ts';
 
 const shortFetchBytes = 64;
 
 interface FetchSources {
   readonly log: CommitLog;
+  readonly node: RaftNode;
   readonly boundaries: BoundaryStates;
   readonly queueRepair: QueueRepair;
 }
 
 export async function serveFetch(
-  { log, boundaries, queueRepair }: FetchSources,
+  { log, node, boundaries, queueRepair }: FetchSources,
   request: FetchRequest,
 ): Promise<Buffer> {
   const bytes = Math.min(request.bytes, buggify('shortFetch') ? shortFetchBytes : fetchBytesMax);
   if (request.kind === 'log') return log.committedBytes(request.position, bytes);
   if (request.kind === 'queues') return queueRepair.serve({ query: request.query, bytes });
+  if (request.kind === 'epoch') return judgeEntry({ log, node }, request.query);
   return boundaries.read(request.base, request.offset, bytes);
 }

@@ -1,7 +1,7 @@
 import { handleEarlyStops } from '../service/early-stop.ts';
 import { withService } from '../service/options.ts';
 import type { CliCommand } from '../shared/command.ts';
-import { collect, withBrokerGroup } from '../shared/options.ts';
+import { collect, withBrokerGroup, withCluster, withOutput } from '../shared/options.ts';
 
 export function addBrokerCommands(program: CliCommand): void {
   const broker = program
@@ -44,4 +44,16 @@ export function addBrokerCommands(program: CliCommand): void {
     )
     .examples('flotilla broker recover --dry-run', 'flotilla broker recover --namesrv 10.0.0.5:10911 --yes')
     .runs(async () => (await import('./recover.ts')).recoverGroup);
+  withOutput(withCluster(broker.command('rejoin <dir>')))
+    .description(
+      "save the messages that a failover or recovery lost, then reset a stopped broker's data directory (modifies state)",
+    )
+    .requiredOption('--save <file>', 'new file for the lost messages, in the format of `flotilla log dump`')
+    .option('--yes', 'do not ask for confirmation', false)
+    .addHelpText(
+      'after',
+      '\nThe recovered cluster must be running. Afterwards, start the broker and add it with `flotilla cluster add`.',
+    )
+    .examples('flotilla broker rejoin /var/lib/flotilla --save lost.ndjson --namesrv 10.1.0.9:9876')
+    .runs(async () => (await import('./rejoin.ts')).rejoin);
 }

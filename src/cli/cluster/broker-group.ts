@@ -17,16 +17,30 @@ export interface BrokerGroupOptions extends ClusterOptions {
  */
 export async function openBrokerGroup(options: BrokerGroupOptions): Promise<BrokerGroupClient> {
   const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
+  return brokerGroupClient(options, groupName(groups, options.group));
+}
+
+/**
+ * Creates a client for a broker group that is known to exist.
+ * @param preferred the brokers to ask for the leader before the cluster's addresses
+ */
+export function brokerGroupClient(
+  options: ClusterOptions,
+  name: string,
+  preferred: readonly string[] = [],
+): BrokerGroupClient {
   const timeoutMs = options.timeout;
   const dialer = clusterDialer(options);
   const addresses = clusterAddresses(options);
   const open = (address?: string): AdminClient =>
     new AdminClient({
-      ...(address === undefined ? { addresses } : { addresses: [address], relays: addresses }),
+      ...(address === undefined
+        ? { addresses: [...preferred, ...addresses] }
+        : { addresses: [address], relays: addresses }),
       dialer,
       timeoutMs,
     });
-  return new BrokerGroupClient({ name: groupName(groups, options.group), open, timeoutMs });
+  return new BrokerGroupClient({ name, open, timeoutMs });
 }
 
 /**

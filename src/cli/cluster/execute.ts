@@ -30,6 +30,8 @@ function workOf(step: Step): Work {
     };
   }
   const { member } = step;
+  if (step.action === 'demote')
+    return { text: `make "${member}" a learner`, run: (group) => demote(group, member, step.address) };
   switch (step.action) {
     case 'add':
     case 'look': {
@@ -74,6 +76,17 @@ function workOf(step: Step): Work {
     default:
       return unreachable(step);
   }
+}
+
+/** The leader adds the removed voter again by itself, unless it loses its leadership between the two changes. */
+async function demote(group: BrokerGroupClient, name: string, address: string | undefined): Promise<void> {
+  const before = await group.members();
+  if (before.leader === name) await group.transferLeader(undefined);
+  let { members } = before;
+  if (members.some((member) => member.name === name))
+    ({ members } = await group.remove(name, { force: true, keepAsLearner: true }));
+  if (address !== undefined && members.every((member) => member.name !== name))
+    await group.add({ name, address });
 }
 
 /** Returns a human-readable description of a step. */

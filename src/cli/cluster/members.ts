@@ -49,7 +49,7 @@ function printMembers(options: OutputOptions, groups: readonly GroupMembers[]): 
     columns: [
       { header: 'group', cell: (row) => row.group },
       { header: 'member', cell: (row) => row.name },
-      { header: 'role', cell: (row) => row.role },
+      { header: 'role', cell: (row) => (row.isStandby ? 'standby' : row.role) },
       { header: 'state', cell: (row) => row.state },
       { header: 'address', cell: (row) => row.address ?? '-' },
       { header: 'match', cell: (row) => count(row.matchIndex), align: 'right' },
@@ -63,6 +63,7 @@ function printMembers(options: OutputOptions, groups: readonly GroupMembers[]): 
       { header: 'disk', cell: (row) => row.diskId?.slice(0, 8) ?? '-' },
       { header: 'remarks', cell: remark },
       { header: 'format', cell: (row) => String(row.format), align: 'right' },
+      { header: 'site', cell: (row) => row.site },
     ],
     name: (row) => row.name,
   });

@@ -14,6 +14,8 @@ export type Step =
   /** Transfers leadership to another voter. */
   | { readonly action: 'transfer'; readonly member: string }
   | { readonly action: 'remove'; readonly member: string }
+  /** Removes a voter and adds it again as a learner, with its disk. */
+  | { readonly action: 'demote'; readonly member: string; readonly address: string | undefined }
   /**
    * Drains the member, which moves its clients and leadership to other brokers. `turn-away` also refuses clients that still
    * connect, and `undrain` returns the member to service.

@@ -28,6 +28,8 @@ interface BrokerRow {
   readonly membership: string | null;
   /** The broker's mode, such as open or drained. Null if the broker group's leader did not report the mode. */
   readonly mode: string | null;
+  /** Whether the broker is a standby, which serves no clients. */
+  readonly standby: boolean;
   readonly term: number | null;
   readonly lastIndex: number | null;
   readonly durableIndex: number | null;
@@ -112,6 +114,7 @@ function rowsOf({ group, statuses, members, errors }: BrokerGroupFacts): readonl
       ...noStatus,
       ...(status === undefined ? {} : reportedFields(status)),
       mode: members?.members.find((member) => member.name === name)?.mode ?? null,
+      standby: group.brokers.some((each) => each.name === name && each.standby === true),
     };
   });
 }
@@ -165,7 +168,7 @@ export async function clusterStatus(
         header: 'role',
         cell: (broker) => broker.role ?? (broker.error === 'FORBIDDEN' ? 'not permitted' : 'unreachable'),
       },
-      { header: 'member', cell: (broker) => orDash(broker.membership) },
+      { header: 'member', cell: (broker) => (broker.standby ? 'standby' : orDash(broker.membership)) },
       { header: 'mode', cell: (broker) => orDash(broker.mode) },
       ...(isWide ? raftColumns : []),
       { header: 'log', cell: (broker) => orDash(broker.log) },

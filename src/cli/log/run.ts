@@ -1,4 +1,3 @@
-import { MessageFields } from '../../model/message/decode-message.ts';
 import { holderOf } from '../../commitlog/open/dir-lock.ts';
 import { dumpLog, dumpQueueFiles, type DumpOptions } from '../../commitlog/offline/dump.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
@@ -13,12 +12,12 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { systemDisk } from '../../runtime/disk.ts';
 import { IndexCheck, type IndexReport } from '../../store/history/index-check.ts';
-import { bodyText } from '../message/message-printer.ts';
 import { safeFor } from '../shared/escape.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';
 import { writeNow } from '../shared/stdout.ts';
 import { count, several } from '../shared/table.ts';
+import { contentOf, plain } from './dump-format.ts';
 
 interface DumpFlags {
   readonly from?: number;
@@ -48,29 +47,6 @@ function dataDir(dir: string): DataDir {
       `note: ${dir} is in use: ${holder}; data that the broker is still writing may be reported as damaged`,
     );
   return { disk: systemDisk, dir };
-}
-
-/** Returns a deep copy of the value, with every Buffer replaced by a hex string. */
-function plain(value: unknown): unknown {
-  return JSON.parse(
-    JSON.stringify(value, (_key, field: unknown) =>
-      isBufferJson(field) ? Buffer.from(field.data).toString('hex') : field,
-    ),
-  );
-}
-
-/**
- * Whether the value is the result of `Buffer.toJSON`. `JSON.stringify` calls `toJSON` before its replacer function, so the
- * replacer never receives the Buffer itself.
- */
-function isBufferJson(value: unknown): value is { data: readonly number[] } {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    'type' in value &&
-    value.type === 'Buffer' &&
-    'data' in value
-  );
 }
 
 function plainFields(object: object): Record<string, unknown> {
@@ -191,13 +167,6 @@ function printIndex({ blocks, damagedSegments, problems }: IndexReport): void {
   for (const base of damagedSegments)
     print(`  the message index of segment ${base} is damaged; the broker will rebuild it`);
   print(`message index: ${several(blocks, 'block matches', 'blocks match')} the log`);
-}
-
-function contentOf(message: Buffer): object {
-  const fields = new MessageFields(message);
-  const { tag, keys, properties, messageGroup } = fields;
-  const { body, bodyError } = fields.readableBody();
-  return { tag, keys, properties, messageGroup, ...bodyText(body), bodyError };
 }
 
 /** Writes the log to stdout as NDJSON, and blocks while the pipe is full. @throws ReaderLeft */

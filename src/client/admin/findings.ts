@@ -14,6 +14,9 @@ import {
 } from './process-findings.ts';
 import type { Finding } from './types/cluster.ts';
 
+/** The lag up to which a standby counts as healthy. */
+const standbyLagMsMax = 5000;
+
 /** The state that a health check has collected from one broker group. `members` is undefined if no leader responded. */
 export interface BrokerGroupFacts {
   readonly group: BrokerGroupInfo;
@@ -95,8 +98,14 @@ export function leadership(facts: BrokerGroupFacts): Finding[] {
   const next =
     silent.length === 0
       ? 'all brokers are running; resolve the other findings, and read the broker logs'
-      : 'start the brokers that do not respond, and read their logs; if a majority of the disks is lost, see `flotilla broker recover --dry-run`';
+      : `start the brokers that do not respond, and read their logs; ${recoveryAdvice(group)}`;
   return [finding(facts, 'critical', [what, next])];
+}
+
+function recoveryAdvice({ brokers }: BrokerGroupInfo): string {
+  return brokers.some(({ standby }) => standby === true)
+    ? 'if the active site is lost, see `flotilla site failover SITE --dry-run`'
+    : 'if a majority of the disks is lost, see `flotilla broker recover --dry-run`';
 }
 
 /** Whether the cluster is in contact with the broker group's leader, although this client can reach none of the group's brokers. */
@@ -197,7 +206,7 @@ function troubleOf(member: GroupMember, cause: string | undefined): [string, str
       `"${name}" responds to heartbeats but has confirmed no entries for ${count(Math.round(stalledMs / 1000))} s`,
       'wait for the leader to reconnect to this follower automatically; if that does not help, check whether the network drops or damages large packets, then restart the follower',
     ];
-  if (!member.caughtUp)
+  if (!member.caughtUp && !isFollowingStandby(member))
     return [
       `"${name}" is ${count(member.lagEntries)} entries behind (${bytes(member.lagBytes)}), ${member.state}`,
       'wait until it has caught up; if it falls further behind, check its disk and network',
@@ -205,7 +214,18 @@ function troubleOf(member: GroupMember, cause: string | undefined): [string, str
   return undefined;
 }
 
-function silence({ name, role }: GroupMember, cause = ''): [string, string] {
+/** A distant standby always has a round trip's worth of data in flight, so its lag is judged by time. */
+function isFollowingStandby({ isStandby, state, lagEntries, lagMs }: GroupMember): boolean {
+  return isStandby && state === 'replicate' && lagEntries > 0 && lagMs <= standbyLagMsMax;
+}
+
+function silence({ name, role, isStandby, site }: GroupMember, cause = ''): [string, string] {
+  if (isStandby)
+    return [
+      `the standby "${name}" at site "${site}" does not respond to the leader${cause === '' ? '' : `: ${cause}`}`,
+      tlsAdvice(cause) ??
+        `clients are not affected; start it and check the link between the sites; if it reports that the group was recovered without it, run \`flotilla broker rejoin\` on it`,
+    ];
   const next =
     role === 'learner'
       ? `start it with \`raft.join: true\` in its configuration, or remove it with \`flotilla cluster remove ${name}\``

@@ -23,7 +23,7 @@ export interface DumpOptions {
 type ContentOf = (message: Buffer) => object;
 
 /** A decoded record that can be serialized as JSON. */
-interface DumpedRecord {
+export interface DumpedRecord {
   readonly kind: 'message' | 'pack' | 'delayed' | 'half' | 'command' | 'termStart' | 'config' | 'unknown';
   readonly position: number;
   readonly bytes: number;
@@ -72,7 +72,8 @@ export function dumpQueueFiles(
   }
 }
 
-function dumpBatch(batch: BatchInfo, { topic, contentOf = () => ({}) }: DumpOptions): DumpedBatch {
+/** Decodes a batch into plain data. */
+export function dumpBatch(batch: BatchInfo, { topic, contentOf = () => ({}) }: DumpOptions): DumpedBatch {
   const records: DumpedRecord[] = [];
   forEachRecord(batch, (data, at, bytes, kind) => {
     const wanted = topic === undefined || (messageKinds.has(kind) && messageView.topic(data, at) === topic);

@@ -5,13 +5,19 @@ import * as election from './election.ts';
 import * as follower from './follower/append.ts';
 import * as followerSeed from './follower/seed.ts';
 import { checkState } from './invariants.ts';
-import { isForUs, isWellFormed } from './intake.ts';
+import { changesTerm, isForUs, isWellFormed } from './intake.ts';
 import { checkDisk, checkQuorum } from './leader/health.ts';
 import { followPreference, transferIfDrained, preferCooldown } from './leader/preference.ts';
 import { proposeConfig, proposeData } from './leader/proposal.ts';
 import type { ConfigProposal, DataProposal, Proposal } from './log/proposals.ts';
 import { readIndex, restartReads } from './leader/read-index.ts';
-import { becomeOutdated, isOfOurEpoch, recover, type RecoveryRefusal } from './membership/recovery.ts';
+import {
+  becomeOutdated,
+  enterEpoch,
+  isOfOurEpoch,
+  recover,
+  type RecoveryRefusal,
+} from './membership/recovery.ts';
 import { checkMembership, onRemoved } from './membership/removal.ts';
 import { announceCommit, onAppendResponse, sendToPeers } from './leader/append.ts';
 import { advanceCommit } from './leader/commit.ts';
@@ -105,12 +111,12 @@ export class RaftCore {
   }
 
   /**
-   * Makes this node the only member of its broker group, after a majority of the members is lost (R61). Returns the reason if the
+   * Makes this node the only voter of its broker group, after a majority of the members is lost (R61). Returns the reason if the
    * node refuses, in which case nothing has changed.
    */
-  recover(steps: readonly Proposal[], now: Millis): RecoveryRefusal | undefined {
+  recover(steps: readonly Proposal[], now: Millis, skippedEpochs = 0): RecoveryRefusal | undefined {
     this.#advanceClock(now);
-    return recover(this.#s, steps);
+    return recover(this.#s, steps, skippedEpochs);
   }
 
   /** Returns the storage operations, messages and other effects that the core has produced since the previous call. */
@@ -197,6 +203,8 @@ export class RaftCore {
         return becomeOutdated(s);
       case 'diskSucceeded':
         return s.configs.succeed(input);
+      case 'epochConfirmed':
+        return enterEpoch(s, input);
       case 'storageFailed':
         return this.#onStorageFailed();
       default:
@@ -373,15 +381,6 @@ export class RaftCore {
     this.#emittedSeed = order;
     return { order };
   }
-}
-
-/**
- * Whether this node must adopt the message's term if that term is higher than its own (R2). There are two exceptions. A vote or
- * pre-vote request may be refused without adopting its term. A granted pre-vote only echoes the term that this node requested.
- */
-function changesTerm(m: Message): boolean {
-  if (m.kind === 'voteReq' || m.kind === 'preVoteReq') return false;
-  return m.kind !== 'preVoteResp' || !m.granted;
 }
 
 function isResponse(m: Message): m is FollowerResponse {

@@ -1,5 +1,6 @@
 import { mark } from '../../marks/marks.ts';
 import { assert } from '../../errors/flotilla-error.ts';
+import { hasRecovery } from './membership/recovery.ts';
 import { notifyIfRemoved } from './membership/removal.ts';
 import { becomeFollower, adoptTerm } from './role.ts';
 import { voteResult } from './membership/quorum.ts';
@@ -30,7 +31,7 @@ const termStartBytes = 128;
 export function mayCampaign(s: CoreState): boolean {
   if (s.poisoned || s.faulty !== undefined || s.stalled || s.role === 'leader') return false;
   if (s.seeding !== undefined || s.log.commit < s.catchUpTo || s.removed) return false;
-  return s.ownMember?.role === 'voter';
+  return s.ownMember?.role === 'voter' && hasRecovery(s);
 }
 
 /**

@@ -68,3 +68,12 @@ function areConsecutive(m: Append): boolean {
   }
   return term <= m.term;
 }
+
+/**
+ * Whether this node must adopt the message's term if that term is higher than its own (R2). There are two exceptions. A vote or
+ * pre-vote request may be refused without adopting its term. A granted pre-vote only echoes the term that this node requested.
+ */
+export function changesTerm(m: Message): boolean {
+  if (m.kind === 'voteReq' || m.kind === 'preVoteReq') return false;
+  return m.kind !== 'preVoteResp' || !m.granted;
+}

@@ -161,6 +161,8 @@ export class CoreState {
    * (R61).
    */
   outdated = false;
+  /** The leader of a later epoch that replicates to this outdated node, and so may let it resume (R65). */
+  laterLeader: { readonly id: NodeId; readonly term: Term } | undefined;
   /** When this node last notified each non-member of its removal. Used to limit the rate of those notices. */
   readonly notices = new Map<NodeId, Millis>();
   /**

@@ -49,6 +49,8 @@ export interface CoreStatus {
    * (R61).
    */
   readonly outdated: boolean;
+  /** The leader of a later epoch that replicates to this outdated node (R65). */
+  readonly laterLeader?: CoreState['laterLeader'];
   /** Why this node would refuse to continue alone after the loss of a majority. Undefined if the node would accept (R61). */
   readonly aloneRefusal: RecoveryRefusal | undefined;
   readonly diskFull: DiskFullLevel;
@@ -91,6 +93,7 @@ export function statusOf(s: CoreState): CoreStatus {
     stalled: s.stalled,
     removed: s.removed,
     outdated: s.outdated,
+    laterLeader: s.laterLeader,
     aloneRefusal: recoveryRefusal(s),
     diskFull: s.diskFull,
     seeding: s.seeding,

@@ -241,6 +241,8 @@ export type Input =
       readonly diskId: string;
       readonly configIndex: Index;
     }
+  /** The leader of `term`, in a later epoch, has confirmed that it continues this node's log as of `commit` and `last` (R65). */
+  | { readonly kind: 'epochConfirmed'; readonly term: Term; readonly commit: Index; readonly last: Index }
   /** The disk failed, so the node must send no more votes, acknowledgements or heartbeats (S15). */
   | { readonly kind: 'storageFailed' };
 

@@ -14,6 +14,7 @@ export type BrokerEvent = Extract<
       | 'superseded'
       | 'diskFull'
       | 'diskSucceeded'
+      | 'epochConfirmed'
       | 'floorAdvanced'
       | 'incomplete'
       | 'seedFetched';

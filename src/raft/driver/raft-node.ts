@@ -2,7 +2,7 @@ import { BehaviorSubject, type Observable } from 'rxjs';
 import { keep } from '../../bytes/slabs.ts';
 import { RaftCore } from '../core/core.ts';
 import { leaseGuardMs } from '../core/leader/read-index.ts';
-import type { RecoveryRefusal } from '../core/membership/recovery.ts';
+import { epochOf, type RecoveryRefusal } from '../core/membership/recovery.ts';
 import type {
   DiskFullLevel,
   GroupConfig,
@@ -198,14 +198,14 @@ export class RaftNode implements AsyncDisposable {
   }
 
   /**
-   * Makes this node the only member after a majority of the members is lost. The node appends `first` and then `steps`
+   * Makes this node the only voter after a majority of the members is lost. The node appends `first` and then `steps`
    * without a quorum, and then elects itself (R61). Returns the reason if the node refuses.
    */
-  recover(steps: readonly GroupConfig[], first: BatchDraft): RecoveryRefusal | undefined {
+  recover(steps: readonly GroupConfig[], first: BatchDraft, skippedEpochs = 0): RecoveryRefusal | undefined {
     const { log, clock } = this.#deps;
     const proposals = steps.map((config) => configProposal(config, log.configDraft(config, clock.wallMs())));
     this.#schedule();
-    return this.#core.recover([dataProposal(first), ...proposals], this.#now());
+    return this.#core.recover([dataProposal(first), ...proposals], this.#now(), skippedEpochs);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -240,7 +240,8 @@ export class RaftNode implements AsyncDisposable {
         return this.#push({ kind: 'message', message: withFloor(message, floor, frame) });
       }
       if (message.kind !== 'append') return this.#push({ kind: 'message', message });
-      this.#leaderCommit = Math.max(this.#leaderCommit, message.leaderCommit);
+      if (epochOf(message.term) >= epochOf(this.soft.term))
+        this.#leaderCommit = Math.max(this.#leaderCommit, message.leaderCommit);
       const batches = frame.length === 0 ? [] : this.#deps.log.parse(frame);
       this.#push({ kind: 'message', message: withBatches(message, batches) });
     } catch {
@@ -323,7 +324,7 @@ export class RaftNode implements AsyncDisposable {
     this.#deps.log.useFormat(this.format);
     for (const op of output.storage) performStorage(op, this.#storage);
     this.#followConfig();
-    if (output.soft !== undefined) this.#changes.softChanged(output.soft);
+    if (output.soft !== undefined) this.#softChanged(output.soft);
     for (const message of output.messages) this.#send(message);
     if (output.commit !== undefined) {
       this.#leaderCommit = Math.max(this.#leaderCommit, output.commit);
@@ -338,6 +339,12 @@ export class RaftNode implements AsyncDisposable {
       this.#deps.state.softChanged(output.soft);
     }
     for (const result of output.transfers) this.#changes.transferred(result);
+  }
+
+  #softChanged(soft: SoftState): void {
+    this.#changes.softChanged(soft);
+    // The log of a new epoch may never reach the commit index of the previous one.
+    if (epochOf(soft.term) > epochOf(this.soft.term)) this.#leaderCommit = 0;
   }
 
   /** Passes a changed configuration to the transport, which opens links to new members and closes the links to removed members. */

@@ -8,7 +8,7 @@ import { toIndex, type Index, type InstallFloorResponse } from '../types.ts';
 /** Offers a seed to one peer at a time, and resends the offer every election timeout until the peer responds. Called once per tick. */
 export function advanceSeeds(s: CoreState, lead: LeaderState): void {
   if (lead.seed !== undefined && !isDue(s, lead, lead.seed.peer)) lead.seed = undefined;
-  lead.seed ??= nextSeed(s, lead);
+  if (lead.seed === undefined || s.configs.isStandby(lead.seed.peer.id)) lead.seed = nextSeed(s, lead);
   if (lead.seed === undefined) return;
   const { peer } = lead.seed;
   if (peer.seedOffer?.floor !== s.log.floor.index) {
@@ -50,11 +50,15 @@ function isActive(s: CoreState, peer: PeerProgress): boolean {
   return s.now - peer.lastAckAt <= s.options.electionTimeoutMs;
 }
 
+/** Returns the seed to work on. A standby's seed can take long, so the other members never wait for it (R68). */
 function nextSeed(s: CoreState, lead: LeaderState): Seed | undefined {
+  let standbySeed = lead.seed;
   for (const peer of lead.peers.values()) {
-    if (isDue(s, lead, peer) && s.now >= peer.seedAfter) return { peer, sendAt: s.now };
+    if (!isDue(s, lead, peer) || s.now < peer.seedAfter) continue;
+    if (!s.configs.isStandby(peer.id)) return { peer, sendAt: s.now };
+    standbySeed ??= { peer, sendAt: s.now };
   }
-  return undefined;
+  return standbySeed;
 }
 
 /**
@@ -80,11 +84,13 @@ export function onInstallFloorResponse(s: CoreState, lead: LeaderState, m: Insta
 
 /**
  * Returns the highest index that retention may delete without removing entries that a seeded peer still needs to catch up.
- * Returns undefined if no peer is being seeded or catching up after a seed.
+ * Returns undefined if no peer is being seeded or catching up after a seed. Standbys do not count (R68).
  */
 export function seedFloor(s: CoreState, lead: LeaderState): Index | undefined {
-  let lowest = lead.seed && s.log.floor.index;
+  let lowest =
+    lead.seed === undefined || s.configs.isStandby(lead.seed.peer.id) ? undefined : s.log.floor.index;
   for (const peer of lead.peers.values()) {
+    if (s.configs.isStandby(peer.id)) continue;
     if (peer.seeded && isActive(s, peer) && (lowest === undefined || peer.match < lowest))
       lowest = peer.match;
   }

@@ -7,23 +7,25 @@ import { fetchBytesMax, type FetchRequest } from './transport.ts';
  * log position or segment start, a u64 offset in the snapshot (zero for log bytes), and the u64 number of bytes requested. The
  * response contains only the raw bytes, which the requester must verify.
  *
- * A request for queue files has kind 3 and zeros as its position and offset, and its query follows these fields.
+ * A request for queue files has kind 3 and zeros as its position and offset, and its query follows these fields. A request to
+ * enter an epoch has kind 4 and the same layout.
  */
 const requestBytes = 28;
 const kindLog = 1;
 const kindState = 2;
 const kindQueues = 3;
+const kindEpoch = 4;
 
 export function encodeFetch(request: FetchRequest): Buffer {
   const payload = Buffer.alloc(requestBytes);
   const [kind, place, offset] = fieldsOf(request);
   payload.writeUInt32LE(kind, 0);
   [place, offset, request.bytes].forEach((value, i) => writeU64(payload, 4 + 8 * i, value));
-  return request.kind === 'queues' ? Buffer.concat([payload, request.query]) : payload;
+  return 'query' in request ? Buffer.concat([payload, request.query]) : payload;
 }
 
 function fieldsOf(request: FetchRequest): readonly [kind: number, place: number, offset: number] {
-  if (request.kind === 'queues') return [kindQueues, 0, 0];
+  if ('query' in request) return [request.kind === 'queues' ? kindQueues : kindEpoch, 0, 0];
   return request.kind === 'log' ? [kindLog, request.position, 0] : [kindState, request.base, request.offset];
 }
 
@@ -35,8 +37,8 @@ export function decodeFetch(payload: Buffer): FetchRequest {
   if (bytes === 0 || bytes > fetchBytesMax) throw malformed();
   const kind = payload.readUInt32LE(0);
   if (payload.length > requestBytes) {
-    if (kind !== kindQueues || place + offset > 0) throw malformed();
-    return { kind: 'queues', query: payload.subarray(requestBytes), bytes };
+    if (![kindQueues, kindEpoch].includes(kind) || place + offset > 0) throw malformed();
+    return { kind: kind === kindQueues ? 'queues' : 'epoch', query: payload.subarray(requestBytes), bytes };
   }
   if (kind === kindLog && offset === 0) return { kind: 'log', position: place, bytes };
   if (kind === kindState) return { kind: 'state', base: place, offset, bytes };

@@ -10,7 +10,9 @@ export type FetchRequest =
   /** Requests part of the state snapshot file for the segment that starts at the CommitLog position `base`. */
   | { readonly kind: 'state'; readonly base: number; readonly offset: number; readonly bytes: number }
   /** Requests a listing of queue files, or part of one file. The transport does not interpret `query`. */
-  | { readonly kind: 'queues'; readonly query: Buffer; readonly bytes: number };
+  | { readonly kind: 'queues'; readonly query: Buffer; readonly bytes: number }
+  /** Asks the leader of a later epoch whether the sender, whose log `query` describes, may enter that epoch (R65). */
+  | { readonly kind: 'epoch'; readonly query: Buffer; readonly bytes: number };
 
 /** The maximum number of bytes that a replica returns for one fetch request. */
 export const fetchBytesMax: number = 1 << 20;

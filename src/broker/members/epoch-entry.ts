@@ -1,0 +1,92 @@
+import { filter, type Subscription } from 'rxjs';
+import type { LogSink } from '../../commitlog/log-sink.ts';
+import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
+import type { RaftNode } from '../../raft/driver/raft-node.ts';
+import type { Transport } from '../../raft/driver/transport/transport.ts';
+import { delay, type Clock } from '../../runtime/clock.ts';
+import { truncateQueueFiles } from '../queue-repair/truncate.ts';
+import { decodeVerdict, encodeQuery, verdictBytes, type ChainedLog } from './epoch-verdict.ts';
+
+const retryMs = 200;
+
+interface EnteringReplica {
+  readonly log: ChainedLog;
+  readonly node: Pick<RaftNode, 'soft' | 'soft$' | 'status' | 'notify' | 'options'>;
+  readonly transport: Pick<Transport, 'fetch'>;
+  readonly queueFiles: QueueFiles;
+  readonly store: { readonly state: { readonly topics: Parameters<typeof truncateQueueFiles>[1] } };
+}
+
+interface EpochEntryDeps {
+  readonly clock: Clock;
+  readonly logger: LogSink;
+}
+
+/**
+ * Lets a member keep its data when its broker group was recovered on another broker (R65). While the member is outdated, it asks
+ * the new leader whether the new log continues its own. If so, the member enters the leader's epoch.
+ */
+export class EpochEntry implements AsyncDisposable {
+  readonly #replica: EnteringReplica;
+  readonly #deps: EpochEntryDeps;
+  readonly #abort = new AbortController();
+  readonly #subscription: Subscription;
+  #running: Promise<void> | undefined;
+  /** The term of the last leader that found the logs to have diverged. */
+  #refusedTerm = 0;
+
+  constructor(replica: EnteringReplica, deps: EpochEntryDeps) {
+    this.#replica = replica;
+    this.#deps = deps;
+    this.#subscription = replica.node.soft$.pipe(filter(({ removed }) => removed)).subscribe(() => {
+      this.#running ??= this.#run();
+    });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#subscription.unsubscribe();
+    this.#abort.abort();
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, logger } = this.#deps;
+    const { signal } = this.#abort;
+    let hasWarned = false;
+    do {
+      try {
+        await this.#ask();
+      } catch (error) {
+        if (!hasWarned && !signal.aborted)
+          logger.warn({ err: error }, 'could not compare the log with that of the new leader; retrying');
+        hasWarned = true;
+      }
+      await delay(clock, retryMs, signal);
+    } while (this.#replica.node.soft.removed && !signal.aborted);
+    this.#running = undefined;
+  }
+
+  async #ask(): Promise<void> {
+    const { log, node, transport, queueFiles, store } = this.#replica;
+    const { logger } = this.#deps;
+    const { laterLeader: leader, commit, last, lastTerm, faulty } = node.status();
+    if (leader === undefined || leader.term === this.#refusedTerm || faulty) return;
+    const { term } = leader;
+    const query = await encodeQuery(log, { term, commit, last, lastTerm, diskId: node.options.diskId });
+    const request = { kind: 'epoch', query, bytes: verdictBytes } as const;
+    const verdict = decodeVerdict(query, await transport.fetch(leader.id, request, this.#abort.signal));
+    const facts = { leader: leader.id, term, commit, last };
+    if (verdict === 'diverged') {
+      this.#refusedTerm = term;
+      logger.warn(
+        facts,
+        'the new leader cannot continue the local log; stop this broker and run `flotilla broker rejoin`',
+      );
+    }
+    if (verdict !== 'enter') return;
+    // A queue file from a peer may hold messages of the lost history, whose offsets the new leader assigns again.
+    await truncateQueueFiles(queueFiles, store.state.topics);
+    logger.info(facts, 'the broker group was recovered on another broker, which continues the local log');
+    node.notify({ kind: 'epochConfirmed', term, commit, last });
+  }
+}

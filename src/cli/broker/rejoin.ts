@@ -1,0 +1,123 @@
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, resolve, sep } from 'node:path';
+import { decodeSeedOffer } from '../../commitlog/floor/seed-payload.ts';
+import { parseBatches } from '../../commitlog/format/batch.ts';
+import { paths, type DataDir } from '../../commitlog/format/paths.ts';
+import { dumpLost, findFork, type Fork } from '../../commitlog/offline/fork.ts';
+import { inspectLog, type LogSummary } from '../../commitlog/offline/inspect.ts';
+import { DirLock } from '../../commitlog/open/dir-lock.ts';
+import { isResetting, resetDirectory } from '../../commitlog/open/reset.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { epochOf } from '../../raft/core/membership/recovery.ts';
+import { toTerm } from '../../raft/core/types.ts';
+import type { BatchInfo } from '../../raft/driver/raft-log.ts';
+import { storageError } from '../../runtime/disk-error.ts';
+import { systemDisk } from '../../runtime/disk.ts';
+import { systemRandom } from '../../runtime/random.ts';
+import { LogSource } from '../backup/log-source.ts';
+import { openBrokerGroup } from '../cluster/broker-group.ts';
+import { contentOf, plain } from '../log/dump-format.ts';
+import { confirm } from '../shared/confirm.ts';
+import { note, printObject, type OutputOptions } from '../shared/format.ts';
+import type { ClusterOptions } from '../shared/options.ts';
+import { Progress } from '../shared/progress.ts';
+import { several } from '../shared/table.ts';
+
+interface RejoinOptions extends ClusterOptions, OutputOptions {
+  readonly save: string;
+  readonly yes: boolean;
+}
+
+/** Saves the messages that a stopped broker has and its recovered broker group lacks, and then resets the broker's data directory. */
+export async function rejoin(dir: string, options: RejoinOptions): Promise<void> {
+  const home = { disk: systemDisk, dir: resolve(dir) };
+  try {
+    if (!systemDisk.exists(paths.identity(home.dir)) && !isResetting(home))
+      throw new FlotillaError('USAGE', `${dir} is not a data directory: it has no identity file`);
+    await using _lock = await DirLock.take(home.dir);
+    if (isResetting(home))
+      note('an earlier run saved the messages and was interrupted; completing the reset');
+    else await saveLost(home, options);
+    await resetDirectory(home, systemRandom);
+    const { nodeId, groupId } = inspectLog(home).identity;
+    note(
+      `${dir} is reset; start the broker, then run \`flotilla cluster add ${nodeId} HOST:PORT --group ${groupId}\``,
+    );
+  } catch (error) {
+    throw storageError(error, `cannot rejoin from ${dir}`);
+  }
+}
+
+async function saveLost(home: DataDir, options: RejoinOptions): Promise<void> {
+  const file = resolve(options.save);
+  if (file.startsWith(home.dir + sep))
+    throw new FlotillaError(
+      'USAGE',
+      `${options.save} is inside the data directory; save the messages elsewhere`,
+    );
+  if (existsSync(file)) throw new FlotillaError('USAGE', `${options.save} exists; pass a new file to --save`);
+  const summary = inspectLog(home);
+  const { nodeId: broker, groupId: group } = summary.identity;
+  const fork = await forkOf(summary, options);
+  if (fork === undefined)
+    note('the broker group has deleted the entries around its recovery, so all local messages will be saved');
+  else if (fork.timeMs !== undefined)
+    note(`the broker group kept the writes up to ${new Date(fork.timeMs).toISOString()}`);
+  if (!options.yes) await confirm('save its lost messages and delete its data', broker);
+  const messages = writeLost(home, fork, file);
+  note(`saved ${several(messages, 'message')} to ${options.save}`);
+  printObject(options, { broker, group, messages, file }, file);
+}
+
+/** @throws FlotillaError CHANGE_REFUSED unless the running broker group is in a later epoch than the data directory */
+async function forkOf(
+  { identity, hardState, floor }: LogSummary,
+  options: ClusterOptions,
+): Promise<Fork | undefined> {
+  const { clusterId, groupId: group, nodeId } = identity;
+  const refuse = (why: string): FlotillaError =>
+    new FlotillaError('CHANGE_REFUSED', `cannot reset "${nodeId}": ${why}`);
+  if (hardState === undefined)
+    throw new FlotillaError('DATA_CORRUPT', `the term of "${nodeId}" is unreadable`);
+  if (hardState.term === 0 && floor?.config.members.length === 0)
+    throw refuse('its data directory is already empty; start it and run `flotilla cluster add`');
+  using client = await openBrokerGroup({ ...options, group });
+  const [{ term }, extent] = [await client.members(), await client.logExtent()];
+  if (extent.cluster !== clusterId)
+    throw refuse(`it belongs to cluster "${clusterId}", but --namesrv names cluster "${extent.cluster}"`);
+  const epoch = epochOf(hardState.term);
+  if (epochOf(toTerm(term)) <= epoch)
+    throw refuse(
+      `broker group "${group}" was not recovered without it, so nothing is lost; start the broker as it is`,
+    );
+  using source = await LogSource.open(options, group);
+  const entryAt = async (index: number): Promise<BatchInfo> => {
+    const [entry] = parseBatches(await source.read({ of: 'log', index, bytes: 1 }));
+    if (entry?.index !== index)
+      throw new FlotillaError('DATA_CORRUPT', `a broker did not return entry ${index}`);
+    return entry;
+  };
+  return await findFork(
+    { floor: decodeSeedOffer(extent.floor).floor, last: extent.endIndex, entryAt },
+    epoch,
+  );
+}
+
+/** The file gets its name only when it is complete and durable. It is private, because it contains message bodies. */
+function writeLost(home: DataDir, fork: Fork | undefined, file: string): number {
+  using progress = new Progress();
+  const onProgress = (done: number, of: number): void => progress.show(() => `segment ${done + 1} of ${of}`);
+  const draft = `${file}.partial`;
+  const fd = openSync(draft, 'w', 0o600);
+  try {
+    const write = (part: object): void => writeFileSync(fd, `${JSON.stringify(plain(part))}\n`);
+    const messages = dumpLost(home, { fork, contentOf, onProgress }, write);
+    fsyncSync(fd);
+    renameSync(draft, file);
+    systemDisk.syncDirectory(dirname(file));
+    return messages;
+  } finally {
+    closeSync(fd);
+    rmSync(draft, { force: true });
+  }
+}

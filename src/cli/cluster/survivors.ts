@@ -1,0 +1,72 @@
+import { AdminClient } from '../../client/admin/admin-client.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { BrokerGroupInfo, BrokerInfo } from '../../model/cluster.ts';
+import type { Survivor } from '../../model/members.ts';
+import { clusterAddresses, clusterDialer } from '../shared/cluster-client.ts';
+import type { ClusterOptions } from '../shared/options.ts';
+
+const queryTimeoutMs = 2000;
+
+/** A broker that responds although its broker group may have lost its majority. */
+export interface SurvivingBroker extends Survivor {
+  readonly clientAddress: string;
+}
+
+/**
+ * Returns an error message if a majority of the voters is still alive, because the recovery must then be refused. A voter counts
+ * as alive in either of these cases:
+ * - The broker that was chosen for the recovery can reach the voter.
+ * - The voter responded to this command and has a non-empty log. A voter with an empty log has lost its disk.
+ */
+export function respondingMajority({ voters }: Survivor, survivors: readonly Survivor[]): string | undefined {
+  const responding = voters.filter(
+    ({ name, answers }) =>
+      answers || survivors.some(({ broker, lastIndex }) => broker === name && lastIndex > 0),
+  );
+  if (responding.length <= voters.length / 2) return undefined;
+  const names = responding.map(({ name }) => name).join(', ');
+  return `a majority of the voters responds (${names}); \`flotilla cluster health\` shows why they cannot elect a leader`;
+}
+
+function absentUnlessDenied(error: unknown): undefined {
+  if (FlotillaError.is(error, 'FORBIDDEN')) throw error;
+  return undefined;
+}
+
+/**
+ * Returns the surviving brokers, ordered from the most to the least complete log. If any survivor holds a committed entry, the
+ * first broker in the list also holds that entry (R61).
+ */
+export async function survivorsOf(
+  group: BrokerGroupInfo | undefined,
+  options: ClusterOptions,
+): Promise<readonly SurvivingBroker[]> {
+  const query = async (broker: BrokerInfo): Promise<SurvivingBroker | undefined> => {
+    using admin = clientOf(broker, options, Math.min(queryTimeoutMs, options.timeout));
+    const survivor = await admin
+      .survivor(group?.name ?? '', { ignoreOpenPorts: true })
+      .catch(absentUnlessDenied);
+    return survivor && { ...survivor, clientAddress: broker.clientAddress };
+  };
+  const answers = await Promise.all((group?.brokers ?? []).map(query));
+  return answers
+    .filter((response) => response !== undefined)
+    .toSorted((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
+}
+
+export function clientOf(
+  { clientAddress }: { readonly clientAddress: string },
+  options: ClusterOptions,
+  timeoutMs: number,
+): AdminClient {
+  return new AdminClient({
+    addresses: [clientAddress],
+    relays: clusterAddresses(options),
+    dialer: clusterDialer(options),
+    timeoutMs,
+  });
+}
+
+export function timeOf({ newestMs }: Survivor): string {
+  return newestMs === undefined ? '-' : new Date(newestMs).toISOString();
+}

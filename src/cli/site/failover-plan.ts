@@ -1,0 +1,91 @@
+import { dataFormats } from '../../model/data-formats.ts';
+import type { GroupMembers } from '../../model/members.ts';
+import { planPromote, type Step } from '../cluster/plan.ts';
+import { respondingMajority, timeOf, type SurvivingBroker } from '../cluster/survivors.ts';
+import { several } from '../shared/table.ts';
+import { isVoter, votersFor } from './switch-plan.ts';
+
+/** What a failover does in one broker group. */
+export type Decision =
+  | { readonly action: 'recover'; readonly survivor: SurvivingBroker }
+  /** The leader is at the site already, for example because an earlier run was interrupted. */
+  | { readonly action: 'complete' }
+  | { readonly action: 'refuse'; readonly why: string };
+
+interface GroupState {
+  /** The brokers that respond, ordered from the most to the least complete log. */
+  readonly survivors: readonly SurvivingBroker[];
+  /** The members according to the leader, or undefined if no leader responds. */
+  readonly members: GroupMembers | undefined;
+}
+
+const useSwitch = 'to move a working cluster, run `flotilla site switch`';
+
+export function decide({ survivors, members }: GroupState, site: string): Decision {
+  if (members !== undefined) return decideWithLeader(members, site);
+  const survivor = survivors.find((each) => each.site === site);
+  if (survivor === undefined) return { action: 'refuse', why: absence(survivors, site) };
+  const why =
+    survivor.obstacle === undefined
+      ? respondingMajority(survivor, survivors)
+      : `"${survivor.broker}" has the site's most complete log, but ${survivor.obstacle}`;
+  return why === undefined ? { action: 'recover', survivor } : { action: 'refuse', why };
+}
+
+function decideWithLeader({ members, leader }: GroupMembers, site: string): Decision {
+  const foreign = members.find((member) => isVoter(member) && member.alive && member.site !== site);
+  if (foreign === undefined) return { action: 'complete' };
+  return {
+    action: 'refuse',
+    why: `"${leader}" leads it, and the voter "${foreign.name}" at site "${foreign.site}" responds; ${useSwitch}`,
+  };
+}
+
+function absence(survivors: readonly SurvivingBroker[], site: string): string {
+  const sites = [...new Set(survivors.map((each) => each.site))];
+  if (sites.includes(''))
+    return `it does not use data format ${dataFormats.sites}, so it has no sites; see \`flotilla broker recover --dry-run\``;
+  const others = sites.length === 0 ? '' : ` (brokers respond at ${sites.join(', ')})`;
+  return `none of its brokers at site "${site}" responds${others}; start its standbys, or fail over the other groups with --group`;
+}
+
+/** Returns the warnings about one broker group that the operator must see before confirming. */
+export function consequences(
+  chosen: SurvivingBroker,
+  survivors: readonly SurvivingBroker[],
+): readonly string[] {
+  const { broker, lastIndex, lastTerm, announcedIndex } = chosen;
+  const missing = announcedIndex - lastIndex;
+  const ahead = survivors.filter((each) => (each.lastTerm - lastTerm || each.lastIndex - lastIndex) > 0);
+  return [
+    `"${broker}" has data up to ${timeOf(chosen)}; later writes are lost`,
+    ...(missing > 0
+      ? [`at least ${several(missing, 'committed entry is', 'committed entries are')} missing from its log`]
+      : []),
+    ...ahead.map(
+      (each) =>
+        `"${each.broker}" at site "${each.site}" has a more complete log, with data up to ${timeOf(each)}`,
+    ),
+  ];
+}
+
+/**
+ * Plans the steps after a broker group has a leader at the site. They promote the site's running brokers, and remove the voters
+ * that were lost with another site.
+ * @param responded the brokers that responded before the recovery, and may not have reconnected to the new leader yet
+ */
+export function planCompletion(
+  group: GroupMembers,
+  site: string,
+  responded: readonly string[],
+): readonly Step[] {
+  const here = group.members.filter((member) => member.site === site);
+  const promoted = here
+    .filter((member) => !isVoter(member) && (member.alive || responded.includes(member.name)))
+    .slice(0, Math.max(0, votersFor(here.length) - here.filter(isVoter).length));
+  const lost = group.members.filter((member) => isVoter(member) && member.site !== site && !member.alive);
+  return [
+    ...lost.map(({ name }): Step => ({ action: 'remove', member: name })),
+    ...promoted.flatMap(({ name }) => planPromote(group, name)),
+  ];
+}
