@@ -72,7 +72,7 @@ export function reportFailure(error: unknown, debug: boolean, command = 'flotill
   const lines = [`error: ${message}`];
   if (why !== undefined) lines.push(`  why   ${why}`);
   lines.push(
-    `  next  ${code === 'USAGE' ? `see \`${command} --help\`` : next}`,
+    `  next  ${code === 'USAGE' && next === errorCodes.USAGE.next ? `see \`${command} --help\`` : next}`,
     `  code  ${code}  (flotilla errors explain ${code})`,
   );
   if (debug && first instanceof Error) lines.push(first.stack ?? '');

@@ -38,6 +38,7 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['TransferLeader', 'cluster.transfer-leader'],
   ['FinalizeUpgrade', 'cluster.finalize-upgrade'],
   ['RecoverGroup', 'cluster.recover'],
+  ['RelocateArchive', 'backup.relocate'],
   ['DeleteSession', 'session.delete'],
   ['DeleteRetained', 'retained.delete'],
   ['SetUser', 'user.set'],

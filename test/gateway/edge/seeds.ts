@@ -92,6 +92,7 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
     messages: [{ body: Buffer.from('a'), properties: [{ name: 'UNIQ_KEY', value: 'AB' }], source: 's' }],
   },
   DescribeLog: { group: 'g0' },
+  RelocateArchive: { group: 'g0', takeOver: false },
   ReadLog: { group: 'g0', of: 'log', index: 1, position: 0, offset: 0, bytes: 100 },
   History: { topic: 'orders', sinceMs: 60_000 },
   ForgetBrokerGroup: { name: 'g9' },
