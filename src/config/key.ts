@@ -17,6 +17,8 @@ export interface Key<T> {
   readonly about: string;
   /** The brokers between which `flotilla cluster config` compares the value. */
   readonly scope: SettingScope;
+  /** Whether errors omit a refused value, because it may contain a credential. */
+  readonly hidesRefused: boolean;
   /** Formats a value in the syntax of the configuration file. All listings use the result, so it must not reveal a secret. */
   show(value: T): string;
 }
@@ -28,6 +30,7 @@ interface KeyText<T> {
   readonly required?: boolean;
   /** @default 'cluster' */
   readonly scope?: SettingScope;
+  readonly hidesRefused?: boolean;
   readonly show?: (value: T) => string;
 }
 
@@ -39,6 +42,7 @@ export function key<T>(schema: z.ZodType<T>, text: KeyText<T>): Key<T> {
     type: text.type,
     about: text.about,
     scope: text.scope ?? 'cluster',
+    hidesRefused: text.hidesRefused ?? false,
     show: text.show ?? String,
   };
 }

@@ -69,10 +69,8 @@ export function resolve<T extends KeyTable>(table: T, sources: Sources): Resolve
     }
     const parsed = entry.schema.safeParse(raw);
     if (!parsed.success) {
-      throw new FlotillaError(
-        'CONFIG_INVALID',
-        `${origin}: ${name} = ${shown(raw)}: ${reason(parsed.error)}`,
-      );
+      const value = entry.hidesRefused ? '(hidden)' : shown(raw);
+      throw new FlotillaError('CONFIG_INVALID', `${origin}: ${name} = ${value}: ${reason(parsed.error)}`);
     }
     values[name] = entry.type === 'path' ? expandHome(String(parsed.data), sources.onWarning) : parsed.data;
     origins.set(name, origin);

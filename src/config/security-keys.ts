@@ -9,10 +9,10 @@ function file(about: string): Key<string | undefined> {
 }
 
 /** Matches the contents of a key file: a key pair, a hexadecimal key or a PEM block. */
-const keyFileContents = /^[^/\\]{2,}:|^[0-9a-f]{64}(?:\s|$)|-----BEGIN/i;
+export const keyFileContents = /^[^/\\]{2,}:|^[0-9a-f]{64}(?:\s|$)|-----BEGIN/i;
 
 /** Defines a key that names a file of secrets. Its value is hidden only if an operator has entered a secret instead of the path. */
-export function secretFile(about: string): Key<string | undefined> {
+function secretFile(about: string): Key<string | undefined> {
   return { ...file(about), show: (path = '') => (keyFileContents.test(path) ? '(hidden)' : path) };
 }
 

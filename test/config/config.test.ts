@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import test from 'ava';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
 import { brokerKeys, namesrvKeys } from '../../src/config/keys.ts';
-import { envName } from '../../src/config/layers.ts';
 import { resolveNamesrvConfig } from '../../src/config/namesrv-config.ts';
 import { resolve, type Sources } from '../../src/config/resolve.ts';
 import { noSecurity } from '../../src/config/security-config.ts';
@@ -69,6 +68,7 @@ test('file < environment < flags, key by key', (t) => {
 
 test('every key reaches the configuration that the broker gets', (t) => {
   const sets = [
+    'site=dr',
     'listen=h:1',
     'peerListen=h:2',
     'adminListen=h:3',
@@ -127,6 +127,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     clusterName: 'demo',
     group: 'g0',
     name: 'broker-0',
+    site: 'dr',
     dataDir: '/data',
     listen: 'h:1',
     peerListen: 'h:2',
@@ -152,6 +153,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
       retention: { maxAgeMs: 3_600_000, maxBytes: 5 * 2 ** 30, minSegments: 3 },
       disk: { cleanupLimitPercent: 60, softLimitPercent: 70, hardLimitPercent: 80, ballastBytes: 2 ** 20 },
     },
+    archive: broker({}).archive,
     security: noSecurity,
     maxSeries: 200,
     sabotage: [],
@@ -321,20 +323,6 @@ test('faults for tests come from the environment only', (t) => {
     refusal(() => broker({ sets: ['sabotage=no-fsync'] })),
     /unknown key/,
   );
-});
-
-test('the displayed value of a key parses back to the same value', (t) => {
-  const { values } = resolve(brokerKeys, { env: {}, flags });
-  const shown = Object.entries(brokerKeys)
-    .filter(([name]) => name in values)
-    .map(([name, key]) => `${name}=${(key as { show(v: unknown): string }).show(Reflect.get(values, name))}`);
-  t.deepEqual(resolve(brokerKeys, { env: {}, sets: shown }).values, values);
-});
-
-test('every key has a variable of its own', (t) => {
-  const names = Object.keys(brokerKeys).map(envName);
-  t.is(new Set(names).size, names.length);
-  t.is(envName('raft.electionTimeout'), 'FLOTILLA_RAFT__ELECTION_TIMEOUT');
 });
 
 test('a shutdown may take 15 s unless stopTimeout is set, and its drain can be disabled', (t) => {

@@ -17,6 +17,7 @@ const publicTexts = [
   'cluster',
   'group',
   'name',
+  'site',
   'dataDir',
   'raft.preferredLeader',
   'mqtt.topic',
@@ -25,6 +26,8 @@ const publicTexts = [
   'peerTls.certFile',
   'peerTls.caFile',
 ];
+/** These keys refuse a value that looks like a secret, as archive.test.ts checks. */
+const guarded = ['archive.region', 'archive.caFile', 'archive.credentialsFile'];
 
 function broker(name: string, group: string, ...sets: readonly string[]): BrokerSettings {
   const members = [`${name}=127.0.0.1:1,127.0.0.1:2`];
@@ -50,7 +53,7 @@ test('every key that could hold a secret either names a key file or is listed as
       /secret|passw|token|credential|key/i.test(name) ||
       ['hunter2', ...secrets].some((secret) => schema.safeParse(secret).success),
   );
-  const known = [...keyFiles, ...publicTexts].toSorted();
+  const known = [...keyFiles, ...guarded, ...publicTexts].toSorted();
   t.deepEqual(suspects.map(([name]) => name).toSorted(), known, "hide secrets in the new key's `show`");
 });
 
