@@ -6,13 +6,21 @@ export function addDoctorCommand(program: CliCommand): void {
     .description(
       'check this machine and its connectivity to each broker and NameServer; exit code 4 if problems are found (read-only)',
     )
-    .option('--data-dir <dir>', "a directory on the disk that will hold the broker's data", '.')
+    .option(
+      '--data-dir <dir>',
+      "a directory on the disk that will hold the broker's data (default: dataDir with --config, otherwise .)",
+    )
+    .option(
+      '-c, --config <file>',
+      "a broker's configuration; also checks its archive and its site, and connects to its NameServers",
+    )
     .addHelpText(
       'after',
-      '\nTo measure sync latency, the command writes a temporary 4 KiB file in the --data-dir directory.\nTo check the broker groups themselves, run `flotilla cluster health`.',
+      '\nTo measure sync latency, the command writes a temporary 4 KiB file in the --data-dir directory.\nTo test an archive, it writes, reads, lists and deletes a temporary object under .doctor/.\nTo check the broker groups themselves, run `flotilla cluster health`.',
     )
     .examples(
       'flotilla doctor --data-dir /var/lib/flotilla',
+      'flotilla doctor -c /etc/flotilla/broker.yaml',
       'flotilla doctor --namesrv 10.0.0.2:9876,10.0.0.3:9876 -o json',
     )
     .runs(async () => (await import('./run.ts')).doctor);

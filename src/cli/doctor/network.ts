@@ -14,8 +14,10 @@ import {
   type BrokerInfo,
   type ClusterView,
 } from '../../model/cluster.ts';
+import type { GroupMembers } from '../../model/members.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import type { Check } from './check.ts';
+import type { Topology } from './site.ts';
 
 /** The maximum tolerated clock skew between brokers. Skew matters because delayed delivery and retention use the leader's clock. */
 const maxClockSkewMs = 1000;
@@ -53,15 +55,17 @@ interface TimedResponse<T> {
 export async function checkNetwork(
   addresses: readonly string[],
   probeOptions: ProbeOptions,
-): Promise<readonly Check[]> {
+): Promise<Topology & { readonly checks: readonly Check[] }> {
   const responses = await Promise.all(
     addresses.map(async (address) => ({
       address,
       response: await probe(address, probeOptions, (admin) => admin.clusterStatus()),
     })),
   );
-  const views = responses.flatMap(({ response }) =>
-    response instanceof FlotillaError ? [] : [response.value],
+  const views = new Map(
+    responses.flatMap(({ address, response }) =>
+      response instanceof FlotillaError ? [] : [[address, response.value] as const],
+    ),
   );
   const given = responses.map(({ address, response }) => reached({ name: address, address }, response));
   const nameServers = await Promise.all(
@@ -72,29 +76,30 @@ export async function checkNetwork(
         return response instanceof FlotillaError ? [] : checkProcess(address, response.value);
       }),
   );
-  return [
-    ...given,
-    ...nameServers.flat(),
-    ...(await checkBrokers(views, { ...probeOptions, relays: addresses })),
-  ];
+  const { checks, groups } = await checkBrokers([...views.values()], { ...probeOptions, relays: addresses });
+  return { checks: [...given, ...nameServers.flat(), ...checks], views, groups };
 }
 
 async function checkBrokers(
   views: readonly ClusterView[],
   probeOptions: ProbeOptions,
-): Promise<readonly Check[]> {
-  const groups = new Map(views.flatMap((view) => view.groups.map((group) => [group.name, group] as const)));
+): Promise<{ readonly checks: readonly Check[]; readonly groups: readonly GroupMembers[] }> {
+  // A standby site's NameServer may list only the standbys, so the longest list of brokers wins.
+  const listed = views.flatMap((view) => view.groups).sort((a, b) => a.brokers.length - b.brokers.length);
+  const groups = new Map(listed.map((group) => [group.name, group]));
   const brokers = [...groups.values()].flatMap((group) => group.brokers);
   const probes = await Promise.all(brokers.map((broker) => probeBroker(broker, probeOptions)));
   const clocks = probes.flatMap(({ clock }) => clock ?? []);
   const members = await Promise.all(
     Array.from(groups.values(), (group) => checkMembers(group, probeOptions)),
   );
-  return [
-    ...probes.flatMap(({ checks }) => checks),
-    ...members.flat(),
-    ...(clocks.length === 0 ? [] : [checkClocks(clocks)]),
-  ];
+  return {
+    checks: [
+      ...[...probes, ...members].flatMap(({ checks }) => checks),
+      ...(clocks.length === 0 ? [] : [checkClocks(clocks)]),
+    ],
+    groups: members.flatMap(({ reported }) => reported ?? []),
+  };
 }
 
 async function probeBroker(
@@ -128,7 +133,10 @@ function checkProcess(name: string, diagnostics: Diagnostics | undefined): reado
  * Reports the members of a broker group that are down or not registered with a NameServer. The member list comes from the group's
  * leader, because NameServers stop listing a broker that is down.
  */
-async function checkMembers(info: BrokerGroupInfo, probeOptions: ProbeOptions): Promise<readonly Check[]> {
+async function checkMembers(
+  info: BrokerGroupInfo,
+  probeOptions: ProbeOptions,
+): Promise<{ readonly checks: readonly Check[]; readonly reported?: GroupMembers }> {
   const { name: group, brokers } = info;
   const unregistered = (name: string, next: string): Check => ({
     check: 'network',
@@ -143,9 +151,13 @@ async function checkMembers(info: BrokerGroupInfo, probeOptions: ProbeOptions): 
   const leading = responses.find((response) => !(response instanceof FlotillaError));
   const check = 'network';
   if (responses.some((response) => FlotillaError.is(response, 'FORBIDDEN')))
-    return absentMembers(info).map((name) => unregistered(name, 'ask an administrator'));
+    return { checks: absentMembers(info).map((name) => unregistered(name, 'ask an administrator')) };
   if (leading === undefined || leading instanceof FlotillaError)
-    return [{ check, found: `broker group ${group} has no leader`, next: 'see `flotilla cluster health`' }];
+    return {
+      checks: [
+        { check, found: `broker group ${group} has no leader`, next: 'see `flotilla cluster health`' },
+      ],
+    };
   const { leader, members } = leading.value;
   const unlisted = members.filter(
     ({ name, alive }) => alive && brokers.every((broker) => broker.name !== name),
@@ -157,7 +169,8 @@ async function checkMembers(info: BrokerGroupInfo, probeOptions: ProbeOptions): 
       found: `${name} does not respond to ${leader}, the leader of ${group}`,
       next: "start it, or allow traffic between the brokers' peer ports",
     }));
-  return [...down, ...unlisted.map(({ name }) => unregistered(name, registrationAdvice))];
+  const checks = [...down, ...unlisted.map(({ name }) => unregistered(name, registrationAdvice))];
+  return { checks, reported: leading.value };
 }
 
 /**

@@ -1,25 +1,37 @@
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { resolveBrokerConfig } from '../../config/broker-config.ts';
+import type { BrokerConfig } from '../../config/types.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { objectStores } from '../../object-store/open.ts';
 import { clusterAddresses, clusterDialer, isClusterNamed } from '../shared/cluster-client.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
+import { checkArchive } from './archive.ts';
 import type { Check } from './check.ts';
 import { checkMachine } from './machine.ts';
 import { checkNetwork } from './network.ts';
+import { checkRegistrations, checkSite } from './site.ts';
 
 const maxProbeTimeoutMs = 3000;
 
+interface DoctorOptions extends ClusterOptions, OutputOptions {
+  readonly dataDir?: string | undefined;
+  readonly config?: string | undefined;
+}
+
 /** Prints the results of all checks. Throws CHECK_FAILED if any check found a problem. */
-export async function doctor(
-  options: ClusterOptions & OutputOptions & { readonly dataDir: string },
-): Promise<void> {
-  const probeOptions = {
-    timeoutMs: Math.min(options.timeout, maxProbeTimeoutMs),
-    dialer: clusterDialer(options),
-  };
-  const network = await checkNetwork(clusterAddresses(options), probeOptions);
-  const isAlone = !isClusterNamed(options) && network.every(({ next }) => next !== undefined);
-  if (isAlone) note('no cluster was specified and none is running locally, so only this machine is checked');
-  const checks: readonly Check[] = [...checkMachine(options.dataDir), ...(isAlone ? [] : network)];
+export async function doctor(options: DoctorOptions): Promise<void> {
+  const onWarning = (warning: string): void => note(`warning: ${warning}`);
+  const broker =
+    options.config === undefined
+      ? undefined
+      : resolveBrokerConfig({ file: options.config, env: process.env, onWarning });
+  const checks = [
+    ...checkMachine(options.dataDir ?? nearestExisting(broker?.dataDir ?? '.')),
+    ...(await checkCluster(options, broker)),
+    ...(await checkConfiguredArchive(broker?.archive)),
+  ];
   printList(options, {
     rows: checks.map((check) => ({ ok: check.next === undefined, ...check })),
     columns: [
@@ -32,4 +44,42 @@ export async function doctor(
   });
   const problems = checks.filter(({ next }) => next !== undefined).length;
   if (problems > 0) throw new FlotillaError('CHECK_FAILED', `problems found: ${problems}`);
+}
+
+/** A broker creates its data directory at its first start. */
+function nearestExisting(path: string): string {
+  return existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
+}
+
+async function checkCluster(
+  options: ClusterOptions,
+  broker: BrokerConfig | undefined,
+): Promise<readonly Check[]> {
+  const target = broker === undefined ? options : targetOf(options, broker);
+  const probeOptions = {
+    timeoutMs: Math.min(options.timeout, maxProbeTimeoutMs),
+    dialer: clusterDialer(target),
+  };
+  const { checks, ...topology } = await checkNetwork(clusterAddresses(target), probeOptions);
+  if (isClusterNamed(target) || checks.some(({ next }) => next === undefined))
+    return [
+      ...checks,
+      ...checkRegistrations(topology),
+      ...(broker === undefined ? [] : checkSite(broker, topology)),
+    ];
+  note('no cluster was specified and none is running locally, so only this machine is checked');
+  return [];
+}
+
+/** Connects as the broker would, unless a flag selects the cluster. */
+function targetOf(options: ClusterOptions, { namesrv, security }: BrokerConfig): ClusterOptions {
+  if (options.namesrv !== undefined || options.context !== undefined || namesrv.length === 0) return options;
+  const { credentials = security?.auth?.adminFile, ca = security?.namesrvCaFile } = options;
+  return { ...options, namesrv, credentials, ca };
+}
+
+async function checkConfiguredArchive(archive: BrokerConfig['archive']): Promise<readonly Check[]> {
+  if (archive?.url === undefined) return [];
+  note(`testing the archive at ${archive.url}`);
+  return await checkArchive(archive.url, objectStores(archive.access));
 }

@@ -160,7 +160,7 @@ test.serial("a relayed call has only the user's own rights", async (t) => {
 
 test.serial('doctor reports that a broker responds only through a relay', async (t) => {
   const { address } = await startCluster(t);
-  const checks = await checkNetwork([address], { dialer: dialerOf('root'), timeoutMs });
+  const { checks } = await checkNetwork([address], { dialer: dialerOf('root'), timeoutMs });
   t.true(checks.some(({ found }) => found.startsWith('a at') && found.endsWith(`only through ${address}`)));
   t.deepEqual(
     checks.filter(({ check, next }) => check === 'network' && next !== undefined),
