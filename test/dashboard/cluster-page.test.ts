@@ -3,6 +3,8 @@ import type { Finding } from '../../src/client/admin/types/cluster.ts';
 import type { BrokerGroupPicture, BrokerPicture } from '../../src/dashboard/model.ts';
 import { clusterPage, verdict } from '../../src/dashboard/pages/cluster-page.ts';
 import { markup } from '../../src/dashboard/pages/markup.ts';
+import { member, status } from '../cli/cluster/members.ts';
+import { wordsOf } from './support.ts';
 
 const broker = (name: string): BrokerPicture => ({
   name,
@@ -63,4 +65,27 @@ test('unavailable values are shown as unknown, never as zero', (t) => {
   const empty = clusterPage({ ...nothing, groups: [] }, history).main.text;
   t.regex(empty, /No brokers have registered yet/);
   t.notRegex(empty, /per second/);
+});
+
+test('the lag of archives and standbys is shown only if they exist', (t) => {
+  const textOf = (...groups: BrokerGroupPicture[]): string =>
+    wordsOf(`<main>${clusterPage({ ...nothing, groups }, history).main.text}</main>`);
+  const leader = (rest: object): BrokerPicture => ({ ...broker('a'), status: status('a', rest) });
+  const standby = (name: string, rest: object): BrokerPicture => ({
+    ...broker(name),
+    status: status(name),
+    member: member(name, { role: 'learner', site: 'dr', isStandby: true, ...rest }),
+  });
+  t.notRegex(textOf({ ...group, brokers: [leader({})] }), /Archive/);
+  const brokers = [
+    leader({ archive: { url: 's3://acme/prod', lagMs: 1500, bytes: 2048 } }),
+    standby('dr-0', { lagMs: 80, lagBytes: 512 }),
+    standby('dr-1', { lagMs: 90_000, alive: false, lastContactMs: 95_000 }),
+  ];
+  const text = textOf({ ...group, brokers }, { ...group, name: 'g1' });
+  t.regex(text, /dr-0 standby at site dr/);
+  t.regex(text, /g0 Archive s3:\/\/acme\/prod 1 s 2.0 KiB of archived messages/);
+  t.regex(text, /g0 Standby dr-0 at site dr 80 ms 512 B behind/);
+  t.regex(text, /g0 Standby dr-1 at site dr 1 min 30 s no response for 1 min 35 s/);
+  t.regex(text, /The lag of g1 is unknown/);
 });

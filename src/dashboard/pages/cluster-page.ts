@@ -6,6 +6,7 @@ import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { changesOf } from './placement.ts';
+import { recoveryPanel } from './recovery-panel.ts';
 import { table } from './table.ts';
 import { topicLink } from './topics-page.ts';
 import { known, prose } from './words.ts';
@@ -27,6 +28,7 @@ ${healthOf(picture)}
 ${warnings}
 ${picture.moves.total > 0 && movesSection(picture.moves)}
 ${groups.map((group) => groupSection(group, isWhole))}
+${recoveryPanel(groups)}
 ${isWhole && groups.length > 0 && markup`<p><a href="/cluster/disk">See what uses the disks</a> · <a href="/cluster/config">Compare the brokers’ configuration</a></p>`}
 ${groups.length > 0 && history.charts}`,
   };
@@ -164,7 +166,8 @@ function stateOf(
   return member === undefined ? ['good', 'ready'] : readyAs(member);
 }
 
-function readyAs({ role, mode }: GroupMember): readonly [string, string] {
+function readyAs({ role, mode, isStandby, site }: GroupMember): readonly [string, string] {
+  if (isStandby) return ['good', `standby at site ${site}`];
   if (mode !== 'open') return ['warning', 'drained: clients use the other brokers'];
   return ['good', role === 'learner' ? 'learner, ready' : 'ready'];
 }
