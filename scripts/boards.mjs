@@ -15,6 +15,7 @@ import {
   sendTime,
   states,
 } from './board-panels.mjs';
+import { recovery } from './recovery-board.mjs';
 
 const boards = {
   cluster: {
@@ -190,6 +191,7 @@ const boards = {
       ]),
     ],
   },
+  recovery,
   topics: {
     title: 'Topics and groups',
     panels: [

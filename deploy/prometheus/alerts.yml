@@ -26,10 +26,12 @@ groups:
           runbook: docs/runbooks/leader-changes.md
 
       - alert: FlotillaFollowerBehind
+        # Standbys have their own alerts, because a distant site always lags by some entries.
         expr: >-
-          flotilla_raft_peer_silence_seconds > 10
+          (flotilla_raft_peer_silence_seconds > 10
           or (min_over_time(flotilla_raft_peer_lag_entries[5m]) > 100
-          and delta(flotilla_raft_peer_lag_entries[5m]) > 0)
+          and delta(flotilla_raft_peer_lag_entries[5m]) > 0))
+          unless on (instance, peer) label_replace(flotilla_standby_lag_seconds, "peer", "$1", "broker", "(.*)")
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -106,6 +108,44 @@ groups:
         annotations:
           summary: 'the log of {{ $labels.instance }} is damaged, and has not been repaired from other brokers yet'
           runbook: docs/runbooks/log-damaged.md
+
+      - alert: FlotillaArchiveBehind
+        # The threshold must be well above archive.interval.
+        expr: flotilla_archive_lag_seconds > 60
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the archive of {{ $labels.instance }} lacks the writes of the last {{ $value | humanizeDuration }}'
+          runbook: docs/runbooks/archive-behind.md
+
+      - alert: FlotillaArchiveProblem
+        expr: flotilla_archive_problems > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has a problem with its archive; `flotilla cluster health` shows the cause'
+          runbook: docs/runbooks/archive-problem.md
+
+      - alert: FlotillaStandbyBehind
+        expr: >-
+          flotilla_standby_lag_seconds > 30
+          unless on (instance, broker) label_replace(flotilla_raft_peer_silence_seconds > 30, "broker", "$1", "peer", "(.*)")
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'standby {{ $labels.broker }} at site {{ $labels.site }} is {{ $value | humanizeDuration }} behind'
+          runbook: docs/runbooks/standby-behind.md
+
+      - alert: FlotillaStandbyUnreachable
+        # The lag alone would miss this, because it stays at zero in an idle broker group.
+        expr: >-
+          flotilla_standby_lag_seconds
+          and on (instance, broker) label_replace(flotilla_raft_peer_silence_seconds > 30, "broker", "$1", "peer", "(.*)")
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'standby {{ $labels.broker }} at site {{ $labels.site }} does not respond to its leader {{ $labels.instance }}'
+          runbook: docs/runbooks/standby-behind.md
 
       - alert: FlotillaConsumerBehind
         expr: flotilla_consumer_lag_seconds > 300 unless ignoring (topic) flotilla_consumer_paused

@@ -172,3 +172,65 @@ tests:
             exp_annotations:
               summary: a will soon delete pending dead letters
               runbook: docs/runbooks/dead-letters.md
+
+  - name: an archive that falls behind, and one that recovers from a short outage
+    interval: 1m
+    input_series:
+      - { series: 'flotilla_archive_lag_seconds{instance="a"}', values: '0+60x10' }
+      - { series: 'flotilla_archive_problems{instance="a"}', values: '0 1x9' }
+      - { series: 'flotilla_archive_lag_seconds{instance="b"}', values: '1x4 60 120 1x4' }
+      - { series: 'flotilla_archive_problems{instance="b"}', values: '0x4 1 1 0x4' }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: FlotillaArchiveBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: the archive of a lacks the writes of the last 6m 0s
+              runbook: docs/runbooks/archive-behind.md
+      - eval_time: 6m
+        alertname: FlotillaArchiveProblem
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: a has a problem with its archive; `flotilla cluster health` shows the cause
+              runbook: docs/runbooks/archive-problem.md
+
+  - name: each member that lags or is unreachable causes exactly one alert
+    interval: 1m
+    input_series:
+      - { series: 'flotilla_raft_peer_silence_seconds{instance="a",peer="voter"}', values: '0+60x10' }
+      - { series: 'flotilla_standby_lag_seconds{instance="a",broker="near",site="dr"}', values: '0.1x10' }
+      - { series: 'flotilla_raft_peer_lag_entries{instance="a",peer="near"}', values: '200+1x10' }
+      - { series: 'flotilla_standby_lag_seconds{instance="a",broker="slow",site="dr"}', values: '45x10' }
+      - { series: 'flotilla_raft_peer_silence_seconds{instance="a",peer="slow"}', values: '0x10' }
+      - { series: 'flotilla_standby_lag_seconds{instance="a",broker="down",site="dr"}', values: '0+60x10' }
+      - { series: 'flotilla_raft_peer_silence_seconds{instance="a",peer="down"}', values: '0+60x10' }
+      - { series: 'flotilla_standby_lag_seconds{instance="idle",broker="off",site="dr"}', values: '0x10' }
+      - { series: 'flotilla_raft_peer_silence_seconds{instance="idle",peer="off"}', values: '0+60x10' }
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: FlotillaFollowerBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, peer: voter }
+            exp_annotations:
+              summary: voter is falling behind its leader a
+              runbook: docs/runbooks/follower-behind.md
+      - eval_time: 8m
+        alertname: FlotillaStandbyBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, broker: slow, site: dr }
+            exp_annotations:
+              summary: standby slow at site dr is 45s behind
+              runbook: docs/runbooks/standby-behind.md
+      - eval_time: 8m
+        alertname: FlotillaStandbyUnreachable
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, broker: down, site: dr }
+            exp_annotations:
+              summary: standby down at site dr does not respond to its leader a
+              runbook: docs/runbooks/standby-behind.md
+          - exp_labels: { severity: warning, instance: idle, broker: 'off', site: dr }
+            exp_annotations:
+              summary: standby off at site dr does not respond to its leader idle
+              runbook: docs/runbooks/standby-behind.md
