@@ -7,7 +7,7 @@ import { optionalProtocols } from '../dist/src/net/optional-ports.js';
 
 /** The chart derives these keys from other values, so the `config` values must not set them. */
 const managed =
-  /^(cluster|group|name|dataDir|listen|peerListen|adminListen|namesrv|members|raft\.join|(mqtt|amqp|stomp)\.listen|classic\.(address|vipPort)|auth\.(enabled|adminFile|secretsKeyFile)|(tls|peerTls)\..*)$/;
+  /^(cluster|group|name|site|archive\.(?!interval|restoreWindow).*|dataDir|listen|peerListen|adminListen|namesrv|members|raft\.join|(mqtt|amqp|stomp)\.listen|classic\.(address|vipPort)|auth\.(enabled|adminFile|secretsKeyFile)|(tls|peerTls)\..*)$/;
 
 /** All fields are optional, because Helm merges the defaults in. Unknown fields are errors, which catches typing mistakes. */
 const section = (fields) => z.strictObject(fields).partial();
@@ -75,7 +75,17 @@ const spread = z.enum(['required', 'preferred', 'none']);
 const quantities = z.record(text, z.union([text, z.number(), z.null()]));
 const objects = z.array(z.looseObject({}));
 const named = (fields = {}) => z.array(z.looseObject({ name: text, ...fields }));
+const optionalName = text.regex(/^([A-Za-z0-9][\w.-]{0,62})?$/);
 const nameOverride = text.regex(/^([a-z]([a-z0-9-]*[a-z0-9])?)?$/);
+
+/** The peers of a NetworkPolicy rule. */
+const peers = z.array(
+  section({
+    ipBlock: z.strictObject({ cidr: text.regex(/^[\d.:a-fA-F]+\/\d+$/), except: texts.optional() }),
+    namespaceSelector: z.looseObject({}),
+    podSelector: z.looseObject({}),
+  }),
+);
 
 const pod = {
   resources: section({ requests: quantities, limits: quantities }),
@@ -143,7 +153,7 @@ const values = section({
     pullPolicy: z.enum(['Always', 'IfNotPresent', 'Never']),
     pullSecrets: texts,
   }),
-  cluster: text.regex(/^([A-Za-z0-9][\w.-]*)?$/),
+  cluster: optionalName,
   nameOverride,
   fullnameOverride: nameOverride,
   commonLabels: textMap,
@@ -203,14 +213,46 @@ const values = section({
     allowDataLoss: flag,
     timeoutSeconds: positive,
   }),
+  // The chart checks the URL and the endpoint itself, because a schema error would quote a credential in them.
+  archive: section({
+    url: text,
+    claimName: text,
+    endpoint: text,
+    region: text.regex(/^[\w-]{0,32}$/),
+    pathStyle: z.union([flag, empty]),
+    secretName: text,
+    caSecretName: text,
+    interval: parsedTypes.duration,
+    restoreWindow: parsedTypes.duration,
+    readOnly: flag,
+    egress: z.array(section({ to: peers, ports: objects })),
+  }),
+  site: section({
+    name: optionalName,
+    standby: flag,
+    remoteNamesrv: z.array(text.regex(/^[^\s,;/]+:\d+$/)),
+    domain: text.regex(/^((\{service\}|[a-z0-9-])+(\.(\{service\}|[a-z0-9-])+)*)?$/),
+    allowFrom: peers,
+    loadBalancers: section({ enabled: flag, annotations: textMap, loadBalancerSourceRanges: texts }),
+  }),
   backup: section({
     enabled: flag,
     claimName: text,
     directory,
     schedule: text.min(1),
     timeoutSeconds: positive,
+    alert: flag,
   }),
-  restore: section({ enabled: flag, claimName: text, directory, reuseClusterName: flag }),
+  restore: section({
+    enabled: flag,
+    at: text.regex(/^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))?$/),
+    sourceCluster: optionalName,
+    histories: z.record(text, text.regex(/^[\w-]+$/)),
+    takeOver: flag,
+    claimName: text,
+    directory,
+    reuseClusterName: flag,
+  }),
   jobs: section(pod),
 }).required({ brokerGroups: true });
 

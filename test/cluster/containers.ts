@@ -64,7 +64,7 @@ export class Containers {
     if (stdout === null || stderr === null) throw new Error('there are pipes');
     const [output, errorOutput] = await Promise.all([text(stdout), text(stderr), once(child, 'close')]);
     if (child.exitCode === 0) return output;
-    throw new Error(`${command.slice(2).join(' ')} ended with ${child.exitCode}: ${errorOutput}`);
+    throw new Error(`${command.slice(2).join(' ')} ended with ${child.exitCode}: ${output}${errorOutput}`);
   }
 
   #spawn({ node, env, mounts = [] }: Container, command: readonly string[]): ChildProcess {

@@ -1,23 +1,13 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse } from 'yaml';
 import { z } from 'zod';
-import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
 import { sections } from '../../src/dashboard/sections.ts';
-import { tempDir } from '../support/temp-dir.ts';
-import { hasHelm, renderText, root } from './helm.ts';
+import { renderText, root } from './helm.ts';
+import { brokerConfig, helmTest, objectsIn, refuses, render } from './objects.ts';
 
-const helmTest = hasHelm ? test : test.skip;
-const manifest = z.looseObject({ kind: z.string(), metadata: z.looseObject({ name: z.string() }) });
-
-/** Returns the objects by `KIND/NAME`. */
-function objectsIn(text: string): Map<string, z.infer<typeof manifest>> {
-  const objects = parseAllDocuments(text).map((document) => manifest.parse(document.toJS()));
-  return new Map(objects.map((object) => [`${object.kind}/${object.metadata.name}`, object]));
-}
-const render = (values: object): ReturnType<typeof objectsIn> => objectsIn(renderText(values));
 const read = (path: string): string => readFileSync(join(root, 'deploy', path), 'utf8');
 const certManager = { certManager: { enabled: true } };
 const security = { auth: { secretName: 'keys' }, tls: certManager, peerTls: certManager };
@@ -144,10 +134,7 @@ helmTest('a broker accepts the configuration that the chart renders', (t) => {
     brokerGroups: { g1: {} },
     broker: { config, classic: { address: '{group}.example.com:9000' } },
   });
-  const data = z.object({ 'broker.yaml': z.string() }).parse(objects.get('ConfigMap/flotilla-g0')?.['data']);
-  const file = join(tempDir(t), 'broker.yaml');
-  writeFileSync(file, data['broker.yaml']);
-  t.like(resolveBrokerConfig({ file, env: { FLOTILLA_NAME: 'flotilla-g0-0' } }), {
+  t.like(brokerConfig(t, objects), {
     classic: { address: ['g0=g0.example.com:9000', 'g1=g1.example.com:9000'], vipPort: true },
   });
 });
@@ -237,7 +224,7 @@ helmTest('the extension points reach every object and pod', (t) => {
   t.regex(brokers, /FLOTILLA_NAME.*"sidecar"/);
 });
 
-const mistakes: readonly (readonly [values: object, message: RegExp])[] = [
+refuses([
   [{ image: {} }, /set image.repository/],
   [{ brokers: {} }, /brokers/],
   [{ broker: { size: 2 } }, /size/],
@@ -260,11 +247,7 @@ const mistakes: readonly (readonly [values: object, message: RegExp])[] = [
   [{ apply: { topics: { orders: { qeues: 4 } } } }, /qeues/],
   [{ backup: { enabled: true } }, /backup.claimName/],
   [{ restore: { enabled: true, claimName: 'backup', directory: 'old' } }, /g0.join=true/],
-];
-for (const [values, message] of mistakes)
-  helmTest(`the chart refuses ${JSON.stringify(values)}`, (t) => {
-    t.throws(() => renderText(values), { message });
-  });
+]);
 
 helmTest(
   'MQTT, AMQP and STOMP are off by default, and their values open the ports from the Service to the broker',

@@ -7,6 +7,7 @@ import { brokerKeys } from '../../src/config/keys.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 import { errorCodes } from '../../src/errors/codes.ts';
 import { refusalReasons } from '../../src/metrics/refusals.ts';
+import { parse } from 'yaml';
 import { z } from 'zod';
 import { readSources, root } from './sources.ts';
 import { auditActions } from '../../src/model/audit.ts';
@@ -137,12 +138,18 @@ test('commands and options that the documents name exist', (t) => {
 
 test('configuration keys that the documents name exist', (t) => {
   const sections = new Set(Object.keys(brokerKeys).map((key) => key.split('.')[0] ?? ''));
+  const values: unknown = parse(readFileSync(join(root, 'deploy/helm/flotilla/values.yaml'), 'utf8'));
+  const isChartValue = (key: string): boolean =>
+    key.split('.').reduce((parent, name) => Reflect.get(Object(parent), name), values) !== undefined;
   for (const page of markdown())
     for (const [, key = '', section = ''] of readFileSync(join(root, page), 'utf8').matchAll(
       /`(([a-zA-Z]+)\.(?!proto)[a-zA-Z.]+)(?=[`:=])/g,
     ))
       t.true(
-        !sections.has(section) || key in brokerKeys || auditActions.some((action) => action === key),
+        !sections.has(section) ||
+          key in brokerKeys ||
+          (page.endsWith('kubernetes.md') && isChartValue(key)) ||
+          auditActions.some((action) => action === key),
         `${page} names ${key}`,
       );
 });

@@ -78,12 +78,20 @@ test('values that all brokers of a group report are counted once per broker grou
 
 test('every alert has its runbook, every runbook its alert, and the docs list them all', (t) => {
   const overview = readFileSync(join(root, 'docs', 'monitoring.md'), 'utf8');
-  for (const { alert, annotations } of alerts) {
+  const chart = readFileSync(join(root, 'deploy/helm/flotilla/templates/monitoring.yaml'), 'utf8');
+  const all = [
+    ...alerts,
+    ...Array.from(chart.matchAll(/alert: (\w+)[^]*?runbook: (\S+)/g), ([, alert = '', runbook = '']) => ({
+      alert,
+      annotations: { runbook },
+    })),
+  ];
+  for (const { alert, annotations } of all) {
     t.true(existsSync(join(root, annotations.runbook)), `${alert}: ${annotations.runbook}`);
     t.true(readFileSync(join(root, annotations.runbook), 'utf8').includes(alert), alert);
     t.true(overview.includes(`\`${alert}\``), alert);
   }
-  const named = new Set(alerts.map(({ annotations }) => annotations.runbook));
+  const named = new Set(all.map(({ annotations }) => annotations.runbook));
   for (const page of readdirSync(join(root, 'docs', 'runbooks')))
     t.true(named.has(`docs/runbooks/${page}`), page);
 });

@@ -250,7 +250,53 @@ apply:
   allowDataLoss: false
   timeoutSeconds: 600
 
-# A CronJob that backs up every broker group incrementally.
+# Continuous backup, and storage for old messages. Set either url or claimName.
+archive:
+  # s3://BUCKET/PREFIX
+  url: ''
+  # An existing ReadWriteMany PersistentVolumeClaim, which all brokers mount as file:///var/lib/flotilla-archive.
+  claimName: ''
+  # The address of an S3-compatible service. Default: Amazon S3.
+  endpoint: ''
+  region: ''
+  # true or false. Default: true if endpoint is set.
+  pathStyle: ''
+  # A Secret whose s3.key contains ACCESS_KEY:SECRET_KEY. Default: the AWS credential chain, such as the service account's role.
+  secretName: ''
+  # A Secret whose ca.crt verifies the endpoint. Default: the system's CA certificates.
+  caSecretName: ''
+  # The longest wait before committed entries are uploaded.
+  interval: 1s
+  # How far back a restore can go.
+  restoreWindow: 7d
+  # If true, the brokers read archived messages but upload nothing, as in a restore drill.
+  readOnly: false
+  # NetworkPolicy egress rules for the bucket, for a namespace that denies egress by default. If any are set, brokers and restore
+  # Jobs can connect only to these destinations, DNS, this release's pods and site.allowFrom.
+  egress: []
+
+# Joins this release and a release at another site into one cluster.
+site:
+  # The name of this release's site, for example main or dr.
+  name: ''
+  # Whether this release's brokers are the standbys. It skips the apply Job and suspends the backup CronJob. Changing it restarts
+  # no pod and changes no broker's role, so update it after `flotilla site switch` or `flotilla site failover`.
+  standby: false
+  # The HOST:PORT of each NameServer at the other site. Changing the list restarts no pod.
+  remoteNamesrv: []
+  # Both sites and all clients must reach each broker and NameServer as POD.DOMAIN. {service} stands for the pod's headless Service.
+  # Default: {service}.NAMESPACE.svc, which resolves only in this Kubernetes cluster.
+  domain: ''
+  # NetworkPolicy peers that match the other site's brokers and NameServers, for example `- ipBlock: { cidr: 10.1.0.0/16 }`.
+  allowFrom: []
+  # One LoadBalancer Service per broker and NameServer, for sites that cannot reach each other's pods. Requires domain and peerTls.
+  loadBalancers:
+    enabled: false
+    # {host} stands for the pod's POD.DOMAIN, as ExternalDNS needs it.
+    annotations: {}
+    loadBalancerSourceRanges: []
+
+# A CronJob that backs up every broker group incrementally. Prefer the archive, which retention cannot outrun.
 backup:
   enabled: false
   # An existing PersistentVolumeClaim. The chart does not own it, so it outlives the release.
@@ -260,10 +306,21 @@ backup:
   schedule: '0 * * * *'
   # A run is stopped after this time, and the next run resumes it.
   timeoutSeconds: 21600
+  # With monitoring.serviceMonitor, installs an alert for failed runs. It needs the metrics of kube-state-metrics.
+  alert: true
 
-# Restores every broker group of a new release from a backup. No broker runs while this is enabled.
+# Restores every broker group of a new release from the archive or a backup. No broker runs while this is enabled.
 restore:
   enabled: false
+  # The time to restore, for example 2027-03-01T09:14:00Z. Default: the latest state.
+  at: ''
+  # To restore from the archive, set the original cluster's name here, and keep its `archive` values.
+  sourceCluster: ''
+  # The id of the history to restore, by broker group, as `flotilla backup status` lists it. Default: the command selects it.
+  histories: {}
+  # Takes over the original cluster's archive, which stops that cluster's brokers. Required to reuse its name.
+  takeOver: false
+  # To restore from a backup instead, set the backup.claimName of the original release.
   claimName: ''
   # The backup.directory of the original release.
   directory: ''

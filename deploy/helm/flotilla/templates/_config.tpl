@@ -52,6 +52,8 @@ peerTls:
   {{- /* Classic clients refresh their routes every 30 s. */}}
   {{- $_ = set $config "drainTimeout" "35s" }}
 {{- end }}
+{{- with include "flotilla.archiveConfig" $root | fromYaml }}{{ $_ = set $config "archive" . }}{{ end }}
+{{- with ($root.Values.site).name }}{{ $_ = set $config "site" . }}{{ end }}
 {{- $classic := list }}
 {{- range $name, $address := include "flotilla.classicAddresses" $root | fromYaml }}
   {{- $classic = append $classic (print $name "=" $address) }}
@@ -68,9 +70,13 @@ Takes (list ROOT GROUP_NAME GROUP_VALUES).
 {{- define "flotilla.topologyConfig" -}}
 {{- $fullname := include "flotilla.fullname" (first .) }}
 {{- $namespace := (first .).Release.Namespace }}
+{{- $domain := include "flotilla.podDomain" (list (first .) "brokers") }}
 namesrv:
 {{- range until (int (first .).Values.namesrv.replicas) }}
   - {{ $fullname }}-namesrv-{{ . }}.{{ $fullname }}-namesrvs.{{ $namespace }}.svc:9876
+{{- end }}
+{{- range ((first .).Values.site).remoteNamesrv }}
+  - {{ quote . }}
 {{- end }}
 {{- if (last .).join }}
 raft: { join: true }
@@ -79,7 +85,7 @@ members:
 {{- range until (int (last .).size) }}
   {{- $pod := printf "%s-%s-%d" $fullname (index $ 1) . }}
   - name: {{ $pod }}
-    peerAddress: {{ $pod }}.{{ $fullname }}-brokers.{{ $namespace }}.svc:10912
-    clientAddress: {{ $pod }}.{{ $fullname }}-brokers.{{ $namespace }}.svc:10911
+    peerAddress: {{ $pod }}.{{ $domain }}:10912
+    clientAddress: {{ $pod }}.{{ $domain }}:10911
 {{- end }}
 {{- end }}

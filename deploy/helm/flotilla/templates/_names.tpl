@@ -31,6 +31,12 @@ an earlier chart did not have.
 {{ include "flotilla.fullname" . }}.{{ .Release.Namespace }}.svc:9876
 {{- end }}
 
+{{/* The domain under which a component's pods are advertised. Takes (list ROOT "brokers"|"namesrvs"). */}}
+{{- define "flotilla.podDomain" -}}
+{{- $root := first . }}
+{{- ($root.Values.site).domain | default (print "{service}." $root.Release.Namespace ".svc") | replace "{service}" (print (include "flotilla.fullname" $root) "-" (last .)) }}
+{{- end }}
+
 {{/* The labels of an object. The chart's own labels take precedence over commonLabels. */}}
 {{- define "flotilla.labels" -}}
 {{ merge (include "flotilla.chartLabels" . | fromYaml) (.Values.commonLabels | default dict) | toYaml }}

@@ -95,11 +95,19 @@ lifecycle:
 
 {{/*
 Maps volume names to the Secrets and files that a pod needs. A client pod receives no private keys of the servers.
-Takes (list ROOT "server"|"client").
+Takes (list ROOT "server"|"client"|"archive"). Only brokers and restore Jobs receive the archive's Secrets.
 */}}
 {{- define "flotilla.secrets" -}}
 {{- $root := first . }}
 {{- $isServer := eq (last .) "server" }}
+{{- if eq (last .) "archive" }}
+{{- with ($root.Values.archive).secretName }}
+archive-key: { name: {{ quote . }}, files: [s3.key] }
+{{- end }}
+{{- with ($root.Values.archive).caSecretName }}
+archive-ca: { name: {{ quote . }}, files: [ca.crt] }
+{{- end }}
+{{- else }}
 {{- with $root.Values.security.auth.secretName }}
 auth: { name: {{ quote . }}, files: [admin.key{{ if $isServer }}, secrets.key{{ end }}] }
 {{- end }}
@@ -110,8 +118,9 @@ tls: { name: {{ quote . }}, files: [ca.crt{{ if $isServer }}, tls.crt, tls.key{{
 peer-tls: { name: {{ quote . }}, files: [ca.crt, tls.crt, tls.key] }
 {{- end }}
 {{- end }}
+{{- end }}
 
-{{/* Takes (list ROOT "server"|"client"). */}}
+{{/* Takes the same list as flotilla.secrets. */}}
 {{- define "flotilla.secretVolumes" -}}
 {{- range $volume, $secret := include "flotilla.secrets" . | fromYaml }}
 - name: {{ $volume }}

@@ -12,7 +12,7 @@
   {{- fail "apply.prune deletes whatever the values do not declare; confirm with apply.allowDataLoss" }}
 {{- end }}
 
-{{- if and $file (not .Values.restore.enabled) }}
+{{- if and $file (not .Values.restore.enabled) (not (.Values.site).standby) }}
 {{- $name := print (include "flotilla.fullname" .) "-apply" }}
 {{- $command := "apply -f /etc/flotilla/resources.yaml" }}
 {{- with $apply.prune }}{{ $command = print $command " --prune " (join "," .) }}{{ end }}

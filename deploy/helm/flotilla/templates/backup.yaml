@@ -8,7 +8,7 @@ metadata:
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
 spec:
   schedule: {{ quote .schedule }}
-  suspend: {{ $.Values.restore.enabled }}
+  suspend: {{ or $.Values.restore.enabled ($.Values.site).standby false }}
   concurrencyPolicy: Forbid
   jobTemplate:
     metadata:

@@ -27,6 +27,8 @@ spec:
   selector: {{- include "flotilla.selector" (list . "broker") | nindent 4 }}
   ports: [{ name: tcp-client, port: 10911, appProtocol: tcp }{{ range $protocol, $port := include "flotilla.protocolPorts" $ | fromYaml }}, { name: {{ $protocol }}, port: {{ $port }} }{{ end }}]
 {{- $podName := fromYaml "{ name: FLOTILLA_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }" }}
+{{- /* A broker reads its advertised address only at startup, so a new domain must restart it. */}}
+{{- $domain := (.Values.site).domain | default "" }}
 {{- range $name, $group := include "flotilla.groups" . | fromYaml }}
 {{- $setName := print (include "flotilla.fullname" $) "-" $name }}
 {{- $selector := include "flotilla.selector" (list $ "broker" $name) }}
@@ -87,7 +89,7 @@ spec:
   template:
     metadata:
       labels: {{- include "flotilla.podLabels" (list $ $selector $group) | nindent 8 }}
-      annotations: {{- merge (dict "checksum/config" (sha256sum $config)) $group.podAnnotations | toYaml | nindent 8 }}
+      annotations: {{- merge (dict "checksum/config" (sha256sum (print $config $domain))) $group.podAnnotations | toYaml | nindent 8 }}
     spec:
       # Must cover the preStop hook and the shutdown, in which a broker moves its leadership and clients away.
       terminationGracePeriodSeconds: {{ int $group.terminationGracePeriodSeconds }}
@@ -109,12 +111,14 @@ spec:
             - { name: config, mountPath: /etc/flotilla, readOnly: true }
             - { name: data, mountPath: /var/lib/flotilla }
             {{- include "flotilla.secretMounts" (list $ "server") | indent 12 }}
+            {{- include "flotilla.archiveMounts" (list $ ($.Values.archive).readOnly) | indent 12 }}
         {{- include "flotilla.items" $group.extraContainers | indent 8 }}
       volumes:
         {{- include "flotilla.items" $group.extraVolumes | indent 8 }}
         - name: config
           configMap: { name: {{ $setName }} }
         {{- include "flotilla.secretVolumes" (list $ "server") | indent 8 }}
+        {{- include "flotilla.archiveVolumes" $ | indent 8 }}
   # The volumes are retained when the pods or the StatefulSet are deleted.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   volumeClaimTemplates:

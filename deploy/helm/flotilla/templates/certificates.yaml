@@ -3,6 +3,9 @@
 
 {{/* Wildcards cover all pods, so a certificate stays valid when a broker or a broker group is added. */}}
 {{- $pods := list (printf "*.%s-brokers.%s" $fullname $domain) (printf "*.%s-namesrvs.%s" $fullname $domain) }}
+{{- range list "brokers" "namesrvs" }}
+  {{- $pods = append $pods (print "*." (include "flotilla.podDomain" (list $ .))) | uniq }}
+{{- end }}
 {{- $hosts := concat $pods (list "localhost" "127.0.0.1") .Values.external.hosts }}
 {{- range list "" "-ready-brokers" "-dashboard" }}
   {{- $service := print $fullname . }}

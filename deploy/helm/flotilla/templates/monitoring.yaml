@@ -25,6 +25,32 @@ spec:
           sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_name]
           separator: /
           targetLabel: instance
+{{- if and $.Values.backup.enabled (dig "alert" true $.Values.backup) }}
+{{- $cronJob := printf `{namespace="%s",cronjob="%s-backup"}` $.Release.Namespace (include "flotilla.fullname" $) }}
+---
+# Unlike the other alerts, this one belongs to a release, because only its name identifies the CronJob.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "flotilla.fullname" $ }}-backup
+  labels: {{- merge (fromYaml $labels) .labels ($.Values.commonLabels | default dict) | toYaml | nindent 4 }}
+spec:
+  groups:
+    - name: flotilla-backup
+      rules:
+        - alert: FlotillaBackupFailed
+          # The last scheduled run has not succeeded. A long run is not a failure, and a short one does not resolve the alert.
+          expr: >-
+            (min_over_time(kube_cronjob_status_active{{ $cronJob }}[15m]) == 0
+            and kube_cronjob_status_last_schedule_time)
+            unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
+            unless kube_cronjob_spec_suspend == 1
+          for: 20m
+          labels: { severity: warning }
+          annotations:
+            summary: the last run of the CronJob {{ $.Release.Namespace }}/{{ include "flotilla.fullname" $ }}-backup failed, so the backup is out of date
+            runbook: docs/runbooks/backup-failed.md
+{{- end }}
 {{- if .alerts }}
 ---
 apiVersion: monitoring.coreos.com/v1

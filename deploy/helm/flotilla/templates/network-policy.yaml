@@ -19,4 +19,5 @@ spec:
         - podSelector:
             matchLabels: {{- include "flotilla.selector" (list $ .) | nindent 14 }}
         {{- end }}
+        {{- include "flotilla.items" (.Values.site).allowFrom | indent 8 }}
 {{- end }}
