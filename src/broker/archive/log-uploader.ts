@@ -27,7 +27,7 @@ export class LogUploader {
   readonly #context: LeaderContext;
   readonly #folder: ArchiveFolder;
   #archived: LogEnd | undefined;
-  /** When the first entry after `#archived` was stored. Undefined if there was none at the last check. */
+  /** When the oldest entry that awaits its upload was stored, even if a gap has since skipped it. */
   #oldestMs: number | undefined;
   /** When the latest upload started, on the monotonic clock. */
   #startedMs = -Infinity;
@@ -131,7 +131,6 @@ export class LogUploader {
       );
       archived = this.#archived = log.floor;
       this.gaplessFrom = archived.end;
-      this.#oldestMs = undefined;
     }
     if (this.#oldestMs !== undefined || node.applied <= archived.index) return;
     const [oldest] = await this.#read(toIndex(archived.index + 1));
