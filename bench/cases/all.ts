@@ -1,4 +1,5 @@
 import { amqpQueue } from './amqp-queue.ts';
+import { archive } from './archive.ts';
 import { classicFailover, classicIdle } from './classic.ts';
 import { classic, rocketmq } from './classic-throughput.ts';
 import type { BenchCase } from '../support/case.ts';
@@ -71,4 +72,5 @@ export const cases: readonly BenchCase[] = [
   restartLarge,
   deepBacklog,
   queueFiles,
+  archive,
 ];

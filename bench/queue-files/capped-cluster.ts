@@ -22,6 +22,8 @@ export interface CappedOptions {
   readonly measureMs: number;
   readonly signal: AbortSignal;
   readonly env: Readonly<Record<string, string>>;
+  /** Additional `KEY=VALUE` settings. */
+  readonly sets?: readonly string[];
 }
 
 /** A broker group with `commitLog.retention.maxBytes`, so that new traffic moves older backlogs into queue files. */
@@ -35,7 +37,7 @@ export class CappedCluster extends Rig implements AsyncDisposable {
 
   static async start(options: CappedOptions): Promise<CappedCluster> {
     const { dataDir, brokers, maxBytes, env } = options;
-    const sets = [`commitLog.retention.maxBytes=${maxBytes}B`];
+    const sets = [`commitLog.retention.maxBytes=${maxBytes}B`, ...(options.sets ?? [])];
     const cluster = await LocalCluster.start({ dataDir, brokers, env, sets, logLevel: 'warn' });
     // A running broker would recreate its folders while the benchmark deletes them.
     options.signal.addEventListener('abort', () => {
