@@ -21,6 +21,13 @@ import { registrationLimits } from '../../dist/src/proto/namesrv.js';
 import { defaultMaxBrokers } from '../../dist/src/namesrv/registry.js';
 import { deliveryMemoryLimits } from '../../dist/src/net/memory/delivery-memory.js';
 import { uploadLimits } from '../../dist/src/net/memory/uploads.js';
+import { fileRequestsMax } from '../../dist/src/object-store/file/file-store.js';
+import {
+  bytesPerSecondMin,
+  requestTimeoutMs,
+  waitingRequestsMax,
+} from '../../dist/src/object-store/requests.js';
+import { connectionsMax } from '../../dist/src/object-store/s3/messages.js';
 import { inFlightMax as searches } from '../../dist/src/store/leader/history.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
@@ -225,6 +232,22 @@ export const generalSections = [
         {
           messages: 'Sends, and separately acknowledgements, per `ackAndSend`',
           bytes: 'All messages of one `ackAndSend` together',
+        },
+      ],
+    ],
+  },
+  {
+    title: "The archive's store",
+    note: 'A request that exceeds a limit fails with `STORAGE_FAILED`. A request to an S3 service makes up to three attempts within its timeout.',
+    parts: [
+      [
+        { connectionsMax, fileRequestsMax, waitingRequestsMax, requestTimeoutMs, bytesPerSecondMin },
+        {
+          connectionsMax: 'Concurrent requests to an `s3://` URL, beyond which requests wait',
+          fileRequestsMax: 'The same for all `file://` URLs of a process together',
+          waitingRequestsMax: 'Waiting requests',
+          requestTimeoutMs: 'Timeout of the wait, and separately of the request',
+          bytesPerSecondMin: "Transferred data that extends a request's timeout by one second",
         },
       ],
     ],

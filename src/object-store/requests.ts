@@ -2,9 +2,9 @@ import { setMaxListeners } from 'node:events';
 import { FlotillaError, toError } from '../errors/flotilla-error.ts';
 
 /** The time that a request may wait for its turn, and then the time that it may take apart from its body. */
-export const requestTimeoutMs = 15_000;
-/** The slowest transfer that a deadline allows, which is 128 KiB/s. */
-const bytesPerMs = (128 * 1024) / 1000;
+export const requestTimeoutMs = 30_000;
+/** The slowest transfer that a deadline allows. */
+export const bytesPerSecondMin: number = 128 * 1024;
 export const waitingRequestsMax = 4096;
 /** How long closing a store waits for its aborted requests, which never end if a mount hangs. */
 const closeTimeoutMs = 2000;
@@ -140,7 +140,7 @@ class RequestTimer implements Deadline {
   }
 
   allow(bytes: number): void {
-    this.#allowedMs += bytes / bytesPerMs;
+    this.#allowedMs += (1000 * bytes) / bytesPerSecondMin;
   }
 
   stop(): void {

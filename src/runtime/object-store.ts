@@ -14,7 +14,7 @@ export interface ByteRange {
 export interface ListRequest {
   /** A folder, which is '' or ends with a slash. The listing includes its subfolders. */
   readonly prefix: string;
-  /** Only keys that sort after this text are listed. It need not be a key. */
+  /** Only keys that sort after this text are listed. It need not be a key, but must not be a folder without its slash. */
   readonly after?: string | undefined;
   /** At most 1,000. */
   readonly limit: number;
@@ -33,8 +33,11 @@ export interface ObjectStore extends AsyncDisposable {
   /** Resolves to undefined if the object does not exist. The result is shorter than the range only at the object's end. */
   get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Buffer | undefined>;
   /**
-   * Lists objects in the byte order of their keys. The result is shorter than the limit only at the end of the folder. A page that
-   * continues the previous one may omit an object that another writer has added since the first page, unless it is the last page.
+   * Lists objects in the byte order of their keys, with one exception: SeaweedFS compares folders without their slash, so `a/` may
+   * precede `a-b/`. Paging visits every object once in either order, and a subfolder's objects are adjacent.
+   *
+   * The result is shorter than the limit only at the end of the folder. A page that continues the previous one may omit an object that
+   * another writer has added since the first page, unless it is the last page.
    */
   list(request: ListRequest, signal: AbortSignal): Promise<readonly StoredObject[]>;
   /** Succeeds if the object does not exist. */

@@ -10,10 +10,11 @@ import { Listings } from './listings.ts';
 import { checkKey, folderOf, hasCode, temporaryPrefix, unlessMissing } from './paths.ts';
 
 /**
- * A request makes one file system call at a time, and all stores of a process share these slots. A hung mount therefore blocks at
+ * A request makes one file system call at a time, and all stores of a process share this limit. A hung mount therefore blocks at
  * most two of libuv's four threads, which log reads and LevelDB also need.
  */
-const slots = new Slots(2);
+export const fileRequestsMax = 2;
+const slots = new Slots(fileRequestsMax);
 /** How often a put creates its folder, which another writer's delete may remove while it is still empty. */
 const createAttemptsMax = 16;
 const syncedFoldersMax = 1024;

@@ -36,6 +36,7 @@ export class Clients {
     return new S3Client({
       ...(endpoint !== undefined && { endpoint }),
       ...(keys !== undefined && { credentials: parseKeys(keys) }),
+      // oxlint-disable-next-line node/no-process-env -- the standard variable of AWS, and the default of `archive.region`
       region: [region, process.env['AWS_REGION']].find(Boolean) ?? 'us-east-1',
       forcePathStyle: pathStyle ?? endpoint !== undefined,
       // The default checksums break other vendors' stores (aws-sdk-js-v3#6810). Uploads send Content-MD5 instead.

@@ -4,6 +4,7 @@ import {
   DeleteObjectCommand,
   GetObjectCommand,
   ListObjectsV2Command,
+  type ListObjectsV2Output,
   PutObjectCommand,
   type S3Client,
 } from '@aws-sdk/client-s3';
@@ -111,18 +112,22 @@ export class S3Bucket {
         MaxKeys: limit - objects.length,
       });
       const page = await call.client.send(command, { abortSignal: call.abortSignal });
-      if (page.IsTruncated === undefined) throw notS3();
-      for (const { Key: key, Size: bytes, LastModified: time } of page.Contents ?? []) {
-        if (key === undefined || bytes === undefined || time === undefined) throw notS3();
-        // A key that ends with a slash is a folder that a console has created.
-        if (!key.endsWith('/'))
-          objects.push({ key: key.slice(this.#root.length), bytes, modifiedMs: time.getTime() });
-      }
-      if (!page.IsTruncated) break;
+      objects.push(...this.#objectsOf(page));
+      if (page.IsTruncated === false) break;
       token = page.NextContinuationToken;
       if (token === undefined) throw notS3();
     }
     return objects;
+  }
+
+  #objectsOf(page: ListObjectsV2Output): StoredObject[] {
+    return (page.Contents ?? []).flatMap(({ Key: key, Size: bytes, LastModified: time }) => {
+      if (key === undefined || bytes === undefined || time === undefined) throw notS3();
+      // A key that ends with a slash is a folder that a console has created.
+      return key.endsWith('/')
+        ? []
+        : { key: key.slice(this.#root.length), bytes, modifiedMs: time.getTime() };
+    });
   }
 
   async #delete({ client, abortSignal }: Call, key: string): Promise<Result> {

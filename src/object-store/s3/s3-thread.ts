@@ -6,16 +6,22 @@ import type { FromThread, Operation, ThreadStart, ToThread } from './messages.ts
 
 assert(parentPort !== null, 's3-thread must run in a worker thread');
 const port = parentPort;
-const start: ThreadStart = workerData;
+const given: unknown = workerData;
 const running = new Map<number, AbortController>();
 let loaded: Promise<S3Bucket> | undefined;
 
 // On Node.js 20, the SDK would print a warning about its future releases. A thread has its own copy of the environment.
+// oxlint-disable-next-line node/no-process-env -- the SDK has no option for this
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
 
+function isStart(value: unknown): value is ThreadStart {
+  return typeof value === 'object' && value !== null && 'url' in value && 'access' in value;
+}
+
 async function load(): Promise<S3Bucket> {
+  assert(isStart(given), 'the S3 thread has no settings');
   try {
-    return new (await import('./s3-bucket.ts')).S3Bucket(start);
+    return new (await import('./s3-bucket.ts')).S3Bucket(given);
   } catch (thrown) {
     const error = toError(thrown);
     const isMissing = 'code' in error && String(error.code).endsWith('MODULE_NOT_FOUND');

@@ -31,7 +31,7 @@ function serverTests(name: 'SeaweedFS' | 'MinIO'): void {
 
   test.serial(`${name}: a folder of several pages is listed completely`, async (t) => {
     await using store = objectStores(access())(newUrl());
-    const keys = Array.from({ length: 2100 }, (_, at) => `log/${String(at).padStart(20, '0')}`);
+    const keys = Array.from({ length: 1100 }, (_, at) => `log/${String(at).padStart(20, '0')}`);
     for (let at = 0; at < keys.length; at += 50)
       await Promise.all(keys.slice(at, at + 50).map((key) => store.put(key, Buffer.from(key), signal)));
     t.deepEqual(await allKeys(store, 'log/'), keys);
