@@ -56,6 +56,14 @@ test('S76 only --take-over adopts histories, and never those of another successo
   };
   t.deepEqual([await owned('g0', false), await owned('g0', true)], [[], ['a', 'b']]);
   await t.throwsAsync(owned('g1', true), { code: 'USAGE', message: /"prod-2" has already taken over/ });
+  const returned = { 'prod-2/g1/e/superseded': 'prod', [`prod/g1/f/${base(600)}`]: 'x' };
+  const options = { cluster: 'prod', group: 'g1', takeOver: true };
+  await using source = await archiveSource(
+    await archiveWith(t, { ...objects, ...returned }),
+    options,
+    undefined,
+  );
+  t.is(source.history, 'f');
 });
 
 test('a wrong URL is refused without being repeated', async (t) => {

@@ -202,3 +202,25 @@ test.serial('an unavailable, moved or foreign archive is reported, and sends con
   t.like(await relocate(foreign, '--take-over', '--yes'), { code: 0 });
   await leaderShows(foreign, 'a new history is archived', isArchived);
 });
+
+test.serial('a broker whose disk was rolled back does not continue its history', async (t) => {
+  t.timeout(600_000);
+  const [url, dataDir, snapshot] = [`file://${tempDir(t)}`, tempDir(t), tempDir(t)];
+  const running = await start(t, url, { dataDir });
+  const { cluster, client } = running;
+  const disk = join(dataDir, 'broker-0');
+  await leaderShows(running, 'the history has begun', isArchived);
+  await cluster.kill('broker-0');
+  cpSync(disk, snapshot, { recursive: true });
+  cluster.restart('broker-0');
+  await cluster.waitReady();
+  await client.admin.createTopic({ name: 'later' });
+  const sentMs = Date.now();
+  await eventually(waitMs, async () => (await restorableTo(url)) > sentMs, 'the topic is archived');
+  await cluster.kill('broker-0');
+  rmSync(disk, { recursive: true });
+  cpSync(snapshot, disk, { recursive: true });
+  cluster.restart('broker-0');
+  await leaderShows(running, 'the difference is reported', hasProblem(/before its disks were rolled back/));
+  t.is(histories.parse(JSON.parse((await flotilla(['backup', 'status', url, '--json'])).stdout)).length, 1);
+});

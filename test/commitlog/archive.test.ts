@@ -24,13 +24,13 @@ const queue = { topic: '%DLQ%a.b', queueId: 0 };
 const entries = 40;
 
 /** An archive whose entry `n` was stored at the time `n` seconds. */
-async function open(t: ExecutionContext) {
+async function open(t: ExecutionContext, timeOf = (index: number): number => index * 1000) {
   const store = objectStores({})(`file://${tempDir(t)}`);
   t.teardown(() => store[Symbol.asyncDispose]());
   const folder = new ArchiveFolder(store, history);
   const driver = await LogDriver.open(logOptions(tempDir(t)));
   for (let index = 1; index <= entries; index++)
-    driver.own({ ...draft(index, 5000), storeTimestampMs: index * 1000 });
+    driver.own({ ...draft(index, 5000), storeTimestampMs: timeOf(index) });
   await driver.durable();
   const batches: BatchInfo[] = [];
   while (batches.length < entries)
@@ -151,6 +151,8 @@ test('an upload that never finished ends the restore with a warning', async (t) 
 test('a gap is not damage, and its times are refused', async (t) => {
   const archive = await open(t);
   await archive.upload(0, 5);
+  await archive.upload(7, 9);
+  await archive.folder.writeGap({ start: archive.end(5).end, end: archive.base.segmentBytes }, signal);
   await archive.upload(archive.segmentStart, 40, archive.base.segmentBytes);
   await archive.head(40);
   t.like(await surveyHistory(archive.folder, signal), {
@@ -158,6 +160,15 @@ test('a gap is not damage, and its times are refused', async (t) => {
     problems: [],
   });
   await t.throwsAsync(archive.restore(6000), { code: 'USAGE' });
+});
+
+test('entries from a clock that was ahead do not end a restore to a later time', async (t) => {
+  const nowMs = Date.now();
+  const archive = await open(t, (index) => nowMs + (index === 5 ? 86_400_000 : index * 20_000));
+  await archive.upload(0, 40);
+  const { lastIndex, warnings } = await archive.restore(nowMs + 30 * 20_000);
+  t.is(lastIndex, 30);
+  t.regex(warnings.join(), /a clock was wrong/);
 });
 
 test('a backup directory can be cut at a time that it covers', async (t) => {

@@ -7,7 +7,7 @@ import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { ArchiveReader } from './archive-reader.ts';
 import type { ArchiveDeps, LeaderContext } from './context.ts';
-import { relocate } from './histories.ts';
+import { ownUrl, relocate } from './histories.ts';
 import { LeaderArchive } from './leader-archive.ts';
 
 /** While the disk is filling up, the floor waits for an upload only this long. A longer wait would slow sends down. */
@@ -45,7 +45,7 @@ export class Archiver implements AsyncDisposable {
   }
 
   get #url(): string | undefined {
-    return this.#deps.store.state.archive.current?.url ?? this.#deps.settings.url;
+    return ownUrl(this.#deps.store.state.archive) ?? this.#deps.settings.url;
   }
 
   get status(): ArchiveStatus | undefined {
@@ -70,7 +70,7 @@ export class Archiver implements AsyncDisposable {
     const context = this.#context;
     if (context === undefined) return refused('NOT_LEADER', 'this broker is not the leader');
     try {
-      await relocate(context, { takesOver, hasDiverged: this.#run?.hasDiverged === true });
+      await relocate(context, takesOver);
       return done({ url: this.#deps.settings.url ?? '' });
     } catch (thrown) {
       const { code, message } = asFlotillaError(thrown);

@@ -1,10 +1,14 @@
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
+import type { Base } from '../../commitlog/archive/objects.ts';
+import { stateHeaderBytes } from '../../commitlog/floor/boundary-states.ts';
 import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { inParallel } from '../../lifecycle/in-parallel.ts';
+import type { ArchivedHistory } from '../../model/archive.ts';
 import { delay } from '../../runtime/clock.ts';
 import { Pacer } from '../../runtime/pacer.ts';
-import { rangesBelowFloor } from '../queue-files/below-floor.ts';
+import { topicsOfImage } from '../../store/checkpoint/state-image.ts';
+import { minOffset } from '../../store/sources.ts';
 import { commit, type LeaderContext } from './context.ts';
 import type { LogUploader } from './log-uploader.ts';
 
@@ -14,22 +18,26 @@ const pollMs = 100;
 /** Whenever the floor has moved, moves the queue files to the archive, and then uploads a base for that floor (S75). */
 export class BaseUploader {
   readonly #context: LeaderContext;
+  readonly #history: ArchivedHistory;
   readonly #folder: ArchiveFolder;
   readonly #log: LogUploader;
   /** The position of the newest base, or -1 if there is none. */
   #position: number | undefined;
+  /** Whether messages below that position are still missing from the archive. */
+  #isIncomplete = false;
 
-  constructor(context: LeaderContext, folder: ArchiveFolder, log: LogUploader) {
+  constructor(context: LeaderContext, history: ArchivedHistory, log: LogUploader) {
     this.#context = context;
-    this.#folder = folder;
+    this.#history = history;
+    this.#folder = context.archives.folderOf(history);
     this.#log = log;
   }
 
   async update(): Promise<void> {
-    const { log, store, clock, boundaries, counters, signal } = this.#context;
+    const { log, clock, boundaries, signal } = this.#context;
     this.#position ??= Math.max(-1, ...(await this.#folder.bases(signal)).map(({ position }) => position));
     const { floor } = log;
-    if (floor.end <= this.#position || log.floorMoving) return;
+    if ((floor.end <= this.#position && !this.#isIncomplete) || log.floorMoving) return;
     // The next move of the floor deletes this file.
     const state =
       floor.index === 0
@@ -37,73 +45,114 @@ export class BaseUploader {
         : await boundaries.loadFile(floor.end, new Pacer(clock, signal)).catch((error: unknown) => {
             if (log.floor.end === floor.end) throw error;
           });
-    await this.#uploadQueues();
     if (state === undefined) return;
+    const lacking: QueueRange[] = [];
+    await inParallel(await this.#rangesBelow(state), concurrentQueues, async (range) => {
+      const rest = await this.#uploadQueue(range, floor.end);
+      if (rest !== undefined) lacking.push(rest);
+    });
+    // A base that lacks messages is better than none, but worse than an older one.
+    if (lacking.length === 0 || this.#position < this.#log.gaplessFrom)
+      await this.#uploadBase({ floor, state }, lacking);
+    const [first] = lacking;
+    if (first !== undefined)
+      throw new FlotillaError(
+        'DATA_CORRUPT',
+        `this broker has no intact queue file with offset ${first.from} of ${first.topic}/${first.queueId}`,
+      );
+  }
+
+  async #uploadBase(start: Pick<Base, 'floor' | 'state'>, lacking: readonly QueueRange[]): Promise<void> {
+    const { log, store, clock, counters, signal } = this.#context;
     const validIndex = store.appliedIndex;
     const timeMs = Math.ceil(clock.wallMs());
-    const ranges = store.state.archive.ranges();
+    const ranges = [
+      ...store.state.archive.ranges(),
+      ...lacking.map((range) => ({ ...range, history: this.#history })),
+    ];
     while (!signal.aborted && (this.#log.archived?.index ?? 0) < validIndex)
       await delay(clock, pollMs, signal);
-    if (this.#log.gaplessFrom > floor.end) return;
+    if (this.#log.gaplessFrom > start.floor.end) return;
     const { segmentBytes, format } = log.identity;
-    await this.#folder.writeBase({ floor, state, segmentBytes, format, validIndex, ranges }, timeMs, signal);
-    counters.uploadedBytes += state.length;
-    this.#position = floor.end;
+    await this.#folder.writeBase({ ...start, segmentBytes, format, validIndex, ranges }, timeMs, signal);
+    counters.uploadedBytes += start.state.length;
+    this.#position = start.floor.end;
+    this.#isIncomplete = lacking.length > 0;
     // The head must confirm the base's time, even if nothing has been written since.
     await this.#log.writeHead();
   }
 
-  /** A queue that fails does not keep the other queues on the disk. */
-  async #uploadQueues(): Promise<void> {
-    const { store, clock, signal } = this.#context;
+  /** The snapshot determines the offsets below the floor, because a ConsumeQueue may be damaged (S29). */
+  async #rangesBelow(state: Buffer): Promise<QueueRange[]> {
+    const { clock, signal } = this.#context;
     const pacer = new Pacer(clock, signal);
     const ranges: QueueRange[] = [];
-    for (const range of rangesBelowFloor(store)) {
-      if (range.from < range.to) ranges.push(range);
+    for (const below of state.length === 0 ? [] : topicsOfImage(state.subarray(stateHeaderBytes))) {
+      for (const queueId of below.queueIds) {
+        const rest = this.#unarchived({
+          topic: below.config.name,
+          queueId,
+          from: 0,
+          to: below.maxOffset(queueId),
+        });
+        if (rest !== undefined) ranges.push(rest);
+      }
       if (pacer.isDue) await pacer.pause();
     }
-    const damage: unknown[] = [];
-    await inParallel(ranges, concurrentQueues, (range) =>
-      this.#uploadQueue(range).catch((error: unknown) => {
-        if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
-        damage.push(error);
-      }),
-    );
-    if (damage.length > 0) throw damage[0];
+    return ranges;
   }
 
-  async #uploadQueue({ topic, queueId, to }: QueueRange): Promise<void> {
-    const { store, queueFiles, counters, signal } = this.#context;
-    const incarnation = store.state.topics.get(topic);
-    for (let marked = 0; ;) {
-      const state = store.state.topics.get(topic);
-      if (state === undefined || state !== incarnation || !state.has(queueId)) return;
-      const from = store.state.archive.localFrom(state, queueId);
-      if (from >= to) return;
+  /** Returns the retained part of a range that is not archived yet, if any. */
+  #unarchived(range: QueueRange): QueueRange | undefined {
+    const { topics, archive } = this.#context.store.state;
+    const topic = topics.get(range.topic);
+    if (topic?.has(range.queueId) !== true) return undefined;
+    const from = Math.max(
+      archive.localFrom(topic, range.queueId),
+      minOffset(topic, this.#context.store.queues, range.queueId),
+    );
+    const to = Math.min(range.to, topic.maxOffset(range.queueId));
+    return from < to ? { ...range, from, to } : undefined;
+  }
+
+  /** Returns the part of the range that is left because a file is missing or damaged. */
+  async #uploadQueue(range: QueueRange, floor: number): Promise<QueueRange | undefined> {
+    const { queueFiles, counters, signal } = this.#context;
+    for (let marked = 0, rest = this.#unarchived(range); rest !== undefined; rest = this.#unarchived(range)) {
+      const { topic, queueId, from } = rest;
       if (from < marked)
         throw new FlotillaError('CHANGE_PENDING', `topic ${topic} changed during its upload`);
-      const file = queueFiles.find({ topic, queueId }, from);
-      if (file === undefined)
-        throw new FlotillaError(
-          'DATA_CORRUPT',
-          `this broker has no queue file with offset ${from} of ${topic}/${queueId}`,
-        );
+      const file = queueFiles.find(rest, from);
+      if (file === undefined) return (await this.#isInLog(rest, floor)) ? undefined : this.#unarchived(range);
       const data = await queueFiles.readWhole(file).catch((error: unknown) => {
-        // A merge or a trim may have removed the file.
-        if (queueFiles.find(file, from) === file) throw error;
+        if (!FlotillaError.is(error, 'DATA_CORRUPT') && queueFiles.find(file, from) === file) throw error;
       });
-      if (data === undefined) continue;
+      // A merge or a trim may have removed the file.
+      if (data === undefined && queueFiles.find(file, from) !== file) continue;
+      if (data === undefined) return rest;
       const bytes = data.length;
       await this.#folder.store.put(this.#folder.queuePrefix(file) + file.name, data, signal);
       counters.uploadedBytes += bytes;
-      const history = this.#folder.place.id;
+      const uploaded = { topic, queueId, from: file.start, to: file.end };
       await commit(this.#context, {
         kind: 'markArchived',
-        history,
-        range: { topic, queueId, from: file.start, to: file.end },
+        history: this.#history.id,
+        range: uploaded,
         bytes,
       });
       marked = file.end;
+    }
+    return undefined;
+  }
+
+  /** A topic that has left this broker group and returned has its old offsets above the floor. */
+  async #isInLog({ topic, queueId, from }: QueueRange, floor: number): Promise<boolean> {
+    try {
+      const units = await this.#context.store.queues.read(topic, queueId, from, 1);
+      return units.count > 0 && units.recordOffset(0) >= floor;
+    } catch (error) {
+      if (FlotillaError.is(error, 'DATA_CORRUPT')) return false;
+      throw error;
     }
   }
 }

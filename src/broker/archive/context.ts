@@ -5,6 +5,7 @@ import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { ArchiveSettings } from '../../config/archive-config.ts';
 import type { Sabotage } from '../../config/types.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Outcome } from '../../errors/outcome.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Random } from '../../runtime/random.ts';
@@ -43,19 +44,22 @@ export interface LeaderContext extends ArchiveDeps {
   readonly counters: { uploadedBytes: number; failures: number };
 }
 
-/** Resolves when the command has been applied. */
-export function commit({ session, signal }: LeaderContext, command: ArchiveCommand): Promise<void> {
+/** Waits for a callback. @throws FlotillaError CLOSED */
+export function untilAborted<T>(signal: AbortSignal, start: (reply: (value: T) => void) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(new FlotillaError('CLOSED', 'the broker no longer leads'));
     if (signal.aborted) return abort();
     signal.addEventListener('abort', abort);
-    session.changeArchive(command, (outcome) => {
+    start((value) => {
       signal.removeEventListener('abort', abort);
-      if (outcome.kind === 'done') resolve();
-      else
-        reject(
-          new FlotillaError(outcome.kind === 'refused' ? outcome.code : 'OUTCOME_UNKNOWN', outcome.message),
-        );
+      resolve(value);
     });
   });
+}
+
+/** Resolves when the command has been applied. */
+export async function commit({ session, signal }: LeaderContext, command: ArchiveCommand): Promise<void> {
+  const outcome = await untilAborted<Outcome<null>>(signal, (reply) => session.changeArchive(command, reply));
+  if (outcome.kind !== 'done')
+    throw new FlotillaError(outcome.kind === 'refused' ? outcome.code : 'OUTCOME_UNKNOWN', outcome.message);
 }

@@ -5,6 +5,7 @@ import type { ArchivedHistory } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import { epochOf } from '../../raft/core/membership/recovery.ts';
+import type { ArchiveTable } from '../../store/archive-table.ts';
 import { commit, type LeaderContext } from './context.ts';
 
 /** Returns the history to upload to, and begins one if the log has none. @throws FlotillaError if the operator must act */
@@ -16,7 +17,7 @@ export async function openHistory(context: LeaderContext): Promise<ArchivedHisto
   if (current !== undefined || url === undefined)
     throw new FlotillaError(
       'CONFIG_INVALID',
-      `the broker group archives to ${current?.url ?? 'no URL'}, but this broker's archive.url is ${url ?? 'not set'}; correct the key, or accept the change with \`flotilla backup relocate\``,
+      `the broker group archives to ${ownUrl(store.state.archive) ?? 'no URL'}, but this broker's archive.url is ${url ?? 'not set'}; correct the key, or accept the change with \`flotilla backup relocate\``,
     );
   requireFormat(context);
   const rivals = await rivalsAt(context, url);
@@ -26,6 +27,11 @@ export async function openHistory(context: LeaderContext): Promise<ArchivedHisto
   await commit(context, { kind: 'setArchive', histories: [history], current: history.id });
   logger.info({ url, history: history.id }, 'began a history in the archive');
   return history;
+}
+
+/** Returns the URL of the current history or, after a recovery or a take-over, of the newest history that it continues. */
+export function ownUrl({ current, histories }: ArchiveTable): string | undefined {
+  return (current ?? histories.findLast(({ isOwned }) => isOwned))?.url;
 }
 
 function requireFormat({ node }: LeaderContext): void {
@@ -58,7 +64,7 @@ export async function rivalsAt(context: LeaderContext, url: string): Promise<Arc
 
 export function rivalsText(rivals: readonly ArchivedHistory[]): string {
   const folders = rivals.map(({ url, cluster, group, id }) => `${url}/${cluster}/${group}/${id}`).join(', ');
-  return `${folders} belongs to another cluster with the same name; choose another archive.url or, if that cluster is gone for good, run \`flotilla backup relocate --take-over\``;
+  return `${folders} belongs to another cluster with the same name, or to this one before its disks were rolled back; choose another archive.url or, if no other cluster needs it, run \`flotilla backup relocate --take-over\``;
 }
 
 /** Marks the histories that this one has taken over, so that their brokers stop if they are still running (S79). */
@@ -76,10 +82,7 @@ export async function supersedeEarlier({ store, archives, log, signal }: LeaderC
  * the broker group only reads them.
  * @throws FlotillaError CHANGE_REFUSED
  */
-export async function relocate(
-  context: LeaderContext,
-  { takesOver, hasDiverged }: { readonly takesOver: boolean; readonly hasDiverged: boolean },
-): Promise<void> {
+export async function relocate(context: LeaderContext, takesOver: boolean): Promise<void> {
   const { store, archives, settings, signal } = context;
   const { url } = settings;
   const { archive } = store.state;
@@ -89,7 +92,6 @@ export async function relocate(
   const before = archive.current;
   const stays = before !== undefined && histories.get(before.id)?.url === url;
   const rivals = url === undefined ? [] : await rivalsAt(context, url);
-  if (stays && hasDiverged) rivals.push(before);
   if (rivals.length > 0 && !takesOver) throw new FlotillaError('CHANGE_REFUSED', rivalsText(rivals));
   for (const rival of rivals) histories.set(rival.id, { ...rival, isOwned: true });
   const ranges = archive
@@ -104,7 +106,7 @@ export async function relocate(
       'CHANGE_REFUSED',
       `at ${missing.history.url}, ${missingMessages(archives.folderOf(missing.history), missing)}; copy the whole archive to the new URL first`,
     );
-  const current = stays && !hasDiverged ? before.id : '';
+  const current = stays ? before.id : '';
   await commit(context, { kind: 'setArchive', histories: [...histories.values()], current });
 }
 

@@ -1,6 +1,6 @@
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
 import { FlotillaError, InvariantError, toError } from '../../errors/flotilla-error.ts';
-import { archiveProblem } from '../../model/archive.ts';
+import { archiveProblem, type ArchivedHistory } from '../../model/archive.ts';
 import { span } from '../../model/figures.ts';
 import { delay } from '../../runtime/clock.ts';
 import { BaseUploader } from './base-uploader.ts';
@@ -49,10 +49,6 @@ export class LeaderArchive {
     this.ended = Promise.all([this.#run(), this.#repeat('supersede', () => supersedeEarlier(context))]);
   }
 
-  get hasDiverged(): boolean {
-    return this.#log?.hasDiverged === true;
-  }
-
   /** The index up to which the log is archived, or 0 while that is unknown. */
   get archivedIndex(): number {
     return this.#log?.archived?.index ?? 0;
@@ -85,17 +81,19 @@ export class LeaderArchive {
 
   async #run(): Promise<void> {
     const { archives, settings, clock, signal } = this.context;
-    let folder: ArchiveFolder | undefined;
+    let history: ArchivedHistory | undefined;
     await this.#repeat('open', async () => {
-      folder = archives.folderOf(await openHistory(this.context));
+      history = await openHistory(this.context);
+      const folder = archives.folderOf(history);
       await this.#stopIfSuperseded(folder);
       this.#log = new LogUploader(this.context, folder);
       await this.#log.resume();
       await this.#log.writeHead();
     });
-    const [own, log] = [folder, this.#log];
-    if (own === undefined || log === undefined || signal.aborted) return;
-    const bases = new BaseUploader(this.context, own, log);
+    const log = this.#log;
+    if (history === undefined || log === undefined || signal.aborted) return;
+    const own = archives.folderOf(history);
+    const bases = new BaseUploader(this.context, history, log);
     const sweepMs = Math.min(
       sweep.longestMs,
       Math.max(sweep.shortestMs, settings.restoreWindowMs / sweep.perWindow),

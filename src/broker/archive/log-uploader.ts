@@ -4,7 +4,7 @@ import type { LogEnd } from '../../commitlog/read/log-facts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { toIndex, type Index } from '../../raft/core/types.ts';
 import { delay } from '../../runtime/clock.ts';
-import type { LeaderContext } from './context.ts';
+import { commit, untilAborted, type LeaderContext } from './context.ts';
 
 const objectBytes = 8 * 1024 * 1024;
 const uploadsMax = 4;
@@ -20,8 +20,6 @@ interface Upload {
 
 /** Uploads the committed log to one history. Uploads may overlap, but never disagree, because committed bytes never change (S74). */
 export class LogUploader {
-  /** Whether the archive holds entries that differ from the log, in which case nothing is uploaded. */
-  hasDiverged = false;
   /** The position from which the archived log is known to have no gap. */
   gaplessFrom = 0;
   readonly #context: LeaderContext;
@@ -55,14 +53,24 @@ export class LogUploader {
     for await (const object of new LogChain(this.#folder, archived, signal).objects()) newest = object;
     if (newest !== undefined) archived = (await this.#endOf(newest)) ?? archived;
     const [own] = archived.index > log.floor.index ? await log.read(archived.index, archived.index, 1) : [];
-    this.hasDiverged =
-      archived.index > log.floor.index && (own === undefined || !endOf(own).chain.equals(archived.chain));
-    if (this.hasDiverged)
-      throw new FlotillaError(
-        'CONFIG_INVALID',
-        `entry ${archived.index} in ${this.#folder.prefix} differs from the log, which happens if the brokers' disks were copied or rolled back; stop any copy of this cluster, and run \`flotilla backup relocate --take-over\``,
-      );
+    if (archived.index > log.floor.index && (own === undefined || !endOf(own).chain.equals(archived.chain)))
+      await this.#giveUp(archived);
     this.#archived = archived;
+  }
+
+  /** The history then counts as another cluster's, also after the floor has passed the entry that reveals the difference. */
+  async #giveUp({ index }: LogEnd): Promise<never> {
+    const { store, logger } = this.#context;
+    const history = store.state.archive.current;
+    if (history !== undefined)
+      await commit(this.#context, {
+        kind: 'setArchive',
+        histories: [{ ...history, isOwned: false }],
+        current: '',
+      });
+    const text = `entry ${index} in ${this.#folder.prefix} differs from the log, so the brokers' disks were copied or rolled back`;
+    logger.error({}, text);
+    throw new FlotillaError('CONFIG_INVALID', text);
   }
 
   /** Uploads until the leadership ends or a request fails. After a failure, the next call continues at the first hole. */
@@ -87,11 +95,11 @@ export class LogUploader {
     const { clock, node, log, signal } = this.#context;
     const nowMs = clock.wallMs();
     // Only a confirmed leader knows that nothing else has been committed.
-    const commit = await new Promise<Index | undefined>((reply) => node.readIndex(reply));
+    const committed = await untilAborted<Index | undefined>(signal, (reply) => node.readIndex(reply));
     const last = this.#archived;
-    if (last === undefined || commit === undefined) return;
-    const [next] = last.index < commit ? await this.#read(toIndex(last.index + 1)) : [];
-    const completeMs = last.index >= commit ? nowMs : Math.max(0, (next?.storeTimestampMs ?? 0) - 1);
+    if (last === undefined || committed === undefined) return;
+    const [next] = last.index < committed ? await this.#read(toIndex(last.index + 1)) : [];
+    const completeMs = last.index >= committed ? nowMs : Math.max(0, (next?.storeTimestampMs ?? 0) - 1);
     const { segmentBytes } = log.identity;
     await this.#folder.writeHead({ last, completeMs: Math.floor(completeMs), segmentBytes }, signal);
   }
@@ -123,13 +131,15 @@ export class LogUploader {
 
   /** Also skips the entries that retention had to delete before they were uploaded. */
   async #findOldest(archived: LogEnd): Promise<void> {
-    const { log, node, logger } = this.#context;
-    if (archived.index < log.floor.index) {
+    const { log, node, logger, signal } = this.#context;
+    const { floor } = log;
+    if (archived.index < floor.index) {
+      await this.#folder.writeGap({ start: archived.end, end: floor.end }, signal);
       logger.error(
-        { from: archived.index + 1, to: log.floor.index },
+        { from: archived.index + 1, to: floor.index },
         'the archive has a gap, because these entries were deleted before they could be uploaded',
       );
-      archived = this.#archived = log.floor;
+      archived = this.#archived = floor;
       this.gaplessFrom = archived.end;
     }
     if (this.#oldestMs !== undefined || node.applied <= archived.index) return;

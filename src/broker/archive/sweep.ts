@@ -9,19 +9,24 @@ import type { LeaderContext } from './context.ts';
  */
 export async function deleteExpired(context: LeaderContext, folder: ArchiveFolder): Promise<void> {
   const { clock, store, log, archives, settings, sabotage, signal } = context;
-  const storeNowMs = (await folder.headWrittenMs(signal)) ?? -Infinity;
+  const storeNowMs = (await folder.writtenMs('head', signal)) ?? -Infinity;
   const object = (await folder.bases(signal)).findLast(
     ({ timeMs, modifiedMs }) =>
       Math.min(clock.wallMs() - timeMs, storeNowMs - modifiedMs) >= settings.restoreWindowMs,
   );
   if (object === undefined || (await folder.successor(signal)) !== undefined) return;
-  const kept = sabotage.includes('delete-by-current-state')
-    ? { position: log.floor.end, ranges: store.state.archive.ranges() }
-    : { position: object.position, ranges: (await folder.readBase(object, signal)).ranges };
+  const isSabotaged = sabotage.includes('delete-by-current-state');
+  const base = isSabotaged ? { floor: log.floor, ranges: [] } : await folder.readBase(object, signal);
+  // The rule already spares what is retained now, but those messages have no other copy.
+  const kept = { position: base.floor.end, ranges: [...base.ranges, ...store.state.archive.ranges()] };
   await deleteObsolete(folder, object, kept, signal);
-  for (const history of store.state.archive.histories)
-    if (history.isOwned && history.id !== folder.place.id)
-      await deleteObsolete(archives.folderOf(history), undefined, kept, signal);
+  for (const history of store.state.archive.histories) {
+    if (!history.isOwned || history.id === folder.place.id) continue;
+    const earlier = archives.folderOf(history);
+    const takenOverMs = (await earlier.writtenMs('superseded', signal)) ?? Infinity;
+    if (storeNowMs - takenOverMs >= settings.restoreWindowMs)
+      await deleteObsolete(earlier, undefined, kept, signal);
+  }
 }
 
 /** Describes the objects that should exist and do not, for example because a lifecycle rule has removed them. */
@@ -30,7 +35,7 @@ export async function findHoles(
   folder: ArchiveFolder,
   archivedTo: number,
 ): Promise<string[]> {
-  const { store, log, archives, signal } = context;
+  const { store, archives, signal } = context;
   const runs = await logRuns(folder, signal);
   const start = Math.min(...(await folder.bases(signal)).map(({ position }) => position));
   const missing = await missingRanges(
@@ -39,7 +44,7 @@ export async function findHoles(
     signal,
   );
   return [
-    ...logHoles(folder, runs, { start, end: archivedTo, segmentBytes: log.identity.segmentBytes }),
+    ...(await logHoles(folder, runs, { start, end: archivedTo }, signal)),
     ...missing
       .filter(({ topic, queueId, to }) => store.state.archive.rangeAt(topic, queueId, to - 1) !== undefined)
       .map((range) => missingMessages(archives.folderOf(range.history), range)),

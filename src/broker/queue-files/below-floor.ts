@@ -2,7 +2,6 @@ import { QueueFileReader } from '../../commitlog/queue-files/file-reader.ts';
 import type { QueueName } from '../../commitlog/queue-files/queue-file.ts';
 import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
-import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { toError } from '../../errors/flotilla-error.ts';
 import { mustBeReadable } from '../../store/sources.ts';
@@ -49,20 +48,4 @@ export function readerBelowFloor(
       );
     }
   };
-}
-
-/** Yields the offsets of each queue that the local queue files must hold. A range is valid when it is yielded, and may be empty. */
-export function* rangesBelowFloor(store: Store): Generator<QueueRange> {
-  const { state, queues } = store;
-  if (!state.keepsBelowFloor) return;
-  for (const name of state.topics.live.keys())
-    for (const at of state.topics.get(name)?.ends.keys() ?? []) {
-      const topic = state.topics.get(name);
-      // The caller pauses between queues, so the topic may be gone, and a seed may have replaced the state.
-      if (topic === undefined || store.state !== state) break;
-      const queueId = topic.firstQueue + at;
-      const [from, end] = [state.archive.localFrom(topic, queueId), topic.maxOffset(queueId)];
-      if (from < end)
-        yield { topic: name, queueId, from, to: Math.min(end, queues.minOffset(name, queueId)) };
-    }
 }

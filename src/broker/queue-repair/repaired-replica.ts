@@ -1,10 +1,10 @@
 import type { CommitLog } from '../../commitlog/commit-log.ts';
+import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
 import { isStandby } from '../../raft/core/membership/config-stack.ts';
 import type { Member, NodeId } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
-import { rangesBelowFloor } from '../queue-files/below-floor.ts';
 import type { RepairedReplica } from './queue-repair.ts';
 
 const pollMs = 100;
@@ -32,7 +32,7 @@ export function repairedReplica(parts: ReplicaParts): RepairedReplica {
     diskFull: () => node.status().diskFull,
     peers: () => repairPeers(node),
     caughtUp: (signal) => caughtUp(parts, signal),
-    needed: () => rangesBelowFloor(store),
+    needed: () => needed(store),
     setIncomplete: (incomplete) => node.notify({ kind: 'incomplete', incomplete }),
   };
 }
@@ -59,4 +59,19 @@ export async function caughtUp({ clock, store, node }: Replay, signal: AbortSign
     else target = Math.min(target, leader === undefined ? commit : Math.max(commit, node.leaderCommit));
     if (store.appliedIndex >= target) return;
   }
+}
+
+function* needed(store: Store): Generator<QueueRange> {
+  const { state, queues } = store;
+  if (!state.keepsBelowFloor) return;
+  for (const name of state.topics.live.keys())
+    for (const at of state.topics.get(name)?.ends.keys() ?? []) {
+      const topic = state.topics.get(name);
+      // The caller pauses between queues, so the topic may be gone, and a seed may have replaced the state.
+      if (topic === undefined || store.state !== state) break;
+      const queueId = topic.firstQueue + at;
+      const [from, end] = [state.archive.localFrom(topic, queueId), topic.maxOffset(queueId)];
+      if (from < end)
+        yield { topic: name, queueId, from, to: Math.min(end, queues.minOffset(name, queueId)) };
+    }
 }

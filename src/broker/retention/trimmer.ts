@@ -20,6 +20,8 @@ interface TrimmerDeps {
 
 /** The pause between two passes grows with the number of topics and consumer groups, so that their cost per second stays small. */
 const pause = { perTopicMs: 3, perGroupMs: 0.5, maxMs: 30_000 } as const;
+/** How long a pass waits for reads from the archive. Later passes use the results of slower reads. */
+const archiveWaitMs = 250;
 const trimsInFlightMax = 256;
 const warningIntervalMs = 60_000;
 
@@ -35,6 +37,10 @@ export class Trimmer {
     this.#deps = deps;
     this.#planner = new ReleasePlanner(store, {
       pause: () => new Promise((resolve) => clock.soon(() => resolve(isLeading()))),
+      archive: {
+        holds: ({ config }) => store.state.archive.queueRows.of(config.name).size > 0,
+        timeout: () => new Promise((resolve) => clock.after(archiveWaitMs, resolve)),
+      },
       onFailed: (err, topic) => {
         if (!isLeading() || clock.monotonicMs() - this.#warnedMs < warningIntervalMs) return;
         this.#warnedMs = clock.monotonicMs();

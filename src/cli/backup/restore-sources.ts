@@ -108,17 +108,22 @@ async function checkTakeOver(
   { place }: ArchiveFolder,
   cluster: string,
 ): Promise<void> {
-  for (const folder of folders) {
-    if (folder.place.cluster !== place.cluster || folder.place.group !== place.group) continue;
-    const successor = await folder.successor(signal);
-    if (successor !== undefined && successor !== place.cluster && successor !== cluster)
+  const line = new Set([place.cluster]);
+  for (const name of line) {
+    const own = folders.filter(
+      (folder) => folder.place.cluster === name && folder.place.group === place.group,
+    );
+    const successors = await Promise.all(own.map((folder) => folder.successor(signal)));
+    const mayRun = own.length === 0 || successors.includes(undefined);
+    if (mayRun && name !== place.cluster && name !== cluster)
       throw new FlotillaError(
         'USAGE',
-        `the cluster "${successor}" has already taken over the history ${folder.place.id}`,
+        `the cluster "${name}" has already taken over from "${place.cluster}"`,
         {
-          next: `omit --take-over or, to replace that cluster too, pass --cluster ${successor}`,
+          next: `restore a drill under a new name without --take-over or, to replace that cluster too, pass --cluster ${name}`,
         },
       );
+    for (const successor of successors) if (successor !== undefined) line.add(successor);
   }
 }
 

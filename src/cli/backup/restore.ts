@@ -52,7 +52,7 @@ export async function restoreBackup(from: string, dataDir: string, options: Rest
   const restored = { dataDir: home.dir, cluster, group, name, ...(history !== undefined && { history }) };
   printObject(options, { ...restored, lastIndex, storedUntil, seconds }, home.dir);
   for (const warning of warnings) note(`warning: ${warning}`);
-  noteNextSteps(home, { ...options, group }, history !== undefined);
+  noteNextSteps(home, { ...options, group }, isUrl(from) ? from : undefined);
 }
 
 async function confirmRestore(source: RestoreSource, { cluster, takeOver }: RestoreOptions): Promise<void> {
@@ -95,11 +95,12 @@ async function restoreInto(
 function noteNextSteps(
   home: DataDir,
   options: RestoreOptions & { readonly group: string },
-  isArchive: boolean,
+  url: string | undefined,
 ): void {
   const { cluster, group, name, endpoint, region, pathStyle, archiveCredentials, archiveCa } = options;
   const sets = Object.entries({
     'commitLog.segmentBytes': formatBytes(readIdentity(home).segmentBytes),
+    'archive.url': options.takeOver ? url : undefined,
     'archive.endpoint': endpoint,
     'archive.region': region,
     'archive.pathStyle': pathStyle,
@@ -113,6 +114,6 @@ function noteNextSteps(
     "to run it on another machine, put these values and that machine's addresses in the configuration file",
   );
   note('if the backup contains users, auth.secretsKeyFile must contain the key of the original cluster');
-  if (isArchive)
-    note('the broker reads older messages from the archive; set archive.url to back up its new history too');
+  if (url !== undefined)
+    note('the broker reads older messages from the archive, so it needs the same access to it');
 }

@@ -25,30 +25,24 @@ function takeOverlapping<T extends Extent>(runs: T[], next: Extent): T[] {
   return runs.splice(runs.findLastIndex(({ end }) => end < next.start) + 1);
 }
 
-/**
- * Whether the leader skipped the log before this position, because it had to delete segments while the store was unavailable. Only
- * then does an object start where a segment does, because every other object starts at the end of an entry.
- */
-export function followsGap(start: number, segmentBytes: number): boolean {
-  return start % segmentBytes === 0;
-}
-
 export function missingLog(folder: ArchiveFolder, hole: Extent): string {
   return `the object ${folder.logKey(hole)}, or several within that range, is missing`;
 }
 
 /**
  * Describes the log objects that are missing between the oldest base and the position up to which the log should be complete.
- * Beyond that position, a hole is only an upload that has not finished.
+ * Beyond that position, a hole is only an upload that has not finished. A recorded gap does not count.
  */
-export function logHoles(
+export async function logHoles(
   folder: ArchiveFolder,
   runs: readonly Extent[],
-  { start, end, segmentBytes }: Extent & { readonly segmentBytes: number },
-): string[] {
-  return uncovered(runs, { from: start, to: end })
-    .filter(({ to }) => !followsGap(to, segmentBytes))
-    .map(({ from, to }) => missingLog(folder, { start: from, end: to }));
+  { start, end }: Extent,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const explained = [...runs, ...(await folder.gaps(signal))].sort((a, b) => a.end - b.end);
+  return uncovered(explained, { from: start, to: end }).map(({ from, to }) =>
+    missingLog(folder, { start: from, end: to }),
+  );
 }
 
 export function missingMessages(folder: ArchiveFolder, range: Omit<ArchivedRange, 'history'>): string {

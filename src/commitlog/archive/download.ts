@@ -3,11 +3,14 @@ import { dataFormats } from '../../model/data-formats.ts';
 import { BackupDir, beginBackup } from '../backup/backup-dir.ts';
 import { checkEmpty, saveFloorState } from '../backup/copy-log.ts';
 import type { DataDir } from '../format/paths.ts';
-import { followsGap, missingLog } from './coverage.ts';
-import type { ArchiveFolder, Extent } from './folder.ts';
+import { missingLog } from './coverage.ts';
+import type { ArchiveFolder } from './folder.ts';
 import { LogChain } from './log-chain.ts';
-import type { Base, Head } from './objects.ts';
+import type { Base } from './objects.ts';
 import { periodsText, surveyHistory } from './survey.ts';
+
+/** An entry that claims to be this much newer than its object was stored by a wrong clock. Stores refuse requests beyond this skew. */
+const clockSkewMaxMs = 15 * 60_000;
 
 interface DownloadOptions {
   /** @default the latest archived entry */
@@ -41,44 +44,48 @@ export async function downloadArchive(
   using backup = begin(folder, base, home);
   const chain = new LogChain(folder, base.floor, signal);
   let [bytes, storedMs] = [0, 0];
-  const result = (warnings: readonly string[]): Downloaded => {
+  const warnings = new Set<string>();
+  const result = (): Downloaded => {
     backup.checkpoint();
-    return { base, lastIndex: backup.last.index, storedMs, warnings };
+    return { base, lastIndex: backup.last.index, storedMs, warnings: [...warnings] };
   };
-  for await (const batches of chain.entries()) {
+  for await (const {
+    object: { modifiedMs },
+    batches,
+  } of chain.entries()) {
     for (const batch of batches) {
-      if (batch.index > base.validIndex && batch.storeTimestampMs > atMs) return result([]);
+      const isFuture = batch.storeTimestampMs > modifiedMs + clockSkewMaxMs;
+      const timeMs = isFuture ? modifiedMs : batch.storeTimestampMs;
+      if (batch.index > base.validIndex && timeMs > atMs) return result();
+      if (isFuture && atMs !== Infinity)
+        warnings.add(
+          "a clock was wrong when some entries were stored, so --at used the store's time of their upload",
+        );
       backup.append(batch);
       bytes += batch.bytes;
-      storedMs = batch.storeTimestampMs;
+      storedMs = timeMs;
     }
     onProgress?.(bytes, storedMs);
   }
   const isValid = backup.last.index >= base.validIndex;
-  if (isValid && atMs <= storedMs) return result([]);
+  if (isValid && atMs <= storedMs) return result();
   const { end } = backup.last;
   const hole =
     chain.hole ??
     (head !== undefined && end < head.last.end ? { start: end, end: head.last.end } : undefined);
-  if (hole !== undefined && isLost(hole, head, base))
+  const isGap = (await folder.gaps(signal)).some((gap) => gap.start <= end && end < gap.end);
+  // Beyond the head, a hole is an upload that was still in flight.
+  if (hole !== undefined && !isGap && end < (head?.last.end ?? Infinity))
     throw new FlotillaError('DATA_CORRUPT', missingLog(folder, hole), {
       next: 'restore the object from a version or a copy of the bucket, or choose a time that `flotilla backup status` lists',
     });
   const completeMs = head !== undefined && end >= head.last.end ? head.completeMs : 0;
   if (!isValid || (atMs !== Infinity && atMs > completeMs)) throw await notRestorable(folder, atMs, signal);
-  return result([
-    ...(hole === undefined
-      ? []
-      : [`later entries cannot be restored, because ${folder.logKey(hole)} was never uploaded`]),
-    ...(head === undefined
-      ? [`${folder.prefix}head is missing or damaged, so the newest objects may be missing too`]
-      : []),
-  ]);
-}
-
-/** Whether the hole is neither a gap nor an upload that was still in flight. */
-function isLost(hole: Extent, head: Head | undefined, { segmentBytes }: Base): boolean {
-  return hole.start < (head?.last.end ?? Infinity) && !followsGap(hole.end, segmentBytes);
+  if (hole !== undefined)
+    warnings.add(`later entries cannot be restored, because ${folder.logKey(hole)} was never uploaded`);
+  if (head === undefined)
+    warnings.add(`${folder.prefix}head is missing or damaged, so the newest objects may be missing too`);
+  return result();
 }
 
 function begin(

@@ -72,13 +72,26 @@ export class ArchiveFolder {
     return this.store.put(`${this.prefix}head`, encodeHead(head), signal);
   }
 
-  /** Returns when the head was last written, on the store's clock. */
-  async headWrittenMs(signal: AbortSignal): Promise<number | undefined> {
-    const [found] = await this.store.list(
-      { prefix: this.prefix, after: `${this.prefix}h`, limit: 1 },
+  /** Returns when an object was last written, on the store's clock. */
+  async writtenMs(name: 'head' | 'superseded', signal: AbortSignal): Promise<number | undefined> {
+    const key = this.prefix + name;
+    const [found] = await this.store.list({ prefix: this.prefix, after: key.slice(0, -1), limit: 1 }, signal);
+    return found?.key === key ? found.modifiedMs : undefined;
+  }
+
+  /** Records that the leader had to delete a part of the log before it could upload it. */
+  writeGap({ start, end }: Extent, signal: AbortSignal): Promise<void> {
+    return this.store.put(
+      `${this.prefix}gaps/${positionName(end)}-${positionName(start)}`,
+      Buffer.from('gap'),
       signal,
     );
-    return found?.key === `${this.prefix}head` ? found.modifiedMs : undefined;
+  }
+
+  async gaps(signal: AbortSignal): Promise<LogObject[]> {
+    const gaps: LogObject[] = [];
+    for await (const gap of this.#extents('gaps', 0, signal)) gaps.push(gap);
+    return gaps;
   }
 
   /** Returns the name of the cluster that has taken this history over, if any. */
@@ -110,8 +123,12 @@ export class ArchiveFolder {
   }
 
   /** Lists the log's objects that end after a position, in the order of their ends. They may overlap. */
-  async *logObjects(after: number, signal: AbortSignal): AsyncGenerator<LogObject> {
-    for await (const object of this.#objects(`${this.prefix}log/`, signal, after)) {
+  logObjects(after: number, signal: AbortSignal): AsyncGenerator<LogObject> {
+    return this.#extents('log', after, signal);
+  }
+
+  async *#extents(part: string, after: number, signal: AbortSignal): AsyncGenerator<LogObject> {
+    for await (const object of this.#objects(`${this.prefix}${part}/`, signal, after)) {
       const [end, start] = numbersIn(object.key);
       if (start !== undefined && end !== undefined) yield { ...object, start, end };
     }
@@ -166,7 +183,7 @@ export async function listHistories(
     const [object] = await store.list({ prefix, after, limit: 1 }, signal);
     if (object === undefined) return folders;
     const [cluster = '', group = '', id = '', part = ''] = object.key.split('/');
-    if (/^(?:bases|head|log|queues|superseded)$/.test(part))
+    if (/^(?:bases|gaps|head|log|queues|superseded)$/.test(part))
       folders.push(new ArchiveFolder(store, { cluster, group, id }));
     else foreign += 1;
     const folderEnd = `${cluster}/${group}/${id}/${highest}`;

@@ -59,7 +59,7 @@ export class LogChain {
   }
 
   /** Yields the verified entries, one object at a time. @throws FlotillaError DATA_CORRUPT */
-  async *entries(): AsyncGenerator<readonly BatchInfo[]> {
+  async *entries(): AsyncGenerator<{ object: LogObject; batches: readonly BatchInfo[] }> {
     let last = this.#from;
     for await (const { object, reading } of this.#prefetched()) {
       const batches = (await reading).filter(({ index }) => index > last.index);
@@ -71,7 +71,7 @@ export class LogChain {
       )
         throw damagedObject(object.key, `does not continue the log after entry ${last.index}`);
       last = endOf(newest);
-      yield batches;
+      yield { object, batches };
     }
   }
 

@@ -1,6 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { inParallel } from '../../lifecycle/in-parallel.ts';
 import type { ArchivedRange } from '../../model/archive.ts';
+import { groupBy } from '../../model/group-by.ts';
 import type { StoredObject } from '../../runtime/object-store.ts';
 import { decodeTable, tableBytesMax } from '../queue-files/file-format.ts';
 import type { ArchiveFolder, BaseObject, QueueObject } from './folder.ts';
@@ -28,7 +29,13 @@ export async function deleteObsolete(
   const isOlder = ({ key, position }: BaseObject): boolean =>
     base === undefined || (key !== base.key && (key < base.key || position <= base.position));
   await deleteAll(folder, (await folder.bases(signal)).filter(isOlder), signal);
-  await deleteAll(folder, logBelow(folder, base === undefined ? Infinity : kept.position, signal), signal);
+  const position = base === undefined ? Infinity : kept.position;
+  await deleteAll(folder, logBelow(folder, position, signal), signal);
+  await deleteAll(
+    folder,
+    (await folder.gaps(signal)).filter(({ end }) => end <= position),
+    signal,
+  );
   await deleteAll(folder, obsoleteMessages(folder, kept, signal), signal);
 }
 
@@ -62,18 +69,16 @@ async function* obsoleteMessages(
   signal: AbortSignal,
 ): AsyncGenerator<StoredObject> {
   const own = kept.ranges.filter(({ history }) => history.id === folder.place.id);
-  const needed = new Map(own.map((range) => [folder.queuePrefix(range), range]));
+  const needed = groupBy(own, (range) => folder.queuePrefix(range));
   /** The queue whose remaining objects are all newer than the floor. */
   let newer: string | undefined;
   for await (const object of folder.queueObjects(signal)) {
     const queue = folder.queuePrefix(object);
-    const range = needed.get(queue);
-    if (queue === newer || (range !== undefined && object.start < range.to && object.end > range.from))
-      continue;
-    const isBelowRange = range !== undefined && object.end <= range.from;
-    const position = isBelowRange ? 0 : await lastPositionOf(folder, object, signal);
+    const ranges = needed.get(queue) ?? [];
+    if (queue === newer || ranges.some(({ from, to }) => object.start < to && object.end > from)) continue;
+    const position = await lastPositionOf(folder, object, signal);
     if (position === undefined) continue;
-    if (isBelowRange || position < kept.position) yield object;
+    if (position < kept.position) yield object;
     else newer = queue;
   }
 }

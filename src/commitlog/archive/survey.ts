@@ -31,7 +31,7 @@ export async function surveyHistory(folder: ArchiveFolder, signal: AbortSignal):
   const problems = head === undefined ? [`the object ${folder.prefix}head is missing or damaged`] : [];
   const start = Math.min(...bases.map(({ position }) => position));
   if (head !== undefined)
-    problems.push(...logHoles(folder, runs, { start, end: head.last.end, segmentBytes: head.segmentBytes }));
+    problems.push(...(await logHoles(folder, runs, { start, end: head.last.end }, signal)));
   const periods: Period[] = [];
   for (const run of runs) {
     const base = bases.find(({ position }) => run.start <= position && position < run.end);

@@ -56,7 +56,7 @@ async function verifyLog(
 ): Promise<{ end: number; problems: string[] }> {
   let last = floor;
   const problems = await damageOf(async () => {
-    for await (const batches of new LogChain(folder, floor, signal).entries()) {
+    for await (const { batches } of new LogChain(folder, floor, signal).entries()) {
       for (const { bytes } of batches) onBytes(bytes);
       const newest = batches.at(-1);
       if (newest !== undefined) last = endOf(newest);

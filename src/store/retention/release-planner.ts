@@ -24,6 +24,8 @@ interface PlannerHooks {
   /** Yields to the event loop, and resolves to false if the pass should stop. */
   pause(): Promise<boolean>;
   onFailed(error: unknown, topic: string): void;
+  /** The floor must not wait for the archive, so a pass waits for the topics that are partly stored there only until `timeout`. */
+  readonly archive?: { holds(topic: TopicState): boolean; timeout(): Promise<void> };
 }
 
 interface Planned extends TopicRelease {
@@ -40,6 +42,9 @@ export class ReleasePlanner {
   readonly #store: HolderSource & ProbeSource;
   readonly #hooks: PlannerHooks;
   readonly #probes = new WeakMap<TopicState, Map<number, QueueProbe>>();
+  /** The pass over the archived topics, which may outlast several others, and the results that it has not handed over yet. */
+  #archivedPass: { readonly topics: readonly TopicState[]; readonly ended: Promise<unknown> } | undefined;
+  readonly #archivedPlans: Planned[] = [];
 
   constructor(store: HolderSource & ProbeSource, hooks: PlannerHooks) {
     this.#store = store;
@@ -48,9 +53,39 @@ export class ReleasePlanner {
 
   /** Returns the topics that have something to trim. Calls must not overlap. */
   async plan(limits: ReleaseLimits): Promise<readonly TopicRelease[]> {
+    const { archive } = this.#hooks;
+    const topics = [...this.#store.state.topics.all()];
+    const archived = topics.filter((topic) => archive?.holds(topic) === true);
+    // A topic's probes must not run in two passes at once, even if the topic has left the archive since.
+    const skipped = new Set([...archived, ...(this.#archivedPass?.topics ?? [])]);
     const planned: Planned[] = [];
+    if (
+      !(await this.#pass(
+        topics.filter((topic) => !skipped.has(topic)),
+        limits,
+        planned,
+      ))
+    )
+      return [];
+    if (archive !== undefined && archived.length > 0) {
+      this.#archivedPass ??= {
+        topics: archived,
+        ended: this.#pass(archived, limits, this.#archivedPlans).finally(
+          () => (this.#archivedPass = undefined),
+        ),
+      };
+      await Promise.race([this.#archivedPass.ended, archive.timeout()]);
+    }
+    return withinBudget([...planned, ...this.#archivedPlans.splice(0)], limits.noConsumerBytes).filter(
+      ({ topic, queues }) =>
+        queues.some((queue) => releasedTo(this.#store, topic, queue) > topic.firstOffset(queue.queueId)),
+    );
+  }
+
+  /** Adds the topics' plans to `planned`. Returns false if the pass has stopped early. */
+  async #pass(topics: readonly TopicState[], limits: ReleaseLimits, planned: Planned[]): Promise<boolean> {
     let visited = 0;
-    for (const topic of this.#store.state.topics.all()) {
+    for (const topic of topics) {
       const probes = this.#probesOf(topic);
       try {
         if (probes.length > 0) planned.push(await this.#topic(topic, probes, limits));
@@ -60,11 +95,9 @@ export class ReleasePlanner {
       visited += probes.length;
       if (visited < queuesPerTurn) continue;
       visited = 0;
-      if (!(await this.#hooks.pause())) return [];
+      if (!(await this.#hooks.pause())) return false;
     }
-    return withinBudget(planned, limits.noConsumerBytes).filter(({ topic, queues }) =>
-      queues.some((queue) => releasedTo(this.#store, topic, queue) > topic.firstOffset(queue.queueId)),
-    );
+    return true;
   }
 
   /** Returns a probe for each queue that has messages. */

@@ -87,14 +87,22 @@ export class LookupProcessor {
   /** A physical offset does not name its queue, so this searches every queue, starting with the topics of classic consumers. */
   async #belowFloor(physicalOffset: number): Promise<Buffer | undefined> {
     if (!this.#context.state.keepsBelowFloor) return undefined;
+    const failures: unknown[] = [];
     for (const topic of this.#likelyTopics())
       for (const queueId of topic.queueIds) {
         if (this.#context.closed) return undefined;
-        const record = await new QueueSearch(this.#context, topic, queueId).messageAt(physicalOffset);
+        const record = await new QueueSearch(this.#context, topic, queueId)
+          .messageAt(physicalOffset)
+          // Another queue may hold the message, and be readable without the archive.
+          .catch((error: unknown) => {
+            if (!FlotillaError.is(error)) throw error;
+            failures[0] ??= error;
+          });
         if (record === undefined) continue;
         this.#recentTopic = topic.config.name;
         return record;
       }
+    if (failures.length > 0) throw failures[0];
     return undefined;
   }
 
