@@ -37,7 +37,7 @@ export class GroupRun {
   static of(plan: SimPlan, watch: ClusterWatch): readonly GroupRun[] {
     const { options, further = [] } = plan;
     const choices = choicesOf(plan, 0);
-    const world = new SimWorld(choices, 1 + further.length);
+    const world = new SimWorld(choices, plan);
     const first = new GroupRun(plan, watch, { world, number: 0, choices });
     const others = further.map(({ nodes, faults }, i) => {
       const own = { ...plan, faults, options: { ...options, nodes, preferredLeader: null } };
@@ -100,6 +100,10 @@ export class GroupRun {
   correctClocks(): void {
     if (this.#has('wrongClocks'))
       for (const node of this.cluster.nodes) correctClock(node, this.#has('wallJump'));
+  }
+
+  get hasTrueClocks(): boolean {
+    return !this.#has('wrongClocks') && !this.#has('wallJump');
   }
 
   get hasRecoveredTime(): boolean {

@@ -1,15 +1,19 @@
 import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { grpcSabotageKinds, retentionSabotageKinds } from '../../src/config/sabotage.ts';
+import {
+  archiveSabotageKinds,
+  grpcSabotageKinds,
+  retentionSabotageKinds,
+} from '../../src/config/sabotage.ts';
 import type { Sabotage } from '../../src/config/types.ts';
-import { drawPlan, type SimPlan } from './plan.ts';
+import type { SimPlan } from './plan.ts';
 import { readPlan, writePlan } from './plan-file.ts';
 import type { SimFailure } from './oracles/judge.ts';
 import { runJobs, type SeedJob } from './runs/pool.ts';
 import { planLines, resultLine, Totals } from './runs/report.ts';
+import { planOf } from './runs/seed-plan.ts';
 import { Shrinker } from './runs/shrink.ts';
-import { withSessions } from './sessions/session-run.ts';
 import { Simulation, type SimResult } from './simulation.ts';
 import { drawYear } from './year/plan.ts';
 import { YearRun } from './year/year-run.ts';
@@ -20,6 +24,7 @@ interface Flags {
   readonly minutes?: number;
   readonly plan?: string;
   readonly sessions: boolean;
+  readonly archive: boolean;
   readonly year: boolean;
   readonly shrink: boolean;
   readonly sabotage: readonly Sabotage[];
@@ -63,10 +68,11 @@ const program = new Command('sim')
   .option('--threads <n>', 'number of seeds to run in parallel', positive, availableParallelism())
   .option('--plan <file>', 'replay a plan file from an earlier run')
   .option('--sessions', 'add clients that use sessions, wills, retained messages and atomic commits', false)
+  .option('--archive', 'give every run an archive, instead of about a third of them', false)
   .addOption(
     new Option('--year', 'simulate a year of careless operation on small disks')
       .default(false)
-      .conflicts(['plan', 'sessions', 'shrink']),
+      .conflicts(['plan', 'sessions', 'archive', 'shrink']),
   )
   .option('--shrink', 'minimize the plan of a failed run', false)
   .addOption(
@@ -74,7 +80,7 @@ const program = new Command('sim')
       '--sabotage <guarantee...>',
       'break these guarantees deliberately, to check that the runs fail',
     )
-      .choices([...grpcSabotageKinds, ...retentionSabotageKinds, 'unchecked-leases'])
+      .choices([...grpcSabotageKinds, ...retentionSabotageKinds, ...archiveSabotageKinds, 'unchecked-leases'])
       .default([]),
   )
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
@@ -86,7 +92,7 @@ async function main(flags: Flags): Promise<number> {
   const { seed, seeds, minutes, plan } = flags;
   if (plan !== undefined) return one(readPlan(plan), flags);
   if (seed !== undefined && flags.year) return oneYear(seed, flags);
-  if (seed !== undefined) return one(flags.sessions ? withSessions(drawPlan(seed)) : drawPlan(seed), flags);
+  if (seed !== undefined) return one(planOf(seed, flags), flags);
   const [from, to] = seeds ?? [1, minutes === undefined ? 200 : Number.MAX_SAFE_INTEGER];
   const endsAt = minutes === undefined ? Infinity : performance.now() + minutes * 60_000;
   return many({ from, to, endsAt }, flags);
@@ -138,16 +144,16 @@ function differs(seed: number, a: SimResult, b: SimResult): number {
 
 async function many(
   { from, to, endsAt }: { readonly from: number; readonly to: number; readonly endsAt: number },
-  { sabotage, sessions, year, threads }: Flags,
+  { sabotage, sessions, archive, year, threads }: Flags,
 ): Promise<number> {
   const totals = new Totals();
   let shownAt = performance.now();
   let unequal = 0;
   const sabotageFlag = sabotage.length === 0 ? '' : ` --sabotage ${sabotage.join(' ')}`;
-  const replayFlags = `${sessions ? ' --sessions' : ''}${year ? ' --year' : ''}${sabotageFlag}`;
+  const replayFlags = `${sessions ? ' --sessions' : ''}${archive ? ' --archive' : ''}${year ? ' --year' : ''}${sabotageFlag}`;
   function* orders(): Generator<SeedJob, undefined> {
     for (let seed = from; seed <= to && performance.now() < endsAt; seed++)
-      yield { seed, sabotage, sessions, year, twice: seed % repeatEvery === 0 };
+      yield { seed, sabotage, sessions, archive, year, twice: seed % repeatEvery === 0 };
   }
   await runJobs(orders(), threads, ({ seed, result, again }) => {
     totals.add(result);

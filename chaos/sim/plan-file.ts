@@ -13,6 +13,16 @@ const faults = z.array(
     amount: number,
   }),
 );
+const periods = z.array(z.object({ atMs: number, forMs: number }));
+const archive = z.object({
+  intervalMs: z.int(),
+  restoreWindowMs: z.int(),
+  store: z.object({ delayUs: z.int(), failure: number, lostResponse: number, late: number, lateMs: z.int() }),
+  clockOffsetMs: z.int(),
+  outages: periods,
+  consumerPauses: periods,
+  drill: z.boolean(),
+});
 const planFile = z.object({
   /** A human-readable note on what the plan once violated, and why. */
   note: z.string(),
@@ -54,6 +64,8 @@ const planFile = z.object({
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),
   sessions: z.boolean().optional(),
   recovery: z.boolean().optional(),
+  failover: z.boolean().optional(),
+  archive: archive.optional(),
 });
 
 /** Reads a plan that was written by `writePlan`. */

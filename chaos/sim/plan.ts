@@ -1,3 +1,4 @@
+import { drawArchive, type ArchivePlan } from './archive/plan.ts';
 import { Choices, type Stream } from './choices.ts';
 import { churnKinds, drawAmount, faultKinds, type FaultKind } from './fault-kinds.ts';
 import { drawGroupFaults, groupFaultKinds } from './group-faults.ts';
@@ -76,6 +77,10 @@ export interface SimPlan {
   readonly sessions?: boolean | undefined;
   /** Whether the run ends with a forced recovery of the first broker group. @default false */
   readonly recovery?: boolean | undefined;
+  /** Whether the run ends with a failover of the first broker group to a second site. @default false */
+  readonly failover?: boolean | undefined;
+  /** @default no archive */
+  readonly archive?: ArchivePlan | undefined;
 }
 
 /** Returns a broker group's random source. Each group has its own, so removing one group barely affects the others. */
@@ -83,8 +88,23 @@ export function choicesOf({ seed }: Pick<SimPlan, 'seed'>, group: number): Choic
   return new Choices(seed + group * 0x1_0001);
 }
 
-/** Generates a plan. It first selects which fault kinds occur at all (often few), and then how often each occurs. */
+/** Generates a seed's plan. Archives are common in runs with retention, because only those move the floor. */
 export function drawPlan(seed: number): SimPlan {
+  const plan = drawCluster(seed);
+  const share = plan.options.retention === keepAll ? 0.1 : 0.6;
+  return new Choices(seed).stream('plan archive share').chance(share) ? withArchive(plan) : plan;
+}
+
+/** Adds the archive that the plan's seed determines. */
+export function withArchive(plan: SimPlan): SimPlan {
+  return {
+    ...plan,
+    archive: drawArchive(new Choices(plan.seed).stream('plan archive'), plan.options.loadMs),
+  };
+}
+
+/** First selects which fault kinds occur at all (often few), and then how often each occurs. */
+function drawCluster(seed: number): SimPlan {
   const choices = new Choices(seed);
   const rare = choices.stream('rare choices');
   const drawn = drawOptions(choices.stream('options'));
@@ -118,13 +138,14 @@ export function drawPlan(seed: number): SimPlan {
     // A timed fault replaces the absence, because it keeps a broker down itself.
     faults: inTime([...(timed === undefined ? absence : [timed]), ...faults]),
     further,
-    recovery: drawRecovery(choices.stream('plan recovery'), sound),
+    ...drawDisaster(choices, sound),
   };
 }
 
-/** A recovery needs an undamaged log, so runs with bit rot have none. */
-function drawRecovery(random: Stream, isSound: boolean): boolean {
-  return isSound && random.chance(0.3);
+/** A recovery or a failover needs an undamaged log, so runs with bit rot have neither. */
+function drawDisaster(choices: Choices, isSound: boolean): Pick<SimPlan, 'recovery' | 'failover'> {
+  const recovery = isSound && choices.stream('plan recovery').chance(0.3);
+  return { recovery, failover: isSound && !recovery && choices.stream('plan failover').chance(0.25) };
 }
 
 /** A third of the runs start in data format 6, and about half of those are upgraded under load. */

@@ -5,8 +5,12 @@ import { sessionTimes } from '../../src/model/sessions/session.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import { decideRareChoices, type RareChoice } from '../../src/marks/buggify.ts';
 import { listenToMarks, type MarkName } from '../../src/marks/marks.ts';
+import { ArchiveRun } from './archive/archive-run.ts';
 import { GroupRun } from './group-run.ts';
-import { RecoveryRun } from './recovery/recovery-run.ts';
+import { Disaster } from './recovery/disaster.ts';
+import { failOver } from './recovery/failover-run.ts';
+import { forceRecovery } from './recovery/recovery-run.ts';
+import type { Timeline } from './recovery/timeline.ts';
 import { SessionRun } from './sessions/session-run.ts';
 import { SharedRun } from './shared-run.ts';
 import type { SimFailure } from './oracles/judge.ts';
@@ -66,13 +70,15 @@ const eventsMax = 4_000_000;
 /** Number of events between two comparisons of all brokers. */
 const compareEvery = 2000;
 
-/** Runs a plan in four phases: load under faults, recovery of a majority, full recovery, and the checks. A forced recovery may follow. */
+/** Runs a plan in four phases: load under faults, recovery of a majority, full recovery, and the checks. Restores and a disaster may follow. */
 export class Simulation {
   readonly #plan: SimPlan;
   readonly #trace: Trace;
   readonly #groups: readonly GroupRun[];
   readonly #shared: SharedRun | undefined;
   readonly #sessions: SessionRun | undefined;
+  readonly #archive: ArchiveRun | undefined;
+  readonly #time: Timeline = { pass: this.#pass.bind(this), until: this.#until.bind(this) };
   /** Each broker group's own topic, and the shared topic. */
   readonly #topics: readonly Pick<GroupRun, 'clients' | 'history'>[];
   /** Functions that stop the readers. */
@@ -87,9 +93,12 @@ export class Simulation {
     this.#groups = GroupRun.of(plan, { trace: this.#trace, sabotage, onFailure });
     this.#shared = SharedRun.of(
       plan,
-      this.#groups.map(({ cluster }) => cluster),
+      this.#groups.map((group) => group.cluster),
     );
     this.#sessions = plan.sessions === true ? new SessionRun(this.#first.cluster) : undefined;
+    const { cluster, hasTrueClocks } = this.#first;
+    const { archive } = cluster.world;
+    this.#archive = archive && new ArchiveRun(archive, { cluster, hasTrueClocks, time: this.#time });
     this.#topics = this.#shared === undefined ? this.#groups : [...this.#groups, this.#shared];
   }
 
@@ -100,7 +109,7 @@ export class Simulation {
     this.#makeRareChoices();
     try {
       await this.#phases();
-      if (this.#plan.recovery === true && this.#failure === undefined) await this.#forceRecovery();
+      if (this.#failure === undefined) await this.#beginHistories();
     } catch (error) {
       this.#failed(error);
     }
@@ -152,9 +161,17 @@ export class Simulation {
     for (const group of groups) this.#failure ??= await group.judge(settle, groups);
   }
 
-  #forceRecovery(): Promise<void> {
-    const timeline = { pass: this.#pass.bind(this), until: this.#until.bind(this) };
-    return new RecoveryRun(this.#first.cluster, timeline).run(this.#plan.options);
+  /** Restores the first broker group from its archive, and then replaces it by a recovery, a failover or a restore. */
+  async #beginHistories(): Promise<void> {
+    const { recovery = false, failover = false, options } = this.#plan;
+    const archive = (await this.#archive?.isInUse()) === true ? this.#archive : undefined;
+    await archive?.restoreSnapshots();
+    if (this.#plan.archive?.drill === true) await archive?.drill();
+    const disaster = new Disaster(this.#first.cluster, this.#time, options);
+    if (recovery) await forceRecovery(disaster);
+    else if (failover) await failOver(disaster);
+    else await archive?.takeOver();
+    await archive?.restoreAfterWindow();
   }
 
   async #load(): Promise<void> {
@@ -163,6 +180,7 @@ export class Simulation {
     this.#first.cluster.network.conditions = options.network;
     this.#stops.push(...groups.map((group) => group.begin()));
     if (this.#shared !== undefined) this.#stops.push(this.#shared.begin());
+    this.#archive?.begin(this.#topics.flatMap(({ clients }) => clients.consumers));
     const histories = this.#topics.map(({ history }) => history);
     for (const { cluster, isToRetire } of groups) if (isToRetire) watchRetirement(cluster, histories);
     await this.#pass(options.loadMs);
@@ -183,6 +201,7 @@ export class Simulation {
     const converged = (): boolean => repaired() && this.#all(({ cluster }) => cluster.converged);
     const missing = (): number => sumOf(this.#topics, ({ history }) => history.deliveries.missing);
     for (const { injector } of this.#groups) injector.heal(() => true);
+    this.#first.cluster.world.archive?.heal();
     for (const group of this.#groups) group.correctClocks();
     await this.#until('members whose disk was lost are replaced', repaired);
     await this.#until('time follows the corrected clocks', () =>

@@ -145,8 +145,10 @@ async function readChunk(node: SimNode, queue: number, part: Part): Promise<read
       return await readOnce(node, queue, part);
     } catch (error) {
       const repairing = error instanceof FlotillaError && error.code === 'DATA_CORRUPT';
+      // After a failed request, a broker refuses archived reads until a probe of the store has succeeded.
+      const probing = FlotillaError.is(error, 'OVERLOADED') && part.what.cluster.world.archive !== undefined;
       const ended = node.replica !== replica;
-      if (!(repairing || ended) || attempt === attemptsMax) throw error;
+      if (!(repairing || probing || ended) || attempt === attemptsMax) throw error;
       for (let i = 0; i < 40; i++) await part.what.settle();
     }
   }
@@ -213,7 +215,9 @@ function drainDisk(process: HistoryProcess, node: SimNode, what: Case & { readon
   process.begin('segments', { node: node.id, bg: what.cluster.group });
   const log = readSegments(segmentsOf(node), what.upTo);
   process.ok({ bytes: log.bytes, digest: log.digest }, node.id);
-  const ours = withQueueFiles(log.messages, queueFilesOf(node)).filter(({ topic }) => topic === what.topic);
+  const archived = what.cluster.world.archive?.queueFiles(`${node.options.cluster}/${what.cluster.group}/`);
+  const files = [...(archived ?? []), ...queueFilesOf(node)];
+  const ours = withQueueFiles(log.messages, files).filter(({ topic }) => topic === what.topic);
   for (const k of what.queueIds) {
     process.begin('drain', { node: `${node.id}/disk`, k, bg: what.cluster.group });
     const floor = floorOf(node, what.topic, k);

@@ -57,6 +57,8 @@ export class SimNetwork {
   readonly #linksFrom = new Map<string, Map<string, Link>>();
   /** For each sender, the time (µs) until which its log entries are dropped. */
   readonly #entriesLost = new Map<string, number>();
+  /** The endpoints that can reach only each other. */
+  #island: ReadonlySet<string> = new Set();
 
   constructor(loop: EventLoop, choices: Choices) {
     this.#loop = loop;
@@ -105,6 +107,12 @@ export class SimNetwork {
     this.#link(from, to).cut = true;
   }
 
+  /** Cuts the links between these endpoints and all others, including clients that have not connected yet. */
+  separate(island: readonly string[]): void {
+    this.#island = new Set(island);
+    for (const link of this.#links) link.cut ||= this.#leavesIsland(link.from, link.to);
+  }
+
   /** Holds the link's in-flight and new messages for `ms`. */
   clog(from: string, to: string, ms: number): void {
     const link = this.#link(from, to);
@@ -125,6 +133,7 @@ export class SimNetwork {
   }
 
   heal(): void {
+    this.#island = new Set();
     for (const link of this.#links) {
       link.cut = false;
       link.cloggedUntilUs = 0;
@@ -166,13 +175,17 @@ export class SimNetwork {
     return at - this.#loop.now;
   }
 
+  #leavesIsland(from: string, to: string): boolean {
+    return this.#island.has(from) !== this.#island.has(to);
+  }
+
   #link(from: string, to: string): Link {
     let links = this.#linksFrom.get(from);
     if (links === undefined) this.#linksFrom.set(from, (links = new Map<string, Link>()));
     let link = links.get(to);
     if (link === undefined) {
       const random = this.#choices.stream(`link ${from}>${to}`);
-      link = { from, to, random, cut: false, busyUntilUs: 0, cloggedUntilUs: 0 };
+      link = { from, to, random, cut: this.#leavesIsland(from, to), busyUntilUs: 0, cloggedUntilUs: 0 };
       links.set(to, link);
       this.#links.push(link);
     }

@@ -35,6 +35,7 @@ interface TransportSelf {
   /** This machine's address, as in its configuration file. */
   readonly address: string;
   readonly format: number;
+  readonly site?: string | undefined;
 }
 
 /** The Raft transport of one process incarnation. It sends production frames over the simulated network. */

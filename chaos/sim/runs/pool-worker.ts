@@ -1,15 +1,15 @@
 import { parentPort } from 'node:worker_threads';
 import { assert } from '../../../src/errors/flotilla-error.ts';
-import { drawPlan } from '../plan.ts';
 import type { SeedJob, SeedReport } from './pool.ts';
-import { withSessions } from '../sessions/session-run.ts';
+import { planOf } from './seed-plan.ts';
 import { Simulation } from '../simulation.ts';
 import { drawYear } from '../year/plan.ts';
 import { YearRun } from '../year/year-run.ts';
 
 /** Runs one seed in a pool thread. Marks and rare choices are global state, so a thread runs only one seed at a time. */
-async function runSeed({ seed, sabotage, sessions, year, twice }: SeedJob): Promise<SeedReport> {
-  const plan = sessions === true ? withSessions(drawPlan(seed)) : drawPlan(seed);
+async function runSeed(job: SeedJob): Promise<SeedReport> {
+  const { seed, sabotage, year, twice } = job;
+  const plan = planOf(seed, job);
   const options = { keepLines: 0, sabotage };
   const once = (): Promise<SeedReport['result']> =>
     (year === true ? new YearRun(drawYear(seed), options) : new Simulation(plan, options)).run();

@@ -7,6 +7,8 @@ export interface SeedJob {
   readonly sabotage: readonly Sabotage[];
   /** Whether to add the session workload. @default false */
   readonly sessions?: boolean;
+  /** Whether to add an archive if the seed's plan has none. @default false */
+  readonly archive?: boolean;
   /** Whether to simulate a year instead of the seed's ordinary plan. @default false */
   readonly year?: boolean;
   /** Whether to run the seed a second time and compare the traces. */

@@ -76,9 +76,10 @@ export function resultLine(
   return `seed ${seed}: ${verdict}\n  ${events} events, ${simulatedMs} ms, ${acknowledged} acknowledged, trace ${digest}`;
 }
 
-export function planLines({ options, faults, further = [] }: SimPlan): string[] {
+export function planLines({ options, faults, further = [], archive }: SimPlan): string[] {
   return [
     `options ${JSON.stringify(options)}`,
+    ...(archive === undefined ? [] : [`archive ${JSON.stringify(archive)}`]),
     ...faults.map(faultLine),
     ...further.flatMap((group, i) => [
       `broker group g${i + 1} of ${group.nodes}, with the same options`,

@@ -1,6 +1,7 @@
 import type { Sabotage } from '../../../src/config/types.ts';
 import { rareChoices } from '../../../src/marks/buggify.ts';
 import type { PlannedFault, SimOptions, SimPlan } from '../plan.ts';
+import { calmStore } from '../platform/sim-bucket.ts';
 import { calmNetwork } from '../platform/sim-network.ts';
 import { Simulation } from '../simulation.ts';
 
@@ -35,6 +36,7 @@ export class Shrinker {
     for (let before = -1; before !== size(this.#best) && this.#runs < this.#options.runsMax;) {
       before = size(this.#best);
       await this.#dropGroups();
+      await this.#simplifyArchive();
       await this.#dropFaults();
       for (const change of optionChanges) await this.#tryOptions(change(this.#best));
     }
@@ -50,6 +52,14 @@ export class Shrinker {
       const calm = further.with(at, { ...group, faults: [] });
       if (group.faults.length > 0) await this.#keep({ ...this.#best, further: calm });
     }
+  }
+
+  /** Tries to remove the archive or, failing that, the faults of its store. */
+  async #simplifyArchive(): Promise<void> {
+    const { archive } = this.#best;
+    if (archive === undefined || (await this.#keep({ ...this.#best, archive: undefined }))) return;
+    const calm = { ...archive, store: calmStore, clockOffsetMs: 0, outages: [] };
+    if (JSON.stringify(calm) !== JSON.stringify(archive)) await this.#keep({ ...this.#best, archive: calm });
   }
 
   /** Removes faults by delta debugging: first halves, then smaller and smaller ranges. */
@@ -79,8 +89,8 @@ export class Shrinker {
   }
 }
 
-function size({ faults, options, further }: SimPlan): number {
-  return JSON.stringify({ faults, options, further }).length;
+function size({ faults, options, further, archive }: SimPlan): number {
+  return JSON.stringify({ faults, options, further, archive }).length;
 }
 
 type OptionChange = (plan: SimPlan) => Partial<SimOptions>;

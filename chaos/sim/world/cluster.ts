@@ -11,6 +11,7 @@ import { PromiseOracle } from '../oracles/promises.ts';
 import { hasSeat, SafetyOracle } from '../oracles/safety.ts';
 import { choicesOf, type SimPlan } from '../plan.ts';
 import type { Trace } from '../trace.ts';
+import { clusterName } from './node-config.ts';
 import { SimNode, type NodeDeps } from './node.ts';
 import { Seats } from './seats.ts';
 import { SimWorld } from './world.ts';
@@ -31,7 +32,7 @@ export interface GroupPlace {
 
 function alone(plan: SimPlan): GroupPlace {
   const choices = choicesOf(plan, 0);
-  return { world: new SimWorld(choices), number: 0, choices };
+  return { world: new SimWorld(choices, plan), number: 0, choices };
 }
 
 /** The brokers of one broker group and their environment, monitored by the oracles. */
@@ -60,6 +61,7 @@ export class SimCluster {
   readonly #sabotage: readonly Sabotage[];
   readonly #promises = new PromiseOracle();
   #agreement = new AgreementOracle();
+  #abandoned: readonly SimNode[] = [];
   readonly #onFailure: (error: unknown) => void;
 
   constructor(plan: SimPlan, watch: ClusterWatch, { world, number, choices }: GroupPlace = alone(plan)) {
@@ -92,7 +94,7 @@ export class SimCluster {
   /** The broker that considers itself leader in the highest term. */
   get leader(): SimNode | undefined {
     let newest: { node: SimNode; term: number } | undefined;
-    for (const node of this.nodes) {
+    for (const node of this.#watched) {
       const soft = node.replica?.node.soft;
       if (soft?.role !== 'leader' || (newest !== undefined && newest.term > soft.term)) continue;
       newest = { node, term: soft.term };
@@ -134,10 +136,15 @@ export class SimCluster {
   }
 
   /** Adds a machine with an empty disk, whose broker will join the group. */
-  addNode(): SimNode {
-    const node = this.#makeNode(this.#nameOf(this.nodes.length), true);
+  addNode(site?: string): SimNode {
+    const node = this.#makeNode(this.#nameOf(this.nodes.length), true, site);
     this.nodes.push(node);
     return node;
+  }
+
+  /** Sets the brokers that are lost for good. They may keep running and committing, but the oracles ignore them. */
+  abandon(nodes: readonly SimNode[]): void {
+    this.#abandoned = nodes;
   }
 
   /** Reports to the oracles that all other disks are lost, so that a recovery may reuse log indexes and configuration versions. */
@@ -167,7 +174,7 @@ export class SimCluster {
 
   /** Runs the checks that are too expensive to run after every event. */
   compare(): void {
-    this.#agreement.check(this.nodes);
+    this.#agreement.check(this.#watched);
   }
 
   describe(): string {
@@ -181,6 +188,11 @@ export class SimCluster {
       .join('; ');
   }
 
+  get #watched(): readonly SimNode[] {
+    const abandoned = this.#abandoned;
+    return abandoned.length === 0 ? this.nodes : this.nodes.filter((node) => !abandoned.includes(node));
+  }
+
   get #initialMembers(): readonly string[] {
     return Array.from({ length: this.#plan.options.nodes }, (_, i) => this.#nameOf(i));
   }
@@ -190,16 +202,19 @@ export class SimCluster {
     return `${String.fromCharCode('b'.charCodeAt(0) + this.#number)}${number}`;
   }
 
-  #makeNode(id: string, join: boolean): SimNode {
+  #makeNode(id: string, join: boolean, site?: string): SimNode {
     const { options } = this.#plan;
     const preferredLeader =
       options.preferredLeader === null ? undefined : this.#nameOf(options.preferredLeader);
     const { group } = this;
     const identity = {
       id,
+      cluster: clusterName,
       group,
+      archive: this.world.archive?.attach(id, group),
       members: this.#initialMembers,
       join,
+      site,
       preferredLeader,
       sabotage: this.#sabotage,
     };
@@ -260,13 +275,14 @@ export class SimCluster {
       setCommit(index);
       this.trace.note('commit', number, index);
       const from = Math.max(commit, replica.log.floor.index) + 1;
-      this.guard(() => this.#safety.onCommit(node, toIndex(from), index));
+      if (!this.#abandoned.includes(node))
+        this.guard(() => this.#safety.onCommit(node, toIndex(from), index));
       commit = index;
     };
     replica.node.soft$.subscribe(({ role, term, leader }) => {
       this.trace.note(role, number, term);
       this.trace.line(this.loop.now, () => `${node.id} is ${role} in term ${term}, leader ${leader ?? '-'}`);
-      if (role !== 'leader') return;
+      if (role !== 'leader' || this.#abandoned.includes(node)) return;
       this.effect('leader elected');
       this.guard(() => this.#safety.onLeader(node, term));
     });

@@ -22,6 +22,8 @@ interface ConsumerPlan {
 /** Receives and acknowledges messages in a loop. */
 export class SimConsumer {
   forgets: number;
+  /** The consumer starts no receive before this time. */
+  pausedUntilUs = 0;
   readonly #deps: RpcDeps & { history: SimHistory };
   readonly #plan: ConsumerPlan;
   readonly #random: Stream;
@@ -50,6 +52,7 @@ export class SimConsumer {
 
   #poll(): void {
     if (this.#stopped) return;
+    if (this.#deps.loop.now < this.pausedUntilUs) return this.#later(100);
     const { name, group, topic, batchSize, invisibleMs, pollMs } = this.#plan;
     const to = this.#guess.get();
     this.#process.begin('poll', { g: group, node: to });

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
 import { MemberAdmin } from '../../../src/broker/members/member-admin.ts';
+import { truncateQueueFiles } from '../../../src/broker/queue-repair/truncate.ts';
 import { Replica } from '../../../src/broker/replica/replica.ts';
 import { refused } from '../../../src/errors/outcome.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { inlineWriter } from '../platform/inline-writer.ts';
-import type { RaftSettings, RetentionSettings, Sabotage } from '../../../src/config/types.ts';
+import type { RetentionSettings } from '../../../src/config/types.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { BrokerGroupLeader } from '../../../src/store/leader/session.ts';
 import type { Choices, Stream } from '../choices.ts';
@@ -17,35 +18,8 @@ import { SimTransport, type Wiring } from '../platform/sim-transport.ts';
 import type { SimNameServer } from '../platform/sim-name-server.ts';
 import type { SimStreams } from '../platform/sim-streams.ts';
 import { SimGateway } from './gateway.ts';
+import { dataDir, noLock, replicaConfig, type NodeOptions } from './node-config.ts';
 import type { SimServer } from './rpc.ts';
-
-interface NodeOptions {
-  readonly id: string;
-  /** The name of the node's broker group. */
-  readonly group: string;
-  readonly members: readonly string[];
-  /** Returns the current peer addresses of all brokers, as configuration files and NameServers would list them. */
-  readonly addresses: () => ReadonlyMap<string, string>;
-  /** Whether the broker starts on an empty disk and waits until a leader adds it to the group (R59). */
-  readonly join: boolean;
-  readonly preferredLeader: string | undefined;
-  readonly electionTimeoutMs: number;
-  readonly heartbeatIntervalMs: number;
-  readonly readMode: RaftSettings['readMode'];
-  readonly segmentBytes: number;
-  readonly cacheBytes: number;
-  readonly retention: RetentionSettings;
-  readonly checkpointMs: number;
-  /** Guarantees that are disabled on purpose, to test that the checks detect it. */
-  readonly sabotage: readonly Sabotage[];
-  /** The duration of one sync on a healthy disk, in µs. */
-  readonly syncUs: number;
-  /** Whether the process has a gateway for its clients. */
-  readonly forwarding: boolean;
-  /** If set, the broker reports a disk of data format 6 to its peers, so their leader does not raise the format by itself. */
-  readonly upgradeAtMs?: number | undefined;
-  readonly dedupWindow?: number;
-}
 
 interface NodeEvents {
   started(node: SimNode): void;
@@ -75,8 +49,6 @@ interface DiskCopy {
 
 /** The maximum number of brokers in a group during a run. All their addresses are registered in advance. */
 const registeredMax = 16;
-const dataDir = '/data';
-const diskLimits = { softLimitPercent: 90, hardLimitPercent: 95, ballastBytes: 64 * 1024 };
 
 /** A machine with at most one broker process, which is the production replica on a simulated platform. */
 export class SimNode implements SimServer {
@@ -197,6 +169,12 @@ export class SimNode implements SimServer {
     this.platter.losePower();
   }
 
+  /** Cuts the power, and keeps the machine off until it is healed. */
+  destroy(): void {
+    this.absent = true;
+    this.losePower();
+  }
+
   /** Replaces the disk with an empty one. The next process must join the group. */
   replaceDisk(): void {
     this.crash();
@@ -266,55 +244,66 @@ export class SimNode implements SimServer {
     const clock = new SimClock(loop, incarnation, this.hardware);
     const disk = new SimDisk(this.platter, incarnation, loop);
     const isOld = this.options.upgradeAtMs !== undefined;
-    const replica = await Replica.open<SimTransport>(this.#config(), {
-      platform: {
-        disk,
-        clock,
-        raftClock: (steady) => withoutSkips(steady, this.hardware),
-        random: this.#random,
-        lock: async () => ({ [Symbol.asyncDispose]: async () => undefined }),
-        openDb: async (dir) => {
-          disk.makeDirectory(dir);
-          return new SimStateDb(this.platter, dir, { incarnation, loop });
+    const { site, archive } = this.options;
+    const changing = { join: this.joins, preferredLeader: this.preferredLeader, retention: this.#retention };
+    const replica: Replica<SimTransport> = await Replica.open(
+      replicaConfig({ ...this.options, ...changing }),
+      {
+        platform: {
+          disk,
+          clock,
+          raftClock: (steady) => withoutSkips(steady, this.hardware),
+          random: this.#random,
+          lock: noLock,
+          ...(archive && {
+            openObjectStore: () => archive.connect(incarnation, () => replica.node.soft.term),
+          }),
+          openDb: async (dir) => {
+            disk.makeDirectory(dir);
+            return new SimStateDb(this.platter, dir, { incarnation, loop });
+          },
+          openTransport: ({ nodeId: id, diskId, format }) =>
+            new SimTransport(
+              { id, diskId, format: isOld ? dataFormats.sessions : format, address: this.address, site },
+              wiring,
+              this.options.addresses(),
+            ),
+          writer: inlineWriter({ disk, clock, syncMs: () => this.options.syncUs / 1000 + this.stallMs }),
         },
-        openTransport: ({ nodeId: id, diskId, format }) =>
-          new SimTransport(
-            { id, diskId, format: isOld ? dataFormats.sessions : format, address: this.address },
-            wiring,
-            this.options.addresses(),
-          ),
-        writer: inlineWriter({ disk, clock, syncMs: () => this.options.syncUs / 1000 + this.stallMs }),
+        logger: {
+          ...silentSink,
+          error: (_, message) => events.effect(`says: ${message.split(/[,;:]/)[0] ?? ''}`),
+        },
+        onFatal: (error) => this.#exit(incarnation, error),
+        onLeading: (session) => {
+          if (incarnation.alive) this.#gateway?.lead(session);
+          this.#stopTrims();
+        },
       },
-      logger: {
-        ...silentSink,
-        error: (_, message) => events.effect(`says: ${message.split(/[,;:]/)[0] ?? ''}`),
-      },
-      onFatal: (error) => this.#exit(incarnation, error),
-      onLeading: (session) => {
-        if (incarnation.alive) this.#gateway?.lead(session);
-        this.#stopTrims();
-      },
-    });
+    );
     if (!incarnation.alive) return;
     this.replica = replica;
     this.#transport = replica.transport;
     this.diskId = replica.self.diskId;
-    const { node, transport, log, self } = replica;
-    this.admin = new MemberAdmin(
-      { group: this.options.group },
-      {
-        node,
-        transport,
-        log,
-        self,
-        clock: withoutSkips(clock, this.hardware),
-        random: this.#random,
-        formatGap: () => undefined,
-      },
-    );
+    this.admin = this.#openAdmin(replica, clock);
+    archive?.watch(replica.store);
     if (this.options.forwarding) this.#gateway = this.#openGateway({ replica, incarnation, clock });
     replica.start();
     events.started(this);
+  }
+
+  #openAdmin(replica: Replica<SimTransport>, clock: SimClock): MemberAdmin {
+    const { node, transport, log, self, queueFiles, store } = replica;
+    return new MemberAdmin(this.options, {
+      node,
+      transport,
+      log,
+      self,
+      clock: withoutSkips(clock, this.hardware),
+      random: this.#random,
+      formatGap: () => undefined,
+      truncateQueueFiles: () => truncateQueueFiles(queueFiles, store.state.topics),
+    });
   }
 
   #openGateway(process: {
@@ -326,39 +315,6 @@ export class SimNode implements SimServer {
     const { id, group } = this.options;
     const members = Array.from({ length: registeredMax }, (_, i) => `${id.charAt(0)}${i}`);
     return new SimGateway({ id, group, members }, { ...process, loop, streams, nameServer });
-  }
-
-  #config(): Parameters<typeof Replica.open>[0] {
-    const { id, group, members, addresses, electionTimeoutMs, heartbeatIntervalMs, readMode } = this.options;
-    const { segmentBytes, cacheBytes, dedupWindow } = this.options;
-    const retention = this.#retention;
-    return {
-      clusterName: 'sim',
-      group,
-      name: id,
-      dataDir,
-      checkpointMs: this.options.checkpointMs,
-      raft: {
-        electionTimeoutMs,
-        heartbeatIntervalMs,
-        readMode,
-        join: this.joins,
-        preferredLeader: this.preferredLeader,
-      },
-      commitLog: {
-        segmentBytes,
-        cacheBytes,
-        durability: 'fsync',
-        retention,
-        disk: diskLimits,
-        scrubBytesPerSecond: 2 << 20,
-      },
-      limits: dedupWindow === undefined ? {} : { dedupWindow },
-      sabotage: this.options.sabotage,
-      members: [...addresses()]
-        .filter(([name]) => name === id || members.includes(name))
-        .map(([name, peerAddress]) => ({ name, peerAddress })),
-    };
   }
 
   /** Handles a process that exits on its own after a storage failure (S15), a violated invariant or a rejected disk. */

@@ -1,5 +1,7 @@
+import { SimArchive } from '../archive/sim-archive.ts';
 import type { Choices } from '../choices.ts';
 import { EventLoop } from '../event-loop.ts';
+import type { SimPlan } from '../plan.ts';
 import { SimNameServer } from '../platform/sim-name-server.ts';
 import { SimNetwork } from '../platform/sim-network.ts';
 import { SimStreams } from '../platform/sim-streams.ts';
@@ -12,13 +14,17 @@ export class SimWorld {
   readonly streams: SimStreams;
   /** Undefined if the run has only one broker group, which needs no NameServer. */
   readonly nameServer: SimNameServer | undefined;
+  readonly archive: SimArchive | undefined;
   /** All brokers, by name. */
   readonly servers = new Map<string, SimServer>();
 
-  constructor(choices: Choices, groups = 1) {
+  constructor(choices: Choices, { faults, further = [], archive }: Omit<SimPlan, 'seed' | 'options'>) {
     this.network = new SimNetwork(this.loop, choices);
     this.streams = new SimStreams(this.loop, this.network, choices);
-    this.nameServer = groups > 1 ? new SimNameServer(this.loop, this.network) : undefined;
+    this.nameServer = further.length > 0 ? new SimNameServer(this.loop, this.network) : undefined;
+    const kinds = [faults, ...further.map((group) => group.faults)].flat().map(({ kind }) => kind);
+    const allowsGaps = kinds.includes('diskFull') || kinds.includes('diskNearlyFull');
+    this.archive = archive && new SimArchive(archive, { loop: this.loop, choices, allowsGaps });
   }
 
   server(id: string): SimServer {

@@ -24,7 +24,7 @@ export interface RecoveryDeps {
   readonly random: Random;
   /** Returns an address at which the member accepts TCP connections, or undefined if it has none. Simulations omit this function. */
   readonly openPortOf?: (member: NodeId) => Promise<string | undefined>;
-  /** Removes the messages that the queue files have and the local log never received. Simulations omit this function. */
+  /** Removes the messages that the queue files have and the local log never received. */
   readonly truncateQueueFiles?: () => Promise<void>;
   readonly self: { readonly id: NodeId; readonly diskId: string; readonly site?: string | undefined };
 }

@@ -1,0 +1,143 @@
+import { decodeHead, type Head } from '../../../src/commitlog/archive/objects.ts';
+import { assert } from '../../../src/errors/flotilla-error.ts';
+import type { BucketChange, SimBucket } from '../platform/sim-bucket.ts';
+import type { Entry } from './ledger.ts';
+
+/** The life of a log between two recoveries or restores, as the simulation knows it, whatever id the brokers have chosen. */
+export interface History {
+  readonly name: string;
+  /** A history has taken over exactly the earlier epochs of its lineage. Each drill starts a new lineage. */
+  readonly lineage: string;
+  readonly epoch: number;
+  /** The newest applied entry, and the floor's position in the state after it. */
+  last: Entry | undefined;
+  floor: number;
+}
+
+interface UploadedBase {
+  readonly timeMs: number;
+  readonly position: number;
+  readonly uploadedUs: number;
+}
+
+/** What a history has reported as archived. Later uploads do not change it. */
+export interface Archived {
+  readonly history: History;
+  /** The history's folder. */
+  readonly prefix: string;
+  /** The furthest head. A late upload may have replaced it with an older one. */
+  readonly head: Head;
+  /** The time of the first base since the latest gap, even if that base has been deleted. */
+  readonly firstMs: number;
+}
+
+/** Everything that was ever uploaded to one folder. */
+interface Folder {
+  readonly prefix: string;
+  readonly owner: History;
+  /** The owner's floor at the first upload. The archive need not have the log below it. */
+  readonly firstFloor: number;
+  readonly log: { readonly start: number; readonly end: number }[];
+  readonly bases: Map<string, UploadedBase>;
+  reported: { readonly head: Head; readonly gaplessFrom: number } | undefined;
+}
+
+interface WatchOptions {
+  readonly restoreWindowMs: number;
+  /** Whether a disk may run short of space in this run, which is the only excuse for a gap. */
+  readonly allowsGaps: boolean;
+  historyOf(client: string): History;
+}
+
+/** Checks every change of the bucket just before it takes effect (C42, C43, C45). */
+export class BucketWatch {
+  readonly #bucket: SimBucket;
+  readonly #options: WatchOptions;
+  readonly #folders = new Map<string, Folder>();
+
+  constructor(bucket: SimBucket, options: WatchOptions) {
+    this.#bucket = bucket;
+    this.#options = options;
+  }
+
+  /** Returns undefined until the history has uploaded a head and, since its latest gap, a base. */
+  archived(history: History): Archived | undefined {
+    const folder = this.#folderOf(history);
+    if (folder?.reported === undefined) return undefined;
+    const { head, gaplessFrom } = folder.reported;
+    const times = [...folder.bases.values()].flatMap((base) =>
+      base.position < gaplessFrom ? [] : base.timeMs,
+    );
+    return times.length === 0
+      ? undefined
+      : { history, prefix: folder.prefix, head, firstMs: Math.min(...times) };
+  }
+
+  /** Returns a description of the change, for the run's statistics. */
+  check({ client, key, data }: BucketChange): string {
+    const writer = this.#options.historyOf(client);
+    const [cluster, group, id, part = '', name = ''] = key.split('/');
+    const folder = this.#claim(`${cluster}/${group}/${id}/`, writer);
+    const { owner } = folder;
+    const isTakingOver = owner.lineage === writer.lineage && owner.epoch < writer.epoch;
+    assert(
+      owner === writer
+        ? part !== 'superseded'
+        : isTakingOver && (data === undefined || part === 'superseded'),
+      `${writer.name} ${data === undefined ? 'deletes' : 'writes'} ${key}, which belongs to ${owner.name} (C45)`,
+    );
+    if (data === undefined) {
+      this.#checkDeletion(writer, key);
+      return `${part} deleted${owner === writer ? '' : ' after a takeover'}`;
+    }
+    const [first = 0, second = 0] = name.split('-').map(Number);
+    if (part === 'log') folder.log.push({ end: first, start: second });
+    else if (part === 'bases' && !folder.bases.has(key))
+      folder.bases.set(key, { timeMs: first, position: second, uploadedUs: this.#bucket.loop.now });
+    else if (part === 'head') this.#checkHead(folder, decodeHead(key, data));
+    return `${part} uploaded`;
+  }
+
+  #claim(prefix: string, writer: History): Folder {
+    const known = this.#folders.get(prefix);
+    if (known !== undefined) return known;
+    assert(this.#folderOf(writer) === undefined, `${writer.name} writes to a second folder, ${prefix} (C45)`);
+    const bases = new Map<string, UploadedBase>();
+    const folder = { prefix, owner: writer, firstFloor: writer.floor, log: [], bases, reported: undefined };
+    this.#folders.set(prefix, folder);
+    return folder;
+  }
+
+  #folderOf(history: History): Folder | undefined {
+    return [...this.#folders.values()].find(({ owner }) => owner === history);
+  }
+
+  /** Whatever the brokers' clocks show, a base from before the restore window must outlast every deletion. */
+  #checkDeletion(writer: History, deleted: string): void {
+    const bucket = this.#bucket;
+    const folder = this.#folderOf(writer);
+    // A successor may have deleted the writer's bases while this request was in flight.
+    if (folder !== undefined && bucket.read(`${folder.prefix}superseded`) !== undefined) return;
+    const startUs = bucket.loop.now - (this.#options.restoreWindowMs - 1) * 1000;
+    const isKept = [...(folder?.bases ?? [])].some(
+      ([key, { uploadedUs }]) => uploadedUs <= startUs && key !== deleted && bucket.read(key) !== undefined,
+    );
+    assert(isKept, `${writer.name} deletes ${deleted}, and has no base from before the restore window (C42)`);
+  }
+
+  #checkHead(folder: Folder, head: Head): void {
+    let from = head.last.end;
+    for (const { start, end } of folder.log.toSorted((a, b) => b.end - a.end))
+      if (end >= from) from = Math.min(from, start);
+    // The log before a floor may be missing, and a floor is at the start of a segment.
+    const isExcused =
+      from <= folder.firstFloor || (this.#options.allowsGaps && from % head.segmentBytes === 0);
+    assert(
+      isExcused,
+      `${folder.prefix}head reports position ${head.last.end}, past a hole before ${from} (C43)`,
+    );
+    if (from > folder.firstFloor) this.#bucket.onEffect('archive: head after a gap');
+    if (head.last.index >= (folder.reported?.head.last.index ?? 0))
+      folder.reported = { head, gaplessFrom: from };
+  }
+}
