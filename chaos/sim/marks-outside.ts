@@ -9,10 +9,6 @@ interface CoveringTest {
 
 /** The marks that simulated runs are not expected to reach. Every other mark must be reached within 2,000 seeds. */
 export const marksOutsideSimulation: Readonly<Partial<Record<MarkName, CoveringTest>>> = {
-  outdated: {
-    test: 'test/raft/core/recovery.test.ts',
-    reason: 'After a forced recovery, the simulation restarts lost brokers only with empty disks.',
-  },
   packRepeatsSingles: {
     test: 'test/store/packs.test.ts',
     reason:

@@ -37,6 +37,7 @@ export class ArchiveRun {
   readonly #snapshots: Snapshot[] = [];
   /** The snapshots that were taken shortly after a deletion. */
   readonly #afterDeletions: Snapshot[] = [];
+  readonly #withArchivedMessages: Snapshot[] = [];
   #stop: (() => void) | undefined;
   #restores = 0;
 
@@ -69,6 +70,7 @@ export class ArchiveRun {
       if (snapshot === undefined) return;
       this.#snapshots.push(snapshot);
       if (archive.deletions > deletions) this.#afterDeletions.push(snapshot);
+      if (snapshot.history.hasArchivedMessages) this.#withArchivedMessages.push(snapshot);
       ({ deletions } = archive);
     });
   }
@@ -80,14 +82,15 @@ export class ArchiveRun {
     return cluster.members.some(({ replica }) => (replica?.node.format ?? 0) >= dataFormats.archive);
   }
 
-  /** Restores the start of the window after a deletion, a random time, and the latest entry at a random moment. */
+  /** Restores the start of the window after a deletion, a random time, and the latest entry while messages were archived. */
   async restoreSnapshots(): Promise<void> {
     const random = this.#random;
     this.#stop?.();
     const all = [...this.#snapshots, await this.#caughtUp(this.#cluster.group)];
     if (this.#afterDeletions.length > 0) await this.#verify(random.pick(this.#afterDeletions), 'earliest');
     await this.#verify(random.pick(all), 'any');
-    await this.#verify(random.pick(all), 'latest');
+    const archiving = this.#withArchivedMessages;
+    await this.#verify(random.pick(archiving.length > 0 ? archiving : all), 'latest');
   }
 
   /** Runs two drills with the same name beside the original cluster. The later one may refuse to archive (C45). */

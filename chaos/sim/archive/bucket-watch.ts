@@ -9,9 +9,10 @@ export interface History {
   /** A history has taken over exactly the earlier epochs of its lineage. Each drill starts a new lineage. */
   readonly lineage: string;
   readonly epoch: number;
-  /** The newest applied entry, and the floor's position in the state after it. */
+  /** The newest applied entry. The other fields describe the state after it. */
   last: Entry | undefined;
   floor: number;
+  hasArchivedMessages: boolean;
 }
 
 interface UploadedBase {

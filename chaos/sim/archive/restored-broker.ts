@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { downloadArchive } from '../../../src/commitlog/archive/download.ts';
 import { listHistories } from '../../../src/commitlog/archive/folder.ts';
 import { finishRestore } from '../../../src/commitlog/backup/restore.ts';
@@ -16,7 +15,6 @@ import { SimNode } from '../world/node.ts';
 import { archiveUrl } from './sim-archive.ts';
 
 const never = new AbortController().signal;
-setMaxListeners(0, never);
 
 /** The arguments of `flotilla backup restore`. */
 interface RestoreOrder {

@@ -105,6 +105,7 @@ export class SimArchive {
             const history = historyIn(epochOf(batch.term));
             if (batch.index <= (history.last?.batch.index ?? 0)) return;
             history.last = entry;
+            history.hasArchivedMessages = store.state.archive.bytesOf() > 0;
             history.floor = store.state.floor.position;
           });
         };
@@ -114,7 +115,8 @@ export class SimArchive {
 
   #history(lineage: string, epoch: number): History {
     const name = `${lineage} in epoch ${epoch}`;
-    const history = this.#histories.get(name) ?? { name, lineage, epoch, last: undefined, floor: 0 };
+    const empty = { last: undefined, floor: 0, hasArchivedMessages: false };
+    const history = this.#histories.get(name) ?? { name, lineage, epoch, ...empty };
     this.#histories.set(name, history);
     return history;
   }

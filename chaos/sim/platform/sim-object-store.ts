@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import type { ByteRange, ListRequest, ObjectStore, StoredObject } from '../../../src/runtime/object-store.ts';
 import type { Stream } from '../choices.ts';
@@ -5,7 +6,7 @@ import type { Incarnation } from '../event-loop.ts';
 import type { SimBucket } from './sim-bucket.ts';
 
 /** The deadline of a request. It is shorter than a real store's, so that a run of a few seconds has many timeouts. */
-export const storeTimeoutMs = 500;
+const storeTimeoutMs = 500;
 const jitterDoublings = 4;
 
 interface StoreClient {
@@ -81,6 +82,7 @@ export class SimObjectStore implements ObjectStore {
         end(() => reject(new FlotillaError('STORAGE_FAILED', `cannot ${what}: ${reason}`)));
       const timeout = loop.schedule(storeTimeoutMs * 1000, incarnation, () => fail('the request timed out'));
       if (signal.aborted || this.#isClosed) return cancel();
+      setMaxListeners(0, signal);
       signal.addEventListener('abort', cancel);
       this.#cancels.add(cancel);
       return this.#send(execute, { succeed: (result) => end(() => resolve(result)), fail });

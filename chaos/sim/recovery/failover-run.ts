@@ -94,6 +94,7 @@ async function fallBehind(
       }
   }
   await disaster.exchange();
+  await insist(disaster, 'the leader reports the lag of the standbys', readStatus);
   return reported;
 }
 

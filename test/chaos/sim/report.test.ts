@@ -19,7 +19,7 @@ test('the report counts runs per mark, and lists the marks of other tests apart 
   totals.add(result);
   const report = totals.lines().join('\n');
   t.regex(report, /^ {2}splitVote +2$/m);
-  t.regex(report, /^ {2}outdated: test\/raft\/core\/recovery\.test\.ts$/m);
+  t.regex(report, /^ {2}packRepeatsSingles: test\/store\/packs\.test\.ts$/m);
   t.regex(report, /^never reached: .*\blearnerVotes\b/m);
-  t.notRegex(report, /^never reached: .*\b(outdated|splitVote)\b/m);
+  t.notRegex(report, /^never reached: .*\b(packRepeatsSingles|splitVote)\b/m);
 });
