@@ -19,6 +19,7 @@ function setUp(
   places: Map<string, string>;
   /** The data format of each disk. */
   formats: Map<string, number>;
+  sites: Map<string, string>;
   binding: Disposable;
 } {
   const clock = new FakeClock();
@@ -26,6 +27,7 @@ function setUp(
   const seen = new Map<string, string>();
   const places = new Map<string, string>();
   const formats = new Map([['a', 1]]);
+  const sites = new Map<string, string>();
   const transport = {
     formatsOf: (peer: string) => {
       const disk = formats.get(peer);
@@ -33,7 +35,9 @@ function setUp(
     },
     found: (peer: string) => {
       const diskId = seen.get(peer);
-      return diskId === undefined ? undefined : { diskId, address: places.get(peer) ?? `${peer}:1` };
+      return diskId === undefined
+        ? undefined
+        : { diskId, address: places.get(peer) ?? `${peer}:1`, site: sites.get(peer) };
     },
   };
   const self = {
@@ -44,7 +48,7 @@ function setUp(
     },
   };
   const binding = keepDisksBound({ clock, node, transport, self, addresses });
-  return { clock, node, seen, places, formats, binding };
+  return { clock, node, seen, places, formats, sites, binding };
 }
 
 test('R0 the leader binds all members to their disks, once it has seen the last of them', (t) => {
@@ -161,4 +165,25 @@ test('a group upgrades its format once all disks, including those of learners, w
   node.config = { version: 2, members, format: 2 };
   clock.advance(5000);
   t.is(node.proposed.length, 1);
+});
+
+test('R64 the leader records sites from data format 7 on, and keeps the site of a member that it has not reached', (t) => {
+  const members = [voter('a', 'disk-a'), voter('b', 'disk-b'), { ...voter('c', 'disk-c'), site: 'third' }];
+  const { clock, node, seen, sites } = setUp(members);
+  const sitesAfter = (format: number, recorded = members): readonly unknown[] | undefined => {
+    node.proposed.length = 0;
+    node.config = { version: 1, members: recorded, format };
+    clock.advance(100);
+    return node.proposed[0]?.members.map(({ site }) => site);
+  };
+  seen.set('b', 'disk-b');
+  sites.set('b', 'dr');
+  t.is(sitesAfter(6), undefined);
+  t.deepEqual(sitesAfter(7), [undefined, 'dr', 'third']);
+  sites.set('b', 'default');
+  t.deepEqual(sitesAfter(7, members.with(1, { ...voter('b', 'disk-b'), site: 'dr' })), [
+    undefined,
+    undefined,
+    'third',
+  ]);
 });

@@ -53,6 +53,7 @@ export class FakeNode implements Pick<
   leaderCommit = 0;
   faulty = false;
   outdated = false;
+  skippedEpochs = 0;
   /** The reason for refusing a forced recovery. */
   aloneRefusal: RecoveryRefusal | undefined = 'leaderHeard';
   applied: Index = toIndex(0);
@@ -106,7 +107,8 @@ export class FakeNode implements Pick<
     this.proposed.push(config);
     return Promise.resolve(this.changeOutcome);
   }
-  recover(steps: readonly GroupConfig[]): RecoveryRefusal | undefined {
+  recover(steps: readonly GroupConfig[], _first?: unknown, skippedEpochs = 0): RecoveryRefusal | undefined {
+    this.skippedEpochs = skippedEpochs;
     this.proposed.push(...steps);
     return this.aloneRefusal;
   }

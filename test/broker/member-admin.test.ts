@@ -3,7 +3,8 @@ import { MemberAdmin } from '../../src/broker/members/member-admin.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import type { RecoveryRefusal } from '../../src/raft/core/membership/recovery.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
-import { toIndex, type Member } from '../../src/raft/core/types.ts';
+import { toIndex, toTerm, type Index, type Member } from '../../src/raft/core/types.ts';
+import type { BatchInfo } from '../../src/raft/driver/raft-log.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import { FakeNode } from './fake-node.ts';
@@ -12,11 +13,16 @@ import type { GroupMembers } from '../../src/model/members.ts';
 const voter = (id: string): Member => ({ id, role: 'voter', diskId: `disk-${id}`, address: `${id}:1` });
 const learner = (id: string): Member => ({ ...voter(id), role: 'learner' });
 
+function entryAt(index: Index, storeTimestampMs: number): BatchInfo {
+  const header = { term: toTerm(1), kind: 'data', recordCount: 0, bytes: 0, offset: 0 } as const;
+  return { ...header, index, storeTimestampMs, data: Buffer.alloc(0) };
+}
+
 /** Node `a` leads. Members in `down` do not respond, `wiped` ones report another disk, and `old` ones run the oldest release. */
 function setUp(
   members: readonly Member[],
   down: readonly string[] = [],
-  { wiped = [], old = [] }: { wiped?: readonly string[]; old?: readonly string[] } = {},
+  { wiped = [], old = [], site }: { wiped?: readonly string[]; old?: readonly string[]; site?: string } = {},
 ) {
   const clock = new FakeClock();
   const node = new FakeNode(members);
@@ -30,7 +36,7 @@ function setUp(
       random: systemRandom,
       log: {
         fit: (from, last) => ({ count: last - from + 1, bytes: 100 * (last - from + 1) }),
-        read: () => Promise.resolve([]),
+        read: (index) => Promise.resolve([entryAt(index, clock.wallMs() - 1000 * (10 - index))]),
       },
       transport: {
         diskOf: (peer) =>
@@ -41,7 +47,7 @@ function setUp(
           disk: 1,
         }),
       },
-      self: { id: 'a', diskId: 'disk-a' },
+      self: { id: 'a', diskId: 'disk-a', site },
       formatGap: () => others.gap,
     },
   );
@@ -264,4 +270,53 @@ test('R61 forced recovery does not report success unless the broker leads in tim
   const outcome = admin.recover(limits);
   clock.advance(61_000);
   t.is((await outcome).kind, 'unknown');
+});
+
+const atDr = (member: Member): Member => ({ ...member, site: 'dr' });
+
+test('R64 a learner is a standby only while its site has no voter', async (t) => {
+  const standbysOf = async (members: readonly Member[]): Promise<string> => {
+    const outcome = await setUp([voter('a'), ...members]).admin.members();
+    const standbys =
+      outcome.kind === 'done' ? outcome.value.members.filter(({ isStandby }) => isStandby) : [];
+    return standbys.map(({ name, site }) => `${name} at ${site}`).join();
+  };
+  t.is(await standbysOf([learner('b'), atDr(learner('c'))]), 'c at dr');
+  t.is(await standbysOf([atDr(voter('b')), atDr(learner('c'))]), '');
+});
+
+test("a member's lag is the age of the oldest entry that it lacks", async (t) => {
+  const { admin } = setUp([voter('a'), atDr(learner('b'))]);
+  t.like(await admin.members(), { value: { members: [{ lagMs: 0 }, { matchIndex: 8, lagMs: 1000 }] } });
+});
+
+test('a voter that is kept as a learner is removed, and then added with its disk and site', async (t) => {
+  const { admin, node, limits } = setUp([voter('a'), voter('b'), atDr(voter('c'))]);
+  node.changeConfig = (config) => {
+    node.proposed.push(config);
+    node.config = config;
+    return Promise.resolve(node.changeOutcome);
+  };
+  const kept = { force: true, keepAsLearner: true };
+  t.is((await admin.remove('c', kept, limits)).kind, 'done');
+  t.is((await admin.remove('c', kept, limits)).kind, 'done', 'a retry changes nothing');
+  t.deepEqual(
+    node.proposed.map(({ members }) => members.slice(2)),
+    [[], [{ ...atDr(voter('c')), role: 'learner' }]],
+  );
+});
+
+test('R67 a failover keeps the site and the standbys, and skips an epoch for each of them that is unreachable', async (t) => {
+  const members = [
+    atDr(learner('a')),
+    voter('b'),
+    learner('c'),
+    atDr(learner('d')),
+    { ...learner('e'), site: 'third' },
+  ];
+  const { admin, node, limits } = setUp(members, ['b', 'c', 'd'], { site: 'dr' });
+  node.aloneRefusal = undefined;
+  t.is((await admin.recover(limits, { keepSite: true })).kind, 'done');
+  t.deepEqual(node.proposed.at(-1)?.members, [{ ...members[0], role: 'voter' }, ...members.slice(3)]);
+  t.is(node.skippedEpochs, 1);
 });

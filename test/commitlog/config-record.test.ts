@@ -59,3 +59,12 @@ test('old records without addresses are read and written unchanged', (t) => {
   });
   t.deepEqual(encodeConfigRecord(config), old);
 });
+
+test('R64 sites follow the modes, and a record without sites ends before them', (t) => {
+  const a = { id: 'a', role: 'voter', diskId: 'd', address: undefined } as const;
+  const plain: GroupConfig = { version: 1, format: 7, members: [a, { ...a, id: 'b' }] };
+  const config: GroupConfig = { ...plain, members: [a, { ...a, id: 'b', site: 'dr' }] };
+  const record = encodeConfigRecord(config);
+  t.is(record.toString('hex', encodeConfigRecord(plain).length), '000000026472');
+  t.deepEqual(decodeConfigRecord(Buffer.concat([record, Buffer.from('the next record')])), config);
+});

@@ -1,7 +1,9 @@
 import test from 'ava';
 import { connect } from '../../src/client/index.ts';
+import { Clients } from '../../src/gateway/clients/clients.ts';
 import { DrainPolicy } from '../../src/gateway/clients/drain-policy.ts';
 import type { MemberMode } from '../../src/model/members.ts';
+import { FakeBackend } from '../support/fake-backend.ts';
 import { message, onlyMessage } from '../support/messages.ts';
 import { TestStream } from './consume/stream.ts';
 import { call, messagesOf, receive, startGateway } from './harness.ts';
@@ -72,4 +74,17 @@ test('the SDK transparently moves to another broker, or reconnects if it knows n
   await staying.send('orders', 'hello');
   t.is(open.busyClients.now.count, 1);
   t.is(drained.backend.storedIn('orders').length, 2);
+});
+
+test('a standby refuses every client with a retryable error until it is promoted', (t) => {
+  let isStandby = true;
+  const clients = new Clients(new FakeBackend([]), { isStandby: () => isStandby }, () => undefined);
+  t.teardown(() => clients.close());
+  for (const refusal of [clients.closedRefusal(), clients.streamRefusal('a'), clients.streamRefusal('a')])
+    t.like(refusal, {
+      code: 'CLOSED',
+      message: 'this broker is a standby and refuses clients; retry on a broker of the active site',
+    });
+  isStandby = false;
+  t.deepEqual([clients.closedRefusal(), clients.streamRefusal('a')], [undefined, undefined]);
 });

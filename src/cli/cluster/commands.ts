@@ -227,6 +227,7 @@ function addGrowing(cluster: CliCommand): void {
       'add the broker at this peer address as a learner, and wait for it to catch up (modifies state)',
     )
     .option('--promote', 'promote the broker to voter after it catches up', false)
+    .addHelpText('after', '\nWithout --promote, a broker whose site has no voter becomes a standby.')
     .examples(
       'flotilla cluster add broker-3 10.0.0.8:10912 --promote',
       'flotilla cluster add broker-3 10.0.0.8:10912 --dry-run',

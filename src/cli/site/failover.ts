@@ -24,7 +24,7 @@ interface GroupPlan {
   readonly problems: readonly string[];
 }
 
-/** Recovers every broker group on its most complete broker at a site (R61). Changes nothing unless all groups can be recovered. */
+/** Recovers every broker group on its most complete broker at a site (R61, R69). Changes nothing unless all groups can be recovered. */
 export async function failOver(site: string, options: FailoverOptions): Promise<void> {
   const groups = await selectedGroups(options);
   const plans = await forAllGroups(groups.map((group) => planGroup(group, site, options)));

@@ -97,11 +97,12 @@ export class SimNode {
   }
 
   /** Forces a recovery, as an operator does after the loss of a majority. */
-  recover(): RecoveryRefusal | undefined {
+  recover(keptIds: readonly NodeId[] = [], skippedEpochs = 0): RecoveryRefusal | undefined {
     const { config } = this.status;
+    const kept = config.members.filter(({ id }) => keptIds.includes(id));
     const member = config.members.find(({ id }) => id === this.id);
-    const steps = member === undefined ? [] : stepsToOne(config, { ...member, diskId: this.diskId }, 1);
-    const refusal = this.core.recover(steps.map(proposalOf), this.world.now);
+    const steps = member === undefined ? [] : stepsToOne(config, { ...member, diskId: this.diskId }, 1, kept);
+    const refusal = this.core.recover(steps.map(proposalOf), this.world.now, skippedEpochs);
     this.flush();
     return refusal;
   }
