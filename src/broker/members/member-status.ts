@@ -79,7 +79,8 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
   const peer = status.peers.find(({ id }) => id === member.id) ?? unknownPeer;
   const lagEntries = Math.max(0, status.last - peer.match);
   const lagBytes = bytesAbove(peer.match, log, status);
-  const near = lagEntries <= windowEntriesOf(member, node.options) && lagBytes <= windowBytesMax;
+  const leader = status.config.members.find(({ id }) => id === sources.self.id);
+  const near = lagEntries <= windowEntriesOf(member, leader, node.options) && lagBytes <= windowBytesMax;
   const seenDiskId = transport.diskOf(member.id);
   // A new leader starts with a recent contact time for every member, even one that has never responded. A member therefore counts
   // as alive only if it is also connected and reports the expected disk id.

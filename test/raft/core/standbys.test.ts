@@ -3,6 +3,7 @@ import { epochOf } from '../../../src/raft/core/membership/recovery.ts';
 import { toIndex, toTerm, type Member } from '../../../src/raft/core/types.ts';
 import { expectMark } from '../../support/marks.ts';
 import { abc, change, learner, voter } from './group.ts';
+import { heartbeat } from './messages.ts';
 import type { SimNode } from './sim-node.ts';
 import { boundGroup, World, type WorldOptions } from './world.ts';
 
@@ -68,7 +69,7 @@ test.serial(
   },
 );
 
-test('R65 a confirmation for another leader or another state of the log has no effect, and a damaged node stays out', (t) => {
+test('R65 a confirmation for another leader or another state of the log has no effect', (t) => {
   const { world, d, e } = twoSites();
   loseSite(world);
   d.recover(['e']);
@@ -77,7 +78,16 @@ test('R65 a confirmation for another leader or another state of the log has no e
     confirm(e, stale);
     t.true(e.status.outdated, JSON.stringify(stale));
   }
-  e.step({ kind: 'damaged' });
+});
+
+test('R65 a node that has lost entries stays out of the new epoch', (t) => {
+  const { world, a, d, e } = twoSites();
+  const { term } = a.status;
+  const confirmed = { index: toIndex(100), term, diskId: e.diskId };
+  e.step({ kind: 'message', message: { ...heartbeat('a>e', term), confirmed } });
+  loseSite(world);
+  d.recover(['e']);
+  world.run(500);
   confirm(e);
   t.true(e.status.outdated);
 });
@@ -111,12 +121,8 @@ test('R67 the survivor of an interrupted failover cannot disturb a second failov
   d.recover(['e']);
   world.run(300);
   d.crash();
-  world.checker.committed.length = e.log.length;
   t.is(e.recover(['d'], 1), undefined);
   world.run(300);
-  // The returning broker is the only voter of its own history, and the checker follows only one history.
-  world.checker.onLeader = () => undefined;
-  world.checker.onCommit = () => undefined;
   d.restart();
   world.run(300);
   t.is(d.status.role, 'leader');

@@ -16,7 +16,10 @@ export function followConfig(s: CoreState, lead: LeaderState): void {
     // Keep an existing peer's progress, unless the peer is a learner whose disk id has just been recorded. That learner's earlier
     // responses may have come from a different disk.
     if (id === s.id || (known !== undefined && (role === 'voter' || known.diskId === diskId))) continue;
-    lead.peers.set(id, new PeerProgress(member, next, { now: s.now, options: s.options }));
+    lead.peers.set(
+      id,
+      new PeerProgress(member, next, { now: s.now, options: s.options, leader: s.ownMember }),
+    );
   }
 }
 

@@ -70,12 +70,19 @@ export class PeerProgress {
   #match = toIndex(0);
   #next: Index;
 
-  constructor(member: Member, next: Index, start: { now: Millis; options: CoreOptions }) {
+  constructor(
+    member: Member,
+    next: Index,
+    start: { now: Millis; options: CoreOptions; leader?: Member | undefined },
+  ) {
     this.id = member.id;
     this.diskId = member.diskId;
     this.#next = next;
     this.lastAckAt = start.now;
-    this.inflights = new Inflights(windowEntriesOf(member, start.options), start.options.windowBytesMax);
+    this.inflights = new Inflights(
+      windowEntriesOf(member, start.leader, start.options),
+      start.options.windowBytesMax,
+    );
   }
 
   get match(): Index {
@@ -176,11 +183,15 @@ export class PeerProgress {
 }
 
 /**
- * Returns how many appends may be in flight to a member. Commits do not wait for a learner, so a busy leader sends it hundreds of
- * appends during a round trip to another site. With a voter's window, such a learner would never count as caught up.
+ * Returns how many appends may be in flight to a member. Commits do not wait for a learner, so a busy leader sends hundreds of
+ * appends during one round trip to a learner at another site. With the usual window, such a learner would never count as caught up.
  */
-export function windowEntriesOf({ role }: Member, { windowMessagesMax }: CoreOptions): number {
-  return role === 'learner' ? 16 * windowMessagesMax : windowMessagesMax;
+export function windowEntriesOf(
+  { role, site }: Member,
+  leader: Member | undefined,
+  { windowMessagesMax }: CoreOptions,
+): number {
+  return role === 'learner' && site !== leader?.site ? 16 * windowMessagesMax : windowMessagesMax;
 }
 
 /** Whether the peer has nearly caught up: all entries up to `last` were sent to it, and its flow control window is not full. */
