@@ -102,7 +102,9 @@ test('scripts that the documents name exist', (t) => {
   const manifest: unknown = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const scripts = z.object({ scripts: z.record(z.string(), z.string()) }).parse(manifest).scripts;
   for (const page of markdown()) {
-    for (const [, name = ''] of readFileSync(join(root, page), 'utf8').matchAll(/npm run ([a-z][a-z:-]*)/g)) {
+    for (const [, name = ''] of readFileSync(join(root, page), 'utf8').matchAll(
+      /npm run ([a-z][a-z\d:-]*)/g,
+    )) {
       t.true(name in scripts, `${page} names npm run ${name}`);
     }
   }
