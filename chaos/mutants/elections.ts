@@ -86,7 +86,7 @@ export const electionMutants: readonly Mutant[] = [
     bug: 'B34',
     name: 'refused pre-vote does not raise the term',
     rule: 'R2',
-    file: 'src/raft/core/core.ts',
+    file: 'src/raft/core/intake.ts',
     old: "return m.kind !== 'preVoteResp' || !m.granted;",
     new: "return m.kind !== 'preVoteResp';",
   },

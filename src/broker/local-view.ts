@@ -1,7 +1,7 @@
 import type { ClusterDirectory } from '../gateway/view/directory.ts';
 import type { BrokerConfig } from '../config/types.ts';
 import { isDrained, isStandby } from '../raft/core/membership/config-stack.ts';
-import type { Member } from '../raft/core/types.ts';
+import type { GroupConfig, Member } from '../raft/core/types.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Replica } from './replica/replica.ts';
 import type { BrokerInfo } from '../model/cluster.ts';
@@ -76,11 +76,14 @@ function describe(member: Member, { config, replica }: LocalViewDeps): readonly 
   const { id: name, address } = member;
   const { transport } = replica;
   const configured = config.members.find((each) => each.name === name);
-  const standby = isStandby(replica.node.config, member);
-  const flags = { ...(isDrained(member) && { drained: true }), ...(standby && { standby }) };
+  const flags = flagsOf(member, replica.node.config);
   if (name === config.name) return configured === undefined ? [] : [{ ...configured, live: true, ...flags }];
   const peerAddress = transport.found(name)?.address ?? configured?.peerAddress ?? address;
   const clientAddress = transport.clientAddressOf(name) ?? configured?.clientAddress;
   if (peerAddress === undefined || clientAddress === undefined) return [];
   return [{ name, peerAddress, clientAddress, live: transport.reachable(name), ...flags }];
+}
+
+function flagsOf(member: Member, config: GroupConfig): Pick<BrokerInfo, 'drained' | 'standby'> {
+  return { ...(isDrained(member) && { drained: true }), ...(isStandby(config, member) && { standby: true }) };
 }

@@ -1,12 +1,13 @@
 import test from 'ava';
 import { budgetOf } from '../../src/broker/replica/disk-budget.ts';
-import { combineDisks } from '../../src/broker/replica/group-space.ts';
+import { combineDisks, GroupSpace } from '../../src/broker/replica/group-space.ts';
 import { DiscardLog } from '../../src/broker/usage/discard-log.ts';
 import { Forecast } from '../../src/broker/usage/forecast.ts';
 import { silentSink } from '../../src/commitlog/log-sink.ts';
 import type { DiskReport } from '../../src/raft/core/disk-report.ts';
 import { Discards } from '../../src/store/retention/discards.ts';
 import { FakeClock } from '../support/fake-clock.ts';
+import { FakeNode } from './fake-node.ts';
 
 test('the cleanup limit depends on the room that other files leave', (t) => {
   const settings = { softLimitPercent: 90, hardLimitPercent: 95, ballastBytes: 0 };
@@ -54,4 +55,33 @@ test('the log accounts for every discard in a limited number of lines', (t) => {
     counts.reduce((sum, count) => sum + count),
     10_000,
   );
+});
+
+test("R68 a standby's small disk does not start a cleanup, although a local learner's does", (t) => {
+  const needsCleanup = (site: string | undefined): boolean => {
+    const learner = { id: 'b', role: 'learner', diskId: 'disk-b', address: undefined } as const;
+    const node = new FakeNode([
+      { ...learner, id: 'a', role: 'voter' },
+      { ...learner, ...(site !== undefined && { site }) },
+    ]);
+    node.matches = { b: 10 };
+    const disk = { level: 'none', roomBytes: 200, cleanupBytes: 100 } as const;
+    const peers = node.status().peers.map((peer) => ({ ...peer, disk }));
+    using space = new GroupSpace({
+      clock: new FakeClock(),
+      node: { notify: () => undefined, status: () => ({ ...node.status(), peers }) },
+      local: {
+        budget: { roomBytes: 2000, cleanupBytes: 1000 },
+        check: () => undefined,
+        hasReserve: true,
+        level: 'none',
+        usedPercent: 10,
+        volumeBytes: 5000,
+      },
+      dataBytes: () => 500,
+      onUrgent: () => undefined,
+    });
+    return space.needsCleanup;
+  };
+  t.deepEqual([needsCleanup(undefined), needsCleanup('dr')], [true, false]);
 });

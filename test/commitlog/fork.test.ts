@@ -2,16 +2,20 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { zeroChain, chainAt } from '../../src/commitlog/format/batch.ts';
+import { batchHeader } from '../../src/commitlog/format/layout.ts';
 import { paths } from '../../src/commitlog/format/paths.ts';
 import { singleRecordDraft } from '../../src/commitlog/format/record.ts';
 import { dumpLost, findFork, type Fork, type RecoveredLog } from '../../src/commitlog/offline/fork.ts';
 import { inspectLog } from '../../src/commitlog/offline/inspect.ts';
 import { isResetting, resetDirectory } from '../../src/commitlog/open/reset.ts';
+import { QueueFileBuilder } from '../../src/commitlog/queue-files/file-format.ts';
+import { messageView } from '../../src/model/message/message-record.ts';
 import { toIndex, toTerm } from '../../src/raft/core/types.ts';
 import type { BatchInfo } from '../../src/raft/driver/raft-log.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
 import { message } from '../store/support.ts';
-import { LogDriver, logOptions, onDisk, tempDir } from './helpers.ts';
+import { draft, LogDriver, logOptions, onDisk, tempDir } from './helpers.ts';
+import { openFiles } from './queue-transfer.ts';
 
 const epoch = 1_000_000_000;
 
@@ -84,6 +88,28 @@ test('S80 all messages are saved if retention has deleted the fork', async (t) =
   const fork = await forkAfter(t, shared, 4);
   t.is(fork, undefined);
   t.is(lostIn(dir, fork), '3: m1 m2 m3');
+});
+
+test("S80 the messages in queue files count as lost if the old site's floor has passed the fork", async (t) => {
+  const dir = tempDir(t);
+  const driver = await LogDriver.open(logOptions(dir));
+  const builder = new QueueFileBuilder({ topic: 'orders', queueId: 0 });
+  for (const [at, id] of ['m1', 'm2', 'm3', 'm4'].entries()) {
+    const record = message({ id, topic: 'orders', body: id });
+    messageView.assign(record, 0, { queueId: 0, queueOffset: at, storeTimestampMs: 1000 });
+    // The last message is also in the log, because a peer with a higher floor wrote the file.
+    builder.add(driver.own(singleRecordDraft(record, 1000)).offset + batchHeader.bytes, record);
+    driver.own(draft(at, 25_000));
+  }
+  await driver.durable();
+  driver.log.setCommit(toIndex(8));
+  const [first, boundary] = [(await driver.readAll())[0], driver.log.boundaries().at(-1)];
+  if (first === undefined || boundary === undefined) throw new Error('the log has one segment');
+  const fork = { common: 1, position: first.bytes, chains: [Buffer.from(chainAt(first.data))], timeMs: 0 };
+  t.is((await driver.log.advanceFloor(boundary)).index, toIndex(5));
+  await driver.log.close();
+  await openFiles(t, dir).write(builder.finish());
+  t.is(lostIn(dir, fork), '3: m4 m2 m3');
 });
 
 test('S80 an unrelated or damaged log is refused', async (t) => {

@@ -29,9 +29,11 @@ function workOf(step: Step): Work {
       run: (group) => group.finalizeUpgrade(format),
     };
   }
+  return memberWorkOf(step);
+}
+
+function memberWorkOf(step: Exclude<Step, { action: 'finalize' }>): Work {
   const { member } = step;
-  if (step.action === 'demote')
-    return { text: `make "${member}" a learner`, run: (group) => demote(group, member, step.address) };
   switch (step.action) {
     case 'add':
     case 'look': {
@@ -51,6 +53,8 @@ function workOf(step: Step): Work {
       };
     case 'promote':
       return { text: `make "${member}" a voter`, run: (group) => group.promote(member) };
+    case 'demote':
+      return { text: `make "${member}" a learner`, run: (group) => demote(group, member, step.address) };
     case 'transfer':
       return {
         text: `transfer leadership away from "${member}"`,

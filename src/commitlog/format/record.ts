@@ -70,16 +70,15 @@ export function encodeConfigRecord(config: GroupConfig): Buffer {
   const isNew = format > dataFormats.first;
   const addressed = isNew || config.members.some((member) => member.address !== undefined);
   const addresses = addressed ? config.members.map((member) => Buffer.from(member.address ?? '')) : [];
-  const hasSites = config.members.some(({ site }) => site !== undefined);
-  const sites = hasSites ? config.members.map(({ site = '' }) => Buffer.from(site)) : [];
-  const isPlain = !hasSites && config.members.every(({ mode }) => mode === undefined);
+  const sites = encodeSites(config);
+  const isPlain = sites.length === 0 && config.members.every(({ mode }) => mode === undefined);
   const memberModes = isPlain ? [] : config.members.map((member) => modes.indexOf(member.mode ?? 'open'));
   const size =
     members.reduce((sum, { id, disk }) => sum + 5 + id.length + disk.length, 10) +
     addresses.reduce((sum, address) => sum + 2 + address.length, 0) +
     (isNew ? 2 : 0) +
     memberModes.length +
-    sites.reduce((sum, site) => sum + 1 + site.length, 0);
+    sites.length;
   const record = newRecord(recordKind.config, size);
   writeU64(record, bodyStart, config.version);
   record.writeUInt16LE(members.length, bodyStart + 8);
@@ -97,11 +96,14 @@ export function encodeConfigRecord(config: GroupConfig): Buffer {
   }
   if (isNew) at = record.writeUInt16LE(format, at);
   for (const mode of memberModes) at = record.writeUInt8(mode, at);
-  for (const site of sites) {
-    at = record.writeUInt8(site.length, at);
-    at += site.copy(record, at);
-  }
+  sites.copy(record, at);
   return record;
+}
+
+function encodeSites({ members }: GroupConfig): Buffer {
+  if (members.every(({ site }) => site === undefined)) return Buffer.alloc(0);
+  const sites = members.map(({ site = '' }) => Buffer.from(site));
+  return Buffer.concat(sites.flatMap((site) => [Buffer.of(site.length), site]));
 }
 
 export function decodeConfigRecord(record: Buffer): GroupConfig {

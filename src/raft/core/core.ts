@@ -52,7 +52,7 @@ import type {
 /** The Raft core's inputs that report progress or a change in this node's storage. */
 type StorageInput = Extract<
   Input,
-  { kind: 'written' | 'applied' | 'floorAdvanced' | 'seedFetched' | 'incomplete' | 'diskFull' }
+  { kind: 'written' | 'applied' | 'floorAdvanced' | 'seedFetched' | 'damaged' | 'incomplete' | 'diskFull' }
 >;
 /** The responses that followers send to their leader. */
 type FollowerResponse = AppendResponse | HeartbeatResponse | InstallFloorResponse;
@@ -197,8 +197,6 @@ export class RaftCore {
         return transfer.onTransfer(s, input.target);
       case 'paused':
         return this.#onPaused();
-      case 'damaged':
-        return this.#onDamaged();
       case 'superseded':
         return becomeOutdated(s);
       case 'diskSucceeded':
@@ -224,6 +222,8 @@ export class RaftCore {
         return s.configs.advanceFloor(input.floor);
       case 'seedFetched':
         return followerSeed.onSeedFetched(s, input);
+      case 'damaged':
+        return this.#onDamaged();
       case 'incomplete':
         s.incomplete = input.incomplete;
         return;

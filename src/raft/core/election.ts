@@ -31,7 +31,8 @@ const termStartBytes = 128;
 export function mayCampaign(s: CoreState): boolean {
   if (s.poisoned || s.faulty !== undefined || s.stalled || s.role === 'leader') return false;
   if (s.seeding !== undefined || s.log.commit < s.catchUpTo || s.removed) return false;
-  return s.ownMember?.role === 'voter' && hasRecovery(s);
+  if (!hasRecovery(s)) return false;
+  return s.ownMember?.role === 'voter';
 }
 
 /**

@@ -57,7 +57,10 @@ test('a switch replaces one voter at a time, and demotes the leader after client
 
 test('a switch that is interrupted after any step resumes with the remaining steps', (t) => {
   let members: readonly GroupMember[] = [...voters, ...standbys];
-  const stepsOf = (): Step[] => Object.values(planSwitch(sited(members), 'dr', unforced)).flat();
+  const stepsOf = (): Step[] => {
+    const { move, finish } = planSwitch(sited(members), 'dr', unforced);
+    return [...move, ...finish];
+  };
   const all = stepsOf();
   for (const [at, step] of all.entries()) {
     t.is(text(stepsOf()), text(all.slice(at)));
