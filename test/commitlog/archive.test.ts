@@ -171,6 +171,14 @@ test('entries from a clock that was ahead do not end a restore to a later time',
   t.regex(warnings.join(), /a clock was wrong/);
 });
 
+test("a restore ends at the requested time although the store's clock is a day behind", async (t) => {
+  const startMs = Date.now() + 86_400_000;
+  const archive = await open(t, (index) => startMs + index * 1000);
+  await archive.folder.writeBase(archive.base, startMs + 2000, signal);
+  await archive.upload(0, 40);
+  t.like(await archive.restore(startMs + 30_000), { lastIndex: 30, warnings: [] });
+});
+
 test('a backup directory can be cut at a time that it covers', async (t) => {
   const archive = await open(t);
   await archive.upload(0, 40);

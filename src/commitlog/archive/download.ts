@@ -43,6 +43,8 @@ export async function downloadArchive(
   const base = await folder.readBase(object, signal);
   using backup = begin(folder, base, home);
   const chain = new LogChain(folder, base.floor, signal);
+  // If the base shows that the store's clock is behind, the difference is no sign of a wrong clock on a broker.
+  const storeBehindMs = Math.max(0, object.timeMs - object.modifiedMs);
   let [bytes, storedMs] = [0, 0];
   const warnings = new Set<string>();
   const result = (): Downloaded => {
@@ -53,9 +55,10 @@ export async function downloadArchive(
     object: { modifiedMs },
     batches,
   } of chain.entries()) {
+    const uploadedMs = modifiedMs + storeBehindMs;
     for (const batch of batches) {
-      const isFuture = batch.storeTimestampMs > modifiedMs + clockSkewMaxMs;
-      const timeMs = isFuture ? modifiedMs : batch.storeTimestampMs;
+      const isFuture = batch.storeTimestampMs > uploadedMs + clockSkewMaxMs;
+      const timeMs = isFuture ? uploadedMs : batch.storeTimestampMs;
       if (batch.index > base.validIndex && timeMs > atMs) return result();
       if (isFuture && atMs !== Infinity)
         warnings.add(
