@@ -215,6 +215,16 @@ test('S78 deletion keeps the log from the base on, its messages, and all newer m
   t.deepEqual(await keys(), messages.slice(3));
 });
 
+test('S78 of two bases at one position, only the later one makes the other obsolete', async (t) => {
+  const { folder, base } = await open(t);
+  await folder.writeBase(base, 3000, signal);
+  const [earlier, later] = await folder.bases(signal);
+  await deleteObsolete(folder, earlier, { position: 0, ranges: [] }, signal);
+  t.deepEqual(await folder.bases(signal), [earlier, later]);
+  await deleteObsolete(folder, later, { position: 0, ranges: [] }, signal);
+  t.deepEqual(await folder.bases(signal), [later]);
+});
+
 test('a read stops at the end of its range, and names what is missing or damaged', async (t) => {
   const { folder } = await open(t);
   const range: ArchivedRange = { history, ...queue, from: 0, to: 25 };

@@ -1,6 +1,6 @@
 import { logHoles, logRuns, missingMessages, missingRanges } from '../../commitlog/archive/coverage.ts';
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
-import { deleteObsolete } from '../../commitlog/archive/obsolete.ts';
+import { compareBases, deleteObsolete } from '../../commitlog/archive/obsolete.ts';
 import type { LeaderContext } from './context.ts';
 
 /**
@@ -10,10 +10,12 @@ import type { LeaderContext } from './context.ts';
 export async function deleteExpired(context: LeaderContext, folder: ArchiveFolder): Promise<void> {
   const { clock, store, log, archives, settings, sabotage, signal } = context;
   const storeNowMs = (await folder.writtenMs('head', signal)) ?? -Infinity;
-  const object = (await folder.bases(signal)).findLast(
-    ({ timeMs, modifiedMs }) =>
-      Math.min(clock.wallMs() - timeMs, storeNowMs - modifiedMs) >= settings.restoreWindowMs,
-  );
+  const object = (await folder.bases(signal))
+    .sort(compareBases)
+    .findLast(
+      ({ timeMs, modifiedMs }) =>
+        Math.min(clock.wallMs() - timeMs, storeNowMs - modifiedMs) >= settings.restoreWindowMs,
+    );
   if (object === undefined || (await folder.successor(signal)) !== undefined) return;
   const isSabotaged = sabotage.includes('delete-by-current-state');
   const base = isSabotaged ? { floor: log.floor, ranges: [] } : await folder.readBase(object, signal);

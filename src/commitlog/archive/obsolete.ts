@@ -17,6 +17,14 @@ export interface Kept {
 }
 
 /**
+ * Orders bases from oldest to newest. A retried upload stores a position twice, and a deletion may take effect late, so all
+ * deletions must use one order. Otherwise, each of two could remove the base that the other has kept.
+ */
+export function compareBases(a: BaseObject, b: BaseObject): number {
+  return a.position - b.position || a.timeMs - b.timeMs;
+}
+
+/**
  * Deletes the objects that no restore from the kept base or a later one needs (S78). Bases go first, so that no base outlives its log.
  * @param base the kept base, or undefined if `folder` is an earlier history, of which only archived messages remain
  */
@@ -26,8 +34,7 @@ export async function deleteObsolete(
   kept: Kept,
   signal: AbortSignal,
 ): Promise<void> {
-  const isOlder = ({ key, position }: BaseObject): boolean =>
-    base === undefined || (key !== base.key && (key < base.key || position <= base.position));
+  const isOlder = (other: BaseObject): boolean => base === undefined || compareBases(other, base) < 0;
   await deleteAll(folder, (await folder.bases(signal)).filter(isOlder), signal);
   const position = base === undefined ? Infinity : kept.position;
   await deleteAll(folder, logBelow(folder, position, signal), signal);
