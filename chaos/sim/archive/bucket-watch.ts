@@ -1,3 +1,4 @@
+import type { Extent } from '../../../src/commitlog/archive/folder.ts';
 import { decodeHead, type Head } from '../../../src/commitlog/archive/objects.ts';
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import type { BucketChange, SimBucket } from '../platform/sim-bucket.ts';
@@ -38,7 +39,8 @@ interface Folder {
   readonly owner: History;
   /** The owner's floor at the first upload. The archive need not have the log below it. */
   readonly firstFloor: number;
-  readonly log: { readonly start: number; readonly end: number }[];
+  readonly log: Extent[];
+  readonly gaps: Extent[];
   readonly bases: Map<string, UploadedBase>;
   reported: { readonly head: Head; readonly gaplessFrom: number } | undefined;
 }
@@ -92,7 +94,7 @@ export class BucketWatch {
       return `${part} deleted${owner === writer ? '' : ' after a takeover'}`;
     }
     const [first = 0, second = 0] = name.split('-').map(Number);
-    if (part === 'log') folder.log.push({ end: first, start: second });
+    if (part === 'log' || part === 'gaps') folder[part].push({ end: first, start: second });
     else if (part === 'bases' && !folder.bases.has(key))
       folder.bases.set(key, { timeMs: first, position: second, uploadedUs: this.#bucket.loop.now });
     else if (part === 'head') this.#checkHead(folder, decodeHead(key, data));
@@ -104,7 +106,15 @@ export class BucketWatch {
     if (known !== undefined) return known;
     assert(this.#folderOf(writer) === undefined, `${writer.name} writes to a second folder, ${prefix} (C45)`);
     const bases = new Map<string, UploadedBase>();
-    const folder = { prefix, owner: writer, firstFloor: writer.floor, log: [], bases, reported: undefined };
+    const folder = {
+      prefix,
+      owner: writer,
+      firstFloor: writer.floor,
+      log: [],
+      gaps: [],
+      bases,
+      reported: undefined,
+    };
     this.#folders.set(prefix, folder);
     return folder;
   }
@@ -130,14 +140,12 @@ export class BucketWatch {
     let from = head.last.end;
     for (const { start, end } of folder.log.toSorted((a, b) => b.end - a.end))
       if (end >= from) from = Math.min(from, start);
-    // The log before a floor may be missing, and a floor is at the start of a segment.
-    const isExcused =
-      from <= folder.firstFloor || (this.#options.allowsGaps && from % head.segmentBytes === 0);
+    const followsGap = folder.gaps.some(({ start, end }) => start < from && from <= end);
+    const isExcused = from <= folder.firstFloor || (followsGap && this.#options.allowsGaps);
     assert(
       isExcused,
       `${folder.prefix}head reports position ${head.last.end}, past a hole before ${from} (C43)`,
     );
-    if (from > folder.firstFloor) this.#bucket.onEffect('archive: head after a gap');
     if (head.last.index >= (folder.reported?.head.last.index ?? 0))
       folder.reported = { head, gaplessFrom: from };
   }
