@@ -263,7 +263,9 @@ export class Store implements AsyncDisposable {
       if (record !== undefined) records.push(record);
       bytes += record?.length ?? 0;
     }
-    return records;
+    // Retention may have deleted these messages during the read, and an empty result would look like the end of the queue.
+    const isOvertaken = records.length === 0 && minOffset(state, this.queues, queueId) > from;
+    return isOvertaken ? this.readQueue(topic, queueId, from, maxRecords) : records;
   }
 
   /** Starts a leader session. The caller must first apply the term's first log entry, because only then is the state up to date. */

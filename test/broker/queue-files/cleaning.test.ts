@@ -26,6 +26,19 @@ test('S31 a trim takes effect on disk only after the local checkpoint includes i
   t.deepEqual([machine.files(), machine.hasDeletedSegments], [['5-10'], true]);
 });
 
+test('a read that a trim overtakes continues at the new first offset', async (t) => {
+  const machine = await Machine.start();
+  await addFile(machine, 5);
+  const { queues, store } = machine.process;
+  const { readBelowFloor } = queues;
+  queues.readBelowFloor = (...read) => {
+    queues.readBelowFloor = readBelowFloor;
+    machine.trim(3);
+    return readBelowFloor(...read);
+  };
+  t.is((await machine.wait(store.readQueue('orders', 0, 0, 100))).length, 2);
+});
+
 test('a deleted topic leaves no files, and a recreated topic keeps only its own', async (t) => {
   const machine = await Machine.start();
   const { disk, queueFiles } = machine.process;
