@@ -14,11 +14,7 @@ export const reportedIsKept: HistoryCheck = {
   run(facts) {
     const list = new ViolationList();
     const { failovers, recovery } = facts;
-    for (const { source, position = 0, covered = position, event } of recovery.safePoints)
-      if (covered < position)
-        list.add(`${source} reports the log up to ${position}, but the archive has a hole at ${covered}`, [
-          event,
-        ]);
+    for (const report of recovery.safePoints) judgeReport(report, list);
     const restores = recovery.restores.filter((restore) => restore.at === undefined && !hasExpired(restore));
     for (const restore of restores) judgeRestore(facts, restore, list);
     for (const failover of failovers) judgeFailover(facts, failover, list);
@@ -29,6 +25,15 @@ export const reportedIsKept: HistoryCheck = {
     });
   },
 };
+
+function judgeReport(report: Facts['recovery']['safePoints'][number], list: ViolationList): void {
+  const { source, position = 0, covered = position, error, event } = report;
+  if (error !== undefined) list.add(`${source} found damage: ${error}`, [event]);
+  if (covered < position)
+    list.add(`${source} reports the log up to ${position}, but the archive has a hole at ${covered}`, [
+      event,
+    ]);
+}
 
 function judgeRestore(facts: Facts, restore: RecordedRestore, list: ViolationList): void {
   const { startedAt, position = 0, error, event } = restore;

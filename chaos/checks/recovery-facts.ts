@@ -13,12 +13,12 @@ export interface RecordedRestore extends Restore, Recorded {
 
 /** A run's restores and drills, and the reports of what was archived or replicated. */
 export class RecoveryFacts {
-  readonly safePoints: (SafePoint & Recorded)[] = [];
+  readonly safePoints: (SafePoint & Recorded & { readonly error: string | undefined })[] = [];
   readonly restores: RecordedRestore[] = [];
   readonly drills: (Drill & Recorded)[] = [];
 
   add({ i: event, t: time, safePoint, restore, drill, err: error }: HistoryEvent): void {
-    if (safePoint !== undefined) this.safePoints.push({ ...safePoint, event, time });
+    if (safePoint !== undefined) this.safePoints.push({ ...safePoint, error, event, time });
     if (restore !== undefined) this.restores.push({ ...restore, error, event, time });
     if (drill !== undefined) this.drills.push({ ...drill, event, time });
   }

@@ -57,6 +57,11 @@ export function profileOn(
     flags,
     offered.filter((fault) => !isFault(fault)),
   );
+  if (profile.cluster?.restoreWindowMs !== undefined || profile.cluster?.hasStandbys === true)
+    throw new FlotillaError(
+      'USAGE',
+      `${profile.name} needs a cluster that the harness starts; omit --target`,
+    );
   const lacks = ({ needs, brokersMin = 1, groupsMin = 1 }: Round): readonly string[] => [
     ...needs.filter((fault) => !offered.includes(fault)).map((fault) => `the fault ${fault}`),
     ...(brokers < brokersMin ? [`${brokersMin} brokers`] : []),
@@ -121,9 +126,15 @@ export function sized(
     throw new FlotillaError('USAGE', `${name} needs ${least} brokers`);
   if (groups < leastGroups && !skipsUnsupported)
     throw new FlotillaError('USAGE', `${name} needs ${leastGroups} broker groups (--groups ${leastGroups})`);
+  requireSetup(profile, groups);
   const fits = ({ brokersMin = 1, groupsMin = 1 }: Round): boolean =>
     brokersMin <= brokers && groupsMin <= groups;
   return { profile: { ...profile, rounds: rounds.filter(fits) }, brokers, groups };
+}
+
+function requireSetup({ name, hasFixedSetup = false }: Profile, groups: number): void {
+  if (hasFixedSetup && groups > 1)
+    throw new FlotillaError('USAGE', `${name} needs a single broker group; omit --groups`);
 }
 
 function needsOf(profile: Profile): ReadonlySet<Need> {

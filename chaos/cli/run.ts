@@ -44,7 +44,7 @@ export async function runCommand(flags: RunFlags): Promise<number> {
   const prefix = await freePrefix();
   const decided = { 'on-host': prefix, out: outDir, seed: flags.seed, without: without.join() };
   const command = [...process.execArgv, ...process.argv.slice(1), ...argumentsOf(decided)];
-  const host = hostOf(prefix, size.brokers * size.groups);
+  const host = hostOf(prefix, plan);
   return runOnHost(host, [process.execPath, ...command], profile);
 }
 
@@ -53,13 +53,19 @@ export function workloadOf(flags: RunFlags, profile: Profile): WorkloadKind {
   const name = flags.workload ?? profile.workload;
   const workload = workloads.find((each) => each.name === name);
   if (workload === undefined) throw new FlotillaError('USAGE', `unknown workload ${name}`);
+  if (profile.hasFixedSetup === true && name !== profile.workload)
+    throw new FlotillaError(
+      'USAGE',
+      `${profile.name} needs the workload ${profile.workload}; omit --workload`,
+    );
   return workload;
 }
 
-function hostOf(prefix: string, brokers: number): ChaosHost {
+function hostOf(prefix: string, { profile, brokers, groups }: Plan): ChaosHost {
+  const sites = profile.cluster?.hasStandbys === true ? 2 : 1;
   return new ChaosHost(
     prefix,
-    Array.from({ length: brokers }, (_, number) => `broker-${number}`),
+    Array.from({ length: sites * groups * brokers }, (_, number) => `broker-${number}`),
   );
 }
 
@@ -84,7 +90,7 @@ async function perform(flags: RunFlags, plan: Plan): Promise<number> {
     );
     interrupt.abort();
   });
-  const host = onHost === undefined ? undefined : hostOf(onHost, brokers * groups);
+  const host = onHost === undefined ? undefined : hostOf(onHost, plan);
   const prepared = preparationsOf(profile);
   const setUp = { brokers, groups, durability, sabotage, outDir, seed, host, prepared, otherProgram };
   const runPlan = {

@@ -3,7 +3,7 @@ import { z } from 'zod';
 /** The event types of restores and site failovers. Their times are in ns, on the same clock as an event's `t`. */
 export const recoveryFunctions = ['safe-point', 'restore', 'drill', 'fork'] as const;
 
-/** A report of how much of the log would survive a disaster. */
+/** A report of how much of the log would survive a disaster. The event has an `err` if the command reported damage. */
 const safePoint = z.object({
   copy: z.enum(['archive', 'standby']),
   /** The command or object that made the report. */

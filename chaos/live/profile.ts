@@ -1,5 +1,5 @@
 import type { Sabotage } from '../../src/config/types.ts';
-import type { Round } from './round.ts';
+import type { FinalContext, Round } from './round.ts';
 
 /** A setting that stops slow broker groups from redirecting sends, which check C28 requires. */
 export const noRedirects = 'sends.avoid=off';
@@ -21,9 +21,13 @@ export interface Profile {
   readonly summary: string;
   /** The name of the default workload. */
   readonly workload: string;
+  /** Whether the profile's checks understand only `workload` on a single broker group. @default false */
+  readonly hasFixedSetup?: boolean;
   /** The default rate in messages per second. @default the workload's rate */
   readonly rate?: number;
   readonly rounds: readonly Round[];
+  /** Records further observations after the brokers have been read and stopped. */
+  readonly afterShutdown?: (context: FinalContext) => Promise<void>;
   /** The sabotage that the profile must detect. @default no-dedup, which stores retried sends again */
   readonly notices?: Sabotage;
   /** Replaces `notices` if the workload's checks have their own sabotages. */
@@ -37,6 +41,10 @@ export interface Profile {
     /** `KEY=VALUE` settings for every broker. */
     readonly sets: readonly string[];
     readonly segmentBytes?: number;
+    /** If set, the brokers have an archive with this restore window. */
+    readonly restoreWindowMs?: number;
+    /** Whether each broker has a standby at a second site. @default false */
+    readonly hasStandbys?: boolean;
   };
   /** The size of each broker's disk image. @default 512 MiB */
   readonly diskBytes?: number;

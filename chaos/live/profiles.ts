@@ -2,11 +2,17 @@ import { sessionTimes } from '../../src/model/sessions/session.ts';
 import { faultNeeds } from '../host/catalog.ts';
 import { noRedirects, type Profile } from './profile.ts';
 import type { Round } from './round.ts';
+import {
+  drillBesideProduction,
+  finalDrills,
+  storeOutage,
+  storeOutageAndKill,
+} from './rounds/archive-rounds.ts';
 import { decommissionHost } from './rounds/decommission-host.ts';
 import { drainAndKill, drainGroup } from './rounds/drain-group.ts';
 import { faultRound, overlapping, type FaultRoundOptions } from './rounds/fault-round.ts';
 import { joinAndLeave } from './rounds/join-and-leave.ts';
-import { killLeader } from './rounds/kill-leader.ts';
+import { killLeader, killOneLeader } from './rounds/kill-leader.ts';
 import { leftBehind } from './rounds/left-behind.ts';
 import {
   killWhileCatchingUp,
@@ -15,6 +21,7 @@ import {
   upgradeAndBack,
 } from './rounds/operator-rounds.ts';
 import { pauseLeader } from './rounds/pause-leader.ts';
+import { interruptedSwitch, siteLoss, siteSwitch } from './rounds/site-rounds.ts';
 import { spreadAndKill, spreadTopic } from './rounds/spread-topic.ts';
 import { together } from './rounds/together.ts';
 import { whileCopying } from './rounds/while-copying.ts';
@@ -72,6 +79,7 @@ function profile(
 }
 
 const plain = { workload: 'plain' } as const;
+const twoSites = { sets: [], hasStandbys: true };
 
 /** All values of `--profile`. */
 export const profiles: readonly Profile[] = [
@@ -179,6 +187,39 @@ export const profiles: readonly Profile[] = [
       skipsUnsupported: true,
     },
   ),
+  profile(
+    'archive',
+    'outages of the archive and leader kills, with restores to times in the window beside production',
+    [storeOutage, storeOutageAndKill, drillBesideProduction, { ...killOneLeader, weight: 2 }],
+    {
+      workload: 'lagging',
+      hasFixedSetup: true,
+      afterShutdown: finalDrills,
+      proofs: [
+        { sabotage: 'delete-by-current-state', check: 'C42', profile: 'archive' },
+        { sabotage: 'head-passes-hole', check: 'C43', profile: 'archive' },
+        { sabotage: 'archive-id-is-epoch', check: 'C45', profile: 'archive' },
+      ],
+      cluster: {
+        sets: ['commitLog.retention.maxBytes=2MiB', 'commitLog.retention.minSegments=1'],
+        segmentBytes: 1 << 20,
+        restoreWindowMs: 30_000,
+      },
+    },
+  ),
+  profile(
+    'site-switch',
+    'the voters move back and forth between two sites that are 80 ms apart',
+    [siteSwitch, interruptedSwitch],
+    { rate: 100, maxUnavailableMs: electionMs, cluster: twoSites },
+  ),
+  profile('site-loss', 'a site is destroyed, fails over, rejoins, and becomes active again', siteLoss, {
+    ...plain,
+    rate: 200,
+    hasFixedSetup: true,
+    maxUnavailableMs: repairMs,
+    cluster: twoSites,
+  }),
   profile(
     'smoke',
     'one fault of each family, in half a minute',

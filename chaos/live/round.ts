@@ -7,6 +7,7 @@ import type { HistoryProcess, HistoryRecorder } from '../history/recorder.ts';
 import type { FaultTargets, Deployment } from './deployment/deployment.ts';
 import type { FailoverMeter } from './watch/failover.ts';
 import type { GroupWatch } from './watch/group-watch.ts';
+import type { RunLedger } from './watch/ledger.ts';
 import type { Probe } from './watch/probe.ts';
 import type { Workload } from './workloads/workload.ts';
 
@@ -20,10 +21,19 @@ export interface RoundContext {
   readonly load: Pick<Workload, 'burst'>;
   readonly meter: FailoverMeter;
   readonly recorder: HistoryRecorder;
+  readonly ledger: Pick<RunLedger, 'lost'>;
+  /** When the load began, in ms since 1970. */
+  readonly loadStartMs: number;
   /** The times from restart to readiness of killed processes, in ms. */
   readonly readyTimes: number[];
   readonly log: (line: string) => void;
 }
+
+/** The part of a round's context that remains after the brokers have stopped. */
+export type FinalContext = Pick<
+  RoundContext,
+  'deployment' | 'groups' | 'random' | 'recorder' | 'loadStartMs' | 'log'
+>;
 
 /** One disruption, from its injection until the cluster has recovered. */
 export interface Round {

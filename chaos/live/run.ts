@@ -178,9 +178,10 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
     seed,
   });
   mark(recorder, 'load');
+  const loadStartMs = Date.now();
   workload.start();
   await attempt(stage, async () => {
-    await faults(stage, { deployment, recorder, groups, workload });
+    await faults(stage, { deployment, recorder, groups, workload, loadStartMs });
     await enoughSends(stage);
   });
 
@@ -202,6 +203,15 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   let drained = 0;
   await attempt(stage, async () => {
     drained = await drain(stage, { deployment, recorder, groups: runningGroups(groups, deployment) });
+    const random = new RunRandom(seed);
+    await options.profile.afterShutdown?.({
+      deployment,
+      recorder,
+      groups,
+      random,
+      loadStartMs,
+      log: options.log,
+    });
   });
   mark(recorder, 'end');
   return {
@@ -266,25 +276,26 @@ async function drain(
     await drainDisks(
       recorder,
       disks.filter(({ name }) => names.includes(name)),
-      { ...each, mayRedirect },
+      { ...each, mayRedirect, archived: await deployment.archive?.productionFolder() },
     );
   }
   return 2 * replicas;
 }
 
 async function faults(
-  { options, failovers, readyTimes, faultLog }: Stage,
-  { deployment, recorder, groups, workload }: Parts & { readonly workload: Workload },
+  { options, failovers, readyTimes, faultLog, ledger }: Stage,
+  { groups, workload, ...parts }: Parts & { readonly workload: Workload; readonly loadStartMs: number },
 ): Promise<void> {
+  const { deployment } = parts;
   const { profile, signal, minFaults } = options;
   const topics = options.workload.topics(options.run);
   const random = new RunRandom(options.seed);
   const startedAt = performance.now();
   const context: Omit<RoundContext, 'groups' | 'probe' | 'meter'> = {
-    deployment,
+    ...parts,
     random,
     load: workload,
-    recorder,
+    ledger,
     readyTimes,
     log: (line) => {
       options.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${line}`);

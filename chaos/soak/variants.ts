@@ -61,6 +61,7 @@ function profileNamed(name: string): Profile {
 }
 
 function plansOf(profile: Profile, counts: readonly number[]): readonly ReturnType<typeof sized>[] {
+  if (profile.hasFixedSetup === true) return [sized(profile, {})];
   const { groups: least } = sized(profile, {});
   const allowed = counts.filter((groups) => groups >= least);
   if (allowed.length === 0)

@@ -34,7 +34,7 @@ export interface ClusterPlan {
   readonly brokers: readonly BrokerPlan[];
 }
 
-const CLUSTER = 'local';
+export const localClusterName = 'local';
 const NAMESRV_PORT = 9876;
 const BROKER_PORT = 10_911;
 
@@ -60,7 +60,7 @@ function groupOf({ brokers }: LocalClusterOptions, number: number): string {
 }
 
 function common(options: LocalClusterOptions): readonly string[] {
-  return ['--cluster', CLUSTER, '--log-level', options.logLevel ?? 'info'];
+  return ['--cluster', localClusterName, '--log-level', options.logLevel ?? 'info'];
 }
 
 /** Reserves `count` ports. With `wellKnownPorts`, prefers `first`, `first + 1`, and so on. */
@@ -210,7 +210,7 @@ export async function planCluster(
     const own = members.filter((each) => each.group === group).flatMap(({ member }) => ['--member', member]);
     return brokerPlan(options, dataDir, { number, group, ports, shared: [...own, ...registration] });
   });
-  return { clusterName: CLUSTER, dataDir, registration, namesrvs, brokers };
+  return { clusterName: localClusterName, dataDir, registration, namesrvs, brokers };
 }
 
 /** Plans the ports and command line of a broker that is added to a running cluster. Its `--member` argument lists only itself. */

@@ -63,6 +63,7 @@ const consumed = (history: HistoryBuilder): HistoryBuilder =>
   history.poll('g', 'a', [0, 0]).poll('g', 'c', [0, 1]);
 const replicatedUntil = (atMs: number): HistoryBuilder =>
   failedOver(oldSite((history) => reported(history, { copy: 'standby', until: atMs * ms })));
+const status = { copy: 'archive', source: 'backup status' } as const;
 const whole = { at: undefined };
 
 const cases: readonly Case[] = [
@@ -119,6 +120,12 @@ const cases: readonly Case[] = [
     name: 'a restore of the whole archive has a message but not an earlier acknowledgement',
     bad: restored({ ...whole, next: 0 }),
     nearMiss: restored({ ...whole, next: 0, values: ['a'] }),
+  },
+  {
+    id: 'C43',
+    name: 'backup status finds damage',
+    bad: production().add({ ...harness, f: 'safe-point', safePoint: status, err: 'an object is missing' }),
+    nearMiss: reported(production(), status),
   },
   {
     id: 'C43',

@@ -2,6 +2,8 @@ import type { Dialer } from '../../../src/net/dialer.ts';
 import type { RunRandom } from '../../history/random.ts';
 import type { Fault } from '../../host/fault.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
+import type { LocalArchive } from './local-archive.ts';
+import type { LocalSites } from './local-sites.ts';
 
 /** A broker as clients see it. */
 export interface DeployedBroker {
@@ -62,6 +64,10 @@ export interface Deployment extends AsyncDisposable {
   readonly unmeasuredFaults?: readonly string[];
   /** Undefined if broker groups cannot join. */
   readonly growth?: Growth | undefined;
+  /** Undefined if the brokers have no archive that the harness controls. */
+  readonly archive?: LocalArchive | undefined;
+  /** Undefined if the cluster has no standby site that the harness controls. */
+  readonly sites?: LocalSites | undefined;
   /** The supported faults, by name. */
   readonly faults: ReadonlyMap<string, FaultBuilder>;
   /** @param host the broker group of the topic. By default, the cluster chooses. */

@@ -13,6 +13,8 @@ import { diskFaults } from '../faults/disk-faults.ts';
 import { linkFaults, relayFaults } from '../faults/network-faults.ts';
 import { buildFaults, callFaults, clockFaults, processFaults } from '../faults/process-faults.ts';
 import type { DeployedBroker, Deployment, FaultBuilder, Growth, NewTopic } from './deployment.ts';
+import { LocalArchive } from './local-archive.ts';
+import { homeSite, LocalSites } from './local-sites.ts';
 
 const defaultSegmentBytes = 16 * 1024 * 1024;
 
@@ -53,6 +55,10 @@ export interface LocalDeploymentOptions {
   readonly stomp?: boolean | undefined;
   /** Additional `KEY=VALUE` settings for every broker. */
   readonly sets?: readonly string[] | undefined;
+  /** If set, the brokers have an archive with this restore window. */
+  readonly restoreWindowMs?: number | undefined;
+  /** Whether each broker has a standby at a second site. The standbys need places on the `host`. @default false */
+  readonly hasStandbys?: boolean | undefined;
 }
 
 /** A cluster that is started for the run, on this machine. */
@@ -60,6 +66,8 @@ export class LocalDeployment implements Deployment {
   readonly isShared = false;
   readonly sharesTopics: boolean;
   readonly faults: ReadonlyMap<string, FaultBuilder>;
+  readonly archive: LocalArchive | undefined;
+  readonly sites: LocalSites | undefined;
   readonly #cluster: LocalCluster;
   readonly #resources: ResourceStack;
   readonly #initialBrokers: ReadonlySet<string>;
@@ -71,11 +79,15 @@ export class LocalDeployment implements Deployment {
     parts: {
       readonly cluster: LocalCluster;
       readonly faults: ReadonlyMap<string, FaultBuilder>;
+      readonly archive: LocalArchive | undefined;
+      readonly sites: LocalSites | undefined;
       readonly resources: ResourceStack;
     },
   ) {
     this.#cluster = parts.cluster;
     this.faults = parts.faults;
+    this.archive = parts.archive;
+    this.sites = parts.sites;
     this.#resources = parts.resources;
     // The other build may not support topics across broker groups.
     this.sharesTopics = groups > 1 && otherProgram === undefined;
@@ -85,7 +97,7 @@ export class LocalDeployment implements Deployment {
   }
 
   static async start(options: LocalDeploymentOptions): Promise<LocalDeployment> {
-    const { brokers, groups, durability, sabotage, outDir, host, prepared, otherProgram } = options;
+    const { brokers, groups, durability, outDir, host, prepared, otherProgram } = options;
     await using resources = new ResourceStack();
     const clockOf = (name: string): ShiftableClock => new ShiftableClock(join(outDir, `${name}.clock`));
     const places = host === undefined ? (): LocalPlace => ({}) : placesOn(host);
@@ -99,26 +111,19 @@ export class LocalDeployment implements Deployment {
             ...(prepared.calls ? [failing.env] : []),
           ])
         : {};
+    const { archive, sets, env } = await configure(options);
     const cluster = resources.use(
       await LocalCluster.start({
         brokers,
         groups,
         dataDir: join(outDir, 'data'),
         logDir: outDir,
-        segmentBytes: options.segmentBytes ?? defaultSegmentBytes,
-        sets: options.sets,
+        sets,
         mqtt: options.mqtt,
         amqp: options.amqp,
         stomp: options.stomp,
         durability,
-        // The default drain would outlast a fault.
-        env: {
-          FLOTILLA_DRAIN_TIMEOUT: '500ms',
-          FLOTILLA_TEST_POISON: '1',
-          // A run rarely fills the default cache, which would then never release a slab.
-          FLOTILLA_COMMIT_LOG__CACHE_BYTES: '4MiB',
-          ...(sabotage !== '' && { FLOTILLA_TEST_SABOTAGE: sabotage }),
-        },
+        env,
         place: (name) => ({ ...places(name), env: envOf(name) }),
         // Start with the other build, because both builds can open data that the older one created.
         program: otherProgram,
@@ -126,6 +131,7 @@ export class LocalDeployment implements Deployment {
     );
     resources.use(continueAtExit(cluster));
     await changeToOwnBuild(cluster, otherProgram);
+    await archive?.productionFolder();
     const victim = (name: string): ReturnType<typeof victimOf> => victimOf(cluster, name);
     const groupName = { groupName: `${host?.layout.namePrefix ?? `flotilla-${process.pid}-`}run` };
     const faults = new Map([...processFaults(victim, groupName), ...dataFaults(cluster)]);
@@ -136,13 +142,15 @@ export class LocalDeployment implements Deployment {
     if (prepared.calls) add(callFaults(victim, failing));
     if (otherProgram !== undefined)
       add(buildFaults(victim, otherProgram, (name, program) => cluster.restart(name, program)));
+    let sites;
     if (host !== undefined) {
       const relay = resources.use(await PacketRelay.start(host.network, options.seed));
       add(linkFaults(host));
       add(relayFaults(host, relay));
       add(diskFaults((name) => ({ victim: victim(name), disk: host.disk(name) }), groupName));
+      if (options.hasStandbys === true) sites = await LocalSites.start(cluster, host, relay);
     }
-    return new LocalDeployment(options, { cluster, faults, resources: resources.move() });
+    return new LocalDeployment(options, { cluster, faults, archive, sites, resources: resources.move() });
   }
 
   get brokers(): readonly DeployedBroker[] {
@@ -200,6 +208,28 @@ export class LocalDeployment implements Deployment {
     await this.#cluster.waitReady({ name: broker.name });
     return broker;
   }
+}
+
+/** Creates the archive if there is one, and returns it with the brokers' configuration. */
+async function configure(options: LocalDeploymentOptions): Promise<{
+  readonly archive: LocalArchive | undefined;
+  readonly sets: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+}> {
+  const { outDir, sabotage, restoreWindowMs, segmentBytes = defaultSegmentBytes } = options;
+  const site = options.hasStandbys === true ? [`site=${homeSite}`] : [];
+  const sets = [...(options.sets ?? []), `commitLog.segmentBytes=${segmentBytes}B`, ...site];
+  const env = {
+    // The default drain would outlast a fault.
+    FLOTILLA_DRAIN_TIMEOUT: '500ms',
+    FLOTILLA_TEST_POISON: '1',
+    // A run rarely fills the default cache, which would then never release a slab.
+    FLOTILLA_COMMIT_LOG__CACHE_BYTES: '4MiB',
+    ...(sabotage !== '' && { FLOTILLA_TEST_SABOTAGE: sabotage }),
+  };
+  if (restoreWindowMs === undefined) return { archive: undefined, sets, env };
+  const archive = await LocalArchive.create(outDir, restoreWindowMs, { sets, env });
+  return { archive, sets: [...sets, ...archive.sets], env };
 }
 
 /** @param from the build that the brokers run now, or undefined if they already run this one */

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { crc32 } from '../../../src/bytes/crc32.ts';
 import { batchHeader, batchMagic, recordKind, recordPrefix } from '../../../src/commitlog/format/layout.ts';
 import { SliceWatch, type SliceReport } from './slice-watch.ts';
 import { decodePack, decodeRecord, type LoggedMessage } from './stored-message.ts';
@@ -35,10 +36,57 @@ export async function readDiskLog(
   const reader = new SegmentReader(upTo);
   for (const base of await segmentPositions(dataDir)) {
     if (base < from) continue;
-    const content = await readFile(join(dataDir, 'commitlog', String(base).padStart(20, '0')));
-    if (reader.add({ base, content })) break;
+    if (reader.add({ base, content: await readSegment(dataDir, base) })) break;
   }
   return reader.log();
+}
+
+async function readSegment(dataDir: string, base: number): Promise<Buffer> {
+  return readFile(join(dataDir, 'commitlog', String(base).padStart(20, '0')));
+}
+
+/** A log entry, with the header fields that identify it. */
+export interface LoggedBatch {
+  readonly index: number;
+  readonly term: number;
+  readonly commitAtAppend: number;
+  /** The hash chain value, which covers this entry and all earlier ones. */
+  readonly chain: string;
+  messages(): readonly LoggedMessage[];
+}
+
+/** Reads the complete entries of a running or killed broker, starting with the segment at `from`. */
+export async function readBatches(dataDir: string, from: number): Promise<readonly LoggedBatch[]> {
+  const batches: LoggedBatch[] = [];
+  for (const base of await segmentPositions(dataDir)) {
+    if (base < from) continue;
+    for (const { batch } of batchesIn(await readSegment(dataDir, base))) {
+      const body = batch.subarray(batchHeader.bytes);
+      if (crc32(body) !== batch.readUInt32LE(batchHeader.bodyCrc)) return batches;
+      batches.push({
+        index: readU64(batch, batchHeader.index),
+        term: readU64(batch, batchHeader.term),
+        commitAtAppend: readU64(batch, batchHeader.commitAtAppend),
+        chain: batch.toString('hex', batchHeader.chain, batchHeader.spare),
+        messages() {
+          const messages: LoggedMessage[] = [];
+          if (batch.readUInt8(batchHeader.kind) === dataKind)
+            for (const record of recordsIn(body)) collect(record, messages);
+          return messages;
+        },
+      });
+    }
+  }
+  return batches;
+}
+
+/** Yields each batch of a segment, with its offset in the segment. */
+function* batchesIn(segment: Buffer): Generator<{ readonly at: number; readonly batch: Buffer }> {
+  for (let at = 0; at + batchHeader.bytes <= segment.length && segment.readUInt32LE(at) === batchMagic;) {
+    const bytes = Math.max(batchHeader.bytes, segment.readUInt32LE(at + batchHeader.totalBytes));
+    yield { at, batch: segment.subarray(at, at + bytes) };
+    at += bytes;
+  }
 }
 
 /** A segment file, and the position at which it begins. */
@@ -89,25 +137,24 @@ class SegmentReader {
 
   /** Returns the offset in the segment at which its last batch ends. */
   #walk(base: number, segment: Buffer): number {
-    let at = 0;
-    while (at + batchHeader.bytes <= segment.length && segment.readUInt32LE(at) === batchMagic) {
-      const index = readU64(segment, at + batchHeader.index);
-      const stored = readU64(segment, at + batchHeader.offset);
+    let end = 0;
+    for (const { at, batch } of batchesIn(segment)) {
+      const index = readU64(batch, batchHeader.index);
+      const stored = readU64(batch, batchHeader.offset);
       if (stored !== base + at)
         throw new Error(`batch ${index} at ${base + at} has the stored position ${stored}`);
       if (this.#lastIndex !== undefined && index !== this.#lastIndex + 1)
         throw new Error(`batch ${index} follows ${this.#lastIndex}`);
-      const end = at + segment.readUInt32LE(at + batchHeader.totalBytes);
-      if (segment.readUInt8(at + batchHeader.kind) === dataKind) {
-        const records = recordsIn(segment.subarray(at + batchHeader.bytes, end));
+      if (batch.readUInt8(batchHeader.kind) === dataKind) {
+        const records = recordsIn(batch.subarray(batchHeader.bytes));
         for (const record of records) collect(record, this.#messages);
         this.#slices.add(records);
       }
       this.#lastIndex = index;
-      at = end;
+      end = at + batch.length;
       if (index >= this.#upTo) break;
     }
-    return at;
+    return end;
   }
 }
 

@@ -89,7 +89,7 @@ async function floorsOf(probe: Probe, queues: Drained['queues']): Promise<Floors
 }
 
 /** A replica returns messages from its floor onwards, even if a lower offset is requested. */
-async function readWhole(
+export async function readWhole(
   probe: Probe,
   node: string,
   queue: { topic: string; queueId: number },
@@ -116,12 +116,15 @@ export async function drainDisks(
     upTo,
     floors,
     mayRedirect,
+    archived,
   }: {
     readonly group: Drained;
     readonly upTo: number;
     readonly floors: Floors;
     /** Whether slow broker groups may redirect sends, in which case slice ownership cannot be checked. */
     readonly mayRedirect: boolean;
+    /** The folder of the broker group's history in the archive, which holds the queue files that have left the disks. */
+    readonly archived?: string | undefined;
   },
 ): Promise<void> {
   const { name: bg, queues } = group;
@@ -130,6 +133,7 @@ export async function drainDisks(
     brokers.map(async ({ dataDir }) => (await segmentPositions(dataDir))[0] ?? 0),
   );
   const from = Math.max(...begins);
+  const archivedFiles = archived === undefined ? [] : await readQueueFiles(archived);
   for (const [at, { name, dataDir }] of brokers.entries()) {
     process.begin('segments', { node: name, bg });
     const log = await readDiskLog(dataDir, { from, upTo });
@@ -139,7 +143,7 @@ export async function drainDisks(
     process.ok({ bytes, digest, ...sliceFields, blocks, problems: [...problems] }, name);
     // A broker that still has older segments may not have copied their messages to queue files yet.
     const { messages: logged } = begins[at] === from ? log : await readDiskLog(dataDir, { upTo });
-    const messages = withQueueFiles(logged, await readQueueFiles(dataDir));
+    const messages = withQueueFiles(logged, [...archivedFiles, ...(await readQueueFiles(dataDir))]);
     for (const { topic, queueId, k } of queues) {
       process.begin('drain', { node: `${name}/disk`, k, bg });
       const floor = floors.get(k) ?? 0;
@@ -151,8 +155,8 @@ export async function drainDisks(
   }
 }
 
-async function readQueueFiles(dataDir: string): Promise<Buffer[]> {
-  const paths = (await filesIn(join(dataDir, 'queues'))).filter((path) => /\/\d+-\d+-\d+$/u.test(path));
+async function readQueueFiles(dir: string): Promise<Buffer[]> {
+  const paths = (await filesIn(join(dir, 'queues'))).filter((path) => /\/\d+-\d+-\d+$/u.test(path));
   return Promise.all(paths.map((path) => readFile(path)));
 }
 

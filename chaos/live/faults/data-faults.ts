@@ -1,7 +1,6 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { LocalBroker, LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import type { RunRandom } from '../../history/random.ts';
 import {
@@ -15,10 +14,10 @@ import {
 import { HostError, run } from '../../host/exec.ts';
 import type { Fault } from '../../host/fault.ts';
 import type { FaultBuilder } from '../deployment/deployment.ts';
+import { program } from '../deployment/operator.ts';
 
 const readyMs = 60_000;
 const replaceMs = 60_000;
-const program = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url));
 /** Disks lose whole sectors. The small state files store their content twice, in separate sectors. */
 const sectorBytes = 512;
 const sectorAt = (at: number): number => at - (at % sectorBytes);

@@ -55,6 +55,11 @@ export class RunLedger {
     for (const { missing } of this.#subscribersOf(kind)) missing.delete(value);
   }
 
+  /** Marks values that a site failover lost as no longer pending. */
+  lost(values: readonly string[]): void {
+    for (const { missing } of this.#groups.values()) for (const value of values) missing.delete(value);
+  }
+
   received(group: string, values: readonly string[]): void {
     this.counts.received += values.length;
     const known = this.#groups.get(group);

@@ -42,7 +42,7 @@ const shapes: readonly {
 ];
 const messagesPerSend = shapes.reduce((sum, { batch }) => sum + batch, 0) / shapes.length;
 
-const topicOf = (run: string): WorkloadTopic => ({
+export const plainTopic = (run: string): WorkloadTopic => ({
   name: nameIn(run, 'chaos'),
   type: 'NORMAL',
   queues: 8,
@@ -53,9 +53,9 @@ const topicOf = (run: string): WorkloadTopic => ({
 export const plain: WorkloadKind = {
   name: 'plain',
   summary: 'normal messages at a fixed rate, with bursts at full speed; both send paths, two consumer groups',
-  topics: (run) => [topicOf(run)],
+  topics: (run) => [plainTopic(run)],
   rate: 500,
-  create: (deps) => new PlainWorkload(deps, topicOf(deps.run)),
+  create: (deps) => new PlainWorkload(deps, plainTopic(deps.run)),
 };
 
 /** Sends over both paths to every broker and runs the consumer groups. Everything runs in this process, so it shares one clock. */

@@ -5,6 +5,7 @@ import test from 'ava';
 import { withRun, type RunFlags } from '../../../chaos/cli/options.ts';
 import { outDirOf } from '../../../chaos/cli/out-dir.ts';
 import { needsHost, preparationsOf, profileOf, profileOn, sized } from '../../../chaos/cli/plan.ts';
+import { workloadOf } from '../../../chaos/cli/run.ts';
 import type { Profile } from '../../../chaos/live/profile.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
@@ -72,6 +73,22 @@ test('a profile gets as many broker groups as it needs, and mix leaves out what 
   t.throws(() => profileOn(flags('--profile', 'lose-group'), { offered: ['kill'], brokers: 3 }), {
     message: /features that the target lacks: 2 broker groups$/,
   });
+});
+
+test('the profiles that restore or fail over refuse a setup that their checks do not understand', (t) => {
+  for (const name of ['archive', 'site-loss']) {
+    const requested = flags('--profile', name, '--groups', '2', '--workload', 'mixed');
+    const profile = profileOf(requested);
+    t.throws(() => sized(profile, requested), { code: 'USAGE', message: /needs a single broker group/ });
+    t.throws(() => workloadOf(requested, profile), { code: 'USAGE', message: /omit --workload/ });
+  }
+  for (const name of ['archive', 'site-switch', 'site-loss'])
+    t.throws(
+      () => profileOn(flags('--profile', name), { offered: ['kill', 'latency', 'split'], brokers: 3 }),
+      {
+        message: /omit --target/,
+      },
+    );
 });
 
 test('an existing cluster gets only the faults in its target file', (t) => {

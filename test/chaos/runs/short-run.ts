@@ -16,7 +16,9 @@ interface Plan {
   /** The run continues until this many faults took effect. @default 1 */
   readonly minFaults?: number;
   readonly rate: number;
-  readonly cluster?: Partial<Pick<LocalDeploymentOptions, 'brokers' | 'groups' | 'segmentBytes' | 'sets'>>;
+  readonly cluster?: Partial<
+    Pick<LocalDeploymentOptions, 'brokers' | 'groups' | 'segmentBytes' | 'sets' | 'restoreWindowMs'>
+  >;
 }
 
 /**

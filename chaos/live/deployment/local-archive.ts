@@ -1,0 +1,84 @@
+import { mkdir, readdir, symlink, unlink } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { localClusterName } from '../../../src/local-cluster/plan.ts';
+import { waitFor } from '../../host/wait.ts';
+import { filesIn } from '../watch/data-files.ts';
+
+const firstBaseMs = 60_000;
+
+/** The `KEY=VALUE` settings and the environment of a broker. */
+interface BrokerSettings {
+  readonly sets: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** Returns the two numbers in the name of each object in a folder, in the order of the names. */
+export async function numberedObjects(folder: string): Promise<(readonly [number, number])[]> {
+  const names = (await readdir(folder).catch(() => [])).filter((name) => /^\d+-\d+$/u.test(name)).sort();
+  return names.map((name) => [Number(name.split('-')[0]), Number(name.split('-')[1])]);
+}
+
+/** A `file://` archive. Brokers reach it through a symbolic link, so that removing the link acts like a lost mount. */
+export class LocalArchive {
+  /** The name of the production cluster. */
+  readonly cluster = localClusterName;
+  readonly url: string;
+  /** The directory with the objects, which the harness can also read during an outage. */
+  readonly dir: string;
+  /** The directory for the data and the logs of restored brokers. */
+  readonly drillDir: string;
+  readonly restoreWindowMs: number;
+  /** Production's configuration without its archive, which restored brokers share. */
+  readonly restoredSettings: BrokerSettings;
+  readonly #link: string;
+  #productionFolder: string | undefined;
+
+  private constructor(outDir: string, restoreWindowMs: number, settings: BrokerSettings) {
+    this.dir = join(outDir, 'archive');
+    this.drillDir = join(outDir, 'drills');
+    this.restoreWindowMs = restoreWindowMs;
+    this.restoredSettings = settings;
+    this.#link = join(outDir, 'archive-mount');
+    this.url = `file://${this.#link}`;
+  }
+
+  static async create(
+    outDir: string,
+    restoreWindowMs: number,
+    settings: BrokerSettings,
+  ): Promise<LocalArchive> {
+    const archive = new LocalArchive(resolve(outDir), restoreWindowMs, settings);
+    for (const dir of [archive.dir, archive.drillDir]) await mkdir(dir, { recursive: true });
+    await archive.mount();
+    return archive;
+  }
+
+  /** The `KEY=VALUE` settings that make production use the archive. */
+  get sets(): readonly string[] {
+    return [`archive.url=${this.url}`, `archive.restoreWindow=${this.restoreWindowMs}ms`];
+  }
+
+  async mount(): Promise<void> {
+    await symlink(this.dir, this.#link, 'junction');
+  }
+
+  async unmount(): Promise<void> {
+    await unlink(this.#link);
+  }
+
+  /** Returns the folder of production's history, once it can be restored. */
+  async productionFolder(): Promise<string> {
+    return (this.#productionFolder ??= await this.waitForHistory(this.cluster));
+  }
+
+  /** Waits until a cluster has uploaded a base, and returns the folder of that history. */
+  async waitForHistory(cluster: string): Promise<string> {
+    const findBase = async (): Promise<string | undefined> =>
+      (await filesIn(join(this.dir, cluster))).find((path) => /bases.\d+-\d+$/u.test(path));
+    const base = await waitFor(`the first base of ${cluster}`, findBase, {
+      timeoutMs: firstBaseMs,
+      everyMs: 50,
+    });
+    return dirname(dirname(base));
+  }
+}

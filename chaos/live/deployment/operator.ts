@@ -1,0 +1,21 @@
+import { fileURLToPath } from 'node:url';
+import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
+import { HostError, run } from '../../host/exec.ts';
+
+export const program = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url));
+const commandMs = 120_000;
+
+/**
+ * Runs a `flotilla` command that must succeed, as an operator would.
+ * @returns its standard output
+ * @throws FlotillaError CHECK_FAILED with the command's error output, so that the run blames the product and not the harness
+ */
+export async function flotilla(...args: readonly string[]): Promise<string> {
+  try {
+    return await run(process.execPath, [program, ...args], { timeoutMs: commandMs });
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    const message = error.message.replace(`${process.execPath} ${program}`, 'flotilla');
+    throw new FlotillaError('CHECK_FAILED', message, { cause: error });
+  }
+}
