@@ -1,6 +1,9 @@
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { z } from 'zod';
 import { checkArchive } from '../../src/cli/doctor/archive.ts';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import { objectStores } from '../../src/object-store/open.ts';
@@ -91,4 +94,23 @@ test('doctor reports a directory that is not mounted, and does not create it', a
   const { stdout } = await doctor(t, { url: `file://${dir}/missing` });
   t.regex(stdout, /^no +archive +put failed: .*check that the directory exists/m);
   t.deepEqual(readdirSync(dir), []);
+});
+
+test('doctor reports wrong credentials without printing them, even if the store quotes them', async (t) => {
+  const server = createServer((request, response) => {
+    const message = `<Message>${request.headers.authorization}</Message>`;
+    request
+      .resume()
+      .on('end', () =>
+        response.writeHead(403).end(`<Error><Code>SignatureDoesNotMatch</Code>${message}</Error>`),
+      );
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => void server.close());
+  const endpoint = `http://127.0.0.1:${z.object({ port: z.number() }).parse(server.address()).port}`;
+  const credentialsFile = join(tempDir(t), 's3.key');
+  writeFileSync(credentialsFile, 'AKIAEXAMPLE:hunter2hunter2');
+  const { stdout, stderr } = await doctor(t, { url: 's3://acme/prod', endpoint, credentialsFile });
+  t.regex(stdout, /^no +archive +put failed: .*archive\.credentialsFile/m);
+  t.notRegex(stdout + stderr, /AKIAEXAMPLE|hunter2/);
 });

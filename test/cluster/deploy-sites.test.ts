@@ -40,7 +40,6 @@ async function runTwoSites(t: ExecutionContext): Promise<void> {
   await pods.waitForProbes(['dr-g0-0']);
   // The command fails if this machine's disk is slow or full.
   const report = await pods.exec('dr-g0-0', ['doctor', '-c', '/etc/flotilla/broker.yaml']).catch(String);
-  t.log(report);
   t.regex(report, /^yes +site +dr-g0-0 at site dr is a standby/m);
   t.regex(report, /^yes +archive +delete on file:/m);
 
@@ -50,5 +49,6 @@ async function runTwoSites(t: ExecutionContext): Promise<void> {
 }
 
 const title = "the chart's standby becomes ready, and a restore Job reads the shared archive";
-if (hasHelm) needsTest(title, { wanted: ['namespaces', 'disk-images'] }, runTwoSites);
-else test.skip(title, runTwoSites);
+if (hasHelm && process.env['FLOTILLA_CHART'] === '1')
+  needsTest(title, { wanted: ['namespaces', 'disk-images'] }, runTwoSites);
+else test.skip(`${title} (opt-in: npm run test:chart)`, runTwoSites);

@@ -84,7 +84,7 @@ test('the lag of archives and standbys is shown only if they exist', (t) => {
   ];
   const text = textOf({ ...group, brokers }, { ...group, name: 'g1' });
   t.regex(text, /dr-0 standby at site dr/);
-  t.regex(text, /g0 Archive s3:\/\/acme\/prod 1 s 2.0 KiB of archived messages/);
+  t.regex(text, /g0 Archive s3:\/\/acme\/prod 1 s 2.0 KiB of messages moved off the disks/);
   t.regex(text, /g0 Standby dr-0 at site dr 80 ms 512 B behind/);
   t.regex(text, /g0 Standby dr-1 at site dr 1 min 30 s no response for 1 min 35 s/);
   t.regex(text, /The lag of g1 is unknown/);

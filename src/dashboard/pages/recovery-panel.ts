@@ -41,7 +41,7 @@ function copiesOf({ name: group, brokers }: BrokerGroupPicture): readonly Copy[]
   );
   if (archive === undefined) return standbys;
   const name = markup`Archive <code>${archive.url}</code>`;
-  const details = `${bytes(archive.bytes)} of archived messages`;
+  const details = archive.bytes === 0 ? '' : `${bytes(archive.bytes)} of messages moved off the disks`;
   return [{ id: `archive-${group}`, group, name, lagMs: archive.lagMs, details }, ...standbys];
 }
 

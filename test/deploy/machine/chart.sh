@@ -166,6 +166,17 @@ release --reuse-values --set restore.enabled=false >/dev/null
 eventually "$(echo flotilla-g0-{0..2})" names pods --selector app.kubernetes.io/component=broker
 [ "$(volume)" = "$restored" ] || fail 'the restored volume was deleted'
 
+echo 'a standby site with an archive installs, and the notes list the commands that add its brokers'
+install standby --values "$here/values/standby.yaml"
+eventually "$(echo flotilla-g0-{0..2} flotilla-namesrv-{0,1})" names pods
+notes=$(helm --namespace "$namespace" get notes flotilla)
+[[ $notes == *'cluster add flotilla-g0-2 flotilla-g0-2.dr.example.com:10912 --group g0'* ]] || fail "the notes lack a command: $notes"
+
+echo 'a restore from a shared archive is admitted, and brokers need a ReadWriteMany claim'
+install drill --set broker.join=true,archive.claimName=archive,restore.enabled=true,restore.sourceCluster=prod
+eventually 1 k get job flotilla-g0-restore --output 'jsonpath={.status.active}'
+refused 'needs the access mode ReadWriteMany' release --reuse-values --set archive.claimName=data-flotilla-g0-0
+
 echo 'the extension points install, and Helm waits for the apply Job after an installation and an upgrade'
 namespace=extensions
 # The API server admits a pod only if its service account exists, so a dry run is possible only after the installation.
