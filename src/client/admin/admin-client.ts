@@ -210,13 +210,13 @@ export class AdminClient implements Disposable {
     return {
       ...response,
       role,
-      leader: response.leader === '' ? undefined : response.leader,
+      leader: ifSet(response.leader),
       durability: response.durability === 'fsync' ? 'fsync' : 'page-cache',
       membership: memberships.find((known) => known === response.membership) ?? 'none',
       seeding: response.seeding ?? undefined,
-      version: response.version === '' ? undefined : response.version,
-      startedAtMs: response.startedAtMs === 0 ? undefined : response.startedAtMs,
-      diskUsedPercent: response.diskUsedPercent === 0 ? undefined : response.diskUsedPercent,
+      version: ifSet(response.version),
+      startedAtMs: ifSet(response.startedAtMs),
+      diskUsedPercent: ifSet(response.diskUsedPercent),
       sendLatency: response.sendLatency ?? undefined,
       clients: response.clients ?? undefined,
       disk: response.disk ?? undefined,
@@ -391,4 +391,9 @@ const roles = ['follower', 'preCandidate', 'candidate', 'leader'] as const;
 function byPlace(a: GroupStatus['queues'][number], b: GroupStatus['queues'][number]): number {
   if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
   return a.queueId - b.queueId;
+}
+
+/** Protobuf cannot distinguish an absent value from an empty one. */
+function ifSet<T extends string | number>(value: T): T | undefined {
+  return value === '' || value === 0 ? undefined : value;
 }

@@ -27,6 +27,7 @@ const brokerStatus: BrokerStatus = {
   seeding: { fromBroker: 'broker-1', doneBytes: 3, totalBytes: 9 },
   floorIndex: 0,
   disk: undefined,
+  archive: { url: 's3://bucket', lagMs: 250, bytes: 2 ** 40 },
   durability: 'page-cache',
   faulty: false,
   damagedRanges: 3,
@@ -57,6 +58,7 @@ const extent = {
   format: 2,
   floor: Buffer.from('floor'),
   endIndex: 2 ** 40,
+  hasArchive: true,
 };
 
 const replica: LocalReplica = {
