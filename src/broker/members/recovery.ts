@@ -4,7 +4,12 @@ import type { CallLimits } from '../../gateway/call-limits.ts';
 import type { RecoverOptions, Survivor } from '../../model/members.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { formatOf, isStandby } from '../../raft/core/membership/config-stack.ts';
-import { stepsToOne, type RecoveryRefusal } from '../../raft/core/membership/recovery.ts';
+import {
+  contestedEpoch,
+  epochOf,
+  stepsToOne,
+  type RecoveryRefusal,
+} from '../../raft/core/membership/recovery.ts';
 import type { GroupConfig, Member, NodeId } from '../../raft/core/types.ts';
 import type { RaftLog } from '../../raft/driver/raft-log.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
@@ -78,7 +83,11 @@ export async function recoverAlone(
   const kept = options.keepSite === true ? keptMembers(config, self) : [];
   const steps = stepsToOne(config, { ...seat, diskId: self.diskId }, dataFormats.newest, kept);
   // An unreachable member may be the survivor of an earlier failover that this broker missed (R67).
-  const skippedEpochs = kept.filter((member) => !answers(member, deps)).length;
+  const epoch = epochOf(node.soft.term);
+  const rank = kept.filter(({ id }) => id < self.id).length;
+  const skippedEpochs = kept.every((member) => answers(member, deps))
+    ? 0
+    : contestedEpoch(epoch, rank, clock.wallMs()) - epoch - 1;
   const refusal = node.recover(
     steps,
     singleRecordDraft(newHistoryRecord(deps.random), clock.wallMs()),

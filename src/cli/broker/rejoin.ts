@@ -1,7 +1,7 @@
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
 import { decodeSeedOffer } from '../../commitlog/floor/seed-payload.ts';
-import { parseBatches } from '../../commitlog/format/batch.ts';
+import { chainAt, parseBatches } from '../../commitlog/format/batch.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
 import { dumpLost, findFork, type Fork } from '../../commitlog/offline/fork.ts';
 import { inspectLog, type LogSummary } from '../../commitlog/offline/inspect.ts';
@@ -60,9 +60,15 @@ async function saveLost(home: DataDir, options: RejoinOptions): Promise<void> {
   const { nodeId: broker, groupId: group } = summary.identity;
   const fork = await forkOf(summary, options);
   if (fork === undefined)
-    note('the broker group has deleted the entries around its recovery, so all local messages will be saved');
+    note(
+      "the broker group's log does not show where this one leaves it, so all local messages will be saved",
+    );
   else if (fork.timeMs !== undefined)
     note(`the broker group kept the writes up to ${new Date(fork.timeMs).toISOString()}`);
+  if ((summary.floor?.end ?? 0) > (fork?.position ?? 0))
+    note(
+      'warning: this broker may have deleted or archived some of the lost messages; they will not be in the file',
+    );
   if (!options.yes) await confirm('save its lost messages and delete its data', broker);
   const messages = writeLost(home, fork, file);
   note(`saved ${several(messages, 'message')} to ${options.save}`);
@@ -71,7 +77,7 @@ async function saveLost(home: DataDir, options: RejoinOptions): Promise<void> {
 
 /** @throws FlotillaError CHANGE_REFUSED unless the running broker group is in a later epoch than the data directory */
 async function forkOf(
-  { identity, hardState, floor }: LogSummary,
+  { identity, hardState, floor, flushMark }: LogSummary,
   options: ClusterOptions,
 ): Promise<Fork | undefined> {
   const { clusterId, groupId: group, nodeId } = identity;
@@ -97,10 +103,14 @@ async function forkOf(
       throw new FlotillaError('DATA_CORRUPT', `a broker did not return entry ${index}`);
     return entry;
   };
-  return await findFork(
-    { floor: decodeSeedOffer(extent.floor).floor, last: extent.endIndex, entryAt },
-    epoch,
-  );
+  const remoteFloor = decodeSeedOffer(extent.floor).floor;
+  const fork = await findFork({ floor: remoteFloor, last: extent.endIndex, entryAt }, epoch);
+  if (fork === undefined || flushMark === undefined || flushMark.index >= fork.common) return fork;
+  // The local log may end before the fork, in which case the fork cannot show that the two logs are related.
+  const isRelated =
+    flushMark.index > remoteFloor.index &&
+    chainAt((await entryAt(flushMark.index)).data).equals(flushMark.chain);
+  return isRelated || flushMark.index === 0 ? fork : undefined;
 }
 
 /** The file gets its name only when it is complete and durable. It is private, because it contains message bodies. */

@@ -72,7 +72,8 @@ export function consequences(
 /**
  * Plans the steps after a broker group has a leader at the site. They promote the site's running brokers, and remove the voters
  * that were lost with another site.
- * @param responded the brokers that responded before the recovery, and may not have reconnected to the new leader yet
+ * @param responded the brokers that responded before the recovery, and may not have reconnected to the new leader yet, in
+ * the order in which to promote them
  */
 export function planCompletion(
   group: GroupMembers,
@@ -82,6 +83,7 @@ export function planCompletion(
   const here = group.members.filter((member) => member.site === site);
   const promoted = here
     .filter((member) => !isVoter(member) && (member.alive || responded.includes(member.name)))
+    .toSorted((a, b) => responded.indexOf(a.name) - responded.indexOf(b.name))
     .slice(0, Math.max(0, votersFor(here.length) - here.filter(isVoter).length));
   const lost = group.members.filter((member) => isVoter(member) && member.site !== site && !member.alive);
   return [

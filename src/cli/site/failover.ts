@@ -45,7 +45,7 @@ export async function failOver(site: string, options: FailoverOptions): Promise<
   for (const { name } of result
     .flatMap(({ members }) => members)
     .filter((each) => each.site === site && !each.alive))
-    note(`"${name}" does not respond; start it, and run this command again to make it a voter`);
+    note(`"${name}" does not respond; start it, and run this command again to complete the failover`);
   note(
     `site "${site}" is now active; before you start a broker of the old site, run \`flotilla broker rejoin\` on it`,
   );
@@ -90,9 +90,14 @@ async function failOverGroup(
   // The first addresses of the cluster may belong to the lost site, and each lookup there would wait for a timeout.
   const brokers = survivors.filter((each) => each.site === site).map(({ clientAddress }) => clientAddress);
   using client = brokerGroupClient(options, group, leader === undefined ? brokers : [leader.clientAddress]);
-  const responded = leader === undefined ? [] : survivors.map(({ broker }) => broker);
+  const responded = leader === undefined ? [] : survivors.toSorted(healthyFirst).map(({ broker }) => broker);
   const steps = planCompletion(await client.members(), site, responded);
   return await execute(client, steps, { waitMs: options.wait, force: true });
+}
+
+/** A damaged or lagging standby may be unable to follow the new leader, and must not delay the promotion of the others. */
+function healthyFirst(a: SurvivingBroker, b: SurvivingBroker): number {
+  return Number(a.obstacle !== undefined) - Number(b.obstacle !== undefined) || b.lastIndex - a.lastIndex;
 }
 
 function printSurvivors(options: FailoverOptions, plans: readonly GroupPlan[]): void {

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { contestedEpoch, recoveredTerm } from '../../../src/raft/core/membership/recovery.ts';
 import { epochOf } from '../../../src/raft/core/membership/recovery.ts';
 import { toIndex, toTerm, type Member } from '../../../src/raft/core/types.ts';
 import { expectMark } from '../../support/marks.ts';
@@ -130,6 +131,19 @@ test('R67 the survivor of an interrupted failover cannot disturb a second failov
   world.run(3000);
   t.like(e.status, { role: 'leader', outdated: false });
   t.like(d.status, { role: 'follower', outdated: true });
+});
+
+test('R67 two failovers that cannot reach each other get different epochs, and that of a later hour is higher', (t) => {
+  const [nowMs, hourMs] = [1_800_000_000_000, 3_600_000];
+  for (const own of [0, 7, contestedEpoch(0, 2, nowMs)]) {
+    const epochs = [0, 1, 8].map((rank) => contestedEpoch(own, rank, nowMs));
+    t.is(new Set(epochs).size, 3);
+    t.true(epochs.every((epoch) => epoch > own + 1));
+  }
+  t.true(contestedEpoch(0, 0, nowMs + hourMs) > contestedEpoch(0, 8, nowMs));
+  for (const wallMs of [0, 1e15])
+    t.true(Number.isSafeInteger(recoveredTerm(toTerm(0), contestedEpoch(0, 8, wallMs))));
+  t.true(contestedEpoch(0, 0, 0) > 1);
 });
 
 test('R68 a dead standby delays no commit', (t) => {

@@ -35,6 +35,19 @@ export function recoveredTerm(last: Term, skipped = 0): Term {
   return toTerm((epochOf(last) + 1 + skipped) * epochTerms);
 }
 
+/** Each hour since 2025 has one epoch for each possible member. Terms remain safe integers for a century. */
+const epochHours = { firstMs: 1_735_689_600_000, ms: 3_600_000, max: 900_000, epochs: 9 } as const;
+
+/**
+ * Returns the epoch of a failover that cannot reach all members, one of which may have failed over already (R67). Members of
+ * different ranks never get the same epoch, and a failover in a later hour gets a higher one.
+ */
+export function contestedEpoch(own: number, rank: number, wallMs: number): number {
+  const hour = Math.min(epochHours.max, Math.floor((wallMs - epochHours.firstMs) / epochHours.ms));
+  // A failover that reached all members has taken the epoch after `own`.
+  return Math.max(hour, Math.ceil((own + 2) / epochHours.epochs)) * epochHours.epochs + rank;
+}
+
 /** The reasons why a node may refuse to continue as the only member of a broker group that has lost its majority. */
 export type RecoveryRefusal = 'leaderHeard' | 'notMember' | 'outdated' | 'damaged' | 'diskFailed';
 
