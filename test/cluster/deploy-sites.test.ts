@@ -12,8 +12,7 @@ const values = {
   namesrv: { replicas: 1 },
   archive: { claimName: 'archive' },
 };
-const nameServerOf = (release: string): string =>
-  `${release}-namesrv-0.${release}-namesrvs.flotilla.svc:9876`;
+const nameServerOf = (name: string): string => `${name}-namesrv-0.${name}-namesrvs.flotilla.svc:9876`;
 
 function release(name: string, other: string, standby: boolean): string {
   const site = { name, standby, remoteNamesrv: [nameServerOf(other)], allowFrom: [{ podSelector: {} }] };

@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
+import type { BrokerConfig } from '../../src/config/types.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { hasHelm, renderText } from './helm.ts';
 
@@ -21,7 +22,7 @@ export function objectsIn(text: string): Objects {
 export const render = (values: object, release?: string): Objects => objectsIn(renderText(values, release));
 
 /** Resolves the configuration of a StatefulSet's first broker. */
-export function brokerConfig(t: ExecutionContext, objects: Objects, set = 'flotilla-g0') {
+export function brokerConfig(t: ExecutionContext, objects: Objects, set = 'flotilla-g0'): BrokerConfig {
   const data = z.object({ 'broker.yaml': z.string() }).parse(objects.get(`ConfigMap/${set}`)?.['data']);
   const file = join(tempDir(t), 'broker.yaml');
   writeFileSync(file, data['broker.yaml']);

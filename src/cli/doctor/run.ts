@@ -74,12 +74,12 @@ async function checkCluster(
 /** Connects as the broker would, unless a flag selects the cluster. */
 function targetOf(options: ClusterOptions, { namesrv, security }: BrokerConfig): ClusterOptions {
   if (options.namesrv !== undefined || options.context !== undefined || namesrv.length === 0) return options;
-  const { credentials = security?.auth?.adminFile, ca = security?.namesrvCaFile } = options;
+  const { credentials = security.auth?.adminFile, ca = security.namesrvCaFile } = options;
   return { ...options, namesrv, credentials, ca };
 }
 
 async function checkConfiguredArchive(archive: BrokerConfig['archive']): Promise<readonly Check[]> {
   if (archive?.url === undefined) return [];
   note(`testing the archive at ${archive.url}`);
-  return await checkArchive(archive.url, objectStores(archive.access));
+  return checkArchive(archive.url, objectStores(archive.access));
 }
