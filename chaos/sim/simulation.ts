@@ -165,8 +165,7 @@ export class Simulation {
   async #beginHistories(): Promise<void> {
     const { recovery = false, failover = false, options } = this.#plan;
     const archive = (await this.#archive?.isInUse()) === true ? this.#archive : undefined;
-    await archive?.restoreSnapshots();
-    if (this.#plan.archive?.drill === true) await archive?.drill();
+    await archive?.restoreOriginal();
     const disaster = new Disaster(this.#first.cluster, this.#time, options);
     if (recovery) await forceRecovery(disaster);
     else if (failover) await failOver(disaster);
@@ -194,15 +193,19 @@ export class Simulation {
     await this.#until('a healed majority acknowledges sends', () => history.acknowledged > before);
   }
 
+  #endFaults(): void {
+    for (const { injector } of this.#groups) injector.heal(() => true);
+    this.#first.cluster.world.archive?.heal();
+    for (const group of this.#groups) group.correctClocks();
+  }
+
   async #recoverAll(): Promise<void> {
     const producers = this.#topics.flatMap(({ clients }) => clients.producers);
     const consumers = this.#topics.flatMap(({ clients }) => clients.consumers);
     const repaired = (): boolean => this.#all((group) => group.repaired);
     const converged = (): boolean => repaired() && this.#all(({ cluster }) => cluster.converged);
     const missing = (): number => sumOf(this.#topics, ({ history }) => history.deliveries.missing);
-    for (const { injector } of this.#groups) injector.heal(() => true);
-    this.#first.cluster.world.archive?.heal();
-    for (const group of this.#groups) group.correctClocks();
+    this.#endFaults();
     await this.#until('members whose disk was lost are replaced', repaired);
     await this.#until('time follows the corrected clocks', () =>
       this.#all((group) => group.hasRecoveredTime),

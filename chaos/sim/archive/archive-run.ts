@@ -82,8 +82,8 @@ export class ArchiveRun {
     return cluster.members.some(({ replica }) => (replica?.node.format ?? 0) >= dataFormats.archive);
   }
 
-  /** Restores the start of the window after a deletion, a random time, and the latest entry while messages were archived. */
-  async restoreSnapshots(): Promise<void> {
+  /** Restores the start of the window after a deletion, a random time, and the latest entry while messages were archived. A drill may follow. */
+  async restoreOriginal(): Promise<void> {
     const random = this.#random;
     this.#stop?.();
     const all = [...this.#snapshots, await this.#caughtUp(this.#cluster.group)];
@@ -91,10 +91,11 @@ export class ArchiveRun {
     await this.#verify(random.pick(all), 'any');
     const archiving = this.#withArchivedMessages;
     await this.#verify(random.pick(archiving.length > 0 ? archiving : all), 'latest');
+    if (this.#archive.plan.drill) await this.#drill();
   }
 
   /** Runs two drills with the same name beside the original cluster. The later one may refuse to archive (C45). */
-  async drill(): Promise<void> {
+  async #drill(): Promise<void> {
     const archive = this.#archive;
     const source = await this.#caughtUp(this.#cluster.group);
     const drills = [await this.#restoreLive(source, false), await this.#restoreLive(source, false)];

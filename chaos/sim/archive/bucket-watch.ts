@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Extent } from '../../../src/commitlog/archive/folder.ts';
 import { decodeHead, type Head } from '../../../src/commitlog/archive/objects.ts';
 import { assert } from '../../../src/errors/flotilla-error.ts';
@@ -79,26 +80,26 @@ export class BucketWatch {
   /** Returns a description of the change, for the run's statistics. */
   check({ client, key, data }: BucketChange): string {
     const writer = this.#options.historyOf(client);
-    const [cluster, group, id, part = '', name = ''] = key.split('/');
+    const [cluster, group, id, part = ''] = key.split('/');
     const folder = this.#claim(`${cluster}/${group}/${id}/`, writer);
     const { owner } = folder;
-    const isTakingOver = owner.lineage === writer.lineage && owner.epoch < writer.epoch;
+    const action = data === undefined ? 'deletes' : 'writes';
     assert(
-      owner === writer
-        ? part !== 'superseded'
-        : isTakingOver && (data === undefined || part === 'superseded'),
-      `${writer.name} ${data === undefined ? 'deletes' : 'writes'} ${key}, which belongs to ${owner.name} (C45)`,
+      mayChange(writer, owner, { part, isDeletion: data === undefined }),
+      `${writer.name} ${action} ${key}, which belongs to ${owner.name} (C45)`,
     );
-    if (data === undefined) {
-      this.#checkDeletion(writer, key);
-      return `${part} deleted${owner === writer ? '' : ' after a takeover'}`;
-    }
-    const [first = 0, second = 0] = name.split('-').map(Number);
+    if (data === undefined) this.#checkDeletion(writer, key);
+    else if (part === 'head') this.#checkHead(folder, decodeHead(key, data));
+    else this.#noteUpload(folder, part, key);
+    if (data !== undefined) return `${part} uploaded`;
+    return `${part} deleted${owner === writer ? '' : ' after a takeover'}`;
+  }
+
+  #noteUpload(folder: Folder, part: string, key: string): void {
+    const [first = 0, second = 0] = basename(key).split('-').map(Number);
     if (part === 'log' || part === 'gaps') folder[part].push({ end: first, start: second });
     else if (part === 'bases' && !folder.bases.has(key))
       folder.bases.set(key, { timeMs: first, position: second, uploadedUs: this.#bucket.loop.now });
-    else if (part === 'head') this.#checkHead(folder, decodeHead(key, data));
-    return `${part} uploaded`;
   }
 
   #claim(prefix: string, writer: History): Folder {
@@ -149,4 +150,11 @@ export class BucketWatch {
     if (head.last.index >= (folder.reported?.head.last.index ?? 0))
       folder.reported = { head, gaplessFrom: from };
   }
+}
+
+function mayChange(writer: History, owner: History, change: { part: string; isDeletion: boolean }): boolean {
+  const supersedes = change.part === 'superseded';
+  if (writer === owner) return !supersedes;
+  const hasTakenOver = writer.lineage === owner.lineage && writer.epoch > owner.epoch;
+  return hasTakenOver && (change.isDeletion || supersedes);
 }
