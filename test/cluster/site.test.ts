@@ -191,6 +191,8 @@ test.serial(
     const [stopped] = main;
     if (stopped === undefined) throw new Error('the site has no broker');
     await cluster.kill(stopped.name);
+    const misplaced = await run('broker', 'rejoin', stopped.dataDir, '--save', join(dataDir, 'no', 'file'));
+    t.regex(misplaced.stderr, /the directory .* does not exist/);
     const needless = await run('broker', 'rejoin', stopped.dataDir, '--save', join(dataDir, 'none'), '--yes');
     t.regex(needless.stderr, /was not recovered without it/);
     t.deepEqual(identities(), before);

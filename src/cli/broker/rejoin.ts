@@ -55,6 +55,11 @@ async function saveLost(home: DataDir, options: RejoinOptions): Promise<void> {
       'USAGE',
       `${options.save} is inside the data directory; save the messages elsewhere`,
     );
+  if (!existsSync(dirname(file)))
+    throw new FlotillaError(
+      'USAGE',
+      `the directory ${dirname(file)} does not exist; create it, or pass another file to --save`,
+    );
   if (existsSync(file)) throw new FlotillaError('USAGE', `${options.save} exists; pass a new file to --save`);
   const summary = inspectLog(home);
   const { nodeId: broker, groupId: group } = summary.identity;

@@ -43,6 +43,11 @@ export function siteRows({ group, members }: GroupMembers): readonly SiteRow[] {
   });
 }
 
+/** A new leader does not know what an unreachable site has, so that site's lag is only a lower bound. */
+function lagText({ lagMs, responding }: SiteRow): string {
+  return `${responding === 0 ? '>= ' : ''}${(lagMs / 1000).toFixed(2)} s`;
+}
+
 export function printSites(options: OutputOptions, groups: readonly GroupMembers[]): void {
   printList(options, {
     rows: groups.flatMap(siteRows).toSorted((a, b) => a.site.localeCompare(b.site)),
@@ -53,7 +58,7 @@ export function printSites(options: OutputOptions, groups: readonly GroupMembers
       { header: 'leader', cell: (row) => row.leader ?? '-' },
       { header: 'voters', cell: (row) => String(row.voters), align: 'right' },
       { header: 'responding', cell: (row) => `${row.responding} of ${row.brokers.length}`, align: 'right' },
-      { header: 'lag', cell: (row) => `${(row.lagMs / 1000).toFixed(2)} s`, align: 'right' },
+      { header: 'lag', cell: lagText, align: 'right' },
       { header: 'lag bytes', cell: (row) => bytes(row.lagBytes), align: 'right' },
     ],
     name: (row) => row.site,

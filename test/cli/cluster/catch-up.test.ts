@@ -30,3 +30,8 @@ test('catch-up progress includes the rate', (t) => {
   t.is(behind(8192), '5 entries behind (8.0 KiB)');
   t.is(behind(4096), '5 entries behind (4.0 KiB), 1000 B/s');
 });
+
+test('a standby that has reported its disk but confirms nothing may need a rejoin', (t) => {
+  const returned = member('d', { role: 'learner', isStandby: true, alive: false, matchIndex: 0 });
+  t.regex(new CatchUpReport(0, 1000).news(returned, 1000) ?? '', /flotilla broker rejoin/);
+});
