@@ -16,7 +16,7 @@ import { beginHistory } from './begin-history.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
 import { applyRelocationCommand } from './relocation/apply-relocation-command.ts';
 import { RelocationTable } from './relocation-table.ts';
-import { decodeCommand, hasSubject, type Command } from './commands/commands.ts';
+import { decodeCommand, hasSubject, type Command, type Commands } from './commands/commands.ts';
 import type { AdvanceFloorCommand, FloorCommand } from './commands/floor.ts';
 import type { FifoLeaseCommand, LeaseCommand, LeasingCommand } from './commands/leases.ts';
 import type { OffsetsCommand } from './commands/offsets.ts';
@@ -261,9 +261,13 @@ export class ReplicatedState {
     else if (hasSubject(command, 'pending')) applyPendingCommand(this, command);
     else if (hasSubject(command, 'classic')) this.#applyClassic(command);
     else if (hasSubject(command, 'clientEvents')) this.clientEvents.apply(command, batch);
-    else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, nowMs);
-    else if (hasSubject(command, 'sweeps')) this.sessions.saved.apply(command);
+    else if (hasSubject(command, 'sessions', 'sweeps')) this.#applySessions(command, nowMs);
     else this.#changeTopic(command, batch.offset + at, nowMs);
+  }
+
+  #applySessions(command: Commands['sessions' | 'sweeps'], nowMs: number): void {
+    if (hasSubject(command, 'sessions')) applySessionCommand(this, command, nowMs);
+    else this.sessions.saved.apply(command);
   }
 
   #correctClock(offsetMs: number, { offset: position, storeTimestampMs: toMs }: BatchInfo): void {

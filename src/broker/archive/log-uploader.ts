@@ -139,11 +139,12 @@ export class LogUploader {
         { from: archived.index + 1, to: floor.index },
         'the archive has a gap, because these entries were deleted before they could be uploaded',
       );
-      archived = this.#archived = floor;
-      this.gaplessFrom = archived.end;
+      this.#archived = floor;
+      this.gaplessFrom = floor.end;
     }
-    if (this.#oldestMs !== undefined || node.applied <= archived.index) return;
-    const [oldest] = await this.#read(toIndex(archived.index + 1));
+    const index = Math.max(archived.index, floor.index);
+    if (this.#oldestMs !== undefined || node.applied <= index) return;
+    const [oldest] = await this.#read(toIndex(index + 1));
     this.#oldestMs = oldest?.storeTimestampMs;
   }
 

@@ -82,16 +82,10 @@ export async function recoverAlone(
     );
   const kept = options.keepSite === true ? keptMembers(config, self) : [];
   const steps = stepsToOne(config, { ...seat, diskId: self.diskId }, dataFormats.newest, kept);
-  // An unreachable member may be the survivor of an earlier failover that this broker missed (R67).
-  const epoch = epochOf(node.soft.term);
-  const rank = kept.filter(({ id }) => id < self.id).length;
-  const skippedEpochs = kept.every((member) => answers(member, deps))
-    ? 0
-    : contestedEpoch(epoch, rank, clock.wallMs()) - epoch - 1;
   const refusal = node.recover(
     steps,
     singleRecordDraft(newHistoryRecord(deps.random), clock.wallMs()),
-    skippedEpochs,
+    skippedEpochs(kept, deps),
   );
   if (refusal !== undefined)
     return refused(
@@ -107,6 +101,14 @@ export async function recoverAlone(
     await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
   return done(await survivorOf(deps));
+}
+
+/** An unreachable member may be the survivor of an earlier failover that this broker missed (R67). */
+function skippedEpochs(kept: ReturnType<typeof keptMembers>, deps: RecoveryDeps): number {
+  if (kept.every((member) => answers(member, deps))) return 0;
+  const epoch = epochOf(deps.node.soft.term);
+  const rank = kept.filter(({ id }) => id < deps.self.id).length;
+  return contestedEpoch(epoch, rank, deps.clock.wallMs()) - epoch - 1;
 }
 
 /** Returns the members that stay through a site failover: the others at this broker's site, and the standbys of third sites. */

@@ -38,7 +38,17 @@ export async function chooseHistory(
   const named = history === undefined ? folders : narrow(folders, 'id', '--history', history);
   const ownName = named.some(({ place }) => place.cluster === cluster) ? cluster : undefined;
   const inCluster = narrow(named, 'cluster', '--source-cluster', sourceCluster ?? ownName);
-  const candidates = narrow(inCluster, 'group', '--group', group).toReversed();
+  const chosen = await newestAt(narrow(inCluster, 'group', '--group', group).toReversed(), atMs, signal);
+  if (chosen === undefined) throw new FlotillaError('USAGE', `there is no archive at ${url}`);
+  return chosen;
+}
+
+/** @param candidates the histories of one broker group, newest first */
+async function newestAt(
+  candidates: readonly ArchiveFolder[],
+  atMs: number,
+  signal: AbortSignal,
+): Promise<ArchiveFolder | undefined> {
   let superseded: ArchiveFolder | undefined;
   let earliest: ArchiveFolder | undefined;
   for (const folder of candidates) {
@@ -49,7 +59,5 @@ export async function chooseHistory(
     superseded ??= folder;
   }
   // If no history covers the time, the download reports the times that the earliest one covers.
-  const chosen = superseded ?? earliest;
-  if (chosen === undefined) throw new FlotillaError('USAGE', `there is no archive at ${url}`);
-  return chosen;
+  return superseded ?? earliest;
 }

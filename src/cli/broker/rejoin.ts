@@ -112,10 +112,17 @@ async function forkOf(
   const fork = await findFork({ floor: remoteFloor, last: extent.endIndex, entryAt }, epoch);
   if (fork === undefined || flushMark === undefined || flushMark.index >= fork.common) return fork;
   // The local log may end before the fork, in which case the fork cannot show that the two logs are related.
-  const isRelated =
-    flushMark.index > remoteFloor.index &&
-    chainAt((await entryAt(flushMark.index)).data).equals(flushMark.chain);
-  return isRelated || flushMark.index === 0 ? fork : undefined;
+  return (await isPrefix(flushMark, remoteFloor.index, entryAt)) ? fork : undefined;
+}
+
+/** Whether the broker group's log is known to start with the local log, which ends at `mark`. */
+async function isPrefix(
+  mark: NonNullable<LogSummary['flushMark']>,
+  remoteFloor: number,
+  entryAt: (index: number) => Promise<BatchInfo>,
+): Promise<boolean> {
+  if (mark.index === 0) return true;
+  return mark.index > remoteFloor && chainAt((await entryAt(mark.index)).data).equals(mark.chain);
 }
 
 /** The file gets its name only when it is complete and durable. It is private, because it contains message bodies. */

@@ -11,6 +11,8 @@ import { periodsText, surveyHistory } from './survey.ts';
 
 /** An entry that claims to be this much newer than its object was stored by a wrong clock. Stores refuse requests beyond this skew. */
 const clockSkewMaxMs = 15 * 60_000;
+const wrongClock =
+  "a clock was wrong when some entries were stored, so --at used the store's time of their upload";
 
 interface DownloadOptions {
   /** @default the latest archived entry */
@@ -46,24 +48,19 @@ export async function downloadArchive(
   // If the base shows that the store's clock is behind, the difference is no sign of a wrong clock on a broker.
   const storeBehindMs = Math.max(0, object.timeMs - object.modifiedMs);
   let [bytes, storedMs] = [0, 0];
-  const warnings = new Set<string>();
-  const result = (): Downloaded => {
+  let isClockWrong = false;
+  const result = (endWarnings: readonly string[] = []): Downloaded => {
     backup.checkpoint();
-    return { base, lastIndex: backup.last.index, storedMs, warnings: [...warnings] };
+    const warnings = [...(isClockWrong && atMs !== Infinity ? [wrongClock] : []), ...endWarnings];
+    return { base, lastIndex: backup.last.index, storedMs, warnings };
   };
-  for await (const {
-    object: { modifiedMs },
-    batches,
-  } of chain.entries()) {
-    const uploadedMs = modifiedMs + storeBehindMs;
-    for (const batch of batches) {
+  for await (const part of chain.entries()) {
+    const uploadedMs = part.object.modifiedMs + storeBehindMs;
+    for (const batch of part.batches) {
       const isFuture = batch.storeTimestampMs > uploadedMs + clockSkewMaxMs;
       const timeMs = isFuture ? uploadedMs : batch.storeTimestampMs;
       if (batch.index > base.validIndex && timeMs > atMs) return result();
-      if (isFuture && atMs !== Infinity)
-        warnings.add(
-          "a clock was wrong when some entries were stored, so --at used the store's time of their upload",
-        );
+      isClockWrong ||= isFuture;
       backup.append(batch);
       bytes += batch.bytes;
       storedMs = timeMs;
@@ -72,23 +69,52 @@ export async function downloadArchive(
   }
   const isValid = backup.last.index >= base.validIndex;
   if (isValid && atMs <= storedMs) return result();
-  const { end } = backup.last;
+  return result(
+    await checkEnd(folder, { head, end: backup.last.end, hole: chain.hole, isValid }, { atMs, signal }),
+  );
+}
+
+interface LogState {
+  readonly head: Awaited<ReturnType<ArchiveFolder['readHead']>>;
+  /** The position up to which the log was downloaded. */
+  readonly end: number;
+  readonly hole: LogChain['hole'];
+  /** Whether the downloaded log reaches the entry from which the base is valid. */
+  readonly isValid: boolean;
+}
+
+/** Checks a download that reached the end of the archived log before the requested time, and returns the warnings. */
+async function checkEnd(
+  folder: ArchiveFolder,
+  log: LogState,
+  { atMs, signal }: { readonly atMs: number; readonly signal: AbortSignal },
+): Promise<readonly string[]> {
+  const { head, end, isValid } = log;
+  const hole = await harmlessHole(folder, log, signal);
+  const completeMs = head !== undefined && end >= head.last.end ? head.completeMs : 0;
+  if (!isValid || (atMs !== Infinity && atMs > completeMs)) throw await notRestorable(folder, atMs, signal);
+  return [
+    hole && `later entries cannot be restored, because ${folder.logKey(hole)} was never uploaded`,
+    head ? undefined : `${folder.prefix}head is missing or damaged, so the newest objects may be missing too`,
+  ].filter((warning) => warning !== undefined);
+}
+
+/** Returns the hole at which the log ends, if any. @throws FlotillaError DATA_CORRUPT if an object was lost there */
+async function harmlessHole(
+  folder: ArchiveFolder,
+  log: LogState,
+  signal: AbortSignal,
+): Promise<LogChain['hole']> {
+  const { head, end } = log;
   const hole =
-    chain.hole ??
-    (head !== undefined && end < head.last.end ? { start: end, end: head.last.end } : undefined);
+    log.hole ?? (head !== undefined && end < head.last.end ? { start: end, end: head.last.end } : undefined);
   const isGap = (await folder.gaps(signal)).some((gap) => gap.start <= end && end < gap.end);
   // Beyond the head, a hole is an upload that was still in flight.
   if (hole !== undefined && !isGap && end < (head?.last.end ?? Infinity))
     throw new FlotillaError('DATA_CORRUPT', missingLog(folder, hole), {
       next: 'restore the object from a version or a copy of the bucket, or choose a time that `flotilla backup status` lists',
     });
-  const completeMs = head !== undefined && end >= head.last.end ? head.completeMs : 0;
-  if (!isValid || (atMs !== Infinity && atMs > completeMs)) throw await notRestorable(folder, atMs, signal);
-  if (hole !== undefined)
-    warnings.add(`later entries cannot be restored, because ${folder.logKey(hole)} was never uploaded`);
-  if (head === undefined)
-    warnings.add(`${folder.prefix}head is missing or damaged, so the newest objects may be missing too`);
-  return result();
+  return hole;
 }
 
 function begin(

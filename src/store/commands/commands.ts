@@ -19,7 +19,7 @@ import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topics
 import { readOwnerCommand, writeOwner, type OwnerCommand } from './owners.ts';
 
 /** The commands of each subject. The file with the subject's name defines and encodes them. */
-interface Commands {
+export interface Commands {
   readonly topics: TopicCommand;
   readonly leases: LeasingCommand;
   readonly floor: FloorCommand;
@@ -145,8 +145,11 @@ function codecOf<S extends Subject>(subject: S): Codec<Commands[S]> {
   return codecs[subject];
 }
 
-export function hasSubject<S extends Subject>(command: Command, subject: S): command is Commands[S] {
-  return commandKinds[command.kind].subject === subject;
+export function hasSubject<S extends Subject>(
+  command: Command,
+  ...subjects: readonly S[]
+): command is Commands[S] {
+  return subjects.some((subject) => commandKinds[command.kind].subject === subject);
 }
 
 /** The encoding version of command records. */
