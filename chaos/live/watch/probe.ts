@@ -2,6 +2,7 @@ import { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { plainDialer } from '../../../src/net/dialer.ts';
 import type { DeployedBroker } from '../deployment/deployment.ts';
 import type { BrokerStatus } from '../../../src/model/brokers.ts';
+import type { GroupMember } from '../../../src/model/members.ts';
 import type { TopicConfig, TopicStatus } from '../../../src/model/topics.ts';
 
 const statusMs = 500;
@@ -40,6 +41,14 @@ export class Probe implements Disposable {
    */
   async transferLeader({ name, group }: BrokerStatus): Promise<string> {
     return this.#replica(name).reader.transferLeader(group, undefined);
+  }
+
+  /** Returns the members according to a leader, or undefined if it does not respond or no longer leads. */
+  async members({ name, group }: BrokerStatus): Promise<readonly GroupMember[] | undefined> {
+    const response = await this.#replica(name)
+      .reader.groupMembers(group)
+      .catch(() => undefined);
+    return response?.members;
   }
 
   /** Returns the topics that a broker group hosts in whole or in part, according to the cluster status. */

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import type { GroupMember } from '../../../src/model/members.ts';
 import type { SafePoint } from '../../history/recovery-events.ts';
-import { waitFor } from '../../host/wait.ts';
+import { allEnded, waitFor } from '../../host/wait.ts';
 import type { LocalSites } from '../deployment/local-sites.ts';
-import { adminOf, recoveryMs, type RoundContext } from '../round.ts';
+import { recoveryMs, settleMs, type RoundContext } from '../round.ts';
+import { waitForLeader } from './leadership.ts';
 
 const samplePauseMs = 50;
 
@@ -18,14 +18,16 @@ export function sitesOf({ deployment: { sites } }: RoundContext): LocalSites {
 
 /** Samples the lag of the most complete standby in each broker group, for `ms` milliseconds. */
 export async function sampleLag(context: RoundContext, ms: number): Promise<void> {
-  using admin = adminOf(context);
-  for (const until = performance.now() + ms; performance.now() < until; await sleep(samplePauseMs))
-    for (const { name = '' } of context.groups) {
+  const samplers = context.groups.map(async ({ probe }) => {
+    const leader = await waitForLeader(probe, { timeoutMs: settleMs });
+    for (const until = performance.now() + ms; performance.now() < until; await sleep(samplePauseMs)) {
       const askedAt = context.recorder.now();
-      const standbys = (await admin.groupMembers(name)).members.filter(({ isStandby }) => isStandby);
+      const standbys = (await probe.members(leader))?.filter(({ isStandby }) => isStandby) ?? [];
       const lagMs = Math.min(...standbys.map((standby) => standby.lagMs));
       if (standbys.length > 0) record(context, { source: 'the leader', until: askedAt - lagMs * 1e6, lagMs });
     }
+  });
+  await allEnded(samplers);
 }
 
 /** Runs `flotilla site status`, and records what it reports as replicated. */
@@ -45,26 +47,25 @@ export async function waitForRoles(
   context: RoundContext,
   { active, standby }: { readonly active: string; readonly standby?: string },
 ): Promise<void> {
-  using admin = adminOf(context);
-  const waitAt = async (
-    site: string,
-    role: string,
-    hasRole: (member: GroupMember) => boolean,
-  ): Promise<void> => {
-    for (const { name, group } of sitesOf(context).brokersAt(site)) {
-      const isReady = async (): Promise<boolean> => {
-        const { members = [] } = (await admin.groupMembers(group).catch(unlessTransient)) ?? {};
-        return members.some((member) => member.name === name && member.alive && hasRole(member));
-      };
-      await waitFor(`${name} to be ${role}`, isReady, { timeoutMs: recoveryMs, everyMs: 100 });
-    }
-  };
-  await waitAt(active, 'a voter', ({ role }) => role === 'voter');
-  if (standby !== undefined)
-    await waitAt(standby, 'a standby', (member) => member.isStandby && member.caughtUp);
-}
-
-function unlessTransient(error: unknown): undefined {
-  if (error instanceof FlotillaError) return undefined;
-  throw error;
+  const hasRole = (member: GroupMember | undefined, site: string): boolean =>
+    member?.alive === true &&
+    (site === active ? member.role === 'voter' : member.isStandby && member.caughtUp);
+  for (const { name: group, probe } of context.groups) {
+    const expected = [active, standby ?? []].flat().flatMap((site) =>
+      sitesOf(context)
+        .brokersAt(site)
+        .flatMap((broker) => (broker.group === group ? { name: broker.name, site } : [])),
+    );
+    const haveRoles = async (): Promise<boolean> => {
+      const members = await probe.members(await waitForLeader(probe, { timeoutMs: recoveryMs }));
+      return expected.every(({ name, site }) =>
+        hasRole(
+          members?.find((each) => each.name === name),
+          site,
+        ),
+      );
+    };
+    const what = `the voters of ${group} at ${active}${standby === undefined ? '' : `, and its standbys at ${standby}`}`;
+    await waitFor(what, haveRoles, { timeoutMs: recoveryMs, everyMs: 100 });
+  }
 }
