@@ -56,6 +56,8 @@ export const pointInTime: HistoryCheck = {
         if (!hasExpired(restore)) report(`failed: ${restore.error}`);
         continue;
       }
+      // If no replica of production could be read, there is nothing to compare with.
+      if (facts.replicas.size === 0) continue;
       const comparison = { restore, acks, report, ...spanOf(restore, production) };
       for (const queue of restore.queues) {
         counts.messages += queue.v.length;

@@ -203,8 +203,13 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   let drained = 0;
   await attempt(stage, async () => {
     drained = await drain(stage, { deployment, recorder, groups: runningGroups(groups, deployment) });
+  });
+  await attempt(stage, async () => {
+    if (options.profile.afterShutdown === undefined) return;
+    // The brokers are still running if reading them failed.
+    await deployment.stopForDisks();
     const random = new RunRandom(seed);
-    await options.profile.afterShutdown?.({
+    await options.profile.afterShutdown({
       deployment,
       recorder,
       groups,

@@ -214,6 +214,14 @@ const cases: readonly Case[] = [
 
 testCases(cases);
 
+test('C42 does not blame a restore if no replica of production could be read', (t) => {
+  const { results } = judgeHistory(restored({}, start().sent('p1', 'a', [-1, 0])).build(), limits);
+  t.like(
+    results.find(({ id }) => id === 'C42'),
+    { found: 0 },
+  );
+});
+
 test('the report of a site failover shows its loss, its duration and the standby lag', (t) => {
   const events = failedOver(oldSite((history) => reported(history, { copy: 'standby', lagMs: 93 }))).build();
   const report = judgeHistory(events, limits);
