@@ -54,6 +54,9 @@ export function addBrokerCommands(program: CliCommand): void {
       'after',
       '\nThe recovered cluster must be running. Afterwards, start the broker and add it with `flotilla cluster add`.',
     )
-    .examples('flotilla broker rejoin /var/lib/flotilla --save lost.ndjson --namesrv 10.1.0.9:9876')
+    .examples(
+      'flotilla broker rejoin /var/lib/flotilla --save lost.ndjson --namesrv 10.1.0.9:9876',
+      'flotilla broker rejoin /var/lib/flotilla --save lost.ndjson --yes --json',
+    )
     .runs(async () => (await import('./rejoin.ts')).rejoin);
 }
