@@ -18,6 +18,7 @@ export const archive: BenchCase = {
     const results: CaseResult[] = [];
     for (const [step, measure] of Object.entries(steps)) {
       const name = `${this.name}-${step}`;
+      const startedAt = performance.now();
       const measurement = await measure({
         dataDir: join(cluster.dataDir, name),
         measureMs,
@@ -25,7 +26,8 @@ export const archive: BenchCase = {
         signal,
         log,
       });
-      log(`    ${step}: ${formatNumbers(measurement.numbers)}`);
+      const seconds = Math.round((performance.now() - startedAt) / 1000);
+      log(`    ${step}, after ${seconds} s: ${formatNumbers(measurement.numbers)}`);
       results.push({ name, title: `archive: ${step}`, ...measurement });
     }
     return results;
