@@ -25,6 +25,7 @@ import { otherClients } from './other-clients.ts';
 import { scaleOut } from './scale-out.ts';
 import { sdkEndToEnd, sdkStart } from './sdk-latency.ts';
 import { sdkSend } from './sdk-send.ts';
+import { standby } from './standby.ts';
 import { packs, stream } from './stream.ts';
 import { threads } from './threads.ts';
 import { fixedRateLatency, oneInFlight, unaryBatch, unarySingle } from './unary.ts';
@@ -73,4 +74,5 @@ export const cases: readonly BenchCase[] = [
   deepBacklog,
   queueFiles,
   archive,
+  standby,
 ];
