@@ -135,7 +135,7 @@ export class ArchiveRun {
   #snapshot(lineage: string): Snapshot | undefined {
     const { bucket } = this.#archive;
     const archived = this.#archive.archived(lineage);
-    return archived && { ...archived, bucket: bucket.snapshot(), takenMs: wallMsAt(bucket.loop.now) };
+    return archived && { ...archived, bucket: this.#archive.snapshot(), takenMs: wallMsAt(bucket.loop.now) };
   }
 
   /** Waits until the head reports every entry that has been applied so far. */
@@ -181,7 +181,7 @@ export class ArchiveRun {
     const archive = this.#archive.attach(id, takesOver ? cluster.group : id);
     const node = loneNode(cluster, { id, cluster: takesOver ? clusterName : 'drill', archive });
     const order = {
-      bucket: this.#archive.bucket.snapshot(),
+      bucket: this.#archive.snapshot(),
       prefix: source.prefix,
       atMs: undefined,
       takesOver,

@@ -10,6 +10,8 @@ import { EntryLedger } from './ledger.ts';
 import type { ArchivePlan } from './plan.ts';
 
 export const archiveUrl = 's3://sim';
+/** Only this broker group is restored. Keeping the others' entries and deleted objects would only cost memory. */
+const restoredGroup = 'g0';
 
 interface ArchiveWorld {
   readonly loop: EventLoop;
@@ -72,6 +74,10 @@ export class SimArchive {
     return history && this.#watch.archived(history);
   }
 
+  snapshot(): SimBucket {
+    return this.bucket.snapshot((key) => key.split('/')[1] === restoredGroup);
+  }
+
   /** Returns the content of the queue files that are archived below a prefix. */
   queueFiles(prefix: string): Buffer[] {
     const objects = this.bucket.list({ prefix, limit: Infinity });
@@ -101,12 +107,13 @@ export class SimArchive {
         store.apply = (batch) => {
           apply(batch);
           this.#guard(() => {
-            const entry = this.#ledger.add(batch, this.bucket.loop.now);
             const history = historyIn(epochOf(batch.term));
+            history.floor = Math.max(history.floor, store.state.floor.position);
+            if (store.groupName !== restoredGroup) return;
+            const entry = this.#ledger.add(batch, this.bucket.loop.now);
             if (batch.index <= (history.last?.batch.index ?? 0)) return;
             history.last = entry;
             history.hasArchivedMessages = store.state.archive.bytesOf() > 0;
-            history.floor = store.state.floor.position;
           });
         };
       },

@@ -67,10 +67,10 @@ export class SimBucket {
   }
 
   /** Returns a bucket without faults that keeps the current objects, so that an oracle's slow reads see one moment. */
-  snapshot(): SimBucket {
+  snapshot(includes: (key: string) => boolean): SimBucket {
     const copy = new SimBucket(this.loop);
     copy.conditions = { ...calmStore, delayUs: 0 };
-    for (const [key, object] of this.#objects) copy.#objects.set(key, object);
+    for (const [key, object] of this.#objects) if (includes(key)) copy.#objects.set(key, object);
     return copy;
   }
 }
