@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
+import { connectAsync } from 'mqtt';
 import { MessageStamp, messageIdOf } from '../../chaos/client/messages.ts';
 import { MessagingClient } from '../../chaos/client/messaging-client.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
@@ -10,6 +11,7 @@ import { readIdentity } from '../../src/commitlog/open/identity.ts';
 import { statusCode } from '../../src/fronts/rocketmq5/status.ts';
 import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { routedBrokers } from '../../src/model/cluster.ts';
+import { splitAddress } from '../../src/net/address.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { flotilla, type Run } from '../cli/flotilla.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -30,6 +32,7 @@ async function twoSites(t: ExecutionContext) {
     dataDir,
     segmentBytes: 1 << 20,
     sets: ['site=main'],
+    mqtt: true,
   });
   t.teardown(async () => cluster.stop());
   const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };
@@ -111,6 +114,11 @@ async function checkStandbys(
     const end = await client.send(new MessageStamp('orders', 64).request([messageIdOf('m', 1)]), 60_000);
     t.like(end, { response: { status: { code: statusCode.HA_NOT_AVAILABLE } } });
   }
+  // With its default settings, MQTT.js tries the next address only if the connection closes without a CONNACK.
+  const inOrder = [...standbys, ...cluster.brokers.filter(({ name }) => active.includes(name))];
+  const servers = inOrder.map(({ mqttAddress = '' }) => splitAddress(mqttAddress));
+  const device = await connectAsync('mqtt://127.0.0.1', { servers, reconnectPeriod: 50 });
+  await device.endAsync();
 }
 
 test.serial(

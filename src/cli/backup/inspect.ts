@@ -67,7 +67,7 @@ function report({ url }: OpenArchive, surveys: readonly HistorySurvey[], options
       { header: 'cluster', cell: ({ cluster }) => cluster },
       { header: 'group', cell: ({ group }) => group },
       { header: 'history', cell: ({ history }) => history },
-      { header: 'taken over by', cell: ({ supersededBy }) => supersededBy ?? '-' },
+      { header: 'taken over by cluster', cell: ({ supersededBy }) => supersededBy ?? '-' },
       { header: 'log and bases', align: 'right', cell: (row) => bytes(row.bytes) },
       { header: 'restorable', isProse: true, cell: (row) => times.get(row) ?? '' },
     ],

@@ -109,7 +109,8 @@ function noteNextSteps(
   }).flatMap(([key, value]) => (value === undefined ? [] : `--set ${key}=${value}`));
   const keys = `--cluster ${cluster} --group ${group} --name ${name} --data-dir ${home.dir} ${sets.join(' ')}`;
   const places = `--member ${name}=127.0.0.1:10912,127.0.0.1:10911`;
-  note(`to test the restored broker on this machine, run \`flotilla broker start ${keys} ${places}\``);
+  const purpose = options.takeOver ? 'take the archive over from' : 'test the restored broker on';
+  note(`to ${purpose} this machine, run \`flotilla broker start ${keys} ${places}\``);
   note(
     "to run it on another machine, put these values and that machine's addresses in the configuration file",
   );

@@ -50,6 +50,10 @@ export class ClientTracker {
     return this.#clients.retiredRefusal();
   }
 
+  get isStandby(): boolean {
+    return this.#clients.isStandby();
+  }
+
   closedRefusal(): Rejected | undefined {
     return this.#clients.closedRefusal();
   }

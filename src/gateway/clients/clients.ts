@@ -43,7 +43,7 @@ export class Clients {
   readonly #busy: BusyClientTable;
   readonly #drainPolicy: DrainPolicy;
   readonly #isRetired: () => boolean;
-  readonly #isStandby: () => boolean;
+  readonly isStandby: () => boolean;
   readonly #checks: TransactionCheckDispatcher;
 
   constructor(backend: ClusterBackend, options: ClientsOptions, onFailed: (error: unknown) => void) {
@@ -56,7 +56,7 @@ export class Clients {
     this.#busy = options.busyClients ?? new BusyClientTable();
     this.#drainPolicy = new DrainPolicy(options.mode);
     this.#isRetired = options.isRetired ?? (() => false);
-    this.#isStandby = options.isStandby ?? (() => false);
+    this.isStandby = options.isStandby ?? (() => false);
     this.#checks = new TransactionCheckDispatcher({
       backend,
       publishers: this.sessions.publishers,
@@ -129,7 +129,7 @@ export class Clients {
 
   /** Returns a refusal if this broker is a standby or in the mode `closed`, so that clients may not send or receive through it. */
   closedRefusal(): Rejected | undefined {
-    if (this.#isStandby()) return standbyRefusal();
+    if (this.isStandby()) return standbyRefusal();
     if (!this.#drainPolicy.isClosed) return undefined;
     return new Rejected('drained', 'this broker is drained and refuses clients; retry on another broker');
   }
@@ -145,7 +145,7 @@ export class Clients {
 
   /** Returns a refusal if the client should move its produce or consume stream to another broker now. */
   streamRefusal(clientId: string): Rejected | undefined {
-    if (this.#isStandby()) return standbyRefusal();
+    if (this.isStandby()) return standbyRefusal();
     return this.#drainPolicy.shouldLeave(clientId)
       ? new Rejected('drained', 'this broker is drained')
       : undefined;

@@ -31,7 +31,8 @@ export function logIn(
   if (authenticated.kind !== 'done') return connectProblem(authenticated);
   const caller = authenticated.value;
   const closed = caller.clients.retiredRefusal() ?? caller.clients.closedRefusal();
-  if (closed !== undefined) return { ...problems.drained, text: closed.message };
+  if (closed !== undefined)
+    return { ...problems.drained, text: closed.message, isSilent: caller.clients.isStandby };
   const refusal = sessionRefusal(caller, connect);
   if (refusal !== undefined) return connectProblem(refusal);
   const text = clientIdProblem(connect);

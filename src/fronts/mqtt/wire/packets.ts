@@ -46,6 +46,8 @@ export interface Problem {
   readonly text: string;
   /** Set if the access rules deny the request, and `mqtt.onDenied` applies to it. */
   readonly isDenial?: boolean;
+  /** Set if the connection closes without a packet. MQTT.js stops reconnecting after any CONNACK that refuses it. */
+  readonly isSilent?: boolean;
 }
 
 /** A CONNECT packet. Properties that the client omitted have the defaults of the standard. */

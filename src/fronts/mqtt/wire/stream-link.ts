@@ -227,6 +227,7 @@ export class StreamLink implements Link, WireListener {
   #report(problem: Problem): void {
     this.#wire.logger.debug({ client: this.remoteAddress, ...problem }, 'closing an MQTT connection');
     if (this.#state === 'new') this.#onInvalid?.(this.remoteAddress, problem);
+    if (problem.isSilent === true) return;
     const packet = (this.#state === 'open' ? encodeDisconnect : encodeRefusal)(this.#peer, problem);
     if (packet !== undefined && packet.length <= this.#peer.maximumPacketBytes) this.#wire.write(packet);
   }
