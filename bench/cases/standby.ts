@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { siteRows } from '../../src/cli/site/status.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
+import { BrokerGroupClient } from '../../src/client/admin/broker-group.ts';
 import { connect, type Flotilla } from '../../src/client/index.ts';
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
@@ -40,7 +41,9 @@ export const standby: BenchCase = {
       standbys.push(name);
     }
     const client = stack.use(await connect({ addresses, timeoutMs: 30_000 }));
-    const admin = stack.use(new AdminClient({ addresses, timeoutMs: 30_000 }));
+    const open = (address?: string): AdminClient =>
+      new AdminClient({ addresses: address === undefined ? addresses : [address], timeoutMs: 30_000 });
+    const admin = stack.use(new BrokerGroupClient({ name: 'g0', open, timeoutMs: 30_000 }));
 
     await lagUnderLoad(client, admin, measureMs);
     const lagP99Ms = await lagUnderLoad(client, admin, measureMs);
@@ -50,7 +53,7 @@ export const standby: BenchCase = {
     );
     await Promise.all(standbys.map((name) => cluster.kill(name)));
     const killedMs = performance.now();
-    await flotilla('site', 'failover', 'main', '--yes');
+    await flotilla('site', 'failover', 'main', '--yes', '--ignore-open-ports');
     await client.send('orders', 'after the failover');
     const failoverMs = performance.now() - killedMs;
 
@@ -66,14 +69,12 @@ export const standby: BenchCase = {
 };
 
 /** Returns the 99th percentile of the lag that `flotilla site status` shows. */
-async function lagUnderLoad(client: Flotilla, admin: AdminClient, ms: number): Promise<number> {
+async function lagUnderLoad(client: Flotilla, admin: BrokerGroupClient, ms: number): Promise<number> {
   const send = async (): Promise<boolean> => (await client.sendAll('orders', batch)) === batch.length;
   const load = fixedRate(perSecond / batch.length, ms, send);
   const lags: number[] = [];
   for (const endMs = performance.now() + ms; performance.now() < endMs; await sleep(50))
-    lags.push(
-      siteRows(await admin.groupMembers('g0')).find(({ role }) => role === 'standby')?.lagMs ?? Infinity,
-    );
+    lags.push(siteRows(await admin.members()).find(({ role }) => role === 'standby')?.lagMs ?? Infinity);
   if ((await load).failed > 0) throw new Error('sends failed');
   return lags.toSorted((a, b) => a - b)[Math.floor(0.99 * lags.length)] ?? Infinity;
 }
