@@ -229,6 +229,7 @@ export class Broker {
     const gateway = new Gateway({
       backend: router,
       authenticator,
+      subjects: security.subjects(accounts.users, config.sabotage),
       devices: security.secrets && new DeviceAuthenticator(accounts, security.secrets, logger),
       logger,
       audit: auditOutput(config.name, auditLogger),

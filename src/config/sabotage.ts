@@ -43,6 +43,7 @@ export const sabotageKinds: readonly Sabotage[] = [
   'skip-retain',
   'keep-dead-holders',
   'unchecked-leases',
+  'ignore-token-expiry',
 ];
 
 /**

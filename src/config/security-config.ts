@@ -1,6 +1,12 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { namesrvKeys, Values } from './keys.ts';
-import type { AuthSettings, PeerTlsSettings, SecuritySettings, TlsSettings } from './types.ts';
+import type {
+  AuthSettings,
+  CertificateSettings,
+  PeerTlsSettings,
+  SecuritySettings,
+  TlsSettings,
+} from './types.ts';
 
 type SecurityValues = Pick<
   Values<typeof namesrvKeys>,
@@ -28,10 +34,29 @@ export function readSecurity(values: SecurityValues): SecuritySettings {
 function readAuth(values: SecurityValues): AuthSettings | undefined {
   const adminFile = values['auth.adminFile'];
   const secretsKeyFile = values['auth.secretsKeyFile'];
-  if (!values['auth.enabled']) return undefined;
+  const [issuers, certificates] = [values['auth.oidc'], readCertificates(values)];
+  if (!values['auth.enabled']) {
+    if (issuers.length === 0 && certificates === undefined) return undefined;
+    throw invalid(`${issuers.length > 0 ? 'auth.oidc' : 'auth.certificates'} needs auth.enabled`);
+  }
   if (adminFile === undefined || secretsKeyFile === undefined)
     throw invalid('auth.enabled needs auth.adminFile and auth.secretsKeyFile');
-  return { adminFile, secretsKeyFile, clockSkewMs: values['auth.clockSkew'] };
+  return {
+    adminFile,
+    secretsKeyFile,
+    clockSkewMs: values['auth.clockSkew'],
+    ...(issuers.length > 0 && { issuers }),
+    ...(values['auth.allowPlaintextTokens'] && { allowsPlaintextTokens: true }),
+    ...(certificates && { certificates }),
+  };
+}
+
+function readCertificates(values: SecurityValues): CertificateSettings | undefined {
+  const [caFile, users] = [values['auth.certificates.caFile'], values['auth.certificates.users']];
+  if (caFile === undefined && users.length === 0) return undefined;
+  if (caFile === undefined || users.length === 0)
+    throw invalid('auth.certificates.caFile and auth.certificates.users must be set together');
+  return { caFile, users, subjectClaim: values['auth.certificates.subjectClaim'] };
 }
 
 function readTls(values: SecurityValues): TlsSettings | undefined {

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { isSubnet } from '../net/subnets.ts';
+import { identityKeys } from './identity-keys.ts';
 import { flag, key, wordsOf, type Key } from './key.ts';
 import { duration } from './quantity.ts';
 import { formatDuration } from './units.ts';
@@ -24,7 +25,7 @@ export const securityKeys = {
   'auth.enabled': key(flag, {
     type: 'true|false',
     about:
-      'Enables authentication and authorization. Every request on the client port must be signed by a user whose ACL rules allow it.',
+      'Enables authentication and authorization. Every request on the client port must come from a user whose ACL rules allow it.',
     fallback: 'false',
   }),
   'auth.adminFile': secretFile(
@@ -40,6 +41,7 @@ export const securityKeys = {
     fallback: '15h',
     show: formatDuration,
   }),
+  ...identityKeys,
   'tls.certFile': file(
     'Certificate chain (PEM) for the client port. It is reloaded when the file changes. Default: a generated certificate, which clients cannot verify.',
   ),

@@ -1,3 +1,6 @@
+import type { UserMapping } from '../model/subjects.ts';
+import type { CertificateClaim } from '../net/socket-security.ts';
+import type { IssuerSettings } from './identity-keys.ts';
 import type { ArchiveSettings } from './archive-config.ts';
 import type { ClassicSettings } from './classic-config.ts';
 import type { AvoidTable } from './avoid-table.ts';
@@ -118,6 +121,18 @@ export interface AuthSettings {
   readonly secretsKeyFile: string;
   /** Maximum difference between a request's signed timestamp and the local clock. @default 15 h */
   readonly clockSkewMs: number;
+  /** The issuers whose tokens are accepted. @default none */
+  readonly issuers?: readonly IssuerSettings[];
+  /** Whether tokens are accepted on plaintext connections from other machines. @default false */
+  readonly allowsPlaintextTokens?: boolean;
+  /** @default client certificates are not requested */
+  readonly certificates?: CertificateSettings;
+}
+
+export interface CertificateSettings {
+  readonly caFile: string;
+  readonly subjectClaim: CertificateClaim;
+  readonly users: readonly UserMapping[];
 }
 
 export interface TlsSettings {
@@ -170,6 +185,8 @@ export type Sabotage =
    * offset as the pack's last message.
    */
   | 'pack-count-off-by-one'
+  /** Streams and connections stay open after their token has expired. */
+  | 'ignore-token-expiry'
   /** The leader acknowledges a classic send with a queue offset that is one too high. */
   | 'ack-wrong-offset'
   /** The leader returns the end of the queue when a classic consumer queries its group's offset. */

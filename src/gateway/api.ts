@@ -5,6 +5,8 @@
 export type { AckEntry, AckRequest, AckResult, Delivery, Resolution, SendResult } from '../store/api.ts';
 export { passwordCredentials, type Credentials } from './access/authenticator.ts';
 export type { MqttRights } from './access/mqtt-rights.ts';
+export { afterKeyFetch, type Presented } from './access/presented.ts';
+export type { Authenticated } from './access/subjects/subject-authenticator.ts';
 export type { ClusterChange } from './admin/changes.ts';
 export type { ClusterQueries } from './admin/cluster-admin.ts';
 export type { GroupAdmin } from './admin/group-admin.ts';

@@ -6,7 +6,9 @@ import type { ClusterView } from '../model/cluster.ts';
 import type { FilterExpression } from '../model/filter/message-filter.ts';
 import type { GroupSettings } from '../model/groups.ts';
 import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
+import type { Subject } from '../model/subjects.ts';
 import type { TopicConfig } from '../model/topics.ts';
+import { forwardedCertificateScheme } from '../net/signature.ts';
 import { MqttRights } from './access/mqtt-rights.ts';
 import {
   authorize,
@@ -17,6 +19,7 @@ import {
   type Rights,
 } from './access/rights.ts';
 import type { Unwatch } from './access/rights-watcher.ts';
+import { SubjectLogin } from './access/subjects/subject-login.ts';
 import { Inventory } from './admin/inventory.ts';
 import { readHistory } from './admin/history.ts';
 import { ClusterAdmin, type ClusterQueries } from './admin/cluster-admin.ts';
@@ -87,7 +90,7 @@ export class Caller {
     return (this.#clients ??= new ClientTracker(this.#state.clients, this.user));
   }
 
-  /** A refusal if the login is revoked, because its user was deleted, disabled or evicted. */
+  /** A refusal if the login is revoked, because its user was deleted, disabled or evicted, or its token has expired. */
   get revocation(): Refusal | undefined {
     return revocationOf(this.#rights);
   }
@@ -177,6 +180,26 @@ export class Caller {
   /** The user's access key, or '' if authentication is disabled. */
   get user(): string {
     return this.#rights.user;
+  }
+
+  /** Whom the client's token or certificate identifies, or undefined if it presented neither. */
+  get subject(): Subject | undefined {
+    return this.#rights.subject;
+  }
+
+  /**
+   * Extends this login, and everything that it holds open, to the expiry of a later login of the same subject. Returns false if it
+   * cannot be extended. A front may call this method only if both logins come from one client.
+   */
+  renew(later: Caller): boolean {
+    const [rights, newer] = [this.#rights, later.#rights];
+    return rights instanceof SubjectLogin && newer instanceof SubjectLogin && rights.renew(newer);
+  }
+
+  /** The `authorization` header with which another server authenticates this client, if the client presented a certificate. */
+  forwardedAuthorization(): string | undefined {
+    const sealed = this.#state.subjects?.forward(this.#rights);
+    return sealed && `${forwardedCertificateScheme} ${sealed}`;
   }
 
   /** Makes administrative changes, and records them in the audit log. */

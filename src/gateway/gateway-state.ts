@@ -6,6 +6,7 @@ import type { FilterCache } from '../model/filter/filter-cache.ts';
 import type { Setting } from '../model/settings.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import type { RightsWatcher } from './access/rights-watcher.ts';
+import type { SubjectAuthenticator } from './access/subjects/subject-authenticator.ts';
 import type { SecretBox } from './access/secret-box.ts';
 import type { LocalHistory } from './admin/history.ts';
 import type { LocalReplica, StoredSizes } from './admin/local-replica.ts';
@@ -55,6 +56,7 @@ export interface GatewayState {
   readonly clients: Clients;
   readonly registry: ClientRegistry;
   readonly connections: OpenConnections;
+  readonly subjects: SubjectAuthenticator | undefined;
   readonly watcher: RightsWatcher;
   /** The access key in `auth.adminFile`, or undefined if authentication is disabled. */
   readonly fileAdministrator: string | undefined;

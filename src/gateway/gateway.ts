@@ -3,15 +3,13 @@ import { done, type Checked, type Refusal } from '../errors/outcome.ts';
 import { Refusals } from '../metrics/refusals.ts';
 import { FilterCache } from '../model/filter/filter-cache.ts';
 import type { MemberMode } from '../model/members.ts';
-import {
-  noAuthentication,
-  passwordCredentials,
-  type Authenticator,
-  type Credentials,
-} from './access/authenticator.ts';
+import { noAuthentication, passwordCredentials, type Authenticator } from './access/authenticator.ts';
 import type { DeviceAuthenticator } from './access/device-authenticator.ts';
+import { rightsOf, type Presented } from './access/presented.ts';
 import type { Rights } from './access/rights.ts';
 import { RightsWatcher } from './access/rights-watcher.ts';
+import type { LoginRefusal } from './access/subjects/grant.ts';
+import type { Authenticated, SubjectAuthenticator } from './access/subjects/subject-authenticator.ts';
 import { AuditLog, type AuditOutput } from './audit/audit-log.ts';
 import type { Origin } from './audit/records.ts';
 import type { ClusterBackend } from './backend.ts';
@@ -32,6 +30,8 @@ export interface GatewayOptions extends ClientLimits {
   readonly authenticator?: Authenticator;
   /** Verifies the passwords of MQTT devices. @default only users can log in */
   readonly devices?: DeviceAuthenticator | undefined;
+  /** Verifies tokens and client certificates. @default both are refused */
+  readonly subjects?: SubjectAuthenticator | undefined;
   readonly logger?: GatewayLogger;
   /** @default audit records are stored in the broker groups, but not logged */
   readonly audit?: AuditOutput;
@@ -87,6 +87,7 @@ export class Gateway {
       clients: new Clients(backend, options, this.onInternalError),
       registry: new ClientRegistry(),
       connections: new OpenConnections(),
+      subjects: options.subjects,
       watcher: new RightsWatcher(this.onInternalError),
       fileAdministrator: this.fileAdministrator,
       classic: new ClassicState(backend, this.onInternalError),
@@ -102,9 +103,14 @@ export class Gateway {
   /** Returns the broker group's time. Fronts use it for delays and expiration, because the local clock may be wrong (S52). */
   readonly wallMs = (): number => this.#state.wallMs();
 
-  /** Verifies a client's credentials. A failed login is recorded in the audit log. */
-  authenticate(credentials: Credentials | undefined, origin: Origin): Checked<Caller> {
-    return this.#admit(this.#authenticator.authenticate(credentials), credentials?.accessKey ?? '', origin);
+  /** Verifies a client's credentials, or its certificate if it presents no others. A failed login is recorded in the audit log. */
+  authenticate(presented: Presented | undefined, origin: Origin): Authenticated<Caller> {
+    const rights = rightsOf(presented, origin, this.#authenticator, this.#state.subjects);
+    return this.#admit(
+      rights,
+      presented !== undefined && 'accessKey' in presented ? presented.accessKey : '',
+      origin,
+    );
   }
 
   /** Like `authenticate` with a password, but also accepts a device, which has only MQTT rights. A user is accepted synchronously. */
@@ -121,19 +127,19 @@ export class Gateway {
     return this.#devices.authenticate(name, password).then((device) => this.#admit(device, name, origin));
   }
 
-  #admit(rights: Checked<Rights>, accessKey: string, origin: Origin): Checked<Caller> {
+  #admit(rights: Authenticated<Rights>, accessKey: string, origin: Origin): Authenticated<Caller> {
     if (rights.kind === 'done') return done(new Caller(this.#state, rights.value, origin));
     return rights.code === 'UNAUTHORIZED' ? this.refuseLogin(accessKey, origin, rights) : rights;
   }
 
   /** Records a failed login and returns the refusal. Fronts call this method for credentials that they cannot even parse. */
-  refuseLogin(accessKey: string, origin: Origin, refusal: Refusal): Refusal {
+  refuseLogin(accessKey: string, origin: Origin, refusal: LoginRefusal): Refusal {
     // An access key that belongs to no user is not recorded, because it may be a secret that was entered in the wrong field.
     const user =
       this.#authenticator.isUser?.(accessKey) === true
         ? accessKey
         : (this.#devices?.identify(accessKey) ?? '');
-    this.#state.audit.loginFailed({ user, origin }, refusal);
+    this.#state.audit.loginFailed({ user: refusal.user ?? user, subject: refusal.subject, origin }, refusal);
     return refusal;
   }
 

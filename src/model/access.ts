@@ -38,6 +38,16 @@ export function mayUser(user: UserInfo, action: Action, resource: ResourceKind, 
   return rulesAllow(user.rules, action, resource, name);
 }
 
+/** Whether a deny rule refuses a subject of the user. Such a rule also applies to an administrator. */
+export function refusesSubject(rules: readonly AccessRule[], subject: string): boolean {
+  return rules.some(
+    ({ effect, resource, match, name }) =>
+      effect === 'deny' &&
+      String(resource) === 'subject' &&
+      (match === 'prefix' ? subject.startsWith(name) : subject === name),
+  );
+}
+
 /** Whether an allow rule matches the action and the named resource, and no deny rule does. */
 export function rulesAllow(
   rules: readonly AccessRule[],

@@ -14,6 +14,15 @@ export interface FailedConnection {
   readonly peer: string;
 }
 
+/** The state of a token issuer's signing keys in one process. */
+export interface IssuerStatus {
+  readonly issuer: string;
+  /** The number of keys that are loaded. */
+  readonly keys: number;
+  /** Why the latest fetch failed, or '' if it succeeded or none has ended yet. */
+  readonly problem: string;
+}
+
 /** What a broker or NameServer reports about its certificates, keys and connections. */
 export interface Diagnostics {
   readonly certificates: readonly CertificateStatus[];

@@ -95,6 +95,7 @@ export class NameServer implements AsyncDisposable {
     const gateway = new Gateway({
       backend,
       authenticator,
+      subjects: security.subjects(() => users?.users),
       logger,
       audit: auditOutput(`NameServer ${hostname()}:${splitAddress(listen).port}`, auditLogger),
       refusals,

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import { join, prefixBytes, writeJoined, type Serializable } from './joined-messages.ts';
 
@@ -101,8 +102,12 @@ export class Http2Call implements CallHead, Responses {
     return this.#headers[':authority'] ?? this.#headers.host;
   }
 
+  get socket(): Socket | undefined {
+    return this.#stream.session?.socket;
+  }
+
   getPeer(): string {
-    const socket = this.#stream.session?.socket;
+    const { socket } = this;
     return socket === undefined ? 'unknown' : `${socket.remoteAddress}:${socket.remotePort}`;
   }
 

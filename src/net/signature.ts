@@ -28,6 +28,10 @@ export function signedHeaders(
   };
 }
 
+/** The schemes of an `authorization` header that carries a token, or a certificate that another server has checked. */
+export const tokenScheme = 'Bearer';
+export const forwardedCertificateScheme = 'Flotilla-Certificate';
+
 /**
  * Parses `MQv2-HMAC-SHA1 Credential=KEY[/REGION[/SERVICE]], SignedHeaders=x-mq-date-time, Signature=HEX`. Returns undefined for
  * anything else.

@@ -9,6 +9,7 @@ import { toError } from '../errors/flotilla-error.ts';
 import { handshakeCause } from './connection-causes.ts';
 import { readHead, setRemoteAddress } from './connection-head.ts';
 import { generatedCertificate } from './generated-certificate.ts';
+import { markEncrypted } from './socket-security.ts';
 import type { TlsFiles } from './tls-files.ts';
 
 export interface PortTls {
@@ -18,6 +19,8 @@ export interface PortTls {
   readonly required: boolean;
   /** Whether clients must present a certificate issued by an authority in the CA file. */
   readonly clientCertificates: boolean;
+  /** The authorities of optional client certificates. The gateway, and not the handshake, refuses an untrusted one. */
+  readonly clientAuthorities?: TlsFiles | undefined;
   /** Whether the port does not serve TLS at all. @default false */
   readonly plaintextOnly?: boolean;
   /** Whether connections from this IP address may start with a PROXY protocol header. @default none may */
@@ -43,7 +46,7 @@ export class SniffingPort {
   readonly #undecided = new Set<Socket>();
   /** Remembers each socket's remote address, which is no longer available after the socket closes. */
   readonly #hosts = new WeakMap<Socket, string | undefined>();
-  readonly #stopFollowing: (() => void) | undefined;
+  readonly #stopFollowing: readonly ((() => void) | undefined)[];
   /** Created for the first TLS connection. */
   #tlsServer: TlsServer | undefined;
 
@@ -55,13 +58,14 @@ export class SniffingPort {
     this.#tls = tls;
     this.#accept = accept;
     this.#protocols = protocols;
-    const { files } = tls;
-    this.#stopFollowing = files?.onMaterial(() => this.#tlsServer?.setSecureContext(files.material.options));
+    const reload = (): void =>
+      void this.#context().then((context) => this.#tlsServer?.setSecureContext(context));
+    this.#stopFollowing = [tls.files, tls.clientAuthorities].map((files) => files?.onMaterial(reload));
   }
 
   /** Closes the connections that have not sent their first byte. Accepted connections stay open. */
   close(): void {
-    this.#stopFollowing?.();
+    for (const stop of this.#stopFollowing) stop?.();
     for (const socket of this.#undecided) socket.destroy();
   }
 
@@ -96,25 +100,34 @@ export class SniffingPort {
 
   async #startHandshake(socket: Socket): Promise<void> {
     try {
-      const certificate = this.#tls.files?.material.options ?? (await generatedCertificate());
-      this.#tlsServer ??= this.#createServer(certificate);
+      const context = await this.#context();
+      this.#tlsServer ??= this.#createServer(context);
       if (!socket.destroyed) this.#tlsServer.emit('connection', socket);
     } catch (error) {
       this.#reject(socket, `cannot start TLS: ${toError(error).message}`);
     }
   }
 
-  #createServer(certificate: SecureContextOptions): TlsServer {
-    const { clientCertificates } = this.#tls;
+  async #context(): Promise<SecureContextOptions> {
+    const { files, clientAuthorities } = this.#tls;
+    return {
+      ...(files?.material.options ?? (await generatedCertificate())),
+      ...clientAuthorities?.material.options,
+    };
+  }
+
+  #createServer(context: SecureContextOptions): TlsServer {
+    const { clientCertificates, clientAuthorities } = this.#tls;
     return createTlsServer({
-      ...certificate,
+      ...context,
       ALPNProtocols: [...this.#protocols],
-      requestCert: clientCertificates,
+      requestCert: clientCertificates || clientAuthorities !== undefined,
       rejectUnauthorized: clientCertificates,
       handshakeTimeout: handshakeMs,
     })
       .on('secureConnection', (socket: TLSSocket) => {
         if (this.#tls.isTrustedProxy !== undefined) setRemoteAddress(socket, underlyingSocket(socket));
+        markEncrypted(socket, clientAuthorities !== undefined);
         this.#accept(socket);
       })
       .on('tlsClientError', (error, socket) => this.#onHandshakeError(error, socket));

@@ -1,7 +1,13 @@
 import type { handleUnaryCall, sendUnaryData, ServerErrorResponse, ServerUnaryCall } from '@grpc/grpc-js';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { mapDone, refused, type Outcome } from '../../errors/outcome.ts';
-import type { Caller, CallLimits, ClusterQueries, Gateway } from '../../gateway/api.ts';
+import {
+  afterKeyFetch,
+  type Caller,
+  type CallLimits,
+  type ClusterQueries,
+  type Gateway,
+} from '../../gateway/api.ts';
 import { isUndecodable } from '../../proto/decoding.ts';
 import { failFastHeader } from '../../proto/fail-fast.ts';
 import { authenticateNative } from '../grpc/authenticate.ts';
@@ -31,7 +37,8 @@ export function unaryMethod<Req, Res>(
     call.on('cancelled', () => cancelled.abort());
     const run = async (): Promise<void> => {
       try {
-        const caller = authenticateNative(gateway, call);
+        const login = afterKeyFetch(() => authenticateNative(gateway, call));
+        const caller = login instanceof Promise ? await login : login;
         const limits = limitsOf(call, cancelled.signal);
         const outcome = caller.kind === 'done' ? await handle(caller.value, call.request, limits) : caller;
         if (outcome.kind === 'done') callback(null, outcome.value);

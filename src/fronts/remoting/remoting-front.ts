@@ -1,11 +1,13 @@
 import type { Socket } from 'node:net';
 import { defaultClassicSettings } from '../../config/classic-config.ts';
 import type { Checked, Refusal } from '../../errors/outcome.ts';
-import { Rejected, type Caller, type Credentials, type Gateway } from '../../gateway/api.ts';
+import { afterKeyFetch, Rejected, type Caller, type Gateway, type Presented } from '../../gateway/api.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import { joinAddress } from '../../net/address.ts';
+import { securityOf } from '../../net/socket-security.ts';
 import { requestCodes, responseCodes } from '../../proto/remoting/codes.ts';
 import type { Command } from '../../proto/remoting/command.ts';
+import { optionalText } from '../../proto/remoting/fields.ts';
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
 import { accessKeyOf, hasValidSignature } from '../../proto/remoting/signature.ts';
 import { systemClock, type Scheduled } from '../../runtime/clock.ts';
@@ -70,7 +72,11 @@ export class RemotingFront implements Front {
       },
       failed: this.#gateway.onInternalError,
     });
-    const session: Session = new Session(connection, joinAddress({ host, port: socket.remotePort ?? 0 }));
+    const session: Session = new Session(
+      connection,
+      joinAddress({ host, port: socket.remotePort ?? 0 }),
+      securityOf(socket),
+    );
     this.#sessions.add(session);
     this.#idleTimer ??= systemClock.every(idleCheckMs, () => {
       for (const one of this.#sessions) one.connection.closeIfSilent(performance.now());
@@ -104,10 +110,9 @@ export class RemotingFront implements Front {
     let response: Response | undefined;
     let user: string | undefined;
     try {
-      const authenticated = this.#gateway.authenticate(
-        this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
-        session,
-      );
+      const presented = this.#gateway.requiresCredentials ? credentialsOf(command) : undefined;
+      const login = afterKeyFetch(() => this.#gateway.authenticate(presented, session));
+      const authenticated = login instanceof Promise ? await login : login;
       if (authenticated.kind === 'done') ({ user } = authenticated.value);
       // This server has not loaded the users yet. The client gets no response to an offset query, so it may reconnect.
       else if (isTransient(authenticated)) user = accessKeyOf(command.fields);
@@ -129,8 +134,7 @@ export class RemotingFront implements Front {
   ): Promise<Response | undefined> | Response | undefined {
     const { brokerName, brokerGroup } = this.#host;
     if (authenticated.kind !== 'done') return refuseLogin(command, session, authenticated);
-    const [caller, front] = [authenticated.value, this.#state];
-    session.bind(caller);
+    const [caller, front] = [session.bind(authenticated.value), this.#state];
     session.isTool ||= isToolRequest(command.code);
     const ofBroker = brokerHandlers.get(command.code);
     if (ofBroker === undefined)
@@ -178,10 +182,10 @@ function refuseLogin({ code }: Command, session: Session, refusal: Refusal): Res
   return failureResponse(refusal);
 }
 
-function credentialsOf({ fields, body }: Command): Credentials | undefined {
-  const accessKey = accessKeyOf(fields);
-  if (accessKey === undefined) return undefined;
-  return { accessKey, verify: (secretKey) => hasValidSignature(fields, body, secretKey.toString()) };
+function credentialsOf({ fields, body }: Command): Presented | undefined {
+  const [accessKey, token] = [accessKeyOf(fields), optionalText(fields, 'SecurityToken')];
+  if (accessKey === undefined) return token === undefined ? undefined : { token };
+  return { accessKey, token, verify: (secretKey) => hasValidSignature(fields, body, secretKey.toString()) };
 }
 
 /**

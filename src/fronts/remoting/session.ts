@@ -9,6 +9,7 @@ import {
   type Unwatch,
 } from '../../gateway/api.ts';
 import type { ClassicClient, ClassicConsumer } from '../../model/classic/clients.ts';
+import type { SocketSecurity } from '../../net/socket-security.ts';
 import type { Connection } from './connection.ts';
 import type { Command } from '../../proto/remoting/command.ts';
 import { classicIdentity } from './client-identity.ts';
@@ -27,6 +28,7 @@ export class Session implements Origin {
   readonly connection: Connection;
   /** The client's end of the connection, as host:port. */
   readonly address: string;
+  readonly security: SocketSecurity | undefined;
   readonly openedMs = performance.now();
   /** When the client last sent or pulled messages on this connection. */
   usedMs = -Infinity;
@@ -39,11 +41,12 @@ export class Session implements Origin {
   /** The end of the connection's chain of lock requests. A late unlock must not overtake a later lock of the same queue. */
   locking: Promise<unknown> = Promise.resolve();
   readonly #pulls = new CancelSignal();
-  /** The binding to the first login of each user that has signed a request. */
-  readonly #bindings = new Map<string, Unwatch>();
+  /** The first login of each user that has sent a request. */
+  readonly #bindings = new Map<string, { readonly caller: Caller; readonly unbind: Unwatch }>();
   #tracked: TrackedClient | undefined;
 
-  constructor(connection: Connection, address: string) {
+  constructor(connection: Connection, address: string, security?: SocketSecurity) {
+    this.security = security;
     this.connection = connection;
     this.address = address;
   }
@@ -73,13 +76,21 @@ export class Session implements Origin {
     return (this.#tracked ??= caller.track(classicIdentity(command, this)));
   }
 
-  /** Makes the connection close when the caller's login is revoked. */
-  bind(caller: Caller): void {
-    if (this.#bindings.has(caller.user) || this.#pulls.aborted) return;
-    this.#bindings.set(
-      caller.user,
-      caller.bindConnection(() => this.connection.close()),
-    );
+  /**
+   * Makes the connection close when the caller's login is revoked, and returns the login that serves the request. A new token extends
+   * the first login, which holds the client's waiting pulls and its place in consumer groups.
+   */
+  bind(caller: Caller): Caller {
+    const bound = this.#bindings.get(caller.user);
+    if (bound?.caller.renew(caller) === true) return bound.caller;
+    if (
+      this.#pulls.aborted ||
+      (bound !== undefined && (bound.caller.subject ?? caller.subject) === undefined)
+    )
+      return caller;
+    bound?.unbind();
+    this.#bindings.set(caller.user, { caller, unbind: caller.bindConnection(() => this.connection.close()) });
+    return caller;
   }
 
   /** Removes the client from its consumer groups and producer groups. */
@@ -97,6 +108,6 @@ export class Session implements Origin {
     this.stop();
     this.#tracked?.close();
     this.leaveGroups();
-    for (const unbind of this.#bindings.values()) unbind();
+    for (const { unbind } of this.#bindings.values()) unbind();
   }
 }

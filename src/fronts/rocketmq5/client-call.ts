@@ -1,5 +1,5 @@
-import { checkClientId, type Caller, type Gateway, type TrackedClient } from '../../gateway/api.ts';
-import { authenticateCall } from '../grpc/authenticate.ts';
+import type { Checked } from '../../errors/outcome.ts';
+import { checkClientId, type Caller, type TrackedClient } from '../../gateway/api.ts';
 import type { CallContext } from './context.ts';
 import { unwrap } from './outcomes.ts';
 import { grpcIdentity } from '../grpc/client-identity.ts';
@@ -17,11 +17,11 @@ export interface ClientCall {
 }
 
 /**
- * Authenticates a call and validates its client id.
- * @throws StatusError or Rejected if authentication fails or the client id is invalid
+ * Checks a call's authentication and its client id.
+ * @throws StatusError or Rejected if authentication has failed or the client id is invalid
  */
-export function admit(gateway: Gateway, context: CallContext): ClientCall {
-  const caller = unwrap(authenticateCall(gateway, context, context));
+export function admit(authenticated: Checked<Caller>, context: CallContext): ClientCall {
+  const caller = unwrap(authenticated);
   const clientId = checkClientId(context.header('x-mq-client-id'));
   return { caller, clientId, namespace: context.header('x-mq-namespace'), context };
 }

@@ -8,6 +8,7 @@ import { writeMessages } from '../../net/joined-messages.ts';
 import { statusText } from '../../proto/status-text.ts';
 import type { Respond, StreamHandler, UnaryHandler } from '../../net/direct-server.ts';
 import type { CallHead, Responses } from '../../net/http2-call.ts';
+import { callSecurity, type SocketSecurity } from '../../net/socket-security.ts';
 import { firstPart, wholeHeader } from '../grpc/headers.ts';
 import { CancelSignal, type Cancellation } from '../../gateway/api.ts';
 import { disableReadAhead } from '../grpc/request-buffers.ts';
@@ -65,6 +66,10 @@ class GrpcContext implements CallContext, Cancellation {
 
   get address(): string {
     return this.connection;
+  }
+
+  get security(): SocketSecurity | undefined {
+    return callSecurity(this.#call);
   }
 }
 

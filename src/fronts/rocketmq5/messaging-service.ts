@@ -27,7 +27,8 @@ import { sendMethod } from './send/send-method.ts';
 import { sendMessage } from './send/send.ts';
 import type { FrontService } from '../grpc/grpc-front.ts';
 import { statusCode, StatusError, thrownStatus, codeInBody, type BodyStatus } from './status.ts';
-import { Rejected, type Gateway } from '../../gateway/api.ts';
+import { afterKeyFetch, Rejected, type Gateway } from '../../gateway/api.ts';
+import { authenticateCall } from '../grpc/authenticate.ts';
 import { openTelemetry } from './clients/telemetry.ts';
 import { admit, type ClientCall } from './client-call.ts';
 import { throwIfRefused } from './outcomes.ts';
@@ -109,7 +110,8 @@ function guarded<Req, Res>(
   return async (request, context) => {
     if (isUndecodable(request)) return refuse(undecodableRequest);
     try {
-      return await handle(request, admit(gateway, context));
+      const caller = afterKeyFetch(() => authenticateCall(gateway, context, context));
+      return await handle(request, admit(caller instanceof Promise ? await caller : caller, context));
     } catch (error) {
       if (error instanceof Rejected || error instanceof StatusError) return refuse(thrownStatus(error));
       gateway.onInternalError(error);

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { sizeOf } from '../../bytes/shared-bytes.ts';
 import { refused, unknown, type Failure, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { afterKeyFetch } from '../../gateway/api.ts';
 import type { DestinationFrontOptions } from '../destinations/front-options.ts';
 import { logInWithPassword } from '../transport/login.ts';
 import type { Warn } from '../transport/warnings.ts';
@@ -165,7 +166,11 @@ export class Connection implements WireListener {
     const handshake = negotiate(head);
     const { version } = handshake;
     const origin = { protocol: 'stomp', address: wire.remoteAddress };
-    const caller = logInWithPassword(gateway, origin, handshake.login, handshake.passcode);
+    const { security } = wire;
+    const login = afterKeyFetch(() =>
+      logInWithPassword(gateway, { ...origin, security }, handshake.login, handshake.passcode),
+    );
+    const caller = login instanceof Promise ? await login : login;
     if (caller.kind !== 'done') return caller;
     wire.accept();
     const sessionId = `stomp-${randomUUID()}`;

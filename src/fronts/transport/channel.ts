@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import type { SocketSecurity } from '../../net/socket-security.ts';
 
 /** The limits that apply to the connections of every protocol. */
 export const channelLimits = {
@@ -33,6 +34,7 @@ export interface Carrier {
 /** A new connection, as the port passes it to its protocol. */
 export interface Channel extends Carrier {
   readonly remoteAddress: string;
+  readonly security?: SocketSecurity | undefined;
   readonly transport: 'tcp' | 'tls' | 'ws' | 'wss';
   /** How much of the time allowed for the handshake has already passed. */
   readonly waitedMs: number;

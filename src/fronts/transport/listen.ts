@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 import { joinAddress, splitAddress } from '../../net/address.ts';
 import { readLimiter } from '../../net/memory/read-limiter.ts';
 import type { PortTls } from '../../net/sniffing-port.ts';
+import { securityOf } from '../../net/socket-security.ts';
 import { TcpPort } from '../../net/tcp-port.ts';
 import { openFiles } from '../../runtime/open-files.ts';
 import { clientAddress } from '../grpc/client-identity.ts';
@@ -137,6 +138,9 @@ class Arrivals {
     const [direct, upgraded] =
       socket instanceof TLSSocket ? (['tls', 'wss'] as const) : (['tcp', 'ws'] as const);
     const transport = carrier.stream === socket ? direct : upgraded;
-    return this.#protocol.open({ transport, ...arrival, ...carrier }, this.#connections);
+    return this.#protocol.open(
+      { transport, security: securityOf(socket), ...arrival, ...carrier },
+      this.#connections,
+    );
   }
 }

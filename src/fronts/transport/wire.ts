@@ -44,6 +44,7 @@ const noInput: BufferedInput = { bufferedBytes: 0, expectedBytes: 0 };
 /** One client's connection as a stream of bytes. It enforces timeouts, and writes to the socket once per turn of the event loop. */
 export class Wire implements PortConnection {
   readonly remoteAddress: string;
+  readonly security: Channel['security'];
   readonly transport: Channel['transport'];
   /** An encoder can write here directly to avoid a copy, if it calls `queued` afterwards and needs no message boundaries. */
   readonly output: Output = new Output();
@@ -72,6 +73,7 @@ export class Wire implements PortConnection {
 
   constructor(channel: Channel, set: ConnectionSet, createListener: (wire: Wire) => WireListener) {
     this.remoteAddress = channel.remoteAddress;
+    this.security = channel.security;
     this.transport = channel.transport;
     this.#waitedMs = channel.waitedMs;
     this.#stream = channel.stream;

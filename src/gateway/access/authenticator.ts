@@ -7,7 +7,7 @@ import { Login, type UserDirectory, type UserSource } from './login.ts';
 import { allRights, type Rights } from './rights.ts';
 import type { SecretBox } from './secret-box.ts';
 
-/** What a client presents to prove its identity. */
+/** What a client presents to prove that it has a user's secret key. */
 export interface Credentials {
   readonly accessKey: string;
   /** Checks the client's signature or password against the user's secret key, in constant time. */
@@ -127,7 +127,7 @@ const clockSkewed = refused(
   'UNAUTHORIZED',
   "the request's timestamp differs from the server's clock by more than auth.clockSkew; check the client's clock",
 );
-const usersNotLoaded = refused(
+export const usersNotLoaded = refused(
   'NO_LEADER',
   "this server has not loaded the cluster's users yet; retry later",
 );

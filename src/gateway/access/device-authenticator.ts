@@ -6,7 +6,7 @@ import type { User } from '../../store/settings/access-codec.ts';
 import type { DeviceRow, DeviceTable } from '../../store/device-table.ts';
 import type { GatewayLogger } from '../logger.ts';
 import { wrongPassword } from './authenticator.ts';
-import { Login, type UserSource } from './login.ts';
+import { keylessLogin, type Login, type UserSource } from './login.ts';
 import { hashPassword, openHash } from './password-hash.ts';
 import { PasswordVerifier } from './password-verifier.ts';
 import type { Rights } from './rights.ts';
@@ -68,7 +68,6 @@ export class DeviceAuthenticator {
   }
 }
 
-const noSecret = Buffer.alloc(0);
 /** Caches the `mqtt` rules among a user's rules, so that they keep their identity until the user changes. */
 const mqttRules = new WeakMap<readonly AccessRule[], readonly AccessRule[]>();
 
@@ -86,8 +85,7 @@ class DeviceLogin implements Rights {
     this.device = row.name;
     this.#row = row;
     this.#devices = devices;
-    // A device does not use its user's secret key, so revoking that key must not affect it.
-    this.#userLogin = new Login(user, { users, secretOf: () => noSecret });
+    this.#userLogin = keylessLogin(user, users);
   }
 
   get isRevoked(): boolean {

@@ -10,6 +10,13 @@ export interface UserDirectory {
   readonly secretOf: (user: User) => Buffer;
 }
 
+const noSecret = Buffer.alloc(0);
+
+/** Returns a login that did not use the user's secret key, so that revoking that key does not affect it. */
+export function keylessLogin(user: User, users: UserSource): Login {
+  return new Login(user, { users, secretOf: () => noSecret });
+}
+
 /** One successful authentication of a stored user. It has the user's current rights until it is revoked, which is final (S44). */
 export class Login implements Rights {
   readonly user: string;

@@ -27,9 +27,9 @@ export class MqttRights {
     this.#clientId = clientId;
   }
 
-  /** The user's access key, `USER/DEVICE` for a device, or '' if authentication is disabled. */
+  /** The user's access key, `USER/NAME` for a device or a subject, or '' if authentication is disabled. */
   get user(): string {
-    return sessionOwner(this.#rights.user, this.#rights.device);
+    return sessionOwner(this.#rights.user, this.#rights.device ?? this.#rights.subject?.name);
   }
 
   mayPublish(name: string): boolean {

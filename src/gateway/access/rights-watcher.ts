@@ -10,7 +10,7 @@ export type Unwatch = () => void;
 interface Holding {
   /** How long after the client's last request the holding is forgotten. */
   readonly forMs: number;
-  readonly authorize: () => Refusal | undefined;
+  readonly authorize: (rights: Rights) => Refusal | undefined;
   readonly release: () => void;
 }
 
@@ -64,9 +64,14 @@ export class RightsWatcher {
     return unwatch;
   }
 
-  /** Releases a holding when its user loses the right to it. It replaces the previous holding with the same key. */
-  hold(key: string, rights: Rights, { forMs, authorize, release }: Holding): void {
-    if (rights.isRevoked === undefined) return;
+  /**
+   * Releases a holding when its user loses the right to it. It replaces the previous holding with the same key. The expiry of a token
+   * releases nothing, because the client may continue with a new one.
+   */
+  hold(key: string, holder: Rights, { forMs, release, ...holding }: Holding): void {
+    if (holder.isRevoked === undefined) return;
+    const rights = holder.lasting ?? holder;
+    const authorize = (): Refusal | undefined => holding.authorize(rights);
     this.#forget(key);
     if (rights.rules !== undefined && authorize() !== undefined) return release();
     const { user } = rights;

@@ -1,6 +1,7 @@
 import { refused, type Refusal } from '../../errors/outcome.ts';
 import { actions, rulesAllow, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
 import { nameLimits } from '../../model/mqtt/names.ts';
+import type { Subject } from '../../model/subjects.ts';
 
 /**
  * The access rights of an authenticated client. They reflect the user's current rules, so a change takes effect even on streams
@@ -11,6 +12,12 @@ export interface Rights {
   readonly user: string;
   /** The name of the user's device that has logged in. @default the user itself has logged in */
   readonly device?: string;
+  /** Whom the login's token or certificate identifies. @default the login used neither */
+  readonly subject?: Subject | undefined;
+  /** Why the token or certificate no longer authenticates the subject. The login is then revoked. */
+  readonly lapse?: string | undefined;
+  /** The same rights without the expiry of the token or certificate, for what a client holds across renewals. @default these rights */
+  readonly lasting?: Rights;
   /** Whether the caller may manage users, membership and leadership. */
   readonly administrator: boolean;
   /** The user's current rules, or undefined if the login is revoked or its user is not a stored user. Any change of the user replaces the array. */
@@ -26,6 +33,12 @@ export const allRights: Rights = { user: '', administrator: true, may: () => tru
 export function withPublicTopic(rights: Rights, topic: string): Rights {
   return {
     user: rights.user,
+    get subject() {
+      return rights.subject;
+    },
+    get lapse() {
+      return rights.lapse;
+    },
     get administrator() {
       return rights.administrator;
     },
@@ -85,8 +98,10 @@ export function authorize(
 }
 
 /** Returns a refusal if the caller's login is revoked. */
-export function revocationOf({ user, device, isRevoked }: Rights): Refusal | undefined {
-  if (isRevoked !== true) return undefined;
+export function revocationOf(rights: Rights): Refusal | undefined {
+  if (rights.isRevoked !== true) return undefined;
+  const { user, device, lapse } = rights;
+  if (lapse !== undefined) return refused('UNAUTHORIZED', lapse);
   const other =
     device === undefined ? 'its secret key was revoked' : `its device ${device} was deleted or replaced`;
   return refused(
@@ -97,9 +112,11 @@ export function revocationOf({ user, device, isRevoked }: Rights): Refusal | und
 
 /** Returns a refusal unless the caller is an administrator. */
 export function authorizeAdministrator(rights: Rights): Refusal | undefined {
-  return rights.administrator
-    ? undefined
-    : refused('FORBIDDEN', `user ${rights.user} is not an administrator`);
+  if (rights.administrator) return undefined;
+  const { lapse, user } = rights;
+  return lapse === undefined
+    ? refused('FORBIDDEN', `user ${user} is not an administrator`)
+    : refused('UNAUTHORIZED', lapse);
 }
 
 /** Whether the caller has any right on the topic. */

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import { decodeText } from '../../config/text-file.ts';
-import type { AuthSettings, SecuritySettings } from '../../config/types.ts';
+import type { AuthSettings, Sabotage, SecuritySettings } from '../../config/types.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import { ConnectionLog, type Connection } from '../../net/connection-log.ts';
@@ -17,6 +17,9 @@ import type { GatewayLogger } from '../logger.ts';
 import { noAuthentication, UserAuthenticator, type Authenticator } from './authenticator.ts';
 import { SecretBox } from './secret-box.ts';
 import type { UserSource } from './login.ts';
+import { Issuer } from './subjects/issuer.ts';
+import { SubjectAuthenticator, type SubjectAuthenticatorDeps } from './subjects/subject-authenticator.ts';
+import { TokenVerifier } from './subjects/token-verifier.ts';
 
 interface Authentication {
   readonly administrator: KeyPair;
@@ -24,8 +27,16 @@ interface Authentication {
   readonly clockSkewMs: number;
 }
 
+interface Subjects extends Pick<
+  SubjectAuthenticatorDeps,
+  'tokens' | 'certificates' | 'allowsPlaintextTokens'
+> {
+  readonly issuers: readonly Issuer[];
+}
+
 interface Parts {
   readonly authentication: Authentication | undefined;
+  readonly subjects: Subjects | undefined;
   readonly clientPort: PortTls;
   readonly peerPort: PortTls | undefined;
   readonly peerPorts: Dialer;
@@ -67,6 +78,10 @@ export class Security {
     const { auth, tls, namesrvCaFile, peerTls, trustedProxies } = settings;
     const authentication = auth && (await readAuthentication(auth));
     const client = await watch('tls', tls && { certFile: tls.certFile, keyFile: tls.keyFile });
+    const authorities = await watch(
+      'auth.certificates',
+      auth?.certificates && { caFile: auth.certificates.caFile },
+    );
     const peer = await watch('peerTls', peerTls);
     const namesrv = await watch('tls', namesrvCaFile === undefined ? undefined : { caFile: namesrvCaFile });
     const connections = new ConnectionLog(logger);
@@ -79,10 +94,12 @@ export class Security {
     });
     const security = new Security({
       authentication,
+      subjects: auth && (await openSubjects(auth, stack, logger)),
       clientPort: {
         files: client,
         required: tls?.required === true,
         clientCertificates: false,
+        clientAuthorities: authorities,
         isTrustedProxy: trustedProxies && subnetMatcher(trustedProxies),
         onRejected: rejected('clientPort'),
       },
@@ -94,7 +111,7 @@ export class Security {
       },
       peerPorts: dialer(peer),
       clientPorts: dialer(namesrv),
-      files: [client, peer, namesrv].filter((files) => files !== undefined),
+      files: [client, authorities, peer, namesrv].filter((files) => files !== undefined),
       connections,
       logger,
     });
@@ -107,6 +124,10 @@ export class Security {
   get certificates(): readonly CertificateStatus[] {
     const all = this.#parts.files.flatMap(({ material }) => material.certificates);
     return [...new Map(all.map((certificate) => [certificate.file, certificate])).values()];
+  }
+
+  get issuers(): readonly Issuer[] {
+    return this.#parts.subjects?.issuers ?? [];
   }
 
   get connections(): ConnectionLog {
@@ -170,11 +191,35 @@ export class Security {
     if (authentication === undefined) return noAuthentication;
     return new UserAuthenticator({ ...authentication, users, ...(logger && { logger }) });
   }
+
+  /** Returns the authenticator for tokens and client certificates, or undefined if authentication is disabled. */
+  subjects(users: UserSource, sabotage: readonly Sabotage[] = []): SubjectAuthenticator | undefined {
+    const { authentication, subjects } = this.#parts;
+    if (authentication === undefined || subjects === undefined) return undefined;
+    const ignoresExpiry = sabotage.includes('ignore-token-expiry');
+    return new SubjectAuthenticator({ ...subjects, users, secrets: authentication.secrets, ignoresExpiry });
+  }
+}
+
+async function openSubjects(
+  auth: AuthSettings,
+  stack: ResourceStack,
+  logger: Logger | undefined,
+): Promise<Subjects> {
+  const issuers = (auth.issuers ?? []).map((settings) => stack.use(new Issuer(settings, logger)));
+  return { ...auth, issuers, tokens: issuers.length === 0 ? undefined : await TokenVerifier.open(issuers) };
 }
 
 async function readAuthentication(auth: AuthSettings): Promise<Authentication> {
+  const administrator = parseKeyPair(await readText(auth, 'adminFile'), auth.adminFile);
+  const mappings = [...(auth.issuers ?? []), auth.certificates].flatMap((source) => source?.users ?? []);
+  if (mappings.some(({ user }) => user === administrator.accessKey))
+    throw new FlotillaError(
+      'CONFIG_INVALID',
+      `a token or certificate cannot map to "${administrator.accessKey}", the administrator in auth.adminFile; map it to a user that \`flotilla user set NAME --admin --no-secret\` creates`,
+    );
   return {
-    administrator: parseKeyPair(await readText(auth, 'adminFile'), auth.adminFile),
+    administrator,
     secrets: SecretBox.parse(await readText(auth, 'secretsKeyFile'), auth.secretsKeyFile),
     clockSkewMs: auth.clockSkewMs,
   };

@@ -90,7 +90,7 @@ export class Changes {
   ): Promise<Outcome<T>> {
     if (isExempt) return refusal ?? run();
     const { audit } = this.#state;
-    const actor = { user: this.#rights.user, origin: this.#origin };
+    const actor = { user: this.#rights.user, subject: this.#rights.subject?.name, origin: this.#origin };
     const recorded = { ...change, resource: `${kind}:${name}` };
     if (refusal === undefined) return audit.change(actor, recorded, limits, run);
     audit.denied(actor, recorded, refusal);

@@ -3,8 +3,9 @@ import { isIP } from 'node:net';
 import type { Outcome } from '../../errors/outcome.ts';
 import type { AuditAction, AuditRecord } from '../../model/audit.ts';
 import { splitAddress } from '../../net/address.ts';
+import type { SocketSecurity } from '../../net/socket-security.ts';
 
-/** Where a request came from. The gateway reads the fields only when it writes an audit record, so they may be getters. */
+/** Where a request came from. The gateway reads the fields only when it needs them, so they may be getters. */
 export interface Origin {
   /** The protocol's name in the audit log, such as `grpc`. */
   readonly protocol: string;
@@ -12,10 +13,14 @@ export interface Origin {
   readonly address: string;
   /** The IP address for which the client claims to act, if it is a proxy or the dashboard. */
   readonly forwardedFor?: string | undefined;
+  /** The result of the connection's TLS handshake. @default the connection is plaintext */
+  readonly security?: SocketSecurity | undefined;
 }
 
 export interface Actor {
   readonly user: string;
+  /** The subject of the token or certificate with which the user authenticated. */
+  readonly subject?: string | undefined;
   readonly origin: Origin;
 }
 

@@ -171,7 +171,7 @@ export class ClassicConsumer {
     };
     watcher.hold(`lock ${this.#brokerGroup} ${group} ${topic} ${queue}`, this.#rights, {
       forMs: classicLimits.lockMs,
-      authorize: () => this.#check(locked),
+      authorize: (rights) => authorizeConsuming(rights, locked),
       release: () => void backend.call(lockQueues, unlock, detachedLimits(unlockMs)),
     });
   }

@@ -103,7 +103,7 @@ export class ClassicProducer {
       classic.creations.get(name) ??
       audit
         .change(
-          { user: this.#rights.user, origin: this.#origin },
+          { user: this.#rights.user, subject: this.#rights.subject?.name, origin: this.#origin },
           { action: 'topic.create', resource: `topic:${name}`, details: { ...settings, automatic: true } },
           limits,
           () => backend.call(createTopic, byUser(this.#rights, { name, ...settings }), limits),

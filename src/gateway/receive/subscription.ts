@@ -87,10 +87,11 @@ export class Subscription {
    * because every request in this class runs this check.
    */
   authorize(): Refusal | undefined {
-    return (
-      authorize(this.#rights, 'sub', 'group', this.group) ??
-      authorize(this.#rights, 'sub', 'topic', this.topic)
-    );
+    return this.#authorize(this.#rights);
+  }
+
+  #authorize(rights: Rights): Refusal | undefined {
+    return authorize(rights, 'sub', 'group', this.group) ?? authorize(rights, 'sub', 'topic', this.topic);
   }
 
   /** Calls `end` once, shortly after the user has lost a right that `authorize` requires. */
@@ -106,7 +107,7 @@ export class Subscription {
     const owner = this.#keyOf(clientId);
     this.#state.watcher.hold(`leases ${this.group} ${this.topic} ${owner}`, this.#rights, {
       forMs: leaseMs + leaseWatchMs,
-      authorize: () => this.authorize(),
+      authorize: (rights) => this.#authorize(rights),
       release: () => void this.#releaseLeases(owner),
     });
   }

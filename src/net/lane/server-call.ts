@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
 import { withPrefix } from '../message-parts.ts';
 import { LaneStream, type ServerStream } from '../streams.ts';
@@ -6,6 +7,7 @@ import type { LaneOutput } from './lane-output.ts';
 
 interface CallHost {
   readonly output: LaneOutput;
+  readonly socket: Socket;
   readonly peer: string;
   /** Starts or stops reading, after the call's `isPaused` has changed. */
   regulate(): void;
@@ -39,6 +41,10 @@ export class LaneCall extends LaneStream implements ServerStream {
     this.metadata = metadata;
     this.#deadlineMs = performance.now() + timeoutMs;
     this.on('error', (failure: Partial<StatusObject>) => this.finish(failure));
+  }
+
+  get socket(): Socket {
+    return this.#host.socket;
   }
 
   getPeer(): string {

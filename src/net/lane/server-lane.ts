@@ -31,7 +31,7 @@ export const idleSecondsMax = 10;
 export class ServerLane {
   readonly output: LaneOutput;
   readonly peer: string;
-  readonly #socket: Socket;
+  readonly socket: Socket;
   readonly #methods: ReadonlyMap<string, LaneMethod>;
   readonly #silentSecondsMax: number;
   readonly #input: LaneInput;
@@ -46,7 +46,7 @@ export class ServerLane {
   #bytesWritten = 0;
 
   constructor(socket: Socket, methods: ReadonlyMap<string, LaneMethod>, limits: LaneLimits) {
-    this.#socket = socket;
+    this.socket = socket;
     this.#methods = methods;
     this.#silentSecondsMax = limits.silentSecondsMax;
     this.peer = `${socket.remoteAddress}:${socket.remotePort}`;
@@ -70,7 +70,7 @@ export class ServerLane {
   }
 
   start(): void {
-    const socket = this.#socket.setNoDelay(true);
+    const socket = this.socket.setNoDelay(true);
     socket.on('error', this.destroy).on('end', this.destroy);
     socket.on('drain', () => this.#call?.emit('drain'));
     socket.once('close', () => {
@@ -88,7 +88,7 @@ export class ServerLane {
   /** Must be called every second. Counting ticks keeps a stall of this process from looking like a silent client. */
   tick(): void {
     // A paused lane cannot see the client's heartbeats, so it checks that the client keeps reading.
-    const bytesWritten = this.#socket.bytesWritten - this.#socket.writableLength;
+    const bytesWritten = this.socket.bytesWritten - this.socket.writableLength;
     this.#silentTicks = this.#isPaused && bytesWritten !== this.#bytesWritten ? 0 : this.#silentTicks + 1;
     this.#bytesWritten = bytesWritten;
     if (this.#call === undefined) this.#idleTicks += 1;
@@ -99,11 +99,11 @@ export class ServerLane {
   /** Closes the lane once its current call has ended. */
   drain(): void {
     this.#acceptsCalls = false;
-    if (this.#call === undefined) this.#socket.end();
+    if (this.#call === undefined) this.socket.end();
   }
 
   readonly destroy = (): void => {
-    this.#socket.destroy();
+    this.socket.destroy();
     this.#upload?.close();
   };
 
@@ -119,14 +119,14 @@ export class ServerLane {
     } finally {
       this.#isDispatching = false;
     }
-    if (this.#isPaused) this.#socket.pause();
-    else this.#socket.resume();
+    if (this.#isPaused) this.socket.pause();
+    else this.socket.resume();
   }
 
   onStatusWritten(): void {
     this.#closeCall(true);
     // The lane keeps reading until the client closes it, because closing with unread input could discard the status.
-    if (!this.#acceptsCalls) this.#socket.end();
+    if (!this.#acceptsCalls) this.socket.end();
     this.regulate();
   }
 
@@ -148,7 +148,7 @@ export class ServerLane {
   }
 
   #dispatch(): void {
-    while (!this.#holdsFrames && !this.#socket.destroyed) {
+    while (!this.#holdsFrames && !this.socket.destroyed) {
       const frame = this.#input.next();
       if (frame === undefined) return;
       const call = this.#call;
@@ -191,6 +191,6 @@ export class ServerLane {
   #closeCall(isStatusWritten: boolean): void {
     const call = this.#call;
     this.#call = undefined;
-    call?.close(isStatusWritten && !this.#socket.destroyed);
+    call?.close(isStatusWritten && !this.socket.destroyed);
   }
 }

@@ -146,11 +146,13 @@ export class Connection implements WireListener {
 
   /** Returns false if more input is needed. */
   #readFrame(): boolean {
-    this.#login ??= this.#handshake.read(this.#input);
-    if (this.#login === undefined) return false;
+    const login = this.#login ?? this.#handshake.read(this.#input);
+    if (login instanceof Promise) void this.#waitFor(login);
+    if (login instanceof Promise || login === undefined) return false;
+    this.#login = login;
     const frame = this.#input.frame();
     if (frame === undefined) return false;
-    const work = this.#dispatch(frame, this.#login);
+    const work = this.#dispatch(frame, login);
     if (work !== undefined) void this.#waitFor(work);
     return true;
   }

@@ -1,5 +1,5 @@
 import type { Checked } from '../../../errors/outcome.ts';
-import type { Caller, Gateway } from '../../../gateway/api.ts';
+import { afterKeyFetch, type Authenticated, type Caller, type Gateway } from '../../../gateway/api.ts';
 import { logInWithPassword } from '../../transport/login.ts';
 import type { Wire } from '../../transport/wire.ts';
 import { descriptors } from '../codec/descriptors.ts';
@@ -27,15 +27,17 @@ export class Handshake {
 
   /**
    * Returns the login once AMQP frames follow, or undefined if more input is needed. The login of a client that skipped SASL may be a
-   * refusal, which a `close` frame can explain better than a protocol header.
+   * refusal, which a `close` frame can explain better than a protocol header. If the result is a promise, read again after it.
    * @throws AmqpError if the connection must close. The client has already received the response that the standard requires.
    */
-  read(input: FrameReader): Checked<Caller> | undefined {
+  read(input: FrameReader): Checked<Caller> | Promise<void> | undefined {
     for (;;) {
       const next = this.#expected === 'header' ? input.protocolHeader() : input.frame();
       if (next === undefined) return undefined;
-      if (!Buffer.isBuffer(next)) this.#onSaslFrame(next);
-      else if (!next.equals(amqpHeader)) this.#startSasl(next);
+      if (!Buffer.isBuffer(next)) {
+        const waiting = this.#onSaslFrame(next);
+        if (waiting !== undefined) return waiting;
+      } else if (!next.equals(amqpHeader)) this.#startSasl(next);
       else {
         this.#wire.write(amqpHeader);
         return this.#login ?? this.#logIn();
@@ -47,6 +49,7 @@ export class Handshake {
     if (!header.equals(saslHeader) || this.#login !== undefined) this.#refuse(header);
     this.#wire.write(saslHeader);
     const mechanisms = this.#gateway.requiresCredentials ? ['PLAIN'] : ['ANONYMOUS', 'PLAIN'];
+    if (this.#wire.security?.certificate !== undefined) mechanisms.push('EXTERNAL');
     this.#send(descriptors.saslMechanisms, encode.symbols(mechanisms));
     this.#expected = 'saslInit';
   }
@@ -63,17 +66,18 @@ export class Handshake {
     );
   }
 
-  #onSaslFrame({ type, body }: Frame): void {
+  #onSaslFrame({ type, body }: Frame): Promise<void> | undefined {
     const isFirst = this.#expected === 'saslInit';
     const fields = type === frameTypes.sasl ? body?.described() : undefined;
     if (fields?.code !== (isFirst ? descriptors.saslInit : descriptors.saslResponse))
       throw new AmqpError('amqp:illegal-state', 'the client sent an unexpected frame during SASL');
-    if (isFirst) this.#onInit(fields.text(0), fields.binary(1));
-    else this.#onPlain(fields.binary(0)?.toString() ?? '');
+    return isFirst
+      ? this.#onInit(fields.text(0), fields.binary(1))
+      : this.#onPlain(fields.binary(0)?.toString() ?? '');
   }
 
-  #onInit(mechanism: string | undefined, response: Buffer | undefined): void {
-    if (mechanism === 'ANONYMOUS') return this.#conclude(this.#logIn());
+  #onInit(mechanism: string | undefined, response: Buffer | undefined): Promise<void> | undefined {
+    if (mechanism === 'ANONYMOUS' || mechanism === 'EXTERNAL') return this.#conclude(this.#logIn());
     if (mechanism !== 'PLAIN') {
       this.#send(descriptors.saslOutcome, encode.ubyte(saslCodes.auth));
       throw new AmqpError('amqp:not-implemented', 'the SASL mechanism is not supported; use PLAIN');
@@ -81,15 +85,17 @@ export class Handshake {
     if (response !== undefined && response.length > 0) return this.#onPlain(response.toString());
     this.#send(descriptors.saslChallenge, encode.binary(Buffer.alloc(0)));
     this.#expected = 'saslResponse';
+    return undefined;
   }
 
-  #onPlain(response: string): void {
+  #onPlain(response: string): Promise<void> | undefined {
     const [actAs, user, password, excess] = response.split('\0', 4);
     const isValid = excess === undefined && (actAs === '' || actAs === user);
-    this.#conclude(this.#logIn(user, isValid ? password : undefined));
+    const login = afterKeyFetch(() => this.#logIn(user, isValid ? password : undefined));
+    return login instanceof Promise ? login.then((late) => this.#conclude(late)) : this.#conclude(login);
   }
 
-  #conclude(login: Checked<Caller>): void {
+  #conclude(login: Checked<Caller>): undefined {
     if (login.kind !== 'done') {
       // Clients stop reconnecting after `auth`, so a broker that cannot check the password yet must not send it.
       this.#send(
@@ -103,10 +109,10 @@ export class Handshake {
     this.#expected = 'header';
   }
 
-  #logIn(user?: string, password?: string): Checked<Caller> {
+  #logIn(user?: string, password?: string): Authenticated<Caller> {
     const login = logInWithPassword(
       this.#gateway,
-      { protocol: 'amqp', address: this.#wire.remoteAddress },
+      { protocol: 'amqp', address: this.#wire.remoteAddress, security: this.#wire.security },
       user,
       password,
     );

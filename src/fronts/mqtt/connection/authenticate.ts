@@ -1,19 +1,20 @@
 import type { Checked } from '../../../errors/outcome.ts';
-import type { Caller, Gateway } from '../../../gateway/api.ts';
+import { afterKeyFetch, type Caller, type Gateway } from '../../../gateway/api.ts';
+import { tokenUserName } from '../../../model/subjects.ts';
 import { logInWithPassword } from '../../transport/login.ts';
 import type { Link, LinkListener, OnConnect } from '../wire/link.ts';
 import { reason, type Connect } from '../wire/packets.ts';
 
 type Serve = (link: Link, connect: Connect, caller: Checked<Caller>) => LinkListener;
 
-/** Authenticates each CONNECT as a user or a device, and then calls `serve` unless the connection has closed in the meantime. */
+/** Authenticates each CONNECT as a user, a subject or a device, and then calls `serve` unless the connection has closed in the meantime. */
 export function authenticating(gateway: Gateway, serve: Serve): OnConnect {
   return (link, connect) => {
     const { userName, password } = connect;
-    const origin = { protocol: 'mqtt', address: link.remoteAddress };
+    const origin = { protocol: 'mqtt', address: link.remoteAddress, security: link.security };
     const caller =
-      userName === undefined || password === undefined
-        ? logInWithPassword(gateway, origin, userName, password)
+      userName === undefined || userName === tokenUserName || password === undefined || password.length === 0
+        ? afterKeyFetch(() => logInWithPassword(gateway, origin, userName, password))
         : gateway.authenticateUserOrDevice(userName, password, origin);
     if (!(caller instanceof Promise)) return serve(link, connect, caller);
     let listener: LinkListener | undefined;

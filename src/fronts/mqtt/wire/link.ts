@@ -1,4 +1,5 @@
 import type { Qos, StoredMqttMessage } from '../../../model/mqtt/message.ts';
+import type { SocketSecurity } from '../../../net/socket-security.ts';
 import type {
   Acknowledgement,
   ClientPacket,
@@ -41,6 +42,7 @@ export interface Link {
   readonly version: Version;
   readonly versionName: Protocol['versionName'];
   readonly remoteAddress: string;
+  readonly security?: SocketSecurity | undefined;
   readonly transport: 'tcp' | 'tls' | 'ws' | 'wss';
   /** Whether the client has too many unread bytes, or waits for memory. The listener's `onDrain` follows when that ends. */
   readonly isFull: boolean;

@@ -62,6 +62,10 @@ export class StreamLink implements Link, WireListener {
     this.#onInvalid = onInvalid;
   }
 
+  get security(): Link['security'] {
+    return this.#wire.security;
+  }
+
   get remoteAddress(): string {
     return this.#wire.remoteAddress;
   }

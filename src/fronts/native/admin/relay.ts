@@ -7,8 +7,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
-import type { CallLimits, Gateway } from '../../../gateway/api.ts';
-import type { ClusterView } from '../../../model/cluster.ts';
+import type { Caller, CallLimits, Gateway } from '../../../gateway/api.ts';
 import { splitAddress } from '../../../net/address.ts';
 import { openClient } from '../../../net/channel.ts';
 import { connectionFault } from '../../../net/connected.ts';
@@ -26,8 +25,8 @@ import { unaryMethod } from '../unary-method.ts';
 /** The maximum number of calls that one server relays at the same time. */
 export const relayedCallsMax = 256;
 const connectMaxMs = 2000;
-/** The client's headers that the broker receives. The first two are the user's signature. The relay adds no credentials of its own. */
-const passedHeaders = ['authorization', 'x-mq-date-time', failFastHeader];
+/** The client's headers that the broker receives. The first three are the user's credentials. The relay adds no credentials of its own. */
+const passedHeaders = ['authorization', 'x-mq-date-time', 'x-mq-session-token', failFastHeader];
 const unary = { requestStream: false, responseStream: false };
 
 type RelayedCall = ServerUnaryCall<Buffer, unknown>;
@@ -43,7 +42,7 @@ export function createRelayService(gateway: Gateway, dialer: Dialer): FrontServi
   const handler =
     (path: string): handleUnaryCall<Buffer, Buffer> =>
     (call, respond) =>
-      unaryMethod<Buffer, Buffer>(gateway, ({ view }, _, limits) => relay.pass(view, path, call, limits))(
+      unaryMethod<Buffer, Buffer>(gateway, (caller, _, limits) => relay.pass(caller, path, call, limits))(
         call,
         respond,
       );
@@ -66,14 +65,11 @@ class Relay {
     this.#dialer = dialer;
   }
 
-  /** Passes a call on to the broker that the call names. The name only selects a broker from `view`, and is never dialed itself. */
-  async pass(
-    view: ClusterView,
-    path: string,
-    call: RelayedCall,
-    limits: CallLimits,
-  ): Promise<Outcome<Buffer>> {
-    const members = view.groups.flatMap(({ brokers }) => brokers.map(({ clientAddress }) => clientAddress));
+  /** Passes a call on to the broker that the call names. The name only selects a broker from the cluster view, and is never dialed itself. */
+  async pass(caller: Caller, path: string, call: RelayedCall, limits: CallLimits): Promise<Outcome<Buffer>> {
+    const members = caller.view.groups.flatMap(({ brokers }) =>
+      brokers.map(({ clientAddress }) => clientAddress),
+    );
     this.closeExcept(members);
     const wanted = wholeHeader(call.metadata, relayTargetHeader);
     const address = members.find((member) => member === wanted);
@@ -83,7 +79,12 @@ class Relay {
       return refused('OVERLOADED', `this server is already relaying ${relayedCallsMax} calls; retry later`);
     this.#inFlight += 1;
     try {
-      return await this.#send(address, path, call, limits);
+      return await this.#send(
+        address,
+        path,
+        { request: call.request, headers: relayedHeaders(call, caller) },
+        limits,
+      );
     } finally {
       this.#inFlight -= 1;
     }
@@ -97,7 +98,7 @@ class Relay {
   async #send(
     address: string,
     path: string,
-    call: RelayedCall,
+    { request, headers }: { readonly request: Buffer; readonly headers: Metadata },
     { deadlineMs, signal }: CallLimits,
   ): Promise<Outcome<Buffer>> {
     const client = this.#clients.get(address) ?? openClient(address, this.#dialer.credentials);
@@ -115,8 +116,8 @@ class Relay {
         path,
         requestSerialize,
         responseDeserialize,
-        call.request,
-        relayedHeaders(call),
+        request,
+        headers,
         { deadline },
         (error, response = Buffer.alloc(0)) => {
           const outcome = error === null ? done(response) : failureOf(error, address);
@@ -135,10 +136,12 @@ class Relay {
   }
 }
 
-/** Returns the client's own headers, and the client's IP address for the audit log. */
-function relayedHeaders(call: RelayedCall): Metadata {
+/** Returns the client's own headers or its certificate, and the client's IP address for the audit log. */
+function relayedHeaders(call: RelayedCall, caller: Caller): Metadata {
   const headers = new Metadata();
   for (const name of passedHeaders) for (const value of call.metadata.get(name)) headers.add(name, value);
+  const certificate = caller.forwardedAuthorization();
+  if (certificate !== undefined) headers.set('authorization', certificate);
   headers.set(forwardedForHeader, splitAddress(call.getPeer()).host);
   return headers;
 }

@@ -18,6 +18,7 @@ import { okStatus, StatusError, thrownStatus } from '../status.ts';
 import { defaultGroupSettings, type GroupSettings } from '../../../model/groups.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import { isOrdered } from '../../../model/topics.ts';
+import { authenticateCall } from '../../grpc/authenticate.ts';
 import { admit, type ClientCall } from '../client-call.ts';
 import { unwrap } from '../outcomes.ts';
 import { encodeTransactionCheck } from './transaction-check.ts';
@@ -67,7 +68,7 @@ export function openTelemetry(
 ): TelemetryReceiver {
   let call: ClientCall;
   try {
-    call = admit(gateway, context);
+    call = admit(authenticateCall(gateway, context, context), context);
   } catch (error) {
     refuse(stream, error);
     return { onCommand: () => undefined, onClose: () => undefined };

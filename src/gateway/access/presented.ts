@@ -1,0 +1,62 @@
+import type { Checked } from '../../errors/outcome.ts';
+import { decodeToken } from '../../model/jwt.ts';
+import { tokenUserName } from '../../model/subjects.ts';
+import { isLoopback } from '../../net/address.ts';
+import type { SocketSecurity } from '../../net/socket-security.ts';
+import type { Authenticator, Credentials } from './authenticator.ts';
+import type { Rights } from './rights.ts';
+import {
+  certificatesDisabled,
+  tokensDisabled,
+  type Authenticated,
+  type SubjectAuthenticator,
+} from './subjects/subject-authenticator.ts';
+
+/** What a request contains to prove its sender's identity. RocketMQ clients can send a token only together with a signature. */
+export type Presented =
+  | (Credentials & { readonly token?: string | undefined })
+  | { readonly token: string }
+  | { readonly forwardedCertificate: string };
+
+interface Connection {
+  readonly address: string;
+  readonly security?: SocketSecurity | undefined;
+}
+
+/** Authenticates a client by its secret key, or else by its token. Its certificate counts only if it presents neither. */
+export function rightsOf(
+  presented: Presented | undefined,
+  connection: Connection,
+  secrets: Authenticator,
+  subjects: SubjectAuthenticator | undefined,
+): Authenticated<Rights> {
+  if (!secrets.requiresCredentials) return secrets.authenticate(undefined);
+  if (presented === undefined) {
+    const certificate = connection.security?.certificate;
+    return (certificate && subjects?.byCertificate(certificate)) ?? secrets.authenticate(undefined);
+  }
+  if ('forwardedCertificate' in presented)
+    return (
+      subjects?.byForwardedCertificate(presented.forwardedCertificate, isPrivate(connection)) ??
+      certificatesDisabled
+    );
+  const { token = '' } = presented;
+  if ('accessKey' in presented && (presented.accessKey !== tokenUserName || token === '')) {
+    const rights = secrets.authenticate(presented);
+    // A client with a secret key may also send a session token of another system.
+    if (rights.kind === 'done' || decodeToken(token) === undefined) return rights;
+  }
+  return subjects?.byToken(token, isPrivate(connection)) ?? tokensDisabled;
+}
+
+function isPrivate(connection: Connection): boolean {
+  return connection.security !== undefined || isLoopback(connection.address);
+}
+
+/** Authenticates once more if the token's signing key is being fetched, so that a key rotation fails no request. */
+export function afterKeyFetch<T>(authenticate: () => Authenticated<T>): Checked<T> | Promise<Checked<T>> {
+  const first = authenticate();
+  return first.kind === 'refused' && first.keysFetched !== undefined
+    ? first.keysFetched().then(authenticate)
+    : first;
+}

@@ -1,0 +1,66 @@
+import { z } from 'zod';
+import type { CertificateSettings } from '../../../config/types.ts';
+import { refused } from '../../../errors/outcome.ts';
+import type { Subject } from '../../../model/subjects.ts';
+import { certificateClaims, type ClientCertificate } from '../../../net/socket-security.ts';
+import type { SecretBox } from '../secret-box.ts';
+import { mapSubject, type Grant, type LoginRefusal } from './grant.ts';
+
+/** Binds a forwarded certificate to its purpose. No user or device can have this name. */
+const sealName = '$certificate';
+/** How long a forwarded certificate is valid. It includes the difference between two servers' clocks. */
+const forwardedMs = 5 * 60_000;
+
+const faultTexts: Readonly<Record<string, string>> = {
+  CERT_HAS_EXPIRED: 'it or its CA has expired',
+  CERT_NOT_YET_VALID: 'it is not valid yet',
+  INVALID_PURPOSE: 'its extended key usage does not allow client authentication',
+};
+
+const forwarded = z.object({
+  untilMs: z.number(),
+  certificate: z.object({
+    claims: z.record(z.enum(certificateClaims), z.array(z.string())),
+    issuer: z.string(),
+    expiresAtMs: z.number(),
+    fault: z.string(),
+  }),
+});
+
+/** Maps a certificate that the TLS handshake has checked to its stored user. */
+export function certificateGrant(
+  certificate: ClientCertificate,
+  { subjectClaim, users }: CertificateSettings,
+): Grant | LoginRefusal {
+  const { claims, issuer, expiresAtMs, fault } = certificate;
+  if (fault !== '') {
+    const why = faultTexts[fault] ?? 'no CA in auth.certificates.caFile has issued it';
+    return refused('UNAUTHORIZED', `the client certificate is not trusted: ${why} (${fault})`);
+  }
+  const subject: Subject = {
+    name: claims[subjectClaim][0] ?? '',
+    method: 'certificate',
+    issuer,
+    expiresAtMs,
+  };
+  const user = mapSubject(subject, claims, { users, key: 'auth.certificates.users' });
+  return typeof user === 'string'
+    ? { kind: 'granted', subject, user, untilMs: expiresAtMs, certificate }
+    : user;
+}
+
+/**
+ * Encrypts a client's certificate for another server of the cluster, which maps it to a user again. A relay or the dashboard needs
+ * this to act for the client, because only the client has the private key.
+ */
+export function sealCertificate(secrets: SecretBox, certificate: ClientCertificate): string {
+  const text = JSON.stringify({ untilMs: Date.now() + forwardedMs, certificate });
+  return secrets.seal(sealName, Buffer.from(text)).toString('base64url');
+}
+
+/** Returns undefined unless a server of this cluster has recently sealed the certificate. */
+export function openCertificate(secrets: SecretBox, sealed: string): ClientCertificate | undefined {
+  const text = secrets.open(sealName, Buffer.from(sealed, 'base64url'))?.toString();
+  const opened = text === undefined ? undefined : forwarded.safeParse(JSON.parse(text)).data;
+  return opened !== undefined && Date.now() < opened.untilMs ? opened.certificate : undefined;
+}

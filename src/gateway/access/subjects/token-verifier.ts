@@ -1,0 +1,123 @@
+import { createHash } from 'node:crypto';
+import type { verify } from 'jsonwebtoken';
+import { refused, type Refusal } from '../../../errors/outcome.ts';
+import { decodeToken } from '../../../model/jwt.ts';
+import { claimValues, subjectLimits, type Claims, type Subject } from '../../../model/subjects.ts';
+import { lapseOf, mapSubject, type Grant, type LoginRefusal } from './grant.ts';
+import type { HeldKey, Issuer } from './issuer.ts';
+import { algorithms } from './signing-keys.ts';
+
+const cachedTokensMax = 50_000;
+const quotedCharsMax = 100;
+/** The last time that a `Date` can represent. */
+const timeMsMax = 8.64e15;
+
+const unauthorized = (text: string): Refusal => refused('UNAUTHORIZED', text);
+const oversized = unauthorized(
+  `the token is larger than ${subjectLimits.tokenBytes} bytes; remove claims from it`,
+);
+const notJwt = unauthorized('the token is not a JSON Web Token; have the provider issue JWT access tokens');
+
+/** Verifies tokens synchronously, with the keys that the issuers have published. No refusal contains the token. */
+export class TokenVerifier {
+  readonly #issuers: readonly Issuer[];
+  readonly #verify: typeof verify;
+  /** The grants by the hash of their token, oldest first. */
+  readonly #cache = new Map<string, Grant>();
+
+  private constructor(issuers: readonly Issuer[], verifySignature: typeof verify) {
+    this.#issuers = issuers;
+    this.#verify = verifySignature;
+  }
+
+  static async open(issuers: readonly Issuer[]): Promise<TokenVerifier> {
+    return new TokenVerifier(issuers, (await import('jsonwebtoken')).default.verify);
+  }
+
+  verify(token: string): Grant | LoginRefusal {
+    if (token.length > subjectLimits.tokenBytes) return oversized;
+    const hash = createHash('sha256').update(token).digest('base64');
+    const cached = this.#cache.get(hash);
+    if (cached !== undefined && cached.key?.isWithdrawn === false) return cached;
+    const grant = this.#check(token);
+    if (grant.kind === 'granted' && lapseOf(grant) === undefined) this.#remember(hash, grant);
+    return grant;
+  }
+
+  #remember(hash: string, grant: Grant): void {
+    for (const [oldHash, old] of this.#cache) {
+      if (this.#cache.size < cachedTokensMax && lapseOf(old) === undefined) break;
+      this.#cache.delete(oldHash);
+    }
+    this.#cache.set(hash, grant);
+  }
+
+  #check(token: string): Grant | LoginRefusal {
+    const decoded = decodeToken(token);
+    if (decoded === undefined) return notJwt;
+    const { header, claims } = decoded;
+    const issuer = this.#issuers.find(({ settings }) => settings.issuer === claims['iss']);
+    if (issuer === undefined)
+      return unauthorized(`the token's issuer ${quote(claims['iss'])} is not in auth.oidc`);
+    if (!algorithms.some((known) => known === header['alg']))
+      return unauthorized(`the token's algorithm ${quote(header['alg'])} is not accepted; use RSA or ECDSA`);
+    if (header['crit'] !== undefined)
+      return unauthorized('the token requires an extension that Flotilla lacks');
+    const keyId =
+      header['kid'] === undefined ? undefined : textOf(header['kid']).slice(0, subjectLimits.nameBytes);
+    const keys = issuer.find(keyId);
+    if (keys === undefined) {
+      const text = `this server has not loaded the token's signing key from ${issuer.settings.issuer} yet; retry later`;
+      return { ...refused('UNREACHABLE', text), keysFetched: issuer.fetched };
+    }
+    const key = keys.find((candidate) => this.#isSignedBy(candidate, token));
+    if (key !== undefined) return grantOf(issuer, claims, key);
+    if (keys.length === 0)
+      return unauthorized(`the issuer does not publish the token's signing key ${quote(keyId)}`);
+    // The issuer may have replaced the key and kept its id.
+    issuer.refresh();
+    return unauthorized("the token's signature or algorithm does not match the issuer's key");
+  }
+
+  #isSignedBy({ publicKey, algorithms: fitting }: HeldKey, token: string): boolean {
+    try {
+      this.#verify(token, publicKey, {
+        algorithms: [...fitting],
+        ignoreExpiration: true,
+        ignoreNotBefore: true,
+      });
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}
+
+/** Checks the claims of a token whose signature is valid. The caller checks the expiry time, as it must for a cached grant. */
+function grantOf({ settings }: Issuer, claims: Claims, key: HeldKey): Grant | LoginRefusal {
+  const { issuer, audience, subjectClaim, clockSkew, users } = settings;
+  // A service's token often lacks the claim that names a person.
+  const [name = ''] = [...claimValues(claims, subjectClaim), ...claimValues(claims, 'sub')];
+  const { exp, nbf = 0, aud } = claims;
+  const refuse = (text: string): LoginRefusal => ({ ...unauthorized(text), subject: name });
+  if (!claimValues(claims, 'aud').some((one) => audience.includes(one)))
+    return refuse(`the token's audience is ${quote(aud)}, but must include ${audience.join(' or ')}`);
+  if (typeof exp !== 'number') return refuse('the token has no expiry time');
+  if (typeof nbf !== 'number' || 1000 * nbf > Date.now() + clockSkew)
+    return refuse("the token is not valid yet; compare this server's clock with the provider's");
+  const expiresAtMs = Math.min(Math.max(0, Math.floor(1000 * exp)), timeMsMax);
+  const subject: Subject = { name, method: 'token', issuer, expiresAtMs };
+  const user = mapSubject(subject, claims, { users, key: "the issuer's users in auth.oidc" });
+  return typeof user === 'string'
+    ? { kind: 'granted', subject, user, untilMs: expiresAtMs + clockSkew, key }
+    : user;
+}
+
+function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+/** Formats a value that the client controls. */
+function quote(value: unknown): string {
+  return value === undefined ? '(none)' : JSON.stringify(value).slice(0, quotedCharsMax);
+}

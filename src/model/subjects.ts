@@ -1,0 +1,61 @@
+import { parsePattern } from './access.ts';
+
+/** The user name with which a client sends a token as its password. No stored user can have this name. */
+export const tokenUserName = '$token';
+
+export const subjectLimits = { tokenBytes: 12 * 1024, nameBytes: 256 } as const;
+
+/** The person, service or device that a token or a client certificate identifies. Many subjects can share one stored user. */
+export interface Subject {
+  readonly name: string;
+  readonly method: 'token' | 'certificate';
+  /** The token's issuer, or the common name of the certificate's issuer. */
+  readonly issuer: string;
+  /** When the token or the certificate expires, in ms since 1970. */
+  readonly expiresAtMs: number;
+}
+
+export type Claims = Readonly<Record<string, unknown>>;
+
+/** Selects a stored user for the subjects that have a claim with this value. A trailing `*` in the value matches any suffix. */
+export interface UserMapping {
+  readonly claim: string;
+  readonly value: string;
+  readonly user: string;
+}
+
+/** Returns the user of the first mapping that matches. */
+export function mappedUser(mappings: readonly UserMapping[], claims: Claims): string | undefined {
+  return mappings.find(({ claim, value }) => {
+    const { match, name } = parsePattern(value);
+    return claimValues(claims, claim).some((one) =>
+      match === 'prefix' ? one.startsWith(name) : one === name,
+    );
+  })?.user;
+}
+
+/** Returns the values of a claim. A name such as `realm_access.roles` selects a nested claim, whose parts may contain dots too. */
+export function claimValues(claims: Claims, name: string): readonly string[] {
+  if (Object.hasOwn(claims, name)) {
+    const values = [claims[name]].flat().flatMap((value) => (isScalar(value) ? String(value) : []));
+    return name === 'scope' || name === 'scp' ? values.flatMap((value) => value.split(' ')) : values;
+  }
+  return Object.entries(claims).flatMap(([key, inner]) =>
+    isClaims(inner) && name.startsWith(`${key}.`) ? claimValues(inner, name.slice(key.length + 1)) : [],
+  );
+}
+
+export function isClaims(value: unknown): value is Claims {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function isScalar(value: unknown): value is string | number | boolean {
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
+}
+
+/** Returns why a subject cannot have this name, or undefined if it can. */
+export function subjectNameFault(name: string): string | undefined {
+  return name === '' || Buffer.byteLength(name) > subjectLimits.nameBytes || /\p{Cc}/u.test(name)
+    ? `a subject must have 1 to ${subjectLimits.nameBytes} bytes and no control characters`
+    : undefined;
+}
