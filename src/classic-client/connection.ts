@@ -16,6 +16,8 @@ export interface ConnectionOptions {
   /** Enables TLS. */
   readonly tls?: TlsOptions | undefined;
   readonly credentials?: ClassicCredentials | undefined;
+  /** Returns the token for the `SecurityToken` field. It is called for every request. */
+  readonly token?: (() => string) | undefined;
   /** The default is `json`. */
   readonly encoding?: HeaderEncoding;
   /** The default is `JAVA`. */
@@ -176,9 +178,10 @@ export class ClassicConnection implements Disposable {
   }
 
   #commandOf({ code, fields, body }: ClassicRequest<unknown>, isOneWay: boolean): Command {
-    const { credentials, encoding = 'json' } = this.#options;
+    const { credentials, token, encoding = 'json' } = this.#options;
     this.#lastOpaque = (this.#lastOpaque + 1) | 0;
-    const signed = credentials === undefined ? fields : signFields(fields, body, credentials);
+    const all = token === undefined ? fields : { ...fields, SecurityToken: token() };
+    const signed = credentials === undefined ? all : signFields(all, body, credentials);
     return {
       code,
       opaque: this.#lastOpaque,

@@ -20,3 +20,28 @@ function parsePart(part: string): unknown {
     return undefined;
   }
 }
+
+/** Whether the text can be the value of a Bearer header. */
+export function isTokenText(text: string): boolean {
+  return /^[!-~]+$/.test(text);
+}
+
+/** Returns a token's unverified expiry and issue times, in ms since 1970. */
+export function tokenTimes(
+  token: string,
+): Readonly<Record<'expiresAtMs' | 'issuedAtMs', number | undefined>> {
+  const { exp, iat } = decodeToken(token)?.claims ?? {};
+  const toMs = (seconds: unknown): number | undefined =>
+    typeof seconds === 'number' ? 1000 * seconds : undefined;
+  return { expiresAtMs: toMs(exp), issuedAtMs: toMs(iat) };
+}
+
+/**
+ * Whether a server's UNAUTHORIZED message says that only a newer token is needed. Clients rely on this text, because their own
+ * clock may be wrong.
+ */
+export function isTokenLapse(message: string): boolean {
+  return /the token expired at|has withdrawn the token's signing key|does not publish the token's signing key/.test(
+    message,
+  );
+}

@@ -1,6 +1,6 @@
 import { credentials, Metadata, type ChannelCredentials } from '@grpc/grpc-js';
 import type { ConnectionObserver } from './connection-log.ts';
-import { signedHeaders, type KeyPair } from './signature.ts';
+import { signedHeaders, tokenScheme, type KeyPair } from './signature.ts';
 
 /** The settings with which this process connects and authenticates to a broker or NameServer. */
 export interface Dialer {
@@ -14,6 +14,10 @@ export interface Dialer {
   readonly failsFast?: boolean;
   /** Whether the SDK negotiates lanes. @default the environment variable FLOTILLA_TRANSPORT, or auto */
   readonly transport?: 'auto' | 'grpc' | undefined;
+  /** Returns a signal that aborts when the current credentials are replaced, so that streams can reopen with the new ones. */
+  readonly replacement?: (() => AbortSignal | undefined) | undefined;
+  /** Renews the credentials if that is due. Admin calls wait for it, and fail with its error. */
+  readonly refresh?: (() => Promise<void>) | undefined;
 }
 
 export const plainDialer: Dialer = {
@@ -26,12 +30,19 @@ export function signingDialer(dialer: Dialer, keys: KeyPair): Dialer {
   return withHeaders(dialer, () => signedHeaders(keys, new Date()));
 }
 
+/** Returns a dialer that sends a token with every call. It calls `token` each time. */
+export function bearerDialer(dialer: Dialer, token: () => string): Dialer {
+  return withHeaders(dialer, () => ({ authorization: `${tokenScheme} ${token()}` }));
+}
+
 /** Returns a dialer that adds headers to every call. */
 export function withHeaders(dialer: Dialer, headers: () => Readonly<Record<string, string>>): Dialer {
   return {
     credentials: dialer.credentials,
     connections: dialer.connections,
     transport: dialer.transport,
+    replacement: dialer.replacement,
+    refresh: dialer.refresh,
     metadata() {
       const metadata = dialer.metadata();
       for (const [name, value] of Object.entries(headers())) metadata.set(name, value);

@@ -9,6 +9,7 @@ import { relayPath, relayTargetHeader } from '../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import { offAbort, onAbort, sleep, unlessAborted } from '../../net/aborts.ts';
+import { explainRefusal } from '../wire/credentials/reauthentication.ts';
 import { headStartMs, Relays, type Link } from './relays.ts';
 
 export interface AdminClientOptions {
@@ -131,6 +132,11 @@ export class AdminCalls implements Disposable {
    * change may have been made; the signal's reason if the call was aborted without effect
    */
   async run<Res>(call: Call<Res>): Promise<Res> {
+    if (this.#dialer.refresh !== undefined) await unlessAborted(this.#dialer.refresh(), this.#options.signal);
+    return this.#run(call);
+  }
+
+  async #run<Res>(call: Call<Res>): Promise<Res> {
     this.#options.signal?.throwIfAborted();
     const progress: Progress = { refusal: refused('UNREACHABLE', 'the call timed out'), maybeDone: false };
     for await (const turn of this.#turns(progress)) {
@@ -313,7 +319,7 @@ function afterRefusal<Res>(
   retryContext: RetryContext<Res>,
   { refusal: { code, message }, maybeDone }: Progress,
 ): Res {
-  if (!maybeDone) throw new FlotillaError(code, message);
+  if (!maybeDone) throw new FlotillaError(code, explainRefusal(message));
   if ('provenBy' in retryContext && retryContext.provenBy === code) return retryContext.value;
   throw new FlotillaError(
     'OUTCOME_UNKNOWN',

@@ -2,6 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Session } from '../wire/session.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import { LinkedSignal } from '../../net/aborts.ts';
+import { explainRefusal, Reauthentication } from '../wire/credentials/reauthentication.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
 import type { AdminClient, AdminClientOptions } from './admin-client.ts';
 
@@ -46,6 +47,29 @@ export class AdminConnections implements Disposable {
   limits({ signal, timeoutMs = defaultTimeoutMs }: CallOptions): CallLimits {
     const linked = new LinkedSignal(this.signal, signal);
     return { signal: linked.signal, timeoutMs, [Symbol.dispose]: () => linked[Symbol.dispose]() };
+  }
+
+  /** Like `use`, but applies the limits, and repeats the call with renewed credentials after UNAUTHORIZED. */
+  useAuthenticated<T>(limits: CallLimits, call: (client: AdminClient) => Promise<T>): Promise<T> {
+    const { source } = this.#session.identity;
+    return this.use(async (shared) => {
+      const reauthentication = new Reauthentication(source);
+      let untilMs: number | undefined;
+      for (;;) {
+        try {
+          return await call(shared.within(limits));
+        } catch (error) {
+          if (!FlotillaError.is(error, 'UNAUTHORIZED')) throw error;
+          untilMs ??= Date.now() + limits.timeoutMs;
+          const isRetried = await reauthentication.shouldRetry(error.message, {
+            untilMs,
+            signal: limits.signal,
+          });
+          if (!isRetried || Date.now() >= untilMs)
+            throw new FlotillaError(error.code, explainRefusal(error.message, source));
+        }
+      }
+    });
   }
 
   /**

@@ -330,16 +330,7 @@ export class ClusterAdmin implements Admin, Disposable {
   async #call<T>(options: CallOptions = {}, use: (client: AdminClient) => Promise<T>): Promise<T> {
     expect('options', options, rules.adminOptions);
     using limits = this.#connections.limits(options);
-    return await this.#connections.use(async (shared) => {
-      const client = shared.within(limits);
-      try {
-        return await use(client);
-      } catch (error) {
-        if (FlotillaError.is(error, 'UNAUTHORIZED') && (await this.#session.identity.renew()))
-          return use(client);
-        throw error;
-      }
-    });
+    return await this.#connections.useAuthenticated(limits, use);
   }
 
   async #requireGroup(name: string, limits: CallOptions): Promise<void> {

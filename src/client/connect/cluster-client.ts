@@ -99,6 +99,7 @@ export class ClusterClient implements Flotilla {
     await this.#producer.close(drainMs);
     this.admin[Symbol.dispose]();
     this.#session.cluster[Symbol.dispose]();
+    this.#session.identity[Symbol.dispose]();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -45,7 +45,7 @@ export async function connectWithClock(
   const limits = [AbortSignal.timeout(Math.ceil(timeoutMs)), signal].filter((one) => one !== undefined);
   const addresses = await clientPorts(given.addresses, AbortSignal.any(limits));
   const hooks = guarded(given.hooks);
-  const identity = await Identity.of(given);
+  const identity = await Identity.of(given, addresses, hooks);
   const cluster = new ClusterConnection({ addresses, identity, hooks });
   if (wait) {
     try {
@@ -56,6 +56,7 @@ export async function connectWithClock(
       );
     } catch (error) {
       cluster[Symbol.dispose]();
+      identity[Symbol.dispose]();
       throw error;
     }
   }

@@ -35,6 +35,7 @@ export const connectOptions = options<ConnectOptions>('connect', {
   ...callRules,
   addresses: optional(addresses),
   credentials: optional((value) => (typeof value === 'function' ? undefined : credentials(value))),
+  allowPlaintextTokens: optional(flag),
   tls: optional((value) => (isObject(value) ? tls(value) : flag(value))),
   transport: optional(oneOf('auto', 'grpc')),
   namespace: optional(text),

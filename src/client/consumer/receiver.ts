@@ -97,11 +97,10 @@ export class Receiver<Out> {
       // report that refusal, which is more informative than UNREACHABLE.
       return lastRefusal ?? refused('UNREACHABLE', outcome.message);
     };
-    const renew = (): Promise<boolean> => identity.renew();
     return retry(
       attempt,
       { signal, timeoutMs: remainingMs() + timeoutMs },
-      { call: 'receive', hooks, renew },
+      { call: 'receive', hooks, identity },
     );
   }
 

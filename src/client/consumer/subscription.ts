@@ -49,7 +49,7 @@ export class Subscription<Out> implements Disposable {
     const { hooks, identity } = this.#session;
     const terms = leaseTerms(this.#options.leaseMs, window !== undefined);
     const open = { ...this.open, leaseMs: terms.leaseMs };
-    const connection = { cluster: this.cluster, open, hooks, renew: () => identity.renew() };
+    const connection = { cluster: this.cluster, open, hooks, identity };
     return new Prefetcher(
       { ...connection, session: this.#session, terms, window, decode: decoderOf(this.#topic) },
       listener,

@@ -3,6 +3,7 @@ import { clearInterval, setImmediate, setInterval } from 'node:timers';
 import { asFlotillaError, assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { done, type Outcome } from '../../errors/outcome.ts';
 import type { Places } from '../../proto/produce-wire.ts';
+import { explainRefusal } from '../wire/credentials/reauthentication.ts';
 import type { Session } from '../wire/session.ts';
 import { typeOf, type OutgoingMessage } from '../../model/message/encode-message.ts';
 import type { MessageType } from '../../model/message/fields.ts';
@@ -143,7 +144,11 @@ export class Accumulator implements Disposable {
         ...[...this.#batchQueues.values()].map((batchQueue) => batchQueue.timeoutMs),
       );
       const outcome = await this.#connection.open(timeoutMs / this.#session.addresses.length);
-      if (outcome.kind === 'refused') this.#fault = new FlotillaError(outcome.code, outcome.message);
+      if (outcome.kind === 'refused')
+        this.#fault = new FlotillaError(
+          outcome.code,
+          explainRefusal(outcome.message, this.#session.identity.source),
+        );
       return outcome;
     };
     try {
@@ -169,7 +174,7 @@ export class Accumulator implements Disposable {
   #retry<T>(attempt: Parameters<typeof retry<T>>[0], timeoutMs: number): Promise<T> {
     const { hooks, identity } = this.#session;
     const { signal } = this.#stopped;
-    return retry(attempt, { timeoutMs, signal }, { call: 'send', hooks, renew: () => identity.renew() });
+    return retry(attempt, { timeoutMs, signal }, { call: 'send', hooks, identity });
   }
 
   #expire(): void {

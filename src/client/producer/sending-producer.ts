@@ -168,7 +168,7 @@ export class SendingProducer implements Producer {
     const { hooks, identity, namespace, cluster } = this.#session;
     const sent = { topic: keyIn(namespace, topic), recallHandle };
     const attempt = (limits: AttemptLimits): Promise<Outcome<null>> => recallMessage(cluster, sent, limits);
-    await retry(attempt, options, { call: 'recall', hooks, cluster, renew: () => identity.renew() });
+    await retry(attempt, options, { call: 'recall', hooks, cluster, identity });
   }
 
   transactions<In, Out>(topic: Topic<In, Out>, check: Check<Out>): Transactions<In> {

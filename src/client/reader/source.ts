@@ -5,6 +5,7 @@ import type { PartialOptions, CallOptions, Hooks } from '../arguments/options.ts
 import type { Session } from '../wire/session.ts';
 import type { AttemptLimits } from '../wire/cluster-connection.ts';
 import { readMessages, type ReadPage } from '../wire/consume/read-messages.ts';
+import type { CredentialSource } from '../wire/credentials/credential-source.ts';
 import { defaultTimeoutMs, retry } from '../wire/retry.ts';
 import { PolledQueues, type TopicAdmin } from './polled-queues.ts';
 
@@ -17,7 +18,8 @@ export type Wanted = Omit<ReadRequest, 'topic'>;
 export type MessageSource = Pick<
   ReaderSource,
   'topic' | 'signal' | 'queues' | 'queuesSince' | 'read' | 'hooks' | typeof Symbol.dispose
->;
+> &
+  Partial<Pick<ReaderSource, 'credentials'>>;
 
 /**
  * How long the reader falls back to polling the admin API after a server has refused `flotilla.v1.Read` as unsupported. After
@@ -39,6 +41,10 @@ export class ReaderSource implements Disposable {
     this.#admin = admin;
     this.#polled = new PolledQueues(admin);
     this.topic = topic;
+  }
+
+  get credentials(): CredentialSource | undefined {
+    return this.#session.identity.source;
   }
 
   get hooks(): Hooks {
@@ -64,8 +70,7 @@ export class ReaderSource implements Disposable {
   read(wanted: Wanted, { signal, timeoutMs = defaultTimeoutMs }: CallOptions): Promise<ReadPage> {
     const { hooks, identity } = this.#session;
     const times = { signal, timeoutMs: wanted.waitMs + timeoutMs };
-    const renew = (): Promise<boolean> => identity.renew();
-    return retry((limits) => this.#attempt(wanted, limits), times, { call: 'read', hooks, renew });
+    return retry((limits) => this.#attempt(wanted, limits), times, { call: 'read', hooks, identity });
   }
 
   [Symbol.dispose](): void {

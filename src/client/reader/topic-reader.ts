@@ -12,6 +12,7 @@ import type { CallOptions } from '../arguments/options.ts';
 import { decoderOf, type Of } from '../messages/topic.ts';
 import type { MessageRun } from '../wire/message-run.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
+import { isAwaitingToken } from '../wire/credentials/reauthentication.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
 import { LinkedSignal, sleep } from '../../net/aborts.ts';
 import { BatchCursor } from './batch-cursor.ts';
@@ -344,7 +345,8 @@ export class TopicReader<Out> implements Reader<Out> {
         return await use({ signal, timeoutMs: remainingMs });
       } catch (error) {
         const isOver = signal.aborted || Date.now() + pauseMs >= untilMs;
-        if (isOver || !FlotillaError.is(error) || !error.isPassing) throw error;
+        const isPassing = FlotillaError.is(error) && error.isPassing;
+        if (isOver || !(isPassing || isAwaitingToken(error, this.#source.credentials))) throw error;
         await sleep(pauseMs, signal);
       }
     }

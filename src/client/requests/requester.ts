@@ -64,7 +64,7 @@ export class Requester {
     const reply = await retry(
       (limits) => this.#attempt(message, limits),
       { signal, timeoutMs },
-      { call: 'request', hooks, cluster, messageId, renew: () => identity.renew() },
+      { call: 'request', hooks, cluster, messageId, identity },
     );
     if (reply === undefined)
       throw new FlotillaError(

@@ -47,7 +47,7 @@ export async function sendReply<In>(
     call: 'reply',
     hooks,
     cluster,
-    renew: () => identity.renew(),
+    identity,
   });
   if (isDelivered || unknownAttempts === 0) return isDelivered;
   throw new FlotillaError(

@@ -4,37 +4,55 @@ import { credentials, type ChannelCredentials, type Metadata } from '@grpc/grpc-
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { checkIdsHeader } from '../../proto/check-ids.ts';
 import { sdkVersion } from '../../proto/sdk-version.ts';
-import { plainDialer, signingDialer, type Dialer } from '../../net/dialer.ts';
+import { plainDialer, type Dialer } from '../../net/dialer.ts';
+import { LoopbackCredentials, remoteAddressIn } from '../../net/loopback-credentials.ts';
 import { parseCertificates, parsePrivateKey, pemOf } from '../../net/pem.ts';
 import { tlsCredentials } from '../../net/tls-credentials.ts';
-import { credentials as credentialsRule, type TlsOptions, type IdentityOptions } from './security-options.ts';
+import type { TlsOptions, IdentityOptions } from './security-options.ts';
 import { defaultTransport } from './transport.ts';
-import { expect } from '../arguments/expect.ts';
+import type { Hooks } from '../arguments/options.ts';
+import { CredentialSource } from './credentials/credential-source.ts';
 
 /** Holds the client's id and credentials, and builds the gRPC metadata that carries them. */
-export class Identity implements Dialer {
+export class Identity implements Dialer, Disposable {
   /** The client id. It includes a random part, because processes in containers often have the same host name and pid. */
   readonly clientId = `${hostname()}@${process.pid}@${randomUUID()}`;
   readonly credentials: ChannelCredentials;
   readonly failsFast: boolean;
   readonly transport: Dialer['transport'];
+  /** The credentials from the options of `connect`, if any. */
+  readonly source: CredentialSource | undefined;
+  readonly replacement = (): AbortSignal | undefined => this.source?.replaced;
   readonly #options: IdentityOptions;
+  readonly #dialer: Dialer;
   #consumers = 0;
-  #signing: Dialer;
 
   /**
    * Creates an identity from the options of `connect`, and loads its credentials.
    * @throws FlotillaError INVALID_ARGUMENT, or whatever the application's credentials function throws
    */
-  static async of(options: IdentityOptions): Promise<Identity> {
-    const identity = new Identity({ ...plainDialer, credentials: channelCredentials(options.tls) }, options);
-    await identity.renew();
-    return identity;
+  static async of(options: IdentityOptions, addresses: readonly string[], hooks: Hooks): Promise<Identity> {
+    const channel = channelCredentials(options.tls);
+    const source = options.credentials && (await CredentialSource.open(options.credentials, hooks));
+    const isConfined =
+      source?.isToken === true && !channel._isSecure() && options.allowPlaintextTokens !== true;
+    try {
+      if (isConfined) requireLoopback(addresses);
+      return new Identity(
+        { ...plainDialer, credentials: isConfined ? new LoopbackCredentials() : channel },
+        options,
+        source,
+      );
+    } catch (error) {
+      source?.[Symbol.dispose]();
+      throw error;
+    }
   }
 
-  /** @param dialer signs the requests, unless the options contain credentials */
-  constructor(dialer: Dialer, options: IdentityOptions = {}) {
-    this.#signing = dialer;
+  /** @param dialer signs the requests, unless `source` provides credentials */
+  constructor(dialer: Dialer, options: IdentityOptions = {}, source?: CredentialSource) {
+    this.#dialer = dialer;
+    this.source = source;
     this.#options = options;
     this.credentials = dialer.credentials;
     this.failsFast = dialer.failsFast === true;
@@ -42,7 +60,7 @@ export class Identity implements Dialer {
   }
 
   metadata(): Metadata {
-    const metadata = this.#signing.metadata();
+    const metadata = (this.source?.dialer ?? this.#dialer).metadata();
     metadata.set('x-mq-client-id', this.clientId);
     // Report the client's programming language as OTHER, because RocketMQ servers refuse language names that they do not list.
     metadata.set('x-mq-language', 'OTHER');
@@ -72,19 +90,18 @@ export class Identity implements Dialer {
     };
   }
 
-  /**
-   * Reloads the credentials, for example after UNAUTHORIZED.
-   * @returns true if the credentials come from a function, and so may have changed
-   */
-  async renew(): Promise<boolean> {
-    const { credentials: source } = this.#options;
-    if (source === undefined) return false;
-    const given = typeof source === 'function' ? await source() : source;
-    expect('credentials', given, credentialsRule);
-    const { accessKey, secretKey } = given;
-    this.#signing = signingDialer(plainDialer, { accessKey, secretKey: Buffer.from(secretKey) });
-    return typeof source === 'function';
+  [Symbol.dispose](): void {
+    this.source?.[Symbol.dispose]();
   }
+}
+
+function requireLoopback(addresses: readonly string[]): void {
+  const remote = remoteAddressIn(addresses);
+  if (remote !== undefined)
+    throw new FlotillaError(
+      'INVALID_ARGUMENT',
+      `the token would be sent to ${remote} in plaintext; set tls, or set allowPlaintextTokens if the network is trusted`,
+    );
 }
 
 function channelCredentials(tls: boolean | TlsOptions | undefined): ChannelCredentials {

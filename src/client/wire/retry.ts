@@ -5,6 +5,8 @@ import { isPermanent } from '../../errors/retry-policy.ts';
 import type { CallOptions, Hooks } from '../arguments/options.ts';
 import { sleep } from '../../net/aborts.ts';
 import type { AttemptLimits, ClusterConnection } from './cluster-connection.ts';
+import { explainRefusal, Reauthentication } from './credentials/reauthentication.ts';
+import type { Identity } from './identity.ts';
 
 export const defaultTimeoutMs = 10_000;
 /** The initial and maximum backoff between attempts. */
@@ -18,8 +20,8 @@ export interface RetryOptions {
   readonly messageId?: string | undefined;
   /** Retrying stops once this connection is closed. */
   readonly cluster?: Pick<ClusterConnection, 'isClosed'> | undefined;
-  /** Refreshes the credentials after UNAUTHORIZED. Resolves to true if the credentials may have changed. */
-  readonly renew?: (() => Promise<boolean>) | undefined;
+  /** Provides new credentials after UNAUTHORIZED. */
+  readonly identity?: Pick<Identity, 'source'> | undefined;
 }
 
 /**
@@ -36,21 +38,29 @@ export async function retry<T>(
   signal?.throwIfAborted();
   const untilMs = Date.now() + timeoutMs;
   let maybeDone = false;
-  const shouldRetry = retryDecider(means);
+  const shouldRetry = retryDecider(means, { untilMs, signal });
   for (let count = 1; ; count += 1) {
     const outcome = await attempt({ untilMs, signal });
     if (outcome.kind === 'done') return outcome.value;
     maybeDone ||= outcome.kind === 'unknown';
     const code = codeOf(outcome);
     const shown = maybeDone ? 'OUTCOME_UNKNOWN' : code;
-    const failure = new FlotillaError(shown, outcome.message, { messageId });
+    const failure = failureOf(shown, outcome.message, { messageId, ...means });
     if (signal?.aborted === true) throw aborted(failure, signal);
-    if (!(await shouldRetry(code))) throw failure;
+    if (!(await shouldRetry(code, outcome.message))) throw failure;
     const pause = Math.min(pauseMs.last, pauseMs.first * 2 ** (count - 1));
     if (Date.now() + pause + leastMs(code) >= untilMs) throw failure;
     hooks.repeated?.({ call, code, reason: outcome.message, attempt: count });
     await sleep(pause, signal);
   }
+}
+
+function failureOf(
+  code: ErrorCode,
+  message: string,
+  { messageId, identity }: Pick<RetryOptions, 'messageId' | 'identity'>,
+): FlotillaError {
+  return new FlotillaError(code, explainRefusal(message, identity?.source), { messageId });
 }
 
 function aborted(failure: FlotillaError, { reason }: AbortSignal): unknown {
@@ -72,20 +82,14 @@ function codeOf(failed: Exclude<Outcome<never>, { kind: 'done' }>): ErrorCode {
   return failed.kind === 'refused' ? failed.code : 'OUTCOME_UNKNOWN';
 }
 
-/**
- * Returns a function that decides whether to retry after a given error code. UNAUTHORIZED is retried once, with refreshed
- * credentials.
- */
-function retryDecider({
-  cluster,
-  renew,
-}: Pick<RetryOptions, 'cluster' | 'renew'>): (code: ErrorCode) => Promise<boolean> {
-  let isUsed = renew === undefined;
-  return async (code) => {
+/** Returns a function that decides whether to retry after a given error. */
+function retryDecider(
+  { cluster, identity }: Pick<RetryOptions, 'cluster' | 'identity'>,
+  limits: AttemptLimits,
+): (code: ErrorCode, message: string) => Promise<boolean> {
+  const reauthentication = new Reauthentication(identity?.source);
+  return async (code, message) => {
     if (cluster?.isClosed === true) return false;
-    if (!isPermanent(code)) return true;
-    if (isUsed || code !== 'UNAUTHORIZED') return false;
-    isUsed = true;
-    return (await renew?.()) === true;
+    return code === 'UNAUTHORIZED' ? reauthentication.shouldRetry(message, limits) : !isPermanent(code);
   };
 }

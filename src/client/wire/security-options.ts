@@ -1,15 +1,23 @@
-import { shape, type Rule } from '../arguments/expect.ts';
+import { isTokenText } from '../../model/jwt.ts';
+import { isObject, shape, type Rule } from '../arguments/expect.ts';
 
 export interface Credentials {
   readonly accessKey: string;
   readonly secretKey: string;
 }
 
+/** A JSON Web Token from an issuer that the cluster lists in `auth.oidc`. */
+export interface TokenCredentials {
+  readonly token: string;
+}
+
+export type AnyCredentials = Credentials | TokenCredentials;
+
 /** TLS certificates and keys in PEM format. Pass the contents of the files, not their paths. */
 export interface TlsOptions {
   /** The certificate authorities to trust. @default the system's certificate authorities */
   readonly ca?: string | Buffer | undefined;
-  /** The client certificate for mutual TLS. Requires `key`. */
+  /** The client certificate, which authenticates the client if it has no `credentials`. Requires `key`. */
   readonly cert?: string | Buffer | undefined;
   readonly key?: string | Buffer | undefined;
 }
@@ -17,10 +25,12 @@ export interface TlsOptions {
 /** The options that determine how a client connects and identifies itself. */
 export interface IdentityOptions {
   /**
-   * The access key and secret key, or a function that returns them. The function is called again after an UNAUTHORIZED response,
-   * so you can rotate keys without a restart.
+   * An access key and secret key, a token, or a function that returns either. The function is called again before a token expires
+   * and after an UNAUTHORIZED response, so credentials can change without a restart.
    */
-  readonly credentials?: Credentials | (() => Credentials | Promise<Credentials>) | undefined;
+  readonly credentials?: AnyCredentials | (() => AnyCredentials | Promise<AnyCredentials>) | undefined;
+  /** Allows sending a token to another machine without TLS. The servers need `auth.allowPlaintextTokens` too. @default false */
+  readonly allowPlaintextTokens?: boolean | undefined;
   /** Enables TLS. @default false */
   readonly tls?: boolean | TlsOptions | undefined;
   /**
@@ -35,4 +45,13 @@ export interface IdentityOptions {
 
 /** Validates an access key or secret key. The error message omits the value, because the value may be a secret. */
 const key: Rule = (value) => (typeof value === 'string' ? undefined : ': expected a string');
-export const credentials = shape<Credentials>({ accessKey: key, secretKey: key });
+const keys = shape<Credentials>({ accessKey: key, secretKey: key });
+const token = shape<TokenCredentials>({
+  token: (value) =>
+    typeof value === 'string' && isTokenText(value.trim())
+      ? undefined
+      : ': expected a token, without the prefix "Bearer"',
+});
+/** An object with an access key is a key pair, even if it has other properties. */
+export const credentials: Rule = (value) =>
+  isObject(value) && 'token' in value && !('accessKey' in value) ? token(value) : keys(value);

@@ -114,7 +114,7 @@ async function commit(
         )
       : outcome;
   };
-  await retry(attempt, options, { call: 'ackAndSend', hooks, cluster, renew: () => identity.renew() });
+  await retry(attempt, options, { call: 'ackAndSend', hooks, cluster, identity });
 }
 
 /** Waits for the lease renewals in flight, because they replace the receipt handles. Returns whether all of them have ended. */

@@ -4,6 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { done, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { isPermanent } from '../../../errors/retry-policy.ts';
+import { offAbort, onAbort, unlessAborted } from '../../../net/aborts.ts';
 import type { ConsumeOpen, ConsumeRequest, Credit } from '../../../proto/consume/requests.ts';
 import type { ConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { Hooks } from '../../arguments/options.ts';
@@ -12,14 +13,15 @@ import type { ConsumeTransport, TransportListener } from '../../wire/consume/con
 import { openConsumeStream } from '../../wire/consume/consume-stream.ts';
 import { ConnectTime } from '../../wire/connect-time.ts';
 import type { AttemptLimits, ClusterConnection } from '../../wire/cluster-connection.ts';
+import { explainRefusal, Reauthentication } from '../../wire/credentials/reauthentication.ts';
+import type { Identity } from '../../wire/identity.ts';
 import { Arrivals } from './arrivals.ts';
 
 export interface ConsumeConnectionOptions {
   readonly cluster: ClusterConnection;
   readonly open: ConsumeOpen;
   readonly hooks: Hooks;
-  /** Refreshes the credentials. Resolves to true if the credentials may have changed. */
-  readonly renew: () => Promise<boolean>;
+  readonly identity: Pick<Identity, 'source'>;
 }
 
 interface ConnectionListener {
@@ -54,11 +56,12 @@ export class ConsumeConnection {
   readonly #arrivals = new Arrivals();
   readonly #openTime = new ConnectTime();
   readonly #attempt: ReceiveAttempt = { id: randomUUID() };
-  #wasRenewed = false;
+  #reauthentication: Reauthentication;
 
   constructor(options: ConsumeConnectionOptions, listener: ConnectionListener) {
     this.#options = options;
     this.#listener = listener;
+    this.#reauthentication = new Reauthentication(options.identity.source);
     this.#keepOpen().catch((error: unknown) => listener.onFatal(toError(error)));
   }
 
@@ -100,11 +103,11 @@ export class ConsumeConnection {
       }
       if (performance.now() - startMs > stableMs) {
         attempt = 1;
-        this.#wasRenewed = false;
+        this.#reauthentication = new Reauthentication(this.#options.identity.source);
       }
       const code = failure.kind === 'refused' ? failure.code : 'OUTCOME_UNKNOWN';
       if (!(await this.#shouldRetry(failure))) {
-        this.#listener.onFatal(new FlotillaError(code, failure.message));
+        this.#listener.onFatal(new FlotillaError(code, explainRefusal(failure.message)));
         return;
       }
       this.#options.hooks.repeated?.({ call: 'consume', code, reason: failure.message, attempt });
@@ -127,6 +130,7 @@ export class ConsumeConnection {
       if (batch > 0) this.#arrivals.add(batch);
       this.#listener.onResponse(response);
     };
+    const replaced = this.#options.identity.source?.replaced;
     const opened = await this.#open(limits, { onResponse, onEnd });
     if (opened.kind !== 'done') return opened;
     const transport = opened.value;
@@ -136,7 +140,13 @@ export class ConsumeConnection {
     }
     this.#transport = transport;
     transport.send({ open, credit: this.#listener.onOpen(), settlements: [] });
-    const failure = await ended;
+    // The server ends a stream when its token expires, so a new token needs a new stream.
+    const restart = (): void => this.restart();
+    if (replaced?.aborted === true) restart();
+    onAbort(replaced, restart);
+    const failure = await unlessAborted(ended, this.#closed.signal);
+    offAbort(replaced, restart);
+    if (this.#isClosed()) return undefined;
     this.#transport = undefined;
     this.#listener.onBroken();
     return failure;
@@ -150,13 +160,13 @@ export class ConsumeConnection {
     return done(new ConsumeCalls(cluster, open, listener, this.#attempt));
   }
 
-  /** Returns whether to reconnect after this failure. UNAUTHORIZED is retried once, with refreshed credentials. */
   async #shouldRetry(failure: Failure): Promise<boolean> {
     if (failure.kind === 'unknown' || !isPermanent(failure.code)) return true;
-    if (failure.code !== 'UNAUTHORIZED' || this.#wasRenewed) return false;
-    this.#wasRenewed = true;
+    if (failure.code !== 'UNAUTHORIZED') return false;
     // Retry even if the application's credentials function throws, because the service that provides the credentials may be
     // temporarily down.
-    return this.#options.renew().catch(() => true);
+    return this.#reauthentication
+      .shouldRetry(failure.message, { untilMs: Infinity, signal: this.#closed.signal })
+      .catch(() => true);
   }
 }

@@ -3,12 +3,15 @@ import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { DecodeError, Reader, Writer } from '../../../bytes/bytes.ts';
 import { skipField } from '../../../bytes/protobuf.ts';
 import { keyIn, readResource, resourceField, splitKey } from '../../../model/resource-key.ts';
+import { offAbort, onAbort } from '../../../net/aborts.ts';
+import { Reauthentication } from '../../wire/credentials/reauthentication.ts';
+import { outcomeOf, readStatus } from '../../wire/status.ts';
 import type { Session } from '../../wire/session.ts';
 import { telemetryMethod } from '../../wire/introduction.ts';
 import { MessageFields } from '../../../model/message/decode-message.ts';
 import type { Verdict } from './transactions.ts';
 
-const commandField = { settings: 0x12, recoverOrphanedTransaction: 0x2a } as const;
+const commandField = { status: 0x0a, settings: 0x12, recoverOrphanedTransaction: 0x2a } as const;
 const settingsField = { clientType: 0x08, publishing: 0x2a } as const;
 const publishingField = { topic: 0x0a } as const;
 const checkField = { message: 0x0a, transactionId: 0x12 } as const;
@@ -34,7 +37,8 @@ export interface Checker {
 
 /**
  * Receives the cluster's transaction checks, which are requests to decide the outcome of unfinished transactions. The client
- * registers its TRANSACTION topics on one RocketMQ Telemetry stream, and reopens that stream whenever it breaks.
+ * registers its TRANSACTION topics on one RocketMQ Telemetry stream, and reopens that stream whenever it breaks or the
+ * credentials are replaced.
  */
 export class CheckStream implements Disposable {
   readonly #session: Session;
@@ -43,6 +47,8 @@ export class CheckStream implements Disposable {
   readonly #checkers = new Map<string, Set<Checker>>();
   #stream: ClientDuplexStream<Buffer, Buffer> | undefined;
   #isRunning = false;
+  /** Why the server has refused the credentials of the latest stream, if it has. */
+  #refusal: string | undefined;
 
   constructor(session: Session) {
     this.#session = session;
@@ -70,32 +76,50 @@ export class CheckStream implements Disposable {
   async #run(): Promise<void> {
     const { signal } = this.#closed;
     this.#isRunning = true;
+    const { source } = this.#session.identity;
+    let reauthentication = new Reauthentication(source);
     while (!signal.aborted) {
+      const replaced = source?.replaced;
+      this.#refusal = undefined;
       const opened = await this.#session.cluster.stream(telemetryMethod, {
         untilMs: Date.now() + connectMs,
         signal,
       });
-      if (opened.kind === 'done') await this.#listen(opened.value.stream);
-      await sleep(pauseMs, undefined, { signal, ref: false }).catch(() => undefined);
+      const refusal = opened.kind === 'done' ? await this.#listen(opened.value.stream, replaced) : undefined;
+      if (refusal === undefined) reauthentication = new Reauthentication(source);
+      // The stream is reopened even if the credentials cannot be renewed now.
+      else await reauthentication.shouldRetry(refusal, { untilMs: Infinity, signal }).catch(() => false);
+      if (replaced?.aborted !== true)
+        await sleep(pauseMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
 
   /**
    * Registers the client's TRANSACTION topics on the stream, and handles the transaction checks that arrive. Resolves when the
-   * stream has ended.
+   * stream has ended, with the server's message if it has refused the credentials.
    */
-  #listen(stream: ClientDuplexStream<Buffer, Buffer>): Promise<void> {
+  #listen(
+    stream: ClientDuplexStream<Buffer, Buffer>,
+    replaced: AbortSignal | undefined,
+  ): Promise<string | undefined> {
     return new Promise((resolve) => {
       this.#stream = stream;
+      const finish = (): void => {
+        this.#stream = undefined;
+        stream.end();
+      };
       const end = (): void => {
         if (this.#stream === stream) this.#stream = undefined;
-        resolve();
+        offAbort(replaced, finish);
+        resolve(this.#refusal);
       };
       stream.on('data', (command: Buffer) => this.#onCommand(command, stream));
       stream.on('error', end);
       stream.on('end', end);
       if (this.#closed.signal.aborted) stream.cancel();
       else stream.write(this.#settings());
+      if (replaced?.aborted === true) finish();
+      onAbort(replaced, finish);
     });
   }
 
@@ -105,12 +129,18 @@ export class CheckStream implements Disposable {
       while (reader.remaining > 0) {
         const tag = reader.varint();
         if (tag === commandField.recoverOrphanedTransaction) this.#onCheck(reader.sub(reader.varint()));
+        else if (tag === commandField.status) this.#onStatus(reader.bytes());
         else skipField(reader, tag);
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       stream.cancel();
     }
+  }
+
+  #onStatus(bytes: Buffer): void {
+    const outcome = outcomeOf(readStatus(bytes));
+    if (outcome.kind === 'refused' && outcome.code === 'UNAUTHORIZED') this.#refusal = outcome.message;
   }
 
   #onCheck(reader: Reader): void {

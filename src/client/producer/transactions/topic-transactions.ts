@@ -100,7 +100,7 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
 
   async #begin(messageId: string, message: Buffer, options: CallOptions): Promise<string> {
     const { hooks, identity, cluster } = this.#session;
-    const call = { call: 'transaction', hooks, cluster, messageId, renew: () => identity.renew() };
+    const call = { call: 'transaction', hooks, cluster, messageId, identity };
     try {
       const sent = await retry((limits) => sendMessages(cluster, [message], limits), options, call);
       return sent[0]?.transactionId ?? '';
@@ -120,7 +120,7 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
         hooks,
         cluster,
         messageId: end.messageId,
-        renew: () => identity.renew(),
+        identity,
       },
     );
   }

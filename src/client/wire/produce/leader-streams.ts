@@ -2,17 +2,7 @@ import { setTimeout } from 'node:timers';
 import type { Dialer } from '../../../net/dialer.ts';
 import { partOfQueue } from '../../../model/placement.ts';
 import { notInQueue, type Places } from '../../../proto/produce-wire.ts';
-import { ProduceStream } from './produce-stream.ts';
-
-/** A producer's connection to one server, over which it sends frames (produce requests). */
-export interface BrokerStream {
-  readonly address: string;
-  /**
-   * The produce stream, or undefined if the server does not support it. In that case, each produce request is sent as a unary
-   * call.
-   */
-  readonly stream: ProduceStream | undefined;
-}
+import { RenewedStream, type BrokerStream } from './broker-stream.ts';
 
 /** The properties of a frame (produce request) that determine which broker group's leader stores it. */
 export interface Placeable {
@@ -147,14 +137,14 @@ export class LeaderStreams implements Disposable {
     const { signal } = this.#closed;
     this.#streams.set(address, undefined);
     try {
-      const stream = await ProduceStream.connect(address, {
+      const target = await RenewedStream.connect(address, {
         dialer: this.#dialer,
         connectTimeoutMs,
         signal,
         inFlightMax: Number.POSITIVE_INFINITY,
       });
-      if (this.#streams.has(address)) this.#streams.set(address, { address, stream });
-      else await stream.close();
+      if (this.#streams.has(address)) this.#streams.set(address, target);
+      else await target.stream.close();
     } catch {
       // The leader may be down, or reachable only inside the cluster. Back off instead of reconnecting for every produce request.
       setTimeout(() => {

@@ -5,10 +5,11 @@ import type { Dialer } from '../../../net/dialer.ts';
 import type { Places } from '../../../proto/produce-wire.ts';
 import { ConnectTime } from '../connect-time.ts';
 import type { MessageType } from '../../../model/message/fields.ts';
-import { LeaderStreams, topicsMax, type Placeable, type BrokerStream } from './leader-streams.ts';
+import { LeaderStreams, topicsMax, type Placeable } from './leader-streams.ts';
+import { RenewedStream, type BrokerStream } from './broker-stream.ts';
 import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
 import { SpareBrokers } from '../spare-brokers.ts';
-import { ProduceStream } from './produce-stream.ts';
+import type { ProduceStream } from './produce-stream.ts';
 import { sendMessages } from './send-message.ts';
 
 /** The messages of one frame (produce request), which can be encoded either as a pack or individually. */
@@ -142,16 +143,16 @@ export class ProduceConnection implements Disposable {
     const { signal } = this.#closed;
     const startMs = Date.now();
     try {
-      const stream = await ProduceStream.connect(address, {
+      const target = await RenewedStream.connect(address, {
         dialer,
         connectTimeoutMs,
         signal,
         inFlightMax,
       });
-      this.#current = { address, stream };
+      this.#current = target;
       this.#connectTime.succeeded();
       this.#spare.succeeded();
-      this.#spare.learn(stream.brokers);
+      this.#spare.learn(target.stream.brokers);
     } catch (error) {
       const code = FlotillaError.is(error) ? error.code : 'UNREACHABLE';
       if (code !== 'UNSUPPORTED') {

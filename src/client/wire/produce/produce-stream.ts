@@ -75,6 +75,7 @@ export class ProduceStream implements AsyncDisposable {
   readonly #timeoutMs: number;
   readonly #waiting = new Map<number, Waiting>();
   readonly #sweepTimer: NodeJS.Timeout;
+  readonly #closing = new AbortController();
   #lastResponseMs = 0;
   #sequence = 0;
   /**
@@ -156,6 +157,11 @@ export class ProduceStream implements AsyncDisposable {
     return this.#takesPacks;
   }
 
+  /** A signal that aborts when the stream has ended or is being closed. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   /** Why the stream has ended, or undefined while it is open. */
   get broken(): string | undefined {
     return this.#broken;
@@ -225,6 +231,7 @@ export class ProduceStream implements AsyncDisposable {
 
   /** Waits for the outcomes of all produce requests in flight, and then closes the stream. */
   async close(): Promise<void> {
+    this.#closing.abort();
     await this.settled();
     this.#finish('closed');
   }
@@ -272,6 +279,7 @@ export class ProduceStream implements AsyncDisposable {
   #finish(reason: string): void {
     if (this.#broken !== undefined) return;
     this.#broken = reason;
+    this.#closing.abort();
     clearInterval(this.#sweepTimer);
     this.#stream.cancel();
     this.#client.close();
