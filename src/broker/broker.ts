@@ -4,9 +4,9 @@ import { BehaviorSubject, filter, firstValueFrom, of, timeout, timer } from 'rxj
 import { DirLock } from '../commitlog/open/dir-lock.ts';
 import { threadWriter } from '../commitlog/write/log-writer.ts';
 import type { BrokerConfig } from '../config/types.ts';
-import { livePorts, serveDashboard } from '../dashboard/serve.ts';
-import { passwordCredentials } from '../gateway/access/authenticator.ts';
+import { serveDashboardOf } from '../dashboard/serve.ts';
 import { Security } from '../gateway/access/security.ts';
+import { visitorsOf } from '../gateway/access/visitors.ts';
 import { observeSecurity } from '../gateway/access/security-metrics.ts';
 import { auditOutput } from '../gateway/audit/audit-log.ts';
 import { BusyClientTable } from '../gateway/clients/busy-clients.ts';
@@ -223,13 +223,14 @@ export class Broker {
     stack.use(reportIdleness(replica, logger, systemClock));
     const accounts = accountsOf(config.group, replica, directory);
     const authenticator = security.authenticator(accounts.users);
+    const subjects = security.subjects(accounts.users, config.sabotage);
     const busyClients = new BusyClientTable();
     const mode = (): MemberMode =>
       replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
     const gateway = new Gateway({
       backend: router,
       authenticator,
-      subjects: security.subjects(accounts.users, config.sabotage),
+      subjects,
       devices: security.secrets && new DeviceAuthenticator(accounts, security.secrets, logger),
       logger,
       audit: auditOutput(config.name, auditLogger),
@@ -304,27 +305,16 @@ export class Broker {
     observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway, otherQueues });
     const clients = (): GatewayStats => gateway.stats();
     observeBroker(metrics, { replica, clients, clock: replica.time.clock, maxSeries: config.maxSeries });
-    const { clientAddress } = ownAddresses(config);
-    serveDashboard(admin, stack, {
-      access: config.dashboard ?? 'off',
-      publicUrl: config.dashboardUrl,
-      process: {
-        name: config.name,
-        checks: startup.checks,
-        settings: () => config$.value.settings ?? [],
-        metrics: () => metrics.render(),
-        logLines,
-      },
-      clock: systemClock,
-      view: () => directory.view,
-      onViewChange: (listener) => directory.onChange(listener),
-      addresses: () => [
-        clientAddress,
-        ...livePorts(directory.view).filter((address) => address !== clientAddress),
-      ],
-      dialer: (keys) => security.dialerOf(keys),
-      identify: security.secrets && ((keys) => authenticator.authenticate(passwordCredentials(keys))),
-      onFailedLogin: (...login) => gateway.refuseLogin(...login),
+    serveDashboardOf(admin, stack, {
+      name: config.name,
+      checks: startup.checks,
+      logLines,
+      config: () => config$.value,
+      metrics,
+      cluster: directory,
+      clientAddress: ownAddresses(config).clientAddress,
+      visitors: visitorsOf(config.security, security, authenticator, subjects),
+      gateway,
       hosts: [config.listen, ...config.members.map((member) => member.clientAddress)],
     });
     startup.finish(readiness, () => unroutedReason(mode(), replica));

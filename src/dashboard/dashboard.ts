@@ -3,19 +3,21 @@ import { FlotillaError, toError } from '../errors/flotilla-error.ts';
 import type { ClusterEvents } from '../model/cluster-events.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import type { Dialer } from '../net/dialer.ts';
-import type { KeyPair } from '../net/signature.ts';
 import { failingFast } from '../proto/fail-fast.ts';
 import { viaDashboard } from '../proto/forwarded-for.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { fileResponse, htmlResponse, redirect, send, text, type HttpResponse } from './http/response.ts';
 import { readAsset } from './http/assets.ts';
 import { BasePath } from './http/base-path.ts';
+import { clientAddressOf } from './http/browser.ts';
 import { openIfLate } from './http/early-response.ts';
 import { readForm } from './http/form.ts';
 import { isOwnForm, isOwnHost } from './http/guard.ts';
+import { dialerFor, type Identified } from './http/identity.ts';
 import { waitParameter, withoutLateResponses } from './http/incomplete-page.ts';
 import { LiveStreams, type LiveParts } from './http/live.ts';
-import { clientAddressOf, Login, type Identified, type LoginDeps } from './http/login.ts';
+import { LoginRoutes } from './http/login-routes.ts';
+import { Login, type LoginDeps } from './http/login.ts';
 import type { Download } from './download.ts';
 import {
   remainderOf,
@@ -27,7 +29,6 @@ import {
   type Frame,
   type Page,
 } from './pages/layout.ts';
-import { loginPage } from './pages/login-page.ts';
 import { markup } from './pages/markup.ts';
 import { problemPage } from './pages/problem-page.ts';
 import { ClusterLink } from './read/cluster-link.ts';
@@ -44,13 +45,8 @@ export interface DashboardDeps extends LoginDeps {
   readonly clock: Clock;
   readonly view: () => ClusterView;
   readonly events: ClusterEvents;
-  /**
-   * Returns the addresses to which the dashboard sends its requests, in order of preference. Each address is a client port that
-   * accepts requests for any part of the cluster.
-   */
-  readonly addresses: () => readonly string[];
-  /** Creates a dialer whose connections authenticate with the given user's access key and secret key. */
-  readonly dialer: (keys: KeyPair | undefined) => Dialer;
+  /** Connects to client ports without credentials. The dashboard adds those of each visitor. */
+  readonly dialer: Dialer;
   /** Lower-case host names under which users reach this process. */
   readonly hosts: ReadonlySet<string>;
   /** The public URL of the dashboard behind a reverse proxy. */
@@ -71,6 +67,7 @@ export class Dashboard implements AsyncDisposable {
   readonly #publicUrl: URL | undefined;
   readonly #basePath: BasePath;
   readonly #login: Login;
+  readonly #loginRoutes: LoginRoutes;
   readonly #live: LiveStreams;
   readonly #links: LinkPool;
   readonly #memory = new GroupMemory();
@@ -80,6 +77,13 @@ export class Dashboard implements AsyncDisposable {
     this.#publicUrl = deps.publicUrl === undefined ? undefined : new URL(deps.publicUrl);
     this.#basePath = new BasePath(this.#publicUrl);
     this.#login = new Login(deps, this.#basePath.path);
+    this.#loginRoutes = new LoginRoutes({
+      ...deps,
+      login: this.#login,
+      publicOrigin: this.#publicUrl?.origin,
+      basePath: this.#basePath,
+      render: (page) => documentOf(page, this.#frameOf({ section: 'login' }, undefined)),
+    });
     this.#live = new LiveStreams(deps.clock);
     this.#links = new LinkPool(deps.clock);
   }
@@ -96,6 +100,7 @@ export class Dashboard implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#live.close();
+    this.#loginRoutes[Symbol.dispose]();
     await this.#links[Symbol.asyncDispose]();
   }
 
@@ -127,8 +132,7 @@ export class Dashboard implements AsyncDisposable {
     response: ServerResponse,
     place: Place,
   ): Promise<HttpResponse | undefined> {
-    const visitor = this.#login.visitorOf(request);
-    if (place.section === 'login') return this.#loginResponse(request, place.url.searchParams.get('next'));
+    if (place.section === 'login') return this.#loginRoutes.show(request, place.url);
     const isStream = request.headers.accept === 'text/event-stream';
     if (isStream && this.#live.isFull)
       return text(503, 'too many live dashboard pages are open on this server; close one and retry');
@@ -136,6 +140,7 @@ export class Dashboard implements AsyncDisposable {
       await this.#live.serve(response, this.#partsOf(request, place));
       return undefined;
     }
+    const visitor = await this.#login.visitorOf(request);
     if (visitor === undefined) {
       const next = new URLSearchParams({ next: place.url.pathname + place.url.search });
       return redirect(`/login?${next.toString()}`);
@@ -166,7 +171,7 @@ export class Dashboard implements AsyncDisposable {
     let misses = 0;
     let whole: Page | undefined;
     return async () => {
-      const watcher = this.#login.visitorOf(request);
+      const watcher = await this.#login.visitorOf(request);
       const page = watcher && (await this.#pageOf(place, watcher));
       if (page === undefined || !('main' in page)) return undefined;
       misses = page.isMiss === true ? misses + 1 : 0;
@@ -206,18 +211,17 @@ export class Dashboard implements AsyncDisposable {
     }: { readonly changedFrom?: string | undefined; readonly signal?: AbortSignal | undefined },
   ): Visit {
     const { process, view, events, dialer, addresses, mayChange } = this.#deps;
-    const { user, keys } = identified;
-    const connections = this.#links.linkOf(
-      [changedFrom, user, keys?.secretKey, addresses()],
-      () =>
-        new Connections(
-          changedFrom === undefined ? failingFast(dialer(keys)) : viaDashboard(dialer(keys), changedFrom),
-          addresses(),
-          view,
-        ),
-    );
+    const { user, isAdministrator, credentials } = identified;
+    const connections = this.#links.linkOf([changedFrom, user, credentials.id, addresses()], () => {
+      const own = dialerFor(credentials, dialer);
+      return new Connections(
+        changedFrom === undefined ? failingFast(own) : viaDashboard(own, changedFrom),
+        addresses(),
+        view,
+      );
+    });
     const link = new ClusterLink(connections, signal);
-    const visitor = { ...identified, mayChange };
+    const visitor = { user, isAdministrator, mayChange };
     const sources = { process, view: view(), link, events, memory: this.#memory };
     return { path, query: url.searchParams, visitor, ...sources };
   }
@@ -231,12 +235,12 @@ export class Dashboard implements AsyncDisposable {
       );
     const form = await readForm(request);
     if (form === undefined) return text(413, 'The form is too large.');
-    if (section === 'logout') return redirect('/login', { 'set-cookie': this.#login.end(request) });
-    return section === 'login' ? this.#logIn(request, form) : this.#change(request, place, form);
+    if (section === 'logout') return redirect('/login', { 'set-cookie': this.#login.sessions.end(request) });
+    return section === 'login' ? this.#loginRoutes.post(request, form) : this.#change(request, place, form);
   }
 
   async #change(request: IncomingMessage, place: Place, form: URLSearchParams): Promise<HttpResponse> {
-    const visitor = this.#login.visitorOf(request);
+    const visitor = await this.#login.visitorOf(request);
     if (visitor === undefined) return redirect('/login');
     if (!this.#deps.mayChange)
       return text(
@@ -256,25 +260,6 @@ export class Dashboard implements AsyncDisposable {
     }
   }
 
-  #logIn(request: IncomingMessage, form: URLSearchParams): HttpResponse {
-    if (this.#login.obstacleOf(request) !== undefined) return this.#loginResponse(request, form.get('next'));
-    try {
-      const cookie = this.#login.begin(request, form);
-      return redirect(localPath(form.get('next')), { 'set-cookie': cookie });
-    } catch (error) {
-      return this.#loginResponse(request, form.get('next'), toError(error).message);
-    }
-  }
-
-  #loginResponse(request: IncomingMessage, next: string | null, fault?: string): HttpResponse {
-    const page = loginPage({
-      next: localPath(next),
-      obstacle: this.#login.obstacleOf(request),
-      ...(fault !== undefined && { fault }),
-    });
-    return this.#documentResponse(page, { section: 'login' }, undefined);
-  }
-
   #documentResponse(
     page: Page,
     place: Pick<Place, 'section'>,
@@ -285,7 +270,13 @@ export class Dashboard implements AsyncDisposable {
 
   #frameOf({ section }: Pick<Place, 'section'>, visitor: Identified | undefined): Frame {
     const { process, view } = this.#deps;
-    return { clusterName: view().clusterName, servedBy: process.name, section, user: visitor?.user };
+    return {
+      clusterName: view().clusterName,
+      servedBy: process.name,
+      section,
+      user: visitor?.user,
+      subject: visitor?.subject,
+    };
   }
 }
 
@@ -313,11 +304,4 @@ function placeOf(target: string): Place | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Returns the redirect target if it is a path on this site, and /cluster otherwise. This prevents open redirects. */
-function localPath(path: string | null): string {
-  if (path === null || !path.startsWith('/') || !URL.canParse(path, base)) return '/cluster';
-  const url = new URL(path, base);
-  return url.origin === base && !url.pathname.startsWith('//') ? url.pathname + url.search : '/cluster';
 }

@@ -1,9 +1,9 @@
 import { hostname } from 'node:os';
 import { pino, type Logger } from 'pino';
 import type { NamesrvConfig } from '../config/types.ts';
-import { livePorts, serveDashboard } from '../dashboard/serve.ts';
-import { passwordCredentials } from '../gateway/access/authenticator.ts';
+import { serveDashboardOf } from '../dashboard/serve.ts';
 import { Security } from '../gateway/access/security.ts';
+import { visitorsOf } from '../gateway/access/visitors.ts';
 import { observeSecurity } from '../gateway/access/security-metrics.ts';
 import { UserPoller } from '../gateway/access/user-poller.ts';
 import { auditOutput } from '../gateway/audit/audit-log.ts';
@@ -17,7 +17,6 @@ import { RpcTimes } from '../metrics/rpc-times.ts';
 import { SendTimes } from '../metrics/send-times.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { callFault, joinAddress, splitAddress } from '../net/address.ts';
-import { systemClock } from '../runtime/clock.ts';
 import { NameService } from './name-service.ts';
 import { serveAdmin } from './observe.ts';
 import { Registry } from './registry.ts';
@@ -92,10 +91,11 @@ export class NameServer implements AsyncDisposable {
     );
     const users = security.secrets && opening.use(new UserPoller(backend));
     const authenticator = security.authenticator(() => users?.users);
+    const subjects = security.subjects(() => users?.users);
     const gateway = new Gateway({
       backend,
       authenticator,
-      subjects: security.subjects(() => users?.users),
+      subjects,
       logger,
       audit: auditOutput(`NameServer ${hostname()}:${splitAddress(listen).port}`, auditLogger),
       refusals,
@@ -139,25 +139,16 @@ export class NameServer implements AsyncDisposable {
       }),
     );
     const address = listening();
-    const reachable = callFault(address) === undefined ? address : `127.0.0.1:${clientPort.port}`;
-    serveDashboard(admin?.http, opening, {
-      access: config.dashboard ?? 'off',
-      publicUrl: config.dashboardUrl,
-      process: {
-        name: `NameServer ${address}`,
-        checks: admin?.checks ?? { live: [], ready: [], startup: [] },
-        settings: () => config.settings ?? [],
-        metrics: () => metrics.render(),
-        logLines,
-      },
-      clock: systemClock,
-      view: () => registry.view,
-      onViewChange: (listener) => registry.onChange(listener),
-      // The NameServer's own port comes first, because a broker that has just hung still counts as live.
-      addresses: () => [reachable, ...livePorts(registry.view)],
-      dialer: (keys) => security.dialerOf(keys),
-      identify: security.secrets && ((keys) => authenticator.authenticate(passwordCredentials(keys))),
-      onFailedLogin: (...login) => gateway.refuseLogin(...login),
+    serveDashboardOf(admin?.http, opening, {
+      name: `NameServer ${address}`,
+      checks: admin?.checks ?? { live: [], ready: [], startup: [] },
+      logLines,
+      config: () => config,
+      metrics,
+      cluster: registry,
+      clientAddress: callFault(address) === undefined ? address : `127.0.0.1:${clientPort.port}`,
+      visitors: visitorsOf(config.security, security, authenticator, subjects),
+      gateway,
       hosts: [listen],
     });
     return new NameServer({

@@ -3,7 +3,7 @@ import { passwordCredentials, type Authenticator } from '../../src/gateway/acces
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
 import { AdminHttp } from '../../src/metrics/admin-http.ts';
 import { Metrics } from '../../src/metrics/metrics.ts';
-import { plainDialer, signingDialer } from '../../src/net/dialer.ts';
+import { plainDialer } from '../../src/net/dialer.ts';
 import type { ClusterView } from '../../src/model/cluster.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import type { TestGateway } from '../gateway/harness.ts';
@@ -51,7 +51,7 @@ export async function startDashboard(
       return () => listeners.delete(listener);
     },
     addresses: () => [gateway.address],
-    dialer: (keys) => (keys === undefined ? plainDialer : signingDialer(plainDialer, keys)),
+    dialer: plainDialer,
     identify: gate && ((keys) => gate.authenticate(passwordCredentials(keys))),
     onFailedLogin: (...login) => gateway.core.refuseLogin(...login),
     hosts: ['flotilla.test:9876'],

@@ -1,145 +1,132 @@
 import type { IncomingMessage } from 'node:http';
-import { isIP } from 'node:net';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import { isLoopback, joinAddress } from '../../net/address.ts';
-import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
-import type { Visitor } from '../visit.ts';
+import { done, refused } from '../../errors/outcome.ts';
+import { isLoopback } from '../../net/address.ts';
+import { forwardedCertificateScheme, parseKeyPair, type KeyPair } from '../../net/signature.ts';
+import { securityOf, type ClientCertificate } from '../../net/socket-security.ts';
+import type { Admission, Authenticators, LoginRights, VisitorRefusal } from '../authenticators.ts';
+import { clientAddressOf, isEncrypted, isLocal, loginOriginOf } from './browser.ts';
+import { anonymous, identified, type Identified } from './identity.ts';
 import { LoginTries } from './login-tries.ts';
-import { isEncrypted, Sessions, type Revocable } from './sessions.ts';
+import { Sessions, type Session } from './sessions.ts';
 
-/** Authenticates an access key and secret key, and reports whether they belong to an administrator. */
-export type Identify = (keys: KeyPair) => Outcome<Revocable & { readonly administrator: boolean }>;
-
-/** Records a failed login in the audit log. `origin.address` is the browser's or proxy's end of the connection, as host:port. */
-export type OnFailedLogin = (
-  accessKey: string,
-  origin: { readonly protocol: string; readonly address: string; readonly forwardedFor: string },
-  refusal: Refusal,
-) => void;
-
-export interface LoginDeps {
-  /** Verifies a user's access key and secret key. Undefined if authentication is disabled. */
-  readonly identify: Identify | undefined;
-  readonly onFailedLogin: OnFailedLogin;
-}
-
-/**
- * A dashboard visitor who is logged in, with the access key and secret key used for the login. `keys` is undefined if
- * authentication is disabled.
- */
-export interface Identified extends Omit<Visitor, 'mayChange'> {
-  readonly keys: KeyPair | undefined;
-}
-
-/** Logs cluster users in to the dashboard. If `identify` is undefined, authentication is disabled and every visitor is accepted. */
-export class Login {
-  readonly #identify: Identify | undefined;
-  readonly #onFailedLogin: OnFailedLogin;
-  readonly #sessions: Sessions;
-  readonly #tries = new LoginTries();
-
-  constructor({ identify, onFailedLogin }: LoginDeps, basePath = '') {
-    this.#sessions = new Sessions(undefined, basePath);
-    this.#identify = identify;
-    this.#onFailedLogin = onFailedLogin;
-  }
-
-  get isNeeded(): boolean {
-    return this.#identify !== undefined;
-  }
-
+export interface LoginDeps extends Authenticators {
   /**
-   * Returns the logged-in visitor, or undefined if the request has no valid session. The user's credentials are verified again on
-   * every request, so a disabled user loses access immediately.
+   * Returns the addresses to which the dashboard sends its requests, in order of preference. Each address is a client port that
+   * accepts requests for any part of the cluster.
    */
-  visitorOf(request: IncomingMessage): Identified | undefined {
-    if (this.#identify === undefined) return { user: undefined, isAdministrator: true, keys: undefined };
-    const keys = this.#sessions.keysOf(request);
-    const authenticated = keys && this.#identify(keys);
-    if (keys === undefined || authenticated?.kind !== 'done') return undefined;
-    return { user: keys.accessKey, isAdministrator: authenticated.value.administrator, keys };
-  }
-
-  /**
-   * Returns an error message if a login on this connection would send the secret key over the network unencrypted. Returns
-   * undefined if logging in is safe.
-   */
-  obstacleOf(request: IncomingMessage): string | undefined {
-    if (isEncrypted(request) || isLocal(request)) return undefined;
-    return 'Login is disabled on this connection because it would send your secret key unencrypted. Open this page over HTTPS (requires tls.certFile) or through a tunnel such as ssh -L or kubectl port-forward.';
-  }
-
-  /**
-   * Verifies the credentials in the login form, starts a session, and returns the session's `Set-Cookie` value.
-   * @throws FlotillaError UNAUTHORIZED, or the error that prevented the credentials from being verified
-   */
-  begin(request: IncomingMessage, form: URLSearchParams): string {
-    // Count failed logins for each combination of address and access key. Users behind a proxy may share one address, and one
-    // user's failures must not lock out the other users.
-    const caller = `${clientAddressOf(request)} ${form.get('accessKey')?.trim()}`.slice(0, callerCharsMax);
-    const waitMs = this.#tries.waitOf(caller);
-    if (waitMs > 0)
-      throw this.#refuse(
-        request,
-        form,
-        `too many failed logins; retry in ${Math.ceil(waitMs / 60_000)} minutes`,
-      );
-    const keys = keysIn(form);
-    const authenticated = keys && this.#identify?.(keys);
-    if (keys !== undefined && authenticated?.kind === 'done') {
-      this.#tries.succeeded(caller);
-      return this.#sessions.begin(keys, request, authenticated.value);
-    }
-    if (authenticated?.kind === 'refused' && authenticated.code !== 'UNAUTHORIZED')
-      throw new FlotillaError(authenticated.code, authenticated.message);
-    this.#tries.failed(caller);
-    throw this.#refuse(request, form, 'the access key is unknown or disabled, or the secret key is wrong');
-  }
-
-  #refuse(request: IncomingMessage, form: URLSearchParams, reason: string): FlotillaError {
-    const { remoteAddress: host = '', remotePort: port = 0 } = request.socket;
-    const client = clientAddressOf(request);
-    this.#onFailedLogin(
-      form.get('accessKey')?.trim() ?? '',
-      {
-        protocol: 'dashboard',
-        address: joinAddress({ host, port }),
-        forwardedFor: client === host ? '' : client,
-      },
-      refused('UNAUTHORIZED', reason),
-    );
-    return new FlotillaError('UNAUTHORIZED', reason);
-  }
-
-  /** Ends the session and returns a `Set-Cookie` value that clears its cookie. */
-  end(request: IncomingMessage): string {
-    return this.#sessions.end(request);
-  }
+  readonly addresses: () => readonly string[];
 }
 
 const callerCharsMax = 256;
+const revoked = refused('UNAUTHORIZED', 'the user was disabled or deleted, or its secret key was replaced');
+const plaintextCalls = refused(
+  'UNAUTHORIZED',
+  'the dashboard needs TLS to call the brokers with a token or a certificate; set tls.caFile on this server',
+);
 
-function isLocal({ socket }: IncomingMessage): boolean {
-  return isLoopback(joinAddress({ host: socket.remoteAddress ?? '', port: 0 }));
+/** Authenticates the dashboard's visitors. If `identify` is undefined, authentication is disabled and every visitor is accepted. */
+export class Login {
+  readonly sessions: Sessions;
+  readonly #deps: LoginDeps;
+  readonly #tries = new LoginTries();
+  /** The refused certificates that are in the audit log. Each connection has its own object. */
+  readonly #recorded = new WeakSet<ClientCertificate>();
+
+  constructor(deps: LoginDeps, basePath = '') {
+    this.sessions = new Sessions(undefined, basePath);
+    this.#deps = deps;
+  }
+
+  get isNeeded(): boolean {
+    return this.#deps.identify !== undefined;
+  }
+
+  /** Why the dashboard cannot act for the holders of tokens and certificates, or undefined if it can. */
+  get subjectObstacle(): VisitorRefusal | undefined {
+    const { subjects, addresses } = this.#deps;
+    return subjects?.mayCallRemotely === true || addresses().every(isLoopback) ? undefined : plaintextCalls;
+  }
+
+  /**
+   * Returns the visitor of the request's session, or else of its client certificate. The credentials are verified again on every
+   * request, so a disabled user loses access immediately.
+   */
+  async visitorOf(request: IncomingMessage): Promise<Identified | undefined> {
+    if (!this.isNeeded) return anonymous;
+    const session = await this.sessions.find(request)?.authenticate();
+    if (session?.kind === 'done') return session.value;
+    // Unlike the session cookie, a certificate also accompanies the requests that another site starts (S84).
+    if (request.headers['sec-fetch-site'] === 'cross-site') return undefined;
+    const certificate = this.byCertificate(request);
+    return certificate?.kind === 'done' ? certificate.value : undefined;
+  }
+
+  /** Authenticates the connection's client certificate. Returns undefined if it has none. */
+  byCertificate(request: IncomingMessage): Admission<Identified> | undefined {
+    const certificate = securityOf(request.socket)?.certificate;
+    const login = certificate && (this.subjectObstacle ?? this.#deps.subjects?.byCertificate(certificate));
+    if (certificate === undefined || login === undefined) return undefined;
+    if (login.kind === 'done') {
+      const { rights, forward } = login.value;
+      const authorization = (): string => `${forwardedCertificateScheme} ${forward()}`;
+      return identified(rights, { id: JSON.stringify(certificate), authorization });
+    }
+    if (login.code === 'UNAUTHORIZED' && !this.#recorded.has(certificate)) {
+      this.#recorded.add(certificate);
+      this.#deps.onFailedLogin('', loginOriginOf(request), login);
+    }
+    return login;
+  }
+
+  /**
+   * Returns an error message if a login on this connection would send its secrets over the network unencrypted. Returns undefined
+   * if logging in is safe.
+   */
+  obstacleOf(request: IncomingMessage): string | undefined {
+    if (isEncrypted(request) || isLocal(request)) return undefined;
+    return 'Login is disabled on this connection because it would send your secret key or session unencrypted. Open this page over HTTPS (requires tls.certFile) or through a tunnel such as ssh -L or kubectl port-forward.';
+  }
+
+  /** Verifies the access key and secret key in the login form. */
+  byKeys(request: IncomingMessage, form: URLSearchParams): Admission<Session> {
+    const accessKey = form.get('accessKey')?.trim() ?? '';
+    const refuse = (reason: string): VisitorRefusal => {
+      const refusal = refused('UNAUTHORIZED', reason);
+      this.#deps.onFailedLogin(accessKey, loginOriginOf(request), refusal);
+      return refusal;
+    };
+    // Count failed logins for each combination of address and access key. Users behind a proxy may share one address, and one
+    // user's failures must not lock out the other users.
+    const caller = `${clientAddressOf(request)} ${accessKey}`.slice(0, callerCharsMax);
+    const waitMs = this.#tries.waitOf(caller);
+    if (waitMs > 0) return refuse(`too many failed logins; retry in ${Math.ceil(waitMs / 60_000)} minutes`);
+    const keys = keysIn(accessKey, form);
+    const login = keys && this.#deps.identify?.(keys);
+    if (keys !== undefined && login?.kind === 'done') {
+      this.#tries.succeeded(caller);
+      return done(this.#keySession(keys, login.value));
+    }
+    if (login?.kind === 'refused' && login.code !== 'UNAUTHORIZED') return login;
+    this.#tries.failed(caller);
+    return refuse('the access key is unknown or disabled, or the secret key is wrong');
+  }
+
+  #keySession(keys: KeyPair, first: LoginRights): Session {
+    const credentials = { id: keys.secretKey.toString('hex'), keys };
+    return {
+      owner: keys.accessKey,
+      authenticate: () => {
+        const login = first.isRevoked === true ? revoked : this.#deps.identify?.(keys);
+        if (login?.kind === 'done') return identified(login.value, credentials);
+        return login?.kind === 'refused' && login.code !== 'UNAUTHORIZED' ? login : revoked;
+      },
+    };
+  }
 }
 
-/**
- * Returns the client's IP address. A request from this machine may have passed through a local reverse proxy. For local requests,
- * the function therefore prefers the last address in `X-Forwarded-For`.
- */
-export function clientAddressOf(request: IncomingMessage): string {
-  const forwarded =
-    String(request.headers['x-forwarded-for'] ?? '')
-      .split(',')
-      .at(-1)
-      ?.trim() ?? '';
-  return isLocal(request) && isIP(forwarded) !== 0 ? forwarded : (request.socket.remoteAddress ?? '');
-}
-
-function keysIn(form: URLSearchParams): KeyPair | undefined {
+function keysIn(accessKey: string, form: URLSearchParams): KeyPair | undefined {
   try {
-    return parseKeyPair(`${form.get('accessKey')?.trim()}:${form.get('secretKey')?.trim()}`, 'login');
+    return parseKeyPair(`${accessKey}:${form.get('secretKey')?.trim()}`, 'login');
   } catch {
     return undefined;
   }

@@ -1,22 +1,24 @@
-import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import type { KeyPair } from '../../net/signature.ts';
+import type { Admission } from '../authenticators.ts';
+import { Cookie, randomId } from './cookie.ts';
+import type { Identified } from './identity.ts';
 
 const sessionsMax = 100;
 /** This limit applies only while the table is full. */
-const sessionsPerUser = 10;
+const sessionsPerOwner = 10;
 /** A session expires after `idleMs` without a request, and after `ageMs` regardless of activity. */
 const idleMs = 60 * 60_000;
 const ageMs = 24 * 60 * 60_000;
 
-export interface Revocable {
-  /** Whether the user has been deleted or disabled since the login, even if only briefly. @default false */
-  readonly isRevoked?: boolean | undefined;
+export interface Session {
+  /** Who has logged in: a user, or one of its subjects. */
+  readonly owner: string;
+  /** Authenticates the visitor for one request. */
+  authenticate(): Admission<Identified> | Promise<Admission<Identified>>;
 }
 
-interface Session {
-  readonly keys: KeyPair;
-  readonly login: Revocable;
+interface Entry {
+  readonly session: Session;
   readonly begunMs: number;
   usedMs: number;
 }
@@ -24,71 +26,51 @@ interface Session {
 /** The dashboard's login sessions. They are kept only in memory, so restarting the process logs out all users. */
 export class Sessions {
   /** The sessions by id. The map is ordered by last use, so the least recently used session comes first and is evicted first. */
-  readonly #sessions = new Map<string, Session>();
+  readonly #entries = new Map<string, Entry>();
   readonly #now: () => number;
-  readonly #cookieRules: string;
+  readonly #cookie: Cookie;
 
   /** @param now returns the monotonic time in milliseconds */
   constructor(now: () => number = () => performance.now(), basePath = '') {
-    this.#cookieRules = `Path=${basePath || '/'}; HttpOnly; SameSite=Strict`;
+    this.#cookie = new Cookie('flotilla', basePath || '/', 'Strict');
     this.#now = now;
   }
 
-  /** Starts a session and returns its cookie. */
-  begin(keys: KeyPair, request: IncomingMessage, login: Revocable): string {
-    const id = randomBytes(32).toString('hex');
+  /**
+   * Starts a session and returns its `Set-Cookie` value.
+   * @param url the dashboard's origin or any of its URLs, as the browser sees it
+   */
+  begin(session: Session, request: IncomingMessage, url: string): string {
+    const id = randomId();
     const nowMs = this.#now();
-    this.#sessions.set(id, { keys, login, begunMs: nowMs, usedMs: nowMs });
-    if (this.#sessions.size > sessionsMax) this.#evict(keys.accessKey);
-    // Decide whether the cookie is `Secure` from the login request's `Origin` header. Behind a reverse proxy, only that header
-    // shows whether the browser uses HTTPS.
-    const isHttps = request.headers.origin?.startsWith('https:') ?? isEncrypted(request);
-    return `${cookieName(request)}=${id}; ${this.#cookieRules}${isHttps ? '; Secure' : ''}`;
+    this.#entries.set(id, { session, begunMs: nowMs, usedMs: nowMs });
+    if (this.#entries.size > sessionsMax) this.#evict(session.owner);
+    return this.#cookie.set(request, id, url);
   }
 
-  /** Returns the access key and secret key of the user who is logged in, or undefined if the request has no valid session. */
-  keysOf(request: IncomingMessage): KeyPair | undefined {
-    const id = cookieOf(request);
-    const session = this.#sessions.get(id);
-    if (session === undefined) return undefined;
-    this.#sessions.delete(id);
-    if (session.login.isRevoked === true) return undefined;
+  /** Returns the request's session, or undefined if it has none or the session has expired. */
+  find(request: IncomingMessage): Session | undefined {
+    const id = this.#cookie.read(request);
+    const entry = this.#entries.get(id);
+    if (entry === undefined) return undefined;
+    this.#entries.delete(id);
     const nowMs = this.#now();
-    if (nowMs - session.usedMs > idleMs || nowMs - session.begunMs > ageMs) return undefined;
-    session.usedMs = nowMs;
-    this.#sessions.set(id, session);
-    return session.keys;
+    if (nowMs - entry.usedMs > idleMs || nowMs - entry.begunMs > ageMs) return undefined;
+    entry.usedMs = nowMs;
+    this.#entries.set(id, entry);
+    return entry.session;
   }
 
   /** Ends the session and returns a `Set-Cookie` value that clears its cookie. */
   end(request: IncomingMessage): string {
-    this.#sessions.delete(cookieOf(request));
-    return `${cookieName(request)}=; Max-Age=0; ${this.#cookieRules}`;
+    this.#entries.delete(this.#cookie.read(request));
+    return this.#cookie.clear(request);
   }
 
-  /** A user with many sessions loses one of its own, so that its repeated logins cannot log out everyone else. */
-  #evict(user: string): void {
-    const own = [...this.#sessions].filter(([, { keys }]) => keys.accessKey === user);
-    const [oldest] = own.length > sessionsPerUser ? own : this.#sessions;
-    if (oldest !== undefined) this.#sessions.delete(oldest[0]);
+  /** An owner of many sessions loses one of its own, so that its repeated logins cannot log out everyone else. */
+  #evict(owner: string): void {
+    const own = [...this.#entries].filter(([, { session }]) => session.owner === owner);
+    const [oldest] = own.length > sessionsPerOwner ? own : this.#entries;
+    if (oldest !== undefined) this.#entries.delete(oldest[0]);
   }
-}
-
-/** Whether the connection uses TLS. */
-export function isEncrypted({ socket }: IncomingMessage): boolean {
-  return 'encrypted' in socket && socket.encrypted === true;
-}
-
-/**
- * Returns the name of the session cookie. The name includes the port, because browsers share cookies among all ports of a host,
- * and several brokers may run on one host.
- */
-function cookieName({ socket }: IncomingMessage): string {
-  return `flotilla-${socket.localPort}`;
-}
-
-function cookieOf(request: IncomingMessage): string {
-  const wanted = `${cookieName(request)}=`;
-  const cookies = (request.headers.cookie ?? '').split(';').map((cookie) => cookie.trim());
-  return cookies.find((cookie) => cookie.startsWith(wanted))?.slice(wanted.length) ?? '';
 }

@@ -1,3 +1,4 @@
+import type { Subject } from '../../model/subjects.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 
 /** The content of a page, below the navigation. */
@@ -28,6 +29,8 @@ export interface Frame {
   readonly section: string;
   /** The name of the logged-in user. Undefined if authentication is disabled. */
   readonly user: string | undefined;
+  /** Whom the visitor's token or certificate identifies. @default the visitor has neither */
+  readonly subject?: Subject | undefined;
 }
 
 const sections = [
@@ -79,14 +82,11 @@ export function lateOpeningOf(title: string, frame: Frame): string {
 }
 
 /** Renders a document up to the end of the navigation. */
-function openingOf(title: string, { clusterName, section, user }: Frame): string {
+function openingOf(title: string, { clusterName, section, user, subject }: Frame): string {
   const links = sections.map(
     ([path, name]) =>
       markup`<a href="/${path}"${path === section && markup` aria-current="page"`}>${name}</a>`,
   );
-  const leave =
-    user !== undefined &&
-    markup`<form method="post" action="/logout"><span class="user">${user}</span> <button class="quiet">Log out</button></form>`;
   return markup`<!doctype html>
 <html lang="en">
 <head>
@@ -102,9 +102,17 @@ function openingOf(title: string, { clusterName, section, user }: Frame): string
 <header>
 <a class="home" href="/cluster">${logo}<span>${clusterName}</span></a>
 ${section !== 'login' && markup`<nav aria-label="Pages">${links}</nav>`}
-<div class="session"><span id="live" role="status"></span>${leave}</div>
+<div class="session"><span id="live" role="status"></span>${user !== undefined && visitorMenu(user, subject)}</div>
 </header>
 `.text;
+}
+
+/** A browser keeps presenting its certificate, so the holder of one cannot log out. */
+function visitorMenu(user: string, subject: Subject | undefined): Markup {
+  const name = markup`<span class="user">${subject === undefined ? user : `${subject.name} (${user})`}</span>`;
+  return subject?.method === 'certificate'
+    ? markup`${name} <a href="/login">Switch user</a>`
+    : markup`<form method="post" action="/logout">${name} <button class="quiet">Log out</button></form>`;
 }
 
 /** Renders the rest of a document, after its opening. */
