@@ -35,6 +35,7 @@ function filterOf(query: URLSearchParams): AuditFilter {
     throw new FlotillaError('INVALID_ARGUMENT', `the outcome must be one of ${auditOutcomes.join(', ')}`);
   return {
     user: field('user'),
+    subject: field('subject'),
     action: field('action'),
     resource: field('resource'),
     outcome,

@@ -9,6 +9,7 @@ import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
 import type { Subject } from '../model/subjects.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import { forwardedCertificateScheme } from '../net/signature.ts';
+import { Login } from './access/login.ts';
 import { MqttRights } from './access/mqtt-rights.ts';
 import {
   authorize,
@@ -188,11 +189,12 @@ export class Caller {
   }
 
   /**
-   * Extends this login, and everything that it holds open, to the expiry of a later login of the same subject. Returns false if it
+   * Extends this login, and everything that it holds open, to the token or the secret key of a later login of the same user and subject. Returns false if it
    * cannot be extended. A front may call this method only if both logins come from one client.
    */
   renew(later: Caller): boolean {
     const [rights, newer] = [this.#rights, later.#rights];
+    if (rights instanceof Login) return newer instanceof Login && rights.renew(newer);
     return rights instanceof SubjectLogin && newer instanceof SubjectLogin && rights.renew(newer);
   }
 

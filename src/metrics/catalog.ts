@@ -45,6 +45,11 @@ export const processMetrics = {
     help: 'Failed connections to other brokers and NameServers, and connections that a TLS port rejected.',
     labels: ['kind'],
   },
+  flotilla_old_secret_authentications_total: {
+    kind: 'counter',
+    help: "Logins and signed requests that used a user's old secret key. A user is listed while that key is valid.",
+    labels: ['user'],
+  },
   flotilla_tls_certificate_expiry_seconds: {
     kind: 'gauge',
     help: 'Time until a certificate in use expires; negative after it has expired.',

@@ -1,6 +1,6 @@
 export const actions = ['pub', 'sub', 'admin'] as const;
 export type Action = (typeof actions)[number];
-export const resources = ['topic', 'group', 'mqtt'] as const;
+export const resources = ['topic', 'group', 'mqtt', 'subject'] as const;
 export type ResourceKind = (typeof resources)[number];
 export const effects = ['allow', 'deny'] as const;
 export type Effect = (typeof effects)[number];
@@ -12,12 +12,14 @@ export interface RuleKey {
   readonly resource: ResourceKind;
   readonly match: Match;
   /**
-   * A topic or consumer group name (`name` or `namespace%name`), an MQTT topic name, or a prefix of such a name. The empty prefix
-   * matches all names. An MQTT topic name may contain the variables `${clientId}` and `${user}`, and the wildcards `+` and `#`.
+   * A topic or consumer group name (`name` or `namespace%name`), an MQTT topic name, the subject of a token or certificate, or a
+   * prefix of such a name. The empty prefix matches all names. An MQTT topic name may contain the variables `${clientId}`, `${user}`
+   * and `${subject}`, and the wildcards `+` and `#`.
    */
   readonly name: string;
 }
 export interface AccessRule extends RuleKey {
+  /** A rule for the resource `subject` has no actions. It must be a deny rule, and refuses every login of the subject. */
   readonly actions: readonly Action[];
 }
 
@@ -27,6 +29,34 @@ export interface UserInfo {
   readonly administrator: boolean;
   readonly enabled: boolean;
   readonly rules: readonly AccessRule[];
+  /** Set if the user has no secret key, and authenticates only with tokens or certificates. */
+  readonly noSecret?: boolean;
+  /** Set while the user's previous secret key is still accepted. It is that key's expiry time, in ms since 1970. */
+  readonly oldSecretExpiresAtMs?: number;
+}
+
+/** Creates or updates a user. The user keeps its secret keys unless one of the optional fields is set. */
+export interface UserUpdate extends Pick<UserInfo, 'name' | 'administrator' | 'enabled'> {
+  readonly secretKey?: string | undefined;
+  readonly noSecret?: boolean | undefined;
+  readonly keepOldMs?: number | undefined;
+  readonly dropOld?: boolean | undefined;
+}
+
+export const keepOldMsMax = 365 * 24 * 3_600_000;
+
+/** Whether the update uses a field that releases before data format 7 would ignore. */
+export function usesSecretOptions({ noSecret = false, keepOldMs = 0, dropOld = false }: UserUpdate): boolean {
+  return noSecret || keepOldMs > 0 || dropOld;
+}
+
+/** Returns why an update of a user's secret keys is invalid, or undefined if it is valid. */
+export function secretOptionsFault(update: UserUpdate): string | undefined {
+  const { secretKey = '', noSecret = false, keepOldMs = 0, dropOld = false } = update;
+  if (noSecret && secretKey !== '') return 'specify either a new secret key or no secret key, not both';
+  if (dropOld && keepOldMs > 0) return 'either keep or drop the old secret key, not both';
+  if (keepOldMs > keepOldMsMax) return 'an old secret key can be kept for at most 365 days';
+  return secretKey === '' ? undefined : secretFault(secretKey);
 }
 
 /**
@@ -43,7 +73,7 @@ export function refusesSubject(rules: readonly AccessRule[], subject: string): b
   return rules.some(
     ({ effect, resource, match, name }) =>
       effect === 'deny' &&
-      String(resource) === 'subject' &&
+      resource === 'subject' &&
       (match === 'prefix' ? subject.startsWith(name) : subject === name),
   );
 }
@@ -70,8 +100,13 @@ function concerns(rule: AccessRule, resource: ResourceKind, name: string): boole
   return rule.match === 'prefix' ? name.startsWith(rule.name) : name === rule.name;
 }
 
-/** Whether the rule has an MQTT wildcard, which requires data format 7. */
-export function hasWildcard({ resource, name }: RuleKey): boolean {
+/** Whether the rule requires data format 7, because it has an MQTT wildcard or concerns subjects. */
+export function isExtendedRule(rule: RuleKey): boolean {
+  const { resource, name } = rule;
+  return resource === 'subject' || hasWildcard(rule) || (resource === 'mqtt' && name.includes('${subject}'));
+}
+
+function hasWildcard({ resource, name }: RuleKey): boolean {
   return resource === 'mqtt' && (name.endsWith('#') || name.includes('+'));
 }
 
@@ -111,11 +146,15 @@ export function patternOf(rule: RuleKey): string {
   return `${rule.resource}:${namePattern(rule)}`;
 }
 
-/** Separates the `mqtt` rules from the others. Releases before data format 6 fail on a list of rules that contains one. */
-export function splitRules(all: readonly AccessRule[]): Record<'rules' | 'mqttRules', readonly AccessRule[]> {
+/** Groups the rules by the data format that introduced them. An older release fails on a list that contains a newer rule. */
+export function splitRules(
+  all: readonly AccessRule[],
+): Record<'rules' | 'mqttRules' | 'extendedRules', readonly AccessRule[]> {
+  const older = all.filter((rule) => !isExtendedRule(rule));
   return {
-    rules: all.filter(({ resource }) => resource !== 'mqtt'),
-    mqttRules: all.filter(({ resource }) => resource === 'mqtt'),
+    rules: older.filter(({ resource }) => resource !== 'mqtt'),
+    mqttRules: older.filter(({ resource }) => resource === 'mqtt'),
+    extendedRules: all.filter(isExtendedRule),
   };
 }
 

@@ -48,6 +48,8 @@ export interface AuditRecord {
   readonly atMs: number;
   /** The user's access key. It is '' if authentication is disabled, or if a failed login did not name an existing user. */
   readonly user: string;
+  /** The subject of the token or certificate that the client presented, or ''. */
+  readonly subject: string;
   /** `native`, `grpc`, `classic`, `mqtt`, `amqp`, `stomp` or `dashboard`. */
   readonly protocol: string;
   /** The IP address from which `server` received the request. */
@@ -73,6 +75,8 @@ export interface AuditRecord {
 /** Selects audit records. An empty string or 0 matches every record. */
 export interface AuditQuery {
   readonly user: string;
+  /** A trailing `*` matches any suffix. */
+  readonly subject: string;
   /** An action such as `topic.delete`, or a family of actions such as `topic`. */
   readonly action: string;
   /** A resource such as `topic:orders`, or a name such as `orders`. A trailing `*` matches any suffix. */
@@ -139,14 +143,25 @@ export function auditQueryFault({
 }
 
 export function matchesQuery(record: AuditRecord, query: AuditQuery): boolean {
-  const { user, action, resource, outcome, sinceMs, untilMs } = query;
+  const { action, resource, outcome, sinceMs, untilMs } = query;
   return (
-    (user === '' || user === record.user) &&
+    matchesActor(record, query) &&
     (action === '' || action === record.action || action === familyOf(record.action)) &&
     (resource === '' || matchesResource(record.resource, resource)) &&
     (outcome === '' || outcome === record.outcome) &&
     record.atMs >= sinceMs &&
     (untilMs === 0 || record.atMs < untilMs)
+  );
+}
+
+function matchesActor(record: AuditRecord, { user, subject }: AuditQuery): boolean {
+  return (user === '' || user === record.user) && (subject === '' || matchesSubject(record.subject, subject));
+}
+
+/** Whether a record's subject matches a filter. A record without a subject matches none. */
+export function matchesSubject(subject: string, pattern: string): boolean {
+  return (
+    subject !== '' && (pattern.endsWith('*') ? subject.startsWith(pattern.slice(0, -1)) : subject === pattern)
   );
 }
 

@@ -10,6 +10,10 @@ export interface ConnectedClient {
   readonly version: string;
   /** The user that the client authenticated as, or '' if authentication is disabled. */
   readonly user: string;
+  /** The subject of the client's token or certificate, or ''. */
+  readonly subject: string;
+  /** Whether one of the client's connections authenticated with a secret key that has since been replaced or removed. */
+  readonly usesOldSecret: boolean;
   /** The client's open connections, oldest first. */
   readonly connections: readonly ClientConnection[];
   /** The topics that the client has announced or sent to since it connected. */
@@ -52,6 +56,8 @@ export interface ClientFilter {
   readonly topic?: string | undefined;
   /** Lists only the members of this consumer group. @default any consumer group, or none */
   readonly group?: string | undefined;
+  /** Lists only the clients that use an old secret key. @default false */
+  readonly usesOldSecret?: boolean | undefined;
 }
 
 /** Formats a consumed topic as `TOPIC (GROUP)`, or as `TOPIC` if there is no consumer group. */

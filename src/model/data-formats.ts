@@ -12,8 +12,7 @@ import { isOrdered, namesRetention, type TopicRetentionChange, type TopicType } 
  * Lease commands that keep the messages that a selector skips.
  * 7. Queue files, a first offset for each queue, and segments that end early. Retention and backlog limits per topic, and
  * dead-letter retention, idle expiry and pausing per consumer group. Read-only broker groups. JMS message groups.
- * Acknowledgements of ranges. Sites.
- * Acknowledgements of ranges. The archive.
+ * Acknowledgements of ranges. Sites. The archive. Users with an old secret key or with none, and rules about subjects.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -38,6 +37,7 @@ export const dataFormats = {
   ackRanges: 7,
   sites: 7,
   archive: 7,
+  identity: 7,
   newest: 7,
 } as const;
 

@@ -36,7 +36,17 @@ import {
   settingsFault,
 } from '../model/groups.ts';
 import { ruleNameProblem } from '../model/mqtt/rule-names.ts';
-import { type AccessRule, actions, isAction, isResource } from '../model/access.ts';
+import {
+  type AccessRule,
+  actions,
+  isAction,
+  isResource,
+  splitRules,
+  type RuleKey,
+  type UserInfo,
+} from '../model/access.ts';
+import { subjectNameFault } from '../model/subjects.ts';
+import type { User as UserMessage, User__Output } from './gen/flotilla/v1/User.ts';
 import { defaultSite, memberModes, type GroupMember, type GroupMembers } from '../model/members.ts';
 import { consumptionStates, traceStepNames, type MessageTrace } from '../model/message-trace.ts';
 
@@ -221,18 +231,53 @@ function keyProblem(match: AccessRule['match'], name: string): string | undefine
     : 'name must be a topic or consumer group name, or a prefix of one (write | for each dot in a JMS name)';
 }
 
+function subjectRuleProblem({ effect, match, name }: RuleKey, words: readonly string[]): string | undefined {
+  if (effect === 'allow')
+    return 'a rule for the resource subject must be a deny rule; to admit a subject, map it to the user in auth.oidc or auth.certificates, and revoke any rule that denies it';
+  if (words.length > 0)
+    return 'a rule for the resource subject takes no actions, because it refuses every login';
+  return name === '' && match === 'prefix' ? undefined : subjectNameFault(name);
+}
+
+function ruleProblem(key: RuleKey, words: readonly string[]): string | undefined {
+  if (key.resource === 'subject') return subjectRuleProblem(key, words);
+  if (key.resource !== 'mqtt') return keyProblem(key.match, key.name);
+  return (
+    ruleNameProblem(key) ??
+    (words.includes('admin') ? 'each action on the resource mqtt must be pub or sub' : undefined)
+  );
+}
+
 /** Parses an access rule from a protobuf message. Throws INVALID_ARGUMENT, naming the invalid field. */
 export function ruleFrom(message: AccessRule__Output | null): AccessRule {
   const { effect, resource, match, name, actions: words } = message ?? noRule;
   if (effect !== 'allow' && effect !== 'deny') throw invalid('effect must be allow or deny');
-  if (!isResource(resource)) throw invalid('resource must be topic, group or mqtt');
+  if (!isResource(resource)) throw invalid('resource must be topic, group, mqtt or subject');
   if (match !== 'exact' && match !== 'prefix') throw invalid('match must be exact or prefix');
-  const problem = resource === 'mqtt' ? ruleNameProblem({ match, name }) : keyProblem(match, name);
+  const problem = ruleProblem({ effect, resource, match, name }, words);
   if (problem !== undefined) throw invalid(problem);
-  if (resource === 'mqtt' && words.includes('admin'))
-    throw invalid('each action on the resource mqtt must be pub or sub');
   if (!words.every(isAction)) throw invalid(`each action must be one of ${actions.join(', ')}`);
   return { effect, resource, match, name, actions: words };
+}
+
+export function userFrom(message: User__Output): UserInfo {
+  const { rules, mqttRules, extendedRules, noSecret, oldSecretExpiresAtMs, ...user } = message;
+  return {
+    ...user,
+    rules: [...rules, ...mqttRules, ...extendedRules].map(ruleFrom),
+    ...(noSecret && { noSecret }),
+    ...(oldSecretExpiresAtMs > 0 && { oldSecretExpiresAtMs }),
+  };
+}
+
+export function userMessage(user: UserInfo): UserMessage {
+  const { rules, mqttRules, extendedRules } = splitRules(user.rules);
+  return {
+    ...user,
+    rules: rules.map(ruleMessage),
+    mqttRules: mqttRules.map(ruleMessage),
+    extendedRules: extendedRules.map(ruleMessage),
+  };
 }
 
 export function ruleMessage(rule: AccessRule): AccessRuleMessage {

@@ -8,6 +8,7 @@ export function auditRecord(atMs: number, fields: Partial<AuditRecord> = {}): Au
     user: 'alice',
     protocol: 'native',
     address: '10.0.0.1',
+    subject: '',
     forwardedFor: '',
     server: 'broker-0',
     action: 'topic.delete',

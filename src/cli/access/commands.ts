@@ -1,5 +1,5 @@
 import type { CliCommand } from '../shared/command.ts';
-import { withCluster, withOutput } from '../shared/options.ts';
+import { durationOption, withCluster, withOutput } from '../shared/options.ts';
 
 function addUserCommands(program: CliCommand): void {
   const user = program.command('user').description('manage users (administrators only)');
@@ -15,13 +15,26 @@ function addUserCommands(program: CliCommand): void {
     .option('--enable', 're-enable the user')
     .option('--secret-file <file>', 'read the secret key from this file')
     .option('--new-secret', 'replace the secret key of an existing user', false)
+    .option(
+      '--no-secret',
+      'remove the secret key, so that the user authenticates only with tokens or certificates',
+    )
+    .addOption(
+      durationOption(
+        '--keep-old <duration>',
+        'keep accepting the replaced secret key for this long, such as 24h',
+      ),
+    )
+    .option('--drop-old', 'stop accepting the old secret key now', false)
     .examples(
       'flotilla user set alice --credentials admin.key > alice.key',
+      'flotilla user set alice --new-secret --keep-old 24h --credentials admin.key > alice-new.key',
+      'flotilla user set operators --admin --no-secret --credentials admin.key',
       'flotilla user set alice --disable --credentials admin.key',
     )
     .runs(async () => (await import('./users.ts')).setUser);
   withCluster(user.command('evict <name>'))
-    .description("close a user's connections that authenticated with a replaced secret key (modifies state)")
+    .description("close a user's connections whose secret key is no longer accepted (modifies state)")
     .examples('flotilla user evict alice', 'flotilla user evict alice --credentials admin.key')
     .runs(async () => (await import('./users.ts')).evictUser);
   withCluster(user.command('delete <name>'))
@@ -46,14 +59,18 @@ function addRuleCommands(program: CliCommand): void {
     'pub, sub or admin on topic:NAME or group:NAME, or pub or sub on mqtt:NAME; NAME* matches all names that start with NAME, and mqtt:NAME may contain + and #';
   for (const [effect, description] of [
     ['allow', `allow ${what} (modifies state)`],
-    ['deny', `deny ${what}; deny rules override allow rules (modifies state)`],
+    [
+      'deny',
+      `deny ${what}; deny rules override allow rules; subject:NAME, without actions, refuses the subject of a token or certificate (modifies state)`,
+    ],
   ] as const)
-    withCluster(acl.command(`${effect} <user> <resource> <actions...>`))
+    withCluster(acl.command(`${effect} <user> <resource> [actions...]`))
       .description(description)
       .examples(
         `flotilla acl ${effect} alice topic:orders pub sub --credentials admin.key`,
         `flotilla acl ${effect} alice "group:billing-*" sub --credentials admin.key`,
         `flotilla acl ${effect} fleet 'mqtt:site/\${clientId}/*' pub sub --credentials admin.key`,
+        ...(effect === 'deny' ? ['flotilla acl deny fleet subject:sensor-7 --credentials admin.key'] : []),
       )
       .runs(async () => (await import('./rules.ts'))[effect]);
   withCluster(acl.command('revoke <user> <resource>'))

@@ -29,20 +29,24 @@ export async function listRules(
       { header: 'user', cell: (rule) => rule.user },
       { header: 'effect', cell: (rule) => rule.effect },
       { header: 'resource', cell: patternOf },
-      { header: 'actions', cell: (rule) => rule.actions.join(',') },
+      { header: 'actions', cell: actionsText },
     ],
     name: patternOf,
   });
 }
 
-/** Parses `topic:NAME`, `group:NAME` or `mqtt:NAME`. A trailing `*` makes NAME a prefix. */
+function actionsText({ resource, actions }: AccessRule): string {
+  return resource === 'subject' ? '-' : actions.join(',');
+}
+
+/** Parses `topic:NAME`, `group:NAME`, `mqtt:NAME` or `subject:NAME`. A trailing `*` makes NAME a prefix. */
 export function parseResource(text: string): Omit<RuleKey, 'effect'> {
   const colon = text.indexOf(':');
   const [resource, pattern] = [text.slice(0, colon), text.slice(colon + 1)];
   if (colon === -1 || !isResource(resource) || pattern === '')
     throw new FlotillaError(
       'USAGE',
-      `${text}: expected topic:NAME, group:NAME or mqtt:NAME, with * at the end for a prefix`,
+      `${text}: expected topic:NAME, group:NAME, mqtt:NAME or subject:NAME, with * at the end for a prefix`,
     );
   const { match, name } = parsePattern(pattern);
   return { resource, match, name: resolveDestination(name, resource, match) };
@@ -69,8 +73,10 @@ function setRule(effect: Effect) {
     options: ClusterOptions,
   ): Promise<void> => {
     const rule: AccessRule = { effect, ...parseResource(resource), actions: parseActions(actions) };
+    if (actions.length === 0 && rule.resource !== 'subject')
+      throw new FlotillaError('USAGE', "missing required argument 'actions': specify pub, sub or admin");
     await withAdmin(options, (admin) => admin.setRule(user, rule));
-    print(`${user}  ${effect}  ${patternOf(rule)}  ${rule.actions.join(',')}`);
+    print(`${user}  ${effect}  ${patternOf(rule)}  ${actionsText(rule)}`);
   };
 }
 
@@ -84,7 +90,8 @@ export async function revoke(user: string, resource: string, options: ClusterOpt
   await withAdmin(options, async (admin) => {
     // The list only adds a warning, so a failed lookup must not prevent the revocation.
     const before = (await admin.listUsers().catch(() => [])).find(({ name }) => name === user);
-    for (const effect of ['allow', 'deny'] as const) await admin.deleteRule(user, { effect, ...key });
+    if (key.resource !== 'subject') await admin.deleteRule(user, { effect: 'allow', ...key });
+    await admin.deleteRule(user, { effect: 'deny', ...key });
     if (before?.rules.some((rule) => patternOf(rule) === pattern) === false)
       note(
         `warning: nothing was revoked, because "${user}" has no rule for exactly ${pattern}; see \`flotilla acl ls ${user}\``,

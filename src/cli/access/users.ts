@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import type { UserChange } from '../../client/admin/types/users.ts';
 import { decodeText } from '../../config/text-file.ts';
+import { formatDuration } from '../../config/units.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
@@ -9,7 +9,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 import { note, print, printList, type OutputOptions } from '../shared/format.ts';
 import { writeNow } from '../shared/stdout.ts';
 import { several } from '../shared/table.ts';
-import { shadowedNotice, type UserInfo } from '../../model/access.ts';
+import { shadowedNotice, type UserInfo, type UserUpdate } from '../../model/access.ts';
 
 interface SetUserOptions extends ClusterOptions {
   /**
@@ -21,6 +21,10 @@ interface SetUserOptions extends ClusterOptions {
   readonly disable?: boolean | undefined;
   readonly secretFile?: string | undefined;
   readonly newSecret: boolean;
+  /** False for --no-secret. */
+  readonly secret: boolean;
+  readonly keepOld?: number | undefined;
+  readonly dropOld: boolean;
 }
 
 const SECRET_BYTES = 32;
@@ -48,9 +52,20 @@ export async function listUsers(options: ClusterOptions & OutputOptions): Promis
       { header: 'role', cell: (user) => (user.administrator ? 'administrator' : 'user') },
       { header: 'state', cell: (user) => (user.enabled ? 'enabled' : 'disabled') },
       { header: 'rules', cell: (user) => String(user.rules.length), align: 'right' },
+      ...(users.some((user) => secretText(user) !== plainSecret)
+        ? [{ header: 'secret', cell: secretText }]
+        : []),
     ],
     name: (user) => user.name,
   });
+}
+
+const plainSecret = 'set';
+
+function secretText({ noSecret = false, oldSecretExpiresAtMs }: UserInfo): string {
+  const current = noSecret ? 'none' : plainSecret;
+  if (oldSecretExpiresAtMs === undefined) return current;
+  return `${current}; old one expires ${new Date(oldSecretExpiresAtMs).toISOString()}`;
 }
 
 function secretFrom(path: string | undefined, name: string): string | undefined {
@@ -75,24 +90,41 @@ function secretFrom(path: string | undefined, name: string): string | undefined 
  */
 export async function setUser(name: string, options: SetUserOptions): Promise<void> {
   const enable = enablement(options);
+  const secrets = secretOptions(options);
   const given = secretFrom(options.secretFile, name);
   const known = (await userOf(name, options)) ?? newUser;
-  const made =
-    given === undefined && (known === newUser || options.newSecret)
-      ? randomBytes(SECRET_BYTES).toString('base64url')
-      : undefined;
+  const made = given === undefined ? generatedSecret(name, known === newUser, options) : undefined;
   const administrator = options.admin ?? known.administrator;
   const enabled = enable ?? known.enabled;
-  const user = { name, administrator, enabled, secretKey: made ?? given };
+  const user = { name, administrator, enabled, secretKey: made ?? given, ...secrets };
   await withAdmin(options, (admin) => admin.setUser(user)).catch((error: unknown) => {
     const isUnknown = error instanceof FlotillaError && error.code === 'OUTCOME_UNKNOWN';
-    throw made !== undefined && isUnknown ? secretLost(name, error) : error;
+    throw made !== undefined && isUnknown ? secretLost(user, error) : error;
   });
   note(`${administrator ? 'administrator' : 'user'} "${name}" is ${enabled ? 'enabled' : 'disabled'}`);
   if (known === newUser) noteUnexpectedCreation(name, options);
-  else noteOpenConnections(user);
+  else noteOldSecret(user);
   if (made === undefined) print(name);
-  else showSecret(name, made);
+  else showSecret(user, made);
+}
+
+function secretOptions(options: SetUserOptions): Pick<UserUpdate, 'noSecret' | 'keepOldMs' | 'dropOld'> {
+  const { secret, newSecret, secretFile, keepOld, dropOld } = options;
+  if (!secret && (newSecret || secretFile !== undefined))
+    throw new FlotillaError('USAGE', '--no-secret cannot be combined with --new-secret or --secret-file');
+  if (keepOld !== undefined && dropOld)
+    throw new FlotillaError('USAGE', 'specify either --keep-old or --drop-old, not both');
+  return { noSecret: !secret, keepOldMs: keepOld, dropOld };
+}
+
+/** Returns a random secret key if the command needs one. */
+function generatedSecret(name: string, isNew: boolean, options: SetUserOptions): string | undefined {
+  // With a mistyped name, the operator would otherwise believe that the old secret key was changed.
+  if (isNew && (options.keepOld !== undefined || options.dropOld))
+    throw new FlotillaError('USER_NOT_FOUND', `user ${name} does not exist`);
+  return options.secret && (isNew || options.newSecret)
+    ? randomBytes(SECRET_BYTES).toString('base64url')
+    : undefined;
 }
 
 /** With a mistyped name, the operator would otherwise believe that an existing user has lost access. */
@@ -103,19 +135,23 @@ function noteUnexpectedCreation(name: string, { disable, newSecret, admin }: Set
     );
 }
 
-function noteOpenConnections({ name, enabled, secretKey }: UserChange): void {
-  if (enabled === true && secretKey !== undefined)
+function noteOldSecret({ name, enabled, secretKey, noSecret, keepOldMs, dropOld }: UserUpdate): void {
+  if (keepOldMs !== undefined)
+    note(
+      `the old secret key stays valid for ${formatDuration(keepOldMs)}; to see who still uses it, run: flotilla cluster clients --old-secret`,
+    );
+  else if (enabled && (secretKey !== undefined || noSecret === true || dropOld === true))
     note(
       `connections that used the old secret key stay open; to close them, run: flotilla user evict ${name}`,
     );
 }
 
-function showSecret(name: string, secret: string): void {
+function showSecret(user: UserUpdate, secret: string): void {
   note('the secret key is shown only once');
   try {
-    writeNow(`${name}:${secret}\n`);
+    writeNow(`${user.name}:${secret}\n`);
   } catch (error) {
-    throw secretLost(name, error);
+    throw secretLost(user, error);
   }
 }
 
@@ -123,10 +159,13 @@ function showSecret(name: string, secret: string): void {
  * Builds the error that tells the operator to generate another secret key. The command throws this error if it could not print a
  * generated key, because the cluster may already have stored that key.
  */
-function secretLost(name: string, cause: unknown): FlotillaError {
+function secretLost({ name, keepOldMs }: UserUpdate, cause: unknown): FlotillaError {
   const code = cause instanceof FlotillaError ? cause.code : 'OUTPUT_FAILED';
-  const message = `the new secret key of "${name}" could not be shown: create another one with --new-secret`;
-  return new FlotillaError(code, message, { cause });
+  const remedy =
+    keepOldMs === undefined
+      ? 'create another one with --new-secret'
+      : 'the old one is still valid, so restore it with --secret-file, and then rotate again';
+  return new FlotillaError(code, `the new secret key of "${name}" could not be shown: ${remedy}`, { cause });
 }
 
 const newUser = { administrator: false, enabled: true };
@@ -138,7 +177,15 @@ function enablement({ enable = false, disable = false }: SetUserOptions): boolea
 }
 
 export async function evictUser(name: string, options: ClusterOptions): Promise<void> {
-  await withAdmin(options, (admin) => admin.evictUser(name));
+  const users = await withAdmin(options, async (admin) => {
+    await admin.evictUser(name);
+    // The list only adds a warning, so a failed lookup must not fail the command.
+    return admin.listUsers().catch(() => []);
+  });
+  if (users.some((user) => user.name === name && user.oldSecretExpiresAtMs !== undefined))
+    note(
+      `warning: the old secret key is still valid, so its connections stay open; first run: flotilla user set ${name} --drop-old`,
+    );
   note(`the servers are closing the connections that "${name}" opened with a replaced secret key`);
   note(
     `the current secret key stays valid; to close all connections, run: flotilla user set ${name} --disable`,

@@ -9,6 +9,7 @@ export function addAuditCommand(program: CliCommand): void {
       'list administrative changes and failed logins, newest first; administrators only (read-only)',
     )
     .option('--user <name>', 'only the records of this user')
+    .option('--subject <name>', 'only this subject of a token or certificate; NAME* matches a prefix')
     .addOption(
       new Option('--action <action>', 'only this action or family of actions').choices(auditActionFilters),
     )

@@ -11,7 +11,10 @@ import type { Column } from '../shared/table.ts';
 import { timeOf } from '../shared/time.ts';
 
 interface AuditOptions
-  extends ClusterOptions, OutputOptions, Pick<AuditFilter, 'user' | 'action' | 'resource' | 'outcome'> {
+  extends
+    ClusterOptions,
+    OutputOptions,
+    Pick<AuditFilter, 'user' | 'subject' | 'action' | 'resource' | 'outcome'> {
   readonly since?: string | undefined;
   readonly until?: string | undefined;
   readonly limit: number;
@@ -22,9 +25,11 @@ function column(header: string, text: (record: AuditRecord) => string): Column<A
   return { header, cell: (record) => escapeLine(text(record).replaceAll(/\s+/g, ' ')) || '-' };
 }
 
+const subjectColumn = column('subject', ({ subject }) => subject);
 const columns: readonly Column<AuditRecord>[] = [
   column('time', ({ atMs }) => new Date(atMs).toISOString()),
   column('user', ({ user }) => user),
+  subjectColumn,
   column('from', sourceOf),
   column('protocol', ({ protocol }) => protocol),
   column('action', ({ action }) => action),
@@ -34,13 +39,13 @@ const columns: readonly Column<AuditRecord>[] = [
 ];
 
 export async function listAuditRecords(options: AuditOptions): Promise<void> {
-  const { user, action, resource, outcome, limit } = options;
+  const { user, subject, action, resource, outcome, limit } = options;
   const nowMs = Date.now();
   const times = {
     since: timeOf('--since', options.since, nowMs),
     until: timeOf('--until', options.until, nowMs),
   };
-  const filter = { user, action, resource, outcome, ...times };
+  const filter = { user, subject, action, resource, outcome, ...times };
   const missing = new MissingGroups();
   const rows: AuditRecord[] = [];
   const { next, outdated } = await withAdmin(options, async (admin) => {
@@ -57,7 +62,9 @@ export async function listAuditRecords(options: AuditOptions): Promise<void> {
       if (page.next === '' || rows.length >= limit) return page;
     }
   });
-  printList(options, { rows, columns, name: ({ id }) => id });
+  const hasSubjects = rows.some((record) => record.subject !== '');
+  const shown = columns.filter((one) => hasSubjects || one !== subjectColumn);
+  printList(options, { rows, columns: shown, name: ({ id }) => id });
   if (next !== '') note('Older records match too. To list them, raise --limit or use --until.');
   if (outdated.length > 0) note(outdatedNotice(outdated));
   missing.demandNone();

@@ -9,10 +9,17 @@ import { askerOf } from './ask-broker.ts';
 interface FilterOptions {
   readonly topic?: string | undefined;
   readonly consumerGroup?: string | undefined;
+  readonly oldSecret: boolean;
 }
 
 /** The number of names in a cell of the table. The other output formats list all names. */
 const shownMax = 3;
+
+const subjectColumn = { header: 'subject', cell: ({ subject }: ConnectedClient) => subject || '-' };
+const secretColumn = {
+  header: 'secret',
+  cell: ({ usesOldSecret }: ConnectedClient) => (usesOldSecret ? 'old' : '-'),
+};
 
 export async function clusterClients(options: ClusterOptions & OutputOptions & FilterOptions): Promise<void> {
   const most = formatOf(options) === 'table' ? shownMax : Infinity;
@@ -27,6 +34,7 @@ export async function clusterClients(options: ClusterOptions & OutputOptions & F
   const { clients, missing } = await listClients(groups, askerOf(options), {
     topic: options.topic,
     group: options.consumerGroup,
+    usesOldSecret: options.oldSecret,
   });
   printList(options, {
     rows: clients,
@@ -36,6 +44,8 @@ export async function clusterClients(options: ClusterOptions & OutputOptions & F
       { header: 'library', cell: ({ library }) => library || '-' },
       { header: 'version', cell: ({ version }) => version || '-' },
       { header: 'user', cell: ({ user }) => user || '-' },
+      ...(clients.some(({ subject }) => subject !== '') ? [subjectColumn] : []),
+      ...(clients.some(({ usesOldSecret }) => usesOldSecret) ? [secretColumn] : []),
       { header: 'address', cell: ofConnections('address') },
       { header: 'servers', cell: ofConnections('server') },
       { header: 'produces', cell: (client) => list(client.produces, client.producesMore) },

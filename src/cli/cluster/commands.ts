@@ -93,6 +93,7 @@ function addInventory(cluster: CliCommand): void {
     .description('list the connected producers and consumers of all protocols (read-only)')
     .option('--topic <name>', 'list only the clients that produce to or consume from this topic')
     .option('--consumer-group <name>', 'list only the members of this consumer group')
+    .option('--old-secret', 'list only the clients that authenticated with a replaced secret key', false)
     .examples('flotilla cluster clients', 'flotilla cluster clients --consumer-group billing --json')
     .runs(async () => (await import('./clients.ts')).clusterClients);
   withOutput(withCluster(cluster.command('disconnect <client>')))

@@ -7,7 +7,8 @@ import {
 } from '../../proto/admin-codec.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import { AdminCalls, type AdminClientOptions, type RetryContext } from './admin-calls.ts';
-import { type Accounts, type AccessRule, type RuleKey, type UserInfo } from '../../model/access.ts';
+import { usesSecretOptions } from '../../model/access.ts';
+import type { Accounts, AccessRule, RuleKey, UserInfo, UserUpdate } from '../../model/access.ts';
 import {
   changedSettings,
   defaultGroupSettings,
@@ -37,7 +38,7 @@ import type { Diagnostics } from '../../model/diagnostics.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { modeFrom, type BrokerGroupMode, type ClusterView } from '../../model/cluster.ts';
 import {
-  ruleFrom,
+  userFrom,
   queueFrom,
   settingsFrom,
   settingsMessage,
@@ -286,18 +287,11 @@ export class AdminClient implements Disposable {
 
   async accounts(): Promise<Accounts> {
     const { users, fileAdministrator } = await this.call('ListUsers', {});
-    return {
-      users: users.map(({ rules, mqttRules, wildcardRules, ...user }) => ({
-        ...user,
-        rules: [...rules, ...mqttRules, ...wildcardRules].map(ruleFrom),
-      })),
-      fileAdministrator,
-    };
+    return { users: users.map(userFrom), fileAdministrator };
   }
 
-  /** Creates or updates a user. If `secretKey` is omitted, an existing user keeps the current secret key. */
-  async setUser(user: Omit<UserInfo, 'rules'> & { readonly secretKey?: string | undefined }): Promise<void> {
-    await this.call('SetUser', { ...user, secretKey: user.secretKey ?? '' }, change);
+  async setUser(user: UserUpdate): Promise<void> {
+    await this.call(usesSecretOptions(user) ? 'SetUserSecrets' : 'SetUser', user, change);
   }
 
   async evictUser(name: string): Promise<void> {

@@ -19,7 +19,15 @@ import {
   type Rule,
   type Rules,
 } from '../arguments/expect.ts';
-import { actions, effects, matches, resources, type AccessRule, type RuleKey } from '../../model/access.ts';
+import {
+  actions,
+  effects,
+  matches,
+  resources,
+  type AccessRule,
+  type RuleKey,
+  keepOldMsMax,
+} from '../../model/access.ts';
 import { consumeStarts, type GroupSettingsChange, type RetryPolicy } from '../../model/groups.ts';
 import type { HistoryQuery } from '../../model/history.ts';
 import { deadLetterLimits } from '../../model/dead-letters.ts';
@@ -224,6 +232,9 @@ export const devices = listOf(
 export const userChange = options<UserChange>('users.set', {
   name: named('a user'),
   secretKey: secret,
+  noSecret: optional(flag),
+  keepOldMs: optional(whole(1, keepOldMsMax)),
+  dropOld: optional(flag),
   administrator: optional(flag),
   enabled: optional(flag),
 });

@@ -1,5 +1,11 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { auditActionFilters, auditOutcomes, auditPageMax, type AuditPage } from '../../model/audit.ts';
+import {
+  auditActionFilters,
+  auditOutcomes,
+  auditPageMax,
+  matchesSubject,
+  type AuditPage,
+} from '../../model/audit.ts';
 import { date, expect, oneOf, optional, options, text, whole } from '../arguments/expect.ts';
 import type { PartialOptions } from '../arguments/options.ts';
 import type { AdminClient } from './admin-client.ts';
@@ -7,6 +13,7 @@ import type { AuditFilter } from './types/audit.ts';
 
 const filterRule = options<AuditFilter>('auditLog', {
   user: optional(text),
+  subject: optional(text),
   action: optional(oneOf(...auditActionFilters)),
   resource: optional(text),
   outcome: optional(oneOf(...auditOutcomes)),
@@ -33,6 +40,13 @@ export async function readAuditLog(
       const message = "the server's release has no audit log; upgrade the brokers and NameServers";
       throw new FlotillaError('UNSUPPORTED', message, { cause: error });
     });
+  const { subject = '' } = filter;
+  // An older server ignores this filter.
+  if (subject !== '' && !records.every((record) => matchesSubject(record.subject, subject)))
+    throw new FlotillaError(
+      'UNSUPPORTED',
+      "the server's release cannot filter by subject; upgrade the brokers and NameServers",
+    );
   if (missing.length > 0) onMissing?.(missing);
   return {
     records: records.map((record) => ({

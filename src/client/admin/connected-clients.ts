@@ -17,7 +17,7 @@ type ServerRecord = ClientRecord & Pick<ClientConnection, 'server'>;
 export async function listClients(
   groups: readonly BrokerGroupInfo[],
   ask: QueryBroker,
-  { topic, group }: ClientFilter,
+  { topic, group, usesOldSecret = false }: ClientFilter,
 ): Promise<ClientList> {
   requireGroups(groups);
   const survey = new Survey(ask);
@@ -43,18 +43,19 @@ export async function listClients(
   };
   const brokers = groups.flatMap((one) => survey.brokersOf(one));
   const records = await Promise.all(brokers.map((broker) => recordsOf(broker)));
-  return { clients: merged(records.flat()), missing: [...survey.missing, ...truncated] };
+  const clients = merged(records.flat()).filter((client) => !usesOldSecret || client.usesOldSecret);
+  return { clients, missing: [...survey.missing, ...truncated] };
 }
 
 function merged(records: readonly ServerRecord[]): readonly ConnectedClient[] {
   const byClient = groupBy(
     records.toSorted((a, b) => a.sinceMs - b.sinceMs),
-    ({ id, protocol, user }) => `${id}\n${protocol}\n${user}`,
+    ({ id, protocol, user, subject }) => `${id}\n${protocol}\n${user}\n${subject}`,
   );
   return [...byClient]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([, same]) => {
-      const [{ id, protocol, library, version, user }] = same;
+      const [{ id, protocol, library, version, user, subject }] = same;
       const connections = same.map(({ server, address, sinceMs }) => ({ server, address, sinceMs }));
       const consumes = same.flatMap((record) => record.consumes);
       return {
@@ -63,6 +64,8 @@ function merged(records: readonly ServerRecord[]): readonly ConnectedClient[] {
         library,
         version,
         user,
+        subject,
+        usesOldSecret: same.some((record) => record.usesOldSecret),
         connections: distinct(connections, ({ server, address }) => `${server} ${address}`),
         produces: [...new Set(same.flatMap((record) => record.produces))].toSorted(),
         consumes: distinct(consumes, consumedText).toSorted((a, b) => (a.topic < b.topic ? -1 : 1)),

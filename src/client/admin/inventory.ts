@@ -1,6 +1,6 @@
 import type { ClientFilter, ConnectionName } from '../../model/clients.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
-import { expect, named, optional, shape } from '../arguments/expect.ts';
+import { expect, flag, named, optional, shape } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
 import type { Inventory } from './types/inventory.ts';
@@ -14,6 +14,7 @@ import { readTopicSizes } from './topic-sizes.ts';
 const clientFilter = shape<ClientFilter>({
   topic: optional(named('a topic')),
   group: optional(named('a consumer group')),
+  usesOldSecret: optional(flag),
 });
 const connectionName = shape<ConnectionName>({ server: named('a server'), address: named('an address') });
 
@@ -36,7 +37,7 @@ export function inventoryOf(admin: BrokerSource & { key(name: string): string })
   return {
     async clients(filter = {}, options = {}) {
       expect('filter', filter, clientFilter);
-      const keys = { topic: keyOf(filter.topic), group: keyOf(filter.group) };
+      const keys = { ...filter, topic: keyOf(filter.topic), group: keyOf(filter.group) };
       return survey(options, (groups, ask) => listClients(groups, ask, keys));
     },
     async disconnect(connection, options = {}) {

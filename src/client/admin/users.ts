@@ -50,9 +50,9 @@ export function usersOf(call: CallAdmin): Users {
 
 /** Creates or updates a user. Any setting that is missing from `change` keeps its current value. */
 async function setUser(client: AdminClient, change: UserChange): Promise<void> {
-  const { name, secretKey } = change;
+  const { name, secretKey, noSecret, keepOldMs, dropOld } = change;
   const isKnown = (user: UserInfo): boolean => user.name === name;
   const known = (await client.listUsers()).find(isKnown) ?? { administrator: false, enabled: true };
   const { administrator = known.administrator, enabled = known.enabled } = change;
-  await client.setUser({ name, secretKey, administrator, enabled });
+  await client.setUser({ name, secretKey, noSecret, keepOldMs, dropOld, administrator, enabled });
 }

@@ -14,11 +14,17 @@ interface Listed extends AuditPage {
 }
 
 /** The query parameters that filter the records. `flotilla audit` has options with the same names. */
-const filters = ['user', 'action', 'resource', 'outcome', 'since', 'until'] as const;
+const filters = ['user', 'subject', 'action', 'resource', 'outcome', 'since', 'until'] as const;
 
 const columns: readonly Column<AuditRecord>[] = [
   { header: 'Time', value: ({ id }) => id, cell: ({ atMs }) => moment(atMs) },
-  { header: 'User', value: ({ user }) => user || '–' },
+  {
+    header: 'User',
+    value: ({ user }) => user || '–',
+    cell: ({ user, subject }) =>
+      markup`${user || '–'}${subject !== '' && markup`<br><small>${subject}</small>`}`,
+    wraps: true,
+  },
   { header: 'Action', value: ({ action }) => action },
   { header: 'Resource', value: ({ resource }) => resource || '–' },
   {
@@ -57,7 +63,7 @@ function filterForm(query: URLSearchParams): Markup {
     markup`<label>${label} <input name="${name}" value="${query.get(name) ?? ''}" placeholder="${hint}" size="10" spellcheck="false"></label>`;
   const select = (label: string, name: string, values: readonly string[]): Markup =>
     markup`<label>${label} <select name="${name}"><option value="">any</option>${values.map((value) => markup`<option${value === query.get(name) && markup` selected`}>${value}</option>`)}</select></label>`;
-  return markup`<form class="line" role="search" action="/audit">${input('User', 'user', 'any')}${select('Action', 'action', auditActionFilters)}${input('Resource', 'resource', 'orders*')}${select('Outcome', 'outcome', auditOutcomes)}${input('Since', 'since', '1h')}${input('Until', 'until', 'now')}<button class="outlined">Filter</button></form>`;
+  return markup`<form class="line" role="search" action="/audit">${input('User', 'user', 'any')}${input('Subject', 'subject', 'any')}${select('Action', 'action', auditActionFilters)}${input('Resource', 'resource', 'orders*')}${select('Outcome', 'outcome', auditOutcomes)}${input('Since', 'since', '1h')}${input('Until', 'until', 'now')}<button class="outlined">Filter</button></form>`;
 }
 
 function recordList(query: URLSearchParams, { records, next, outdated, silent }: Listed): Markup {

@@ -5,6 +5,7 @@ import {
   type ConnectedClient,
   type ConnectionName,
 } from '../../model/clients.ts';
+import { sessionOwner } from '../../model/devices.ts';
 import { count } from '../../model/figures.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import type { Download } from '../download.ts';
@@ -27,6 +28,9 @@ const libraryOf = ({ library, version }: ConnectedClient): string | undefined =>
 const sinceOf = ({ connections }: ConnectedClient): number => connections[0]?.sinceMs ?? 0;
 const connectionsOf = ({ connections }: ConnectedClient): readonly string[] =>
   connections.map(({ address, server }) => `${address} to ${server}`);
+
+const credentialOf = ({ subject, usesOldSecret }: ConnectedClient): string =>
+  usesOldSecret ? 'old secret' : subject;
 
 const keys: SortKeys<ConnectedClient> = {
   name: ({ id }) => id,
@@ -64,6 +68,9 @@ function columnsOf(
     { header: 'Library', sort: 'library', value: libraryOf, wraps: true },
     ...(hasUsers
       ? [{ header: 'User', sort: 'user', value: ({ user }: ConnectedClient) => user, wraps: true as const }]
+      : []),
+    ...(clients.some((client) => credentialOf(client) !== '')
+      ? [{ header: 'Credential', value: credentialOf, wraps: true as const }]
       : []),
     {
       header: 'Produces',
@@ -108,7 +115,15 @@ function columnsOf(
 function searchText(client: ConnectedClient): string {
   const { id, protocol, user, produces, consumes } = client;
   const topics = [...produces, ...consumes.map(consumedText)];
-  return [id, protocol, libraryOf(client), user, ...connectionsOf(client), ...topics].join('\n');
+  return [
+    id,
+    protocol,
+    libraryOf(client),
+    user,
+    credentialOf(client),
+    ...connectionsOf(client),
+    ...topics,
+  ].join('\n');
 }
 
 export function clientsPage(
@@ -135,7 +150,8 @@ ${(topic ?? group) !== undefined && markup`<p>Only clients${scope} are listed. <
 ${missingServers(missing, 'Clients may be missing')}
 <div id="clients">${listTable(paged(sorted(clients, query, { keys, name: searchText }), query.page), {
       columns: columnsOf(clients, mayClose),
-      id: ({ id, protocol, user }) => encodeURIComponent(`${protocol} ${user} ${id}`),
+      id: ({ id, protocol, user, subject }) =>
+        encodeURIComponent(`${protocol} ${sessionOwner(user, subject || undefined)} ${id}`),
       query,
       noun: 'client',
       searched: 'Any column',

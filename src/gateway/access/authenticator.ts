@@ -2,6 +2,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
 import type { KeyPair } from '../../net/signature.ts';
 import type { User } from '../../store/settings/access-codec.ts';
+import { hasSecret, validOldSecret, type OldSecret } from '../../store/settings/secrets.ts';
 import type { GatewayLogger } from '../logger.ts';
 import { Login, type UserDirectory, type UserSource } from './login.ts';
 import { allRights, type Rights } from './rights.ts';
@@ -62,10 +63,12 @@ export class UserAuthenticator implements Authenticator {
   readonly #deps: UserAuthenticatorDeps;
   readonly #directory: UserDirectory;
   /**
-   * Caches each user's decrypted secret key, or the random `#decoy` if decryption failed. Entries never go stale, because
+   * Caches each decrypted secret key, or the random `#decoy` if there is none or decryption failed. Entries never go stale, because
    * changing a user creates a new `User` object.
    */
-  readonly #secrets = new WeakMap<User, Buffer>();
+  readonly #secrets = new WeakMap<User | OldSecret, Buffer>();
+  /** How often each user has authenticated with its old secret key. */
+  readonly #oldSecretUses = new Map<string, number>();
   /**
    * A random secret key against which the credentials of unknown users are verified. Authentication then takes equally long for
    * known and unknown users, so response times do not reveal which users exist.
@@ -74,7 +77,11 @@ export class UserAuthenticator implements Authenticator {
 
   constructor(deps: UserAuthenticatorDeps) {
     this.#deps = deps;
-    this.#directory = { users: deps.users, secretOf: (user) => this.#secretOf(user) };
+    this.#directory = {
+      users: deps.users,
+      secretOf: (user) => this.#secretOf(user),
+      oldSecretOf: (user) => this.#oldSecretOf(user),
+    };
     this.fileAdministrator = deps.administrator.accessKey;
   }
 
@@ -90,9 +97,35 @@ export class UserAuthenticator implements Authenticator {
         : wrongCredentials;
     const known = users();
     if (known === undefined) return usersNotLoaded;
-    const user = known.get(accessKey);
-    const isVerified = credentials.verify(this.#secretOf(user));
-    return isVerified && user?.enabled === true ? done(new Login(user, this.#directory)) : wrongCredentials;
+    const login = this.#logIn(known.get(accessKey), credentials);
+    return login === undefined ? wrongCredentials : done(login);
+  }
+
+  /** Every failure verifies two secret keys, so its duration reveals neither whether the user exists nor whether it has an old one. */
+  #logIn(user: User | undefined, credentials: Credentials): Login | undefined {
+    const isEnabled = user?.enabled === true;
+    const current = this.#secretOf(user);
+    if (credentials.verify(current) && isEnabled) return new Login(user, this.#directory, current);
+    const old = this.#oldSecretOf(user) ?? this.#decoy;
+    if (!credentials.verify(old) || !isEnabled) return undefined;
+    const uses = this.#oldSecretUses.get(user.name);
+    if (uses === undefined) this.#forgetDeletedUsers();
+    this.#oldSecretUses.set(user.name, (uses ?? 0) + 1);
+    return new Login(user, this.#directory, old);
+  }
+
+  #forgetDeletedUsers(): void {
+    const users = this.#deps.users();
+    for (const name of this.#oldSecretUses.keys())
+      if (users?.has(name) !== true) this.#oldSecretUses.delete(name);
+  }
+
+  /** Returns how often each user that has a valid old secret key has authenticated with an old one. */
+  countOldSecretUses(): readonly (readonly [user: string, count: number])[] {
+    const users = [...(this.#deps.users()?.values() ?? [])].filter(
+      (user) => validOldSecret(user) !== undefined,
+    );
+    return users.map(({ name }) => [name, this.#oldSecretUses.get(name) ?? 0]);
   }
 
   isUser(accessKey: string): boolean {
@@ -103,18 +136,26 @@ export class UserAuthenticator implements Authenticator {
   /** Counts the enabled users whose secret keys this process cannot decrypt. */
   countLockedOut(): number {
     const users = [...(this.#deps.users()?.values() ?? [])];
-    return users.filter((user) => user.enabled && this.#secretOf(user) === this.#decoy).length;
+    return users.filter((user) => user.enabled && hasSecret(user) && this.#secretOf(user) === this.#decoy)
+      .length;
   }
 
   #secretOf(user: User | undefined): Buffer {
-    if (user === undefined) return this.#decoy;
-    const known = this.#secrets.get(user);
-    if (known !== undefined) return known;
+    return user === undefined ? this.#decoy : (this.#secrets.get(user) ?? this.#open(user.name, user));
+  }
+
+  #oldSecretOf(user: User | undefined): Buffer | undefined {
+    if (user === undefined) return undefined;
+    const old = validOldSecret(user);
+    return old && (this.#secrets.get(old) ?? this.#open(user.name, old));
+  }
+
+  #open(user: string, holder: User | OldSecret): Buffer {
     const { secrets, logger } = this.#deps;
-    const opened = secrets.open(user.name, user.sealedSecret);
-    if (opened === undefined)
-      logger?.error({ user: user.name }, 'no key in auth.secretsKeyFile can decrypt the secret of this user');
-    this.#secrets.set(user, opened ?? this.#decoy);
+    const opened = secrets.open(user, holder.sealedSecret);
+    if (opened === undefined && hasSecret(holder))
+      logger?.error({ user }, 'no key in auth.secretsKeyFile can decrypt the secret of this user');
+    this.#secrets.set(holder, opened ?? this.#decoy);
     return opened ?? this.#decoy;
   }
 }

@@ -8,6 +8,8 @@ export type UserSource = () => ReadonlyMap<string, User> | undefined;
 export interface UserDirectory {
   readonly users: UserSource;
   readonly secretOf: (user: User) => Buffer;
+  /** Returns the user's old secret key while it is accepted. @default there is none */
+  readonly oldSecretOf?: (user: User) => Buffer | undefined;
 }
 
 const noSecret = Buffer.alloc(0);
@@ -21,20 +23,26 @@ export function keylessLogin(user: User, users: UserSource): Login {
 export class Login implements Rights {
   readonly user: string;
   readonly #directory: UserDirectory;
-  readonly #secret: Buffer;
+  #secret: Buffer;
   /** The newest state of the user in which this login was valid, or undefined once it is revoked. */
   #checked: User | undefined;
 
-  constructor(user: User, directory: UserDirectory) {
+  /** @param secret the secret key with which the client authenticated */
+  constructor(user: User, directory: UserDirectory, secret = directory.secretOf(user)) {
     this.user = user.name;
     this.#directory = directory;
-    this.#secret = directory.secretOf(user);
+    this.#secret = secret;
     this.#checked = user;
   }
 
   get isRevoked(): boolean {
     this.#current();
     return this.#checked === undefined;
+  }
+
+  get usesOldSecret(): boolean {
+    const user = this.#current();
+    return user !== undefined && !this.#directory.secretOf(user).equals(this.#secret);
   }
 
   get administrator(): boolean {
@@ -50,6 +58,13 @@ export class Login implements Rights {
     return user !== undefined && mayUser(user, action, resource, name);
   }
 
+  /** Continues with the secret key of a later login of the same user. Returns false if this login cannot continue. */
+  renew(later: Login): boolean {
+    if (later.user !== this.user || this.isRevoked) return false;
+    this.#secret = later.#secret;
+    return true;
+  }
+
   #current(): User | undefined {
     const users = this.#directory.users();
     if (users === undefined || this.#checked === undefined) return undefined;
@@ -63,12 +78,15 @@ export class Login implements Rights {
   #survives(checked: User, user: User): boolean {
     const [before, after] = [checked.revocations, user.revocations];
     if (after === undefined) return true;
-    const hasCurrentSecret = this.#directory.secretOf(user).equals(this.#secret);
+    const { secretOf, oldSecretOf } = this.#directory;
+    const hasValidSecret = [secretOf(user), oldSecretOf?.(user)].some(
+      (secret) => secret?.equals(this.#secret) === true,
+    );
     // The versions also appear when the leader is upgraded, which must not disconnect everyone.
     if (before === undefined)
       return (
-        hasCurrentSecret || (after.replacedSecrets === 0 && user.sealedSecret.equals(checked.sealedSecret))
+        hasValidSecret || (after.replacedSecrets === 0 && user.sealedSecret.equals(checked.sealedSecret))
       );
-    return after.all <= before.all && (hasCurrentSecret || after.replacedSecrets <= before.replacedSecrets);
+    return after.all <= before.all && (hasValidSecret || after.replacedSecrets <= before.replacedSecrets);
   }
 }

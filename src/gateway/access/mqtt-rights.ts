@@ -50,9 +50,9 @@ export class MqttRights {
 
   #may(action: Action, name: string): boolean {
     if (this.#rights.administrator) return true;
-    const { rules = noRules, user, device } = this.#rights;
+    const { rules = noRules, user, device, subject } = this.#rights;
     if (rules !== this.#source) {
-      const values = { clientId: this.#clientId, user: device ?? user };
+      const values = { clientId: this.#clientId, user: device ?? user, subject: device ?? subject?.name };
       this.#source = rules;
       const mqttRules = rules.filter(({ resource }) => resource === 'mqtt');
       if (mqttRules.some(({ effect }) => effect === 'allow')) mqttRules.push(bridgeStateRule);

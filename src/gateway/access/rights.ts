@@ -14,6 +14,8 @@ export interface Rights {
   readonly device?: string;
   /** Whom the login's token or certificate identifies. @default the login used neither */
   readonly subject?: Subject | undefined;
+  /** Whether the login used a secret key that has since been replaced or removed. @default false */
+  readonly usesOldSecret?: boolean | undefined;
   /** Why the token or certificate no longer authenticates the subject. The login is then revoked. */
   readonly lapse?: string | undefined;
   /** The same rights without the expiry of the token or certificate, for what a client holds across renewals. @default these rights */
@@ -35,6 +37,9 @@ export function withPublicTopic(rights: Rights, topic: string): Rights {
     user: rights.user,
     get subject() {
       return rights.subject;
+    },
+    get usesOldSecret() {
+      return rights.usesOldSecret;
     },
     get lapse() {
       return rights.lapse;
@@ -73,7 +78,7 @@ export function authorizeMessaging(rights: Rights): Refusal | undefined {
 
 function allowsMessaging(rules: readonly AccessRule[]): boolean {
   return rules.some(({ effect, resource, match, name }) => {
-    if (effect === 'deny' || resource === 'group') return false;
+    if (effect === 'deny' || (resource !== 'topic' && resource !== 'mqtt')) return false;
     // No name contains NUL or has this many levels, so a deny rule matches this example only if it covers the whole prefix.
     const example = match === 'prefix' ? name + '\0/'.repeat(nameLimits.levels) : name;
     return rulesAllow(rules, 'pub', resource, example) || rulesAllow(rules, 'sub', resource, example);

@@ -14,6 +14,9 @@ export function observeSecurity(metrics: Metrics, security: Security): void {
       (notAfterMs - notBeforeMs) / 1000,
     ]),
   );
+  metrics.observe('flotilla_old_secret_authentications_total', () =>
+    security.oldSecretUses.map(([user, count]) => [{ user }, count]),
+  );
   metrics.observe('flotilla_connection_failures_total', () =>
     Array.from(security.connections.totals, ([kind, count]) => [{ kind }, count]),
   );

@@ -56,6 +56,7 @@ interface Parts {
  */
 export class Security {
   readonly #parts: Parts;
+  #authenticator: UserAuthenticator | undefined;
 
   private constructor(parts: Parts) {
     this.#parts = parts;
@@ -189,7 +190,13 @@ export class Security {
   authenticator(users: UserSource): Authenticator {
     const { authentication, logger } = this.#parts;
     if (authentication === undefined) return noAuthentication;
-    return new UserAuthenticator({ ...authentication, users, ...(logger && { logger }) });
+    this.#authenticator = new UserAuthenticator({ ...authentication, users, ...(logger && { logger }) });
+    return this.#authenticator;
+  }
+
+  /** How often each user has presented an old secret key to this process's authenticator. */
+  get oldSecretUses(): ReturnType<UserAuthenticator['countOldSecretUses']> {
+    return this.#authenticator?.countOldSecretUses() ?? [];
   }
 
   /** Returns the authenticator for tokens and client certificates, or undefined if authentication is disabled. */

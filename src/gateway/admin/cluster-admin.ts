@@ -1,13 +1,20 @@
 import { done, mapDone, refused, unknown, type Outcome } from '../../errors/outcome.ts';
-import { hasWildcard, secretFault, type UserInfo } from '../../model/access.ts';
+import { isExtendedRule, secretOptionsFault, type UserInfo, type UserUpdate } from '../../model/access.ts';
 import type { AuditPage, AuditQuery } from '../../model/audit.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Diagnostics } from '../../model/diagnostics.ts';
 import type { MessageImport } from '../../model/message-import.ts';
 import type { BrokerGroupRemains } from '../../model/remains.ts';
-import { changesMqttRule, type AccessChange } from '../../store/settings/access-codec.ts';
+import {
+  changesMqttRule,
+  formatOfChange,
+  type AccessChange,
+  type User,
+} from '../../store/settings/access-codec.ts';
 import { revocationRule, type Revocations } from '../../store/settings/revocations.ts';
+import { hasSecret, packSecrets, validOldSecret } from '../../store/settings/secrets.ts';
+import { secretsAfter } from './user-secrets.ts';
 import { deleteSessionsOf } from './user-sessions.ts';
 import { listAuditRecords } from './list-audit-records.ts';
 import type { CallLimits } from '../call-limits.ts';
@@ -26,14 +33,6 @@ import type { DeviceCounts, DevicePage } from '../../model/devices.ts';
 import type { DeviceListing, DeviceNames } from '../../store/leader/devices.ts';
 import { listDevices } from '../operations/devices.ts';
 import { deleteDevices, importDevices, type DeviceImport } from './devices.ts';
-
-type SetUser = Extract<AccessChange, { readonly kind: 'setUser' }>;
-
-interface UserChange extends Pick<SetUser, 'administrator' | 'enabled'> {
-  readonly name: string;
-  /** The user's new secret key, or '' to keep the current one. */
-  readonly secretKey: string;
-}
 
 const authDisabled = refused(
   'INVALID_ARGUMENT',
@@ -62,21 +61,23 @@ export class ClusterAdmin {
 
   async listUsers(limits: CallLimits): Promise<Outcome<readonly UserInfo[]>> {
     if (this.#state.local.secrets === undefined) return authDisabled;
-    return mapDone(await this.#state.backend.call(readAccess, '', limits), ({ users = [] }) =>
-      users.map(({ name, administrator, enabled, rules }) => ({ name, administrator, enabled, rules })),
-    );
+    return mapDone(await this.#users(limits), (users) => users.map(infoOf));
+  }
+
+  async #users(limits: CallLimits): Promise<Outcome<readonly User[]>> {
+    return mapDone(await this.#state.backend.call(readAccess, '', limits), ({ users = [] }) => users);
   }
 
   /** Returns the names of the users who have the given secret keys. */
   async compareSecrets(
-    candidates: readonly Pick<UserChange, 'name' | 'secretKey'>[],
+    candidates: readonly Readonly<Record<'name' | 'secretKey', string>>[],
     limits: CallLimits,
   ): Promise<Outcome<readonly string[]>> {
     const { secrets } = this.#state.local;
     if (secrets === undefined) return authDisabled;
     // The map keeps one candidate per user, so that a request cannot test a list of guesses.
     const given = new Map(candidates.map(({ name, secretKey }) => [name, Buffer.from(secretKey)]));
-    return mapDone(await this.#state.backend.call(readAccess, '', limits), ({ users = [] }) =>
+    return mapDone(await this.#users(limits), (users) =>
       users.flatMap(({ name, sealedSecret }) => {
         const secret = given.get(name);
         return secret !== undefined && secrets.isCurrent(name, sealedSecret, secret) ? name : [];
@@ -84,19 +85,38 @@ export class ClusterAdmin {
     );
   }
 
-  async setUser(
-    { name: user, secretKey, administrator, enabled }: UserChange,
-    limits: CallLimits,
-  ): Promise<Outcome<unknown>> {
+  async setUser(update: UserUpdate, limits: CallLimits): Promise<Outcome<unknown>> {
+    const { name: user, administrator, enabled, keepOldMs = 0, dropOld = false } = update;
     const { secrets } = this.#state.local;
     if (secrets === undefined) return authDisabled;
-    const fault = secretKey === '' ? undefined : secretFault(secretKey);
+    const fault = secretOptionsFault(update);
     if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
-    const sealedSecret = secretKey === '' ? undefined : secrets.seal(user, Buffer.from(secretKey));
-    const outcome = await this.changeAccess(
-      { kind: 'setUser', user, sealedSecret, administrator, enabled },
+    const users = keepOldMs > 0 || dropOld ? await this.#users(limits) : done([]);
+    if (users.kind !== 'done') return users;
+    const after = secretsAfter(
+      update,
+      users.value.find(({ name }) => name === user),
+      secrets,
+    );
+    if (after.kind !== 'done') return after;
+    return this.#storeUser(
+      {
+        kind: 'setUser',
+        user,
+        sealedSecret: after.value && packSecrets(after.value),
+        administrator,
+        enabled,
+      },
       limits,
     );
+  }
+
+  async #storeUser(
+    change: Extract<AccessChange, { kind: 'setUser' }>,
+    limits: CallLimits,
+  ): Promise<Outcome<unknown>> {
+    const { user, enabled } = change;
+    const outcome = await this.changeAccess(change, limits);
     if (outcome.kind !== 'done' || enabled) return outcome;
     // The user may be enabled again before every server has noticed that it was disabled.
     const revoked = await this.#revoke(user, 'all', limits);
@@ -105,7 +125,7 @@ export class ClusterAdmin {
       : unknown(`user ${user} is disabled, but its logins may not be revoked: ${revoked.message}`);
   }
 
-  /** Revokes the user's logins that used another secret key than the current one. */
+  /** Revokes the user's logins that used a secret key which is no longer accepted. */
   async evictUser(user: string, limits: CallLimits): Promise<Outcome<unknown>> {
     if (user === this.#state.fileAdministrator)
       return refused(
@@ -160,21 +180,22 @@ export class ClusterAdmin {
   async changeAccess(change: AccessChange, limits: CallLimits): Promise<Outcome<unknown>> {
     const { backend, local } = this.#state;
     if (local.secrets === undefined) return authDisabled;
-    const ready = changesMqttRule(change) ? await this.#supportsRules(change, limits) : done(null);
+    const ready = await this.#supports(change, limits);
     return ready.kind === 'done' ? backend.call(changeAccess, change, limits) : ready;
   }
 
-  /** Every broker group receives all `mqtt` rules of the changed user, so it must be able to decode and enforce them. */
-  async #supportsRules(change: AccessChange, limits: CallLimits): Promise<Outcome<null>> {
+  /** Every broker group must be able to store the change. With an `mqtt` rule, it receives and must enforce all of the user's. */
+  async #supports(change: AccessChange, limits: CallLimits): Promise<Outcome<null>> {
     const { backend } = this.#state;
-    if (everyGroupHas(dataFormats.retention, backend.view).kind === 'done') return done(null);
-    const users = await this.listUsers(limits);
-    if (users.kind !== 'done') return users;
-    const rules = users.value.find(({ name }) => name === change.user)?.rules ?? [];
-    const format =
-      rules.some(hasWildcard) || ('rule' in change && hasWildcard(change.rule))
-        ? dataFormats.retention
-        : dataFormats.sessions;
+    let format = formatOfChange(change);
+    if (format === dataFormats.first || everyGroupHas(dataFormats.identity, backend.view).kind === 'done')
+      return done(null);
+    if (changesMqttRule(change)) {
+      const users = await this.#users(limits);
+      if (users.kind !== 'done') return users;
+      const rules = users.value.find(({ name }) => name === change.user)?.rules ?? [];
+      if (rules.some(isExtendedRule)) format = dataFormats.identity;
+    }
     return onceReady(() => everyGroupHas(format, backend.view), limits);
   }
 
@@ -232,6 +253,19 @@ export class ClusterAdmin {
     const { members } = this.#state.local;
     return members === undefined ? noReplica : (otherGroup(members.group, group) ?? done(members));
   }
+}
+
+function infoOf(user: User): UserInfo {
+  const { name, administrator, enabled, rules } = user;
+  const old = validOldSecret(user);
+  return {
+    name,
+    administrator,
+    enabled,
+    rules,
+    ...(!hasSecret(user) && { noSecret: true }),
+    ...(old && { oldSecretExpiresAtMs: old.expiresAtMs }),
+  };
 }
 
 function otherGroup(own: string, wanted: string): Outcome<never> | undefined {

@@ -24,7 +24,7 @@ export interface Actor {
   readonly origin: Origin;
 }
 
-/** The arguments or results of a change. They must not contain secrets. Values that are undefined, null or '' are omitted. */
+/** The arguments or results of a change. They must not contain secrets, and the name `subject` is reserved. Values that are undefined, null or '' are omitted. */
 export type Details = Readonly<Record<string, unknown>>;
 
 export interface AuditEvent {
@@ -49,11 +49,12 @@ export class RecordFactory {
   }
 
   /** Returns a provisional record, whose outcome is unknown. */
-  start({ user, origin }: Actor, { action, resource, details = {} }: AuditEvent): AuditRecord {
+  start({ user, subject = '', origin }: Actor, { action, resource, details = {} }: AuditEvent): AuditRecord {
     const { protocol, address, forwardedFor = '' } = origin;
     return {
       ...this.stamp(),
       user,
+      subject,
       protocol,
       address: ipOf(splitAddress(address).host),
       forwardedFor: ipOf(forwardedFor),

@@ -29,8 +29,8 @@ export class Throttle {
 
   add(record: AuditRecord): void {
     this.#timer ??= setTimeout(() => this.endWindow(), throttleWindowMs).unref();
-    const { user, protocol, address, action, resource, reason } = record;
-    const key = [user, protocol, address, action, resource, reason].join('\n');
+    const { user, subject, protocol, address, action, resource, reason } = record;
+    const key = [user, subject, protocol, address, action, resource, reason].join('\n');
     const known = this.#failures.get(key);
     if (known !== undefined) {
       known.repeats += 1;
@@ -61,6 +61,7 @@ function anonymized(record: AuditRecord): AuditRecord {
   return {
     ...record,
     user: '',
+    subject: '',
     protocol: '',
     address: '',
     forwardedFor: '',

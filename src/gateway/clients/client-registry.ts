@@ -92,6 +92,8 @@ export class ClientRegistry {
         this.#overflowMs = this.#now();
       }
     }
+    // The client may have switched to another secret key or token.
+    entry.rights = rights;
     entry.touchedMs = this.#now();
     return entry;
   }
@@ -138,7 +140,7 @@ export class ClientRegistry {
 }
 
 class Entry implements TrackedClient {
-  readonly rights: Rights;
+  rights: Rights;
   readonly address: string;
   touchedMs = 0;
   readonly #table: Table;
@@ -199,6 +201,8 @@ class Entry implements TrackedClient {
     return {
       ...this.#identity,
       user: this.rights.user,
+      subject: this.rights.subject?.name ?? '',
+      usesOldSecret: this.rights.usesOldSecret === true,
       sinceMs: this.#sinceMs,
       produces: [...this.#produces],
       consumes,

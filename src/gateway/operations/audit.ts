@@ -1,7 +1,7 @@
 import type { AuditQuery, AuditRecord } from '../../model/audit.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { readAuditRecord, writeAuditRecord } from '../../store/audit/audit-codec.ts';
-import { leaderGroup, listOf, nothing, struct, text, varint } from './codecs.ts';
+import { leaderGroup, listOf, nothing, optionalTail, struct, text, varint } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 
 const recordList = listOf<AuditRecord>({ write: writeAuditRecord, read: readAuditRecord });
@@ -23,6 +23,7 @@ export const listAudit: Operation<Placed<AuditQuery>, readonly AuditRecord[]> = 
   name: 'listAudit',
   code: 101,
   since: dataFormats.audit,
+  formatOf: ({ subject }) => (subject === '' ? dataFormats.audit : dataFormats.identity),
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: false,
   request: struct({
@@ -35,6 +36,7 @@ export const listAudit: Operation<Placed<AuditQuery>, readonly AuditRecord[]> = 
     untilMs: varint,
     before: text,
     limit: varint,
+    subject: optionalTail(text, '', dataFormats.identity),
   }),
   result: recordList,
   run: ({ audit }, query, reply) => audit.list(query, reply),

@@ -50,6 +50,7 @@ export const adminMethods = {
   ListUsers: ['ListUsersRequest', 'ListUsersResponse'],
   CompareSecrets: ['CompareSecretsRequest', 'CompareSecretsResponse'],
   SetUser: ['SetUserRequest', 'SetUserResponse'],
+  SetUserSecrets: ['SetUserRequest', 'SetUserResponse'],
   DeleteUser: ['DeleteUserRequest', 'DeleteUserResponse'],
   EvictUser: ['EvictUserRequest', 'EvictUserResponse'],
   SetRule: ['SetRuleRequest', 'SetRuleResponse'],
@@ -79,7 +80,9 @@ export const adminMessages = {
     { name: 'enabled', number: 3, type: 'bool', label: 'single' },
     { name: 'rules', number: 4, type: 'AccessRule', label: 'repeated' },
     { name: 'mqttRules', number: 5, type: 'AccessRule', label: 'repeated' },
-    { name: 'wildcardRules', number: 6, type: 'AccessRule', label: 'repeated' },
+    { name: 'extendedRules', number: 6, type: 'AccessRule', label: 'repeated' },
+    { name: 'noSecret', number: 7, type: 'bool', label: 'single' },
+    { name: 'oldSecretExpiresAtMs', number: 8, type: 'uint64', label: 'single' },
   ],
   ListUsersRequest: [],
   ListUsersResponse: [
@@ -101,6 +104,9 @@ export const adminMessages = {
     { name: 'secretKey', number: 2, type: 'string', label: 'single' },
     { name: 'administrator', number: 3, type: 'bool', label: 'single' },
     { name: 'enabled', number: 4, type: 'bool', label: 'single' },
+    { name: 'noSecret', number: 5, type: 'bool', label: 'single' },
+    { name: 'keepOldMs', number: 6, type: 'uint64', label: 'single' },
+    { name: 'dropOld', number: 7, type: 'bool', label: 'single' },
   ],
   SetUserResponse: [],
   DeleteUserRequest: [
@@ -165,6 +171,7 @@ export const adminMessages = {
     { name: 'before', number: 7, type: 'string', label: 'single' },
     { name: 'limit', number: 8, type: 'uint32', label: 'single' },
     { name: 'partial', number: 9, type: 'bool', label: 'single' },
+    { name: 'subject', number: 10, type: 'string', label: 'single' },
   ],
   ListAuditRecordsResponse: [
     { name: 'records', number: 1, type: 'AuditRecord', label: 'repeated' },
@@ -187,6 +194,7 @@ export const adminMessages = {
     { name: 'code', number: 12, type: 'string', label: 'single' },
     { name: 'reason', number: 13, type: 'string', label: 'single' },
     { name: 'suppressed', number: 14, type: 'uint64', label: 'single' },
+    { name: 'subject', number: 15, type: 'string', label: 'single' },
   ],
   AuditDetail: [
     { name: 'name', number: 1, type: 'string', label: 'single' },
@@ -569,6 +577,8 @@ export const adminMessages = {
     { name: 'consumes', number: 9, type: 'ConsumedTopic', label: 'repeated' },
     { name: 'producesMore', number: 10, type: 'bool', label: 'single' },
     { name: 'consumesMore', number: 11, type: 'bool', label: 'single' },
+    { name: 'subject', number: 12, type: 'string', label: 'single' },
+    { name: 'usesOldSecret', number: 13, type: 'bool', label: 'single' },
   ],
   ConsumedTopic: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },

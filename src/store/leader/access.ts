@@ -2,8 +2,17 @@ import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import { userNameFault } from '../../model/access.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { sortedUsers } from '../settings/access.ts';
-import { changesMqttRule, type AccessChange } from '../settings/access-codec.ts';
-import { adoptionOf, decodeUserRecord, keyOf, newestMs, withoutMqttRules } from '../settings/user-record.ts';
+import { formatOfChange, type AccessChange } from '../settings/access-codec.ts';
+import {
+  adoptionOf,
+  decodeUserRecord,
+  formatOfRecord,
+  keyOf,
+  newestMs,
+  withoutIdentityParts,
+  withoutMqttRules,
+  type UserRecord,
+} from '../settings/user-record.ts';
 import type { AccessSnapshot, Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import { commandWork, fixedWork } from './command-work.ts';
@@ -55,8 +64,7 @@ export class AccessProcessor {
         if (!users.has(change.user) && change.kind !== 'deleteUser') return reply(withoutUser(change));
         const record = records.get(change.user);
         if (record === undefined || settingsSync.isOff) return reply(done(null));
-        // A broker group of an older release may have joined since the user got `mqtt` rules, and must still adopt other changes.
-        return reply(done(adoptionOf(changesMqttRule(change) ? record : withoutMqttRules(record))));
+        return reply(done(adoptionOf(recordAfter(change, record))));
       },
       failed: reply,
     });
@@ -71,7 +79,7 @@ export class AccessProcessor {
     // confirmation.
     const user = decodeUserRecord(change.record);
     if (!state.access.records.isChangedBy(user)) return reply(done(null));
-    const gap = user.rules.some(({ rule }) => rule.resource === 'mqtt') ? this.#mqttGap() : undefined;
+    const gap = this.#formatGap(formatOfRecord(user));
     if (gap !== undefined) return reply(gap);
     workQueue.submit(fixedWork([{ kind: 'changeAccess', change }], reply));
   }
@@ -83,9 +91,8 @@ export class AccessProcessor {
     });
   }
 
-  #mqttGap(): Outcome<never> | undefined {
-    const { settingsSync, groupName } = this.#context;
-    return settingsSync.hasMqttRules ? undefined : noFormat(groupName, dataFormats.sessions);
+  #formatGap(format: number): Outcome<never> | undefined {
+    return this.#context.format() >= format ? undefined : noFormat(this.#context.groupName, format);
   }
 
   #problem(change: NewChange): Outcome<never> | undefined {
@@ -93,7 +100,7 @@ export class AccessProcessor {
     const { users } = state.access;
     const fault = userNameFault(change.user);
     if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
-    const gap = changesMqttRule(change) ? this.#mqttGap() : undefined;
+    const gap = this.#formatGap(formatOfChange(change));
     if (gap !== undefined) return gap;
     const known = users.get(change.user);
     if (known === undefined && creates(change) && users.size >= limits.maxUsers)
@@ -103,6 +110,16 @@ export class AccessProcessor {
     if (others.length < limits.maxRulesPerUser) return undefined;
     return refused('LIMIT_EXCEEDED', `user ${change.user} has reached the maximum of ${others.length} rules`);
   }
+}
+
+/**
+ * Omits the parts of the record that are newer than the change. A broker group of an older release may have joined since the user got
+ * them, and must still adopt other changes.
+ */
+function recordAfter(change: NewChange, record: UserRecord): UserRecord {
+  const format = formatOfChange(change);
+  if (format >= dataFormats.identity) return record;
+  return withoutIdentityParts(format >= dataFormats.sessions ? record : withoutMqttRules(record));
 }
 
 function creates(change: NewChange): boolean {

@@ -3,14 +3,19 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { AccessChange } from '../settings/access-codec.ts';
 import type { BrokerGroupRecord } from '../settings/broker-groups.ts';
 import { partCount } from '../settings/record-sums.ts';
-import { adoptionOf, withoutMqttRules, type UserRecord } from '../settings/user-record.ts';
+import {
+  adoptionOf,
+  withoutIdentityParts,
+  withoutMqttRules,
+  type UserRecord,
+} from '../settings/user-record.ts';
 import type { RecordVersion } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
 import { changeNeedsRetentionFormat, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf } from '../settings/groups.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { ReadProcessor } from './reads.ts';
-import { hasWildcard } from '../../model/access.ts';
+import { isExtendedRule } from '../../model/access.ts';
 
 /** The checksums of three tables that a broker group syncs with the others: users, consumer group settings and known broker groups. */
 export interface RecordSumsOfGroup {
@@ -192,8 +197,13 @@ export class SettingsSync {
   }
 }
 
-/** Omits the `mqtt` rules unless the requester can enforce all of them. An older release would ignore a deny rule with a wildcard. */
+/**
+ * Omits what the requester cannot store, and the `mqtt` rules unless it can enforce all of them. An older release would ignore a deny
+ * rule with a wildcard or `${subject}`.
+ */
 function recordFor({ hasMqttRules, hasPeriods }: RecordQuery, record: UserRecord): UserRecord {
-  const hasWildcards = record.rules.some(({ rule, deleted }) => !deleted && hasWildcard(rule));
-  return (hasWildcards ? hasPeriods : hasMqttRules) === true ? record : withoutMqttRules(record);
+  if (hasPeriods === true) return record;
+  const older = withoutIdentityParts(record);
+  const isExtended = older.rules.some(({ rule, deleted }) => !deleted && isExtendedRule(rule));
+  return hasMqttRules === true && !isExtended ? older : withoutMqttRules(older);
 }

@@ -4,19 +4,20 @@ import {
   type AccessRule,
   actions,
   effects,
+  isExtendedRule,
   matches,
   resources,
   type RuleKey,
   splitRules,
 } from '../../model/access.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import type { Revocations } from './revocations.ts';
+import { absentSecret, holdsOldSecret, type Secrets } from './secrets.ts';
 
 /** A user that can authenticate. User objects are immutable, so a change creates a new object. */
-export interface User {
+export interface User extends Secrets {
   /** The user's name, which clients send as their access key. */
   readonly name: string;
-  /** The secret key, encrypted by a gateway. The store cannot decrypt it. */
-  readonly sealedSecret: Buffer;
   /** Whether the user may perform every action, regardless of the access rules. */
   readonly administrator: boolean;
   readonly enabled: boolean;
@@ -29,7 +30,7 @@ type NewChange =
   | {
       readonly kind: 'setUser';
       readonly user: string;
-      /** If undefined, the user keeps the current secret. */
+      /** The result of `packSecrets`. If undefined, the user keeps the current secrets. */
       readonly sealedSecret: Buffer | undefined;
       readonly administrator: boolean;
       readonly enabled: boolean;
@@ -52,6 +53,15 @@ export function changesMqttRule(change: AccessChange): boolean {
   return 'rule' in change && change.rule.resource === 'mqtt';
 }
 
+/** Returns the data format that a broker group needs in order to store the change. */
+export function formatOfChange(change: AccessChange): number {
+  if ('rule' in change && isExtendedRule(change.rule)) return dataFormats.identity;
+  const secrets = change.kind === 'setUser' ? change.sealedSecret : undefined;
+  if (secrets !== undefined && (holdsOldSecret(secrets) || secrets.equals(absentSecret)))
+    return dataFormats.identity;
+  return changesMqttRule(change) ? dataFormats.sessions : dataFormats.first;
+}
+
 /** The version byte that starts an encoded `AccessChange`. User records written before data format 3 also start with this byte. */
 export const userVersion = 1;
 const changeKinds = ['setUser', 'deleteUser', 'setRule', 'deleteRule', 'adoptUser'] as const;
@@ -60,12 +70,16 @@ const changeKinds = ['setUser', 'deleteUser', 'setRule', 'deleteRule', 'adoptUse
 export function encodeUser(user: User): Buffer {
   const writer = new Writer();
   writer.u8(userVersion).string(user.name).bytes(user.sealedSecret).u8(flagsOf(user));
-  const { rules, mqttRules } = splitRules(user.rules);
+  const { rules, mqttRules, extendedRules } = splitRules(user.rules);
+  const { oldSecret } = user;
+  const isExtended = extendedRules.length > 0 || oldSecret !== undefined;
+  const revocations = user.revocations ?? (isExtended ? { all: 0, replacedSecrets: 0 } : undefined);
   writeRules(writer, rules);
-  // A NameServer of a release before data format 6 stops reading here, so it can still authenticate the user.
-  if (mqttRules.length > 0 || user.revocations !== undefined) writeRules(writer, mqttRules);
-  if (user.revocations !== undefined)
-    writer.varint(user.revocations.all).varint(user.revocations.replacedSecrets);
+  // An older NameServer stops reading before the first part that it does not know, so it can still authenticate the user.
+  if (mqttRules.length > 0 || revocations !== undefined) writeRules(writer, mqttRules);
+  if (revocations !== undefined) writer.varint(revocations.all).varint(revocations.replacedSecrets);
+  if (isExtended) writeRules(writer, extendedRules);
+  if (oldSecret !== undefined) writer.bytes(oldSecret.sealedSecret).varint(oldSecret.expiresAtMs);
   return writer.finish();
 }
 
@@ -78,9 +92,13 @@ export function decodeUser(data: Buffer): User {
   const flags = readFlags(reader);
   const rules = readRules(reader);
   if (reader.remaining > 0) rules.push(...readRules(reader));
-  const user = { name, sealedSecret, ...flags, rules };
+  if (reader.remaining === 0) return { name, sealedSecret, ...flags, rules };
+  const revocations = { all: reader.varint(), replacedSecrets: reader.varint() };
+  if (reader.remaining > 0) rules.push(...readRules(reader));
+  const isRevocable = revocations.all > 0 || revocations.replacedSecrets > 0;
+  const user = { name, sealedSecret, ...flags, rules, ...(isRevocable && { revocations }) };
   if (reader.remaining === 0) return user;
-  return { ...user, revocations: { all: reader.varint(), replacedSecrets: reader.varint() } };
+  return { ...user, oldSecret: { sealedSecret: Buffer.from(reader.bytes()), expiresAtMs: reader.varint() } };
 }
 
 function writeRules(writer: Writer, rules: readonly AccessRule[]): void {

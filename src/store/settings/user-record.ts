@@ -1,5 +1,6 @@
 import { DecodeError, Reader, Writer } from '../../bytes/bytes.ts';
 import type { AccessRule, RuleKey } from '../../model/access.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import {
   decodeUser,
   encodeUser,
@@ -11,6 +12,7 @@ import {
   type AccessChange,
   type User,
 } from './access-codec.ts';
+import { holdsOldSecret, packSecrets, unpackSecrets } from './secrets.ts';
 import type { SyncedRecord, RecordForm } from './synced-records.ts';
 import {
   compareVersions,
@@ -38,6 +40,7 @@ interface RuleRecord {
  * versions, so that concurrent changes to different parts of one user all take effect.
  */
 export interface UserRecord extends SyncedRecord {
+  /** The result of `packSecrets`, so the current and the old secret key share one version. */
   readonly sealedSecret: Versioned<Buffer>;
   readonly rights: Versioned<Rights>;
   readonly rules: readonly RuleRecord[];
@@ -50,13 +53,13 @@ const noSecret: Versioned<Buffer> = { stamp: unversioned, value: Buffer.alloc(0)
 const noRights: Versioned<Rights> = { stamp: unversioned, value: { administrator: false, enabled: false } };
 
 /** Converts a user that was stored before data format 3, and therefore has no versions, into a `UserRecord`. */
-export function plainRecord({ name, sealedSecret, administrator, enabled, rules }: User): UserRecord {
+export function plainRecord({ name, administrator, enabled, rules, ...secrets }: User): UserRecord {
   const stamp = unversioned;
   return {
     name,
     stamp,
     deleted: false,
-    sealedSecret: { stamp, value: sealedSecret },
+    sealedSecret: { stamp, value: packSecrets(secrets) },
     rights: { stamp, value: { administrator, enabled } },
     rules: rules.map((rule) => ({ stamp, rule, deleted: false })),
   };
@@ -66,7 +69,7 @@ export function plainRecord({ name, sealedSecret, administrator, enabled, rules 
 export function userOf({ name, stamp, deleted, sealedSecret, rights, rules }: UserRecord): User | undefined {
   if (deleted) return undefined;
   const live = rules.filter((rule) => !rule.deleted).map(({ rule }) => rule);
-  const user = { name, sealedSecret: sealedSecret.value, ...rights.value, rules: live };
+  const user = { name, ...unpackSecrets(sealedSecret.value), ...rights.value, rules: live };
   const all = Math.max(stamp.ms, revokedMs(rules, 'all'));
   const replacedSecrets = revokedMs(rules, 'replacedSecrets');
   return all === 0 && replacedSecrets === 0 ? user : { ...user, revocations: { all, replacedSecrets } };
@@ -83,6 +86,27 @@ function revokedMs(rules: readonly RuleRecord[], kind: keyof Revocations): numbe
  */
 export function withoutMqttRules(record: UserRecord): UserRecord {
   return { ...record, rules: record.rules.filter(({ rule }) => rule.resource !== 'mqtt') };
+}
+
+/**
+ * Returns the record for a broker group before data format 7, which has neither an old secret key nor `subject` rules. Merging it
+ * removes neither from a broker group that has them.
+ */
+export function withoutIdentityParts(record: UserRecord): UserRecord {
+  const { stamp, value } = record.sealedSecret;
+  return {
+    ...record,
+    sealedSecret: { stamp, value: unpackSecrets(value).sealedSecret },
+    rules: record.rules.filter(({ rule }) => rule.resource !== 'subject'),
+  };
+}
+
+/** Returns the data format that a broker group needs in order to decode the record. */
+export function formatOfRecord({ sealedSecret, rules }: UserRecord): number {
+  const has = (resource: RuleKey['resource']): boolean =>
+    rules.some(({ rule }) => rule.resource === resource);
+  if (holdsOldSecret(sealedSecret.value) || has('subject')) return dataFormats.identity;
+  return has('mqtt') ? dataFormats.sessions : dataFormats.first;
 }
 
 /** Converts a user record into a change. Another broker group applies the change to update its own copy of the user. */

@@ -44,6 +44,7 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['SetUser', 'user.set'],
   ['ImportDevices', 'device.import'],
   ['DeleteDevices', 'device.delete'],
+  ['SetUserSecrets', 'user.set'],
   ['EvictUser', 'user.evict'],
   ['Disconnect', 'cluster.disconnect'],
   ['DeleteUser', 'user.delete'],

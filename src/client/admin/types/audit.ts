@@ -3,6 +3,8 @@ import type { AuditOutcome } from '../../../model/audit.ts';
 /** Selects audit records. A record must match every filter that is set. */
 export interface AuditFilter {
   readonly user?: string | undefined;
+  /** The subject of a token or certificate. A trailing `*` matches any suffix. */
+  readonly subject?: string | undefined;
   /** An action such as `topic.delete`, or a family of actions such as `topic`. */
   readonly action?: string | undefined;
   /** A resource such as `topic:orders`, or a name such as `orders`. A trailing `*` matches any suffix. */

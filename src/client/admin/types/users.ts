@@ -5,8 +5,17 @@ import type { DeviceCounts, DeviceCredentials, DeviceInfo } from '../../../model
 export interface UserChange {
   /** The user name, which is also the access key. */
   readonly name: string;
-  /** The user's secret key, 16 to 256 characters long. Required for a new user. An existing user keeps the current key by default. */
+  /** The user's secret key, 16 to 256 characters long. A new user needs it or `noSecret`. @default unchanged */
   readonly secretKey?: string | undefined;
+  /** Removes the secret key, so that the user can authenticate only with tokens or certificates. @default false */
+  readonly noSecret?: boolean | undefined;
+  /**
+   * How long the secret key that `secretKey` or `noSecret` replaces stays valid, at most 365 days. Without either, it changes the
+   * expiry of the old secret key. @default a replaced secret key, and any older one, stops working at once
+   */
+  readonly keepOldMs?: number | undefined;
+  /** Stops accepting the old secret key before it expires. @default false */
+  readonly dropOld?: boolean | undefined;
   /** Whether the user is an administrator, who has all permissions. @default unchanged; false for a new user */
   readonly administrator?: boolean | undefined;
   /** Whether the user may authenticate. @default unchanged; true for a new user */
@@ -17,12 +26,15 @@ export interface UserChange {
 export interface Users {
   list(options?: CallOptions): Promise<readonly UserInfo[]>;
   /**
-   * Closes the user's connections and streams that authenticated with a secret key that has since been replaced. Every server does
+   * Closes the user's connections and streams that authenticated with a secret key that is no longer accepted. Every server does
    * so within two seconds. Replacing a secret key alone leaves them open.
    * @throws FlotillaError USER_NOT_FOUND
    */
   evict(name: string, options?: CallOptions): Promise<void>;
-  /** Creates or updates a user. Existing access rules are kept. */
+  /**
+   * Creates or updates a user. Existing access rules are kept. It is safe to retry the call with the same secret key.
+   * @throws FlotillaError CHANGE_REFUSED if `keepOldMs` would need a third valid secret key
+   */
   set(user: UserChange, options?: CallOptions): Promise<void>;
   /** Deletes a user. Also succeeds if the user does not exist. */
   delete(name: string, options?: CallOptions): Promise<void>;

@@ -1,10 +1,10 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
 import type { ClusterChange, Details, Gateway } from '../../../gateway/api.ts';
-import { hasWildcard, splitRules, userPattern } from '../../../model/access.ts';
+import { userPattern } from '../../../model/access.ts';
 import type { AuditAction } from '../../../model/audit.ts';
 import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';
-import { ruleFrom, ruleMessage } from '../../../proto/admin-wire.ts';
+import { ruleFrom, userMessage } from '../../../proto/admin-wire.ts';
 import type { CompareSecretsRequest__Output } from '../../../proto/gen/flotilla/v1/CompareSecretsRequest.ts';
 import type { DeleteRuleRequest__Output } from '../../../proto/gen/flotilla/v1/DeleteRuleRequest.ts';
 import type { SetRuleRequest__Output } from '../../../proto/gen/flotilla/v1/SetRuleRequest.ts';
@@ -23,19 +23,15 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
     // The record must not suggest that the administrator from auth.adminFile was changed.
     details: { ...details, shadowed: name === fileAdministrator || undefined },
   });
+  const setUser = unaryMethod(gateway, ({ change }, request: SetUserRequest__Output, limits) =>
+    change.cluster(userChange('user.set', request.name, userDetails(request)), limits, (admin) =>
+      empty(admin.setUser(request, limits)),
+    ),
+  );
   return {
     ListUsers: administratorMethod(gateway, async (admin, _request, limits) =>
       mapDone(await admin.listUsers(limits), (users) => ({
-        users: users.map((user) => {
-          const { rules, mqttRules } = splitRules(user.rules.filter((rule) => !hasWildcard(rule)));
-          const wildcardRules = user.rules.filter(hasWildcard).map(ruleMessage);
-          return {
-            ...user,
-            rules: rules.map(ruleMessage),
-            mqttRules: mqttRules.map(ruleMessage),
-            wildcardRules,
-          };
-        }),
+        users: users.map(userMessage),
         fileAdministrator,
       })),
     ),
@@ -44,13 +40,8 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
       async (admin, { users }: CompareSecretsRequest__Output, limits) =>
         mapDone(await admin.compareSecrets(users, limits), (matching) => ({ matching })),
     ),
-    SetUser: unaryMethod(gateway, ({ change }, request: SetUserRequest__Output, limits) => {
-      const { name, administrator, enabled, secretKey } = request;
-      const details = { administrator, enabled, newSecret: secretKey !== '' };
-      return change.cluster(userChange('user.set', name, details), limits, (admin) =>
-        empty(admin.setUser(request, limits)),
-      );
-    }),
+    SetUser: setUser,
+    SetUserSecrets: setUser,
     EvictUser: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>
       change.cluster(userChange('user.evict', name), limits, (admin) => empty(admin.evictUser(name, limits))),
     ),
@@ -89,6 +80,18 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
         async (admin) => mapDone(await admin.deleteDevices(request, limits), (deleted) => ({ deleted })),
       );
     }),
+  };
+}
+
+function userDetails(request: SetUserRequest__Output): Details {
+  const { administrator, enabled, secretKey, noSecret, keepOldMs, dropOld } = request;
+  return {
+    administrator,
+    enabled,
+    newSecret: secretKey !== '',
+    noSecret: noSecret || undefined,
+    keepOldMs: keepOldMs || undefined,
+    dropOld: dropOld || undefined,
   };
 }
 

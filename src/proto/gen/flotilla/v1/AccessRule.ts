@@ -7,7 +7,7 @@ export interface AccessRule {
    */
   'effect'?: (string);
   /**
-   * topic, group or mqtt.
+   * topic, group, mqtt or subject.
    */
   'resource'?: (string);
   /**
@@ -15,11 +15,11 @@ export interface AccessRule {
    */
   'match'?: (string);
   /**
-   * A topic or consumer group as `name` or `namespace%name`, an MQTT topic name, or a prefix of one.
+   * A topic or consumer group as `name` or `namespace%name`, an MQTT topic name, a subject, or a prefix of one.
    */
   'name'?: (string);
   /**
-   * pub, sub or admin.
+   * pub, sub or admin. A rule for the resource subject has none.
    */
   'actions'?: (string)[];
 }
@@ -30,7 +30,7 @@ export interface AccessRule__Output {
    */
   'effect': (string);
   /**
-   * topic, group or mqtt.
+   * topic, group, mqtt or subject.
    */
   'resource': (string);
   /**
@@ -38,11 +38,11 @@ export interface AccessRule__Output {
    */
   'match': (string);
   /**
-   * A topic or consumer group as `name` or `namespace%name`, an MQTT topic name, or a prefix of one.
+   * A topic or consumer group as `name` or `namespace%name`, an MQTT topic name, a subject, or a prefix of one.
    */
   'name': (string);
   /**
-   * pub, sub or admin.
+   * pub, sub or admin. A rule for the resource subject has none.
    */
   'actions': (string)[];
 }

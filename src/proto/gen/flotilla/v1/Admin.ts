@@ -393,14 +393,14 @@ export interface AdminClient extends grpc.Client {
   disconnect(argument: _flotilla_v1_DisconnectRequest, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
   
   /**
-   * Makes every server close the user's connections that authenticated with a secret key that has since been replaced.
+   * Makes every server close the user's connections that authenticated with a secret key that is no longer accepted.
    */
   EvictUser(argument: _flotilla_v1_EvictUserRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
   EvictUser(argument: _flotilla_v1_EvictUserRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
   EvictUser(argument: _flotilla_v1_EvictUserRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
   EvictUser(argument: _flotilla_v1_EvictUserRequest, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
   /**
-   * Makes every server close the user's connections that authenticated with a secret key that has since been replaced.
+   * Makes every server close the user's connections that authenticated with a secret key that is no longer accepted.
    */
   evictUser(argument: _flotilla_v1_EvictUserRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
   evictUser(argument: _flotilla_v1_EvictUserRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
@@ -937,6 +937,21 @@ export interface AdminClient extends grpc.Client {
   setUser(argument: _flotilla_v1_SetUserRequest, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * The same as SetUser. Call it with no_secret, keep_old_ms or drop_old, which an older server's SetUser would ignore.
+   */
+  SetUserSecrets(argument: _flotilla_v1_SetUserRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
+  SetUserSecrets(argument: _flotilla_v1_SetUserRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
+  SetUserSecrets(argument: _flotilla_v1_SetUserRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
+  SetUserSecrets(argument: _flotilla_v1_SetUserRequest, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * The same as SetUser. Call it with no_secret, keep_old_ms or drop_old, which an older server's SetUser would ignore.
+   */
+  setUserSecrets(argument: _flotilla_v1_SetUserRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
+  setUserSecrets(argument: _flotilla_v1_SetUserRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
+  setUserSecrets(argument: _flotilla_v1_SetUserRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
+  setUserSecrets(argument: _flotilla_v1_SetUserRequest, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Redistributes a topic's new messages across broker groups. Stored messages stay where they are. Fails with CHANGE_PENDING
    * if a broker group is not ready, or during the 60-second cooldown after the last move.
    */
@@ -1118,7 +1133,7 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   Disconnect: grpc.handleUnaryCall<_flotilla_v1_DisconnectRequest__Output, _flotilla_v1_DisconnectResponse>;
   
   /**
-   * Makes every server close the user's connections that authenticated with a secret key that has since been replaced.
+   * Makes every server close the user's connections that authenticated with a secret key that is no longer accepted.
    */
   EvictUser: grpc.handleUnaryCall<_flotilla_v1_EvictUserRequest__Output, _flotilla_v1_EvictUserResponse>;
   
@@ -1300,6 +1315,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   SetUser: grpc.handleUnaryCall<_flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse>;
   
   /**
+   * The same as SetUser. Call it with no_secret, keep_old_ms or drop_old, which an older server's SetUser would ignore.
+   */
+  SetUserSecrets: grpc.handleUnaryCall<_flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse>;
+  
+  /**
    * Redistributes a topic's new messages across broker groups. Stored messages stay where they are. Fails with CHANGE_PENDING
    * if a broker group is not ready, or during the 60-second cooldown after the last move.
    */
@@ -1387,6 +1407,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   SetMemberMode: MethodDefinition<_flotilla_v1_SetMemberModeRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_SetMemberModeRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   SetRule: MethodDefinition<_flotilla_v1_SetRuleRequest, _flotilla_v1_SetRuleResponse, _flotilla_v1_SetRuleRequest__Output, _flotilla_v1_SetRuleResponse__Output>
   SetUser: MethodDefinition<_flotilla_v1_SetUserRequest, _flotilla_v1_SetUserResponse, _flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse__Output>
+  SetUserSecrets: MethodDefinition<_flotilla_v1_SetUserRequest, _flotilla_v1_SetUserResponse, _flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse__Output>
   SpreadTopic: MethodDefinition<_flotilla_v1_SpreadTopicRequest, _flotilla_v1_SpreadTopicResponse, _flotilla_v1_SpreadTopicRequest__Output, _flotilla_v1_SpreadTopicResponse__Output>
   TopicSizes: MethodDefinition<_flotilla_v1_TopicSizesRequest, _flotilla_v1_TopicSizesResponse, _flotilla_v1_TopicSizesRequest__Output, _flotilla_v1_TopicSizesResponse__Output>
   TopicTotals: MethodDefinition<_flotilla_v1_TopicTotalsRequest, _flotilla_v1_TopicTotalsResponse, _flotilla_v1_TopicTotalsRequest__Output, _flotilla_v1_TopicTotalsResponse__Output>

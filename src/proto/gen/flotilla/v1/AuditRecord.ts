@@ -21,6 +21,7 @@ export interface AuditRecord {
   'code'?: (string);
   'reason'?: (string);
   'suppressed'?: (number | string | Long);
+  'subject'?: (string);
 }
 
 /**
@@ -41,4 +42,5 @@ export interface AuditRecord__Output {
   'code': (string);
   'reason': (string);
   'suppressed': (number);
+  'subject': (string);
 }

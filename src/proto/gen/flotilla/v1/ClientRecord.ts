@@ -36,6 +36,14 @@ export interface ClientRecord {
    */
   'producesMore'?: (boolean);
   'consumesMore'?: (boolean);
+  /**
+   * The subject of the client's token or certificate, or empty.
+   */
+  'subject'?: (string);
+  /**
+   * Whether the client authenticated with a secret key that has since been replaced or removed.
+   */
+  'usesOldSecret'?: (boolean);
 }
 
 /**
@@ -71,4 +79,12 @@ export interface ClientRecord__Output {
    */
   'producesMore': (boolean);
   'consumesMore': (boolean);
+  /**
+   * The subject of the client's token or certificate, or empty.
+   */
+  'subject': (string);
+  /**
+   * Whether the client authenticated with a secret key that has since been replaced or removed.
+   */
+  'usesOldSecret': (boolean);
 }

@@ -36,6 +36,10 @@ export interface ListAuditRecordsRequest {
    * If set, broker groups that have no leader are skipped and listed in `missing`.
    */
   'partial'?: (boolean);
+  /**
+   * The subject of a token or certificate. A trailing * matches any suffix.
+   */
+  'subject'?: (string);
 }
 
 /**
@@ -72,4 +76,8 @@ export interface ListAuditRecordsRequest__Output {
    * If set, broker groups that have no leader are skipped and listed in `missing`.
    */
   'partial': (boolean);
+  /**
+   * The subject of a token or certificate. A trailing * matches any suffix.
+   */
+  'subject': (string);
 }
