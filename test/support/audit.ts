@@ -24,6 +24,6 @@ export function auditRecord(atMs: number, fields: Partial<AuditRecord> = {}): Au
 
 /** Returns a query that matches every record, except as `filters` says. */
 export function auditQuery(filters: Partial<AuditQuery> = {}): AuditQuery {
-  const texts = { user: '', action: '', resource: '', outcome: '', before: '' };
+  const texts = { user: '', subject: '', action: '', resource: '', outcome: '', before: '' };
   return { ...texts, sinceMs: 0, untilMs: 0, limit: Infinity, ...filters };
 }
