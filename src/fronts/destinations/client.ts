@@ -115,7 +115,7 @@ export class ConnectedClient implements Client {
   }
 
   send(destination: Destination, message: Message, then: SendCallback, transaction?: Transaction): void {
-    if (this.#closing === undefined)
+    if (this.#closing === undefined && !this.#failIfRevoked())
       this.#producer.send(destination, message, then, OpenTransaction.of(transaction));
     else then(closed);
   }
@@ -125,12 +125,11 @@ export class ConnectedClient implements Client {
       isFull: () => listener.isFull(),
       deliver: (deliveries) => listener.deliver(deliveries),
       // An outage closes the connection, because clients reconnect by themselves but do not reopen a failed consumer.
-      failed: (failure) =>
-        isRetryable(failure)
-          ? this.fail(
-              refused('NO_LEADER', `the leader cannot serve a consumer (${failure.message}); reconnect`),
-            )
-          : listener.failed(failure),
+      failed: (failure) => {
+        if (this.#failIfRevoked()) return;
+        if (!isRetryable(failure)) return listener.failed(failure);
+        this.fail(refused('NO_LEADER', `the leader cannot serve a consumer (${failure.message}); reconnect`));
+      },
     };
     return this.#request(async () => {
       let opened = await openConsumer(this.#scope, this.#temporaries, options, escalating);
@@ -182,6 +181,13 @@ export class ConnectedClient implements Client {
     if (this.#failure !== undefined || this.#closing !== undefined) return;
     this.#failure = failure;
     this.#listener?.failed(failure);
+  }
+
+  /** A client whose token has expired must reconnect, and not treat one send or consumer as refused for good. */
+  #failIfRevoked(): boolean {
+    const { revocation } = this.#scope.caller;
+    if (revocation !== undefined) this.fail(revocation);
+    return revocation !== undefined;
   }
 
   tick(): void {

@@ -16,6 +16,7 @@ const bridgeStateRule: AccessRule = {
 
 /** What one MQTT client may do. Every check uses the user's current rules, so a change also affects open connections. */
 export class MqttRights {
+  readonly #login: Rights;
   readonly #rights: Rights;
   readonly #clientId: string;
   /** The rules from which `#expanded` was computed. Changing a user replaces the array. */
@@ -23,13 +24,22 @@ export class MqttRights {
   #expanded = noRules;
 
   constructor(rights: Rights, clientId: string) {
-    this.#rights = rights;
+    this.#login = rights;
+    this.#rights = rights.lasting ?? rights;
     this.#clientId = clientId;
   }
 
   /** The user's access key, `USER/NAME` for a device or a subject, or '' if authentication is disabled. */
   get user(): string {
     return sessionOwner(this.#rights.user, this.#rights.device ?? this.#rights.subject?.name);
+  }
+
+  /**
+   * Whether the client's token or certificate has lapsed. The other checks ignore its expiry, because the front drops a message that
+   * they deny, whereas the client must receive it after reconnecting.
+   */
+  get hasLapsed(): boolean {
+    return this.#login.lapse !== undefined;
   }
 
   mayPublish(name: string): boolean {

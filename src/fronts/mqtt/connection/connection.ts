@@ -143,6 +143,8 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   }
 
   onPacket(packet: ClientPacket): void {
+    const lapse = this.hasLapsed ? this.#login.caller.revocation : undefined;
+    if (lapse !== undefined && packet.type !== 'disconnect') this.close(closeProblem(lapse));
     if (this.#isClosed) return;
     if (packet.type === 'publish') this.#publish(packet);
     else if (packet.type === 'subscribe' || packet.type === 'unsubscribe') this.#changeSubscriptions(packet);
@@ -164,6 +166,10 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   onSubscribeRefused(filter: string, problem: Problem): void {
     this.#context.metrics.refused.subscribe += 1;
     this.#context.clientLog.refused('subscribe', this.#client, problem, filter);
+  }
+
+  get hasLapsed(): boolean {
+    return this.#login.rights.hasLapsed;
   }
 
   maySubscribe(filter: string): boolean {

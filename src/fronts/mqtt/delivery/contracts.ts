@@ -16,6 +16,8 @@ export interface Recipient {
   /** Whether the session outlives its connection. Otherwise its progress is never saved. */
   readonly isPersistent: boolean;
   readonly receiveMaximum: number;
+  /** Whether deliveries must wait for the next connection, because this one's token or certificate has lapsed. */
+  readonly hasLapsed?: boolean;
   maySubscribe(filter: string): boolean;
   mayReceive(name: string): boolean;
   onSubscribeRefused(filter: string, problem: Problem): void;

@@ -91,9 +91,14 @@ export class Window {
     }
   }
 
+  get #isBlocked(): boolean {
+    const { recipient } = this.#owner;
+    return this.#isClosed || recipient.link.isFull || recipient.hasLapsed === true;
+  }
+
   /** After a restore, this also starts to release the packet ids that the next deliveries need. */
   hasRoom(qos: Qos): boolean {
-    if (this.#isClosed || this.#owner.recipient.link.isFull) return false;
+    if (this.#isBlocked) return false;
     if (qos === 0) return this.#outbox.length === 0;
     const windows = qos === 2 && this.#owner.savesAhead ? savedWindows : 1;
     if (qos === 2 && this.#qos2Count >= windows * this.#qos2Limit) return false;
@@ -211,7 +216,7 @@ export class Window {
   /** Sends the deliveries that no longer wait for a commit. */
   flush(): void {
     for (let first = this.#outbox[0]; first?.delivery.stage === 'queued'; first = this.#outbox[0]) {
-      if (this.#isClosed || this.#owner.recipient.link.isFull || !this.#maySend(first.delivery)) return;
+      if (this.#isBlocked || !this.#maySend(first.delivery)) return;
       this.#outbox.shift();
       if (first.delivery.qos === 2) this.#outboxQos2Count -= 1;
       this.#outboxBytes -= first.message.payload.length;
