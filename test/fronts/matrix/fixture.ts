@@ -1,3 +1,4 @@
+import type { ConnectionOptions } from 'node:tls';
 import type { ExecutionContext } from 'ava';
 import type { Flotilla } from '../../../src/client/index.ts';
 import { parsePattern, type AccessRule, type Action } from '../../../src/model/access.ts';
@@ -17,7 +18,9 @@ export interface Peer extends Client {
   receives(...texts: string[]): Promise<void>;
 }
 
-interface LoginOptions {
+export interface LoginOptions {
+  /** The settings of a TLS connection. @default plaintext */
+  readonly tls?: ConnectionOptions;
   readonly clientId?: string;
   readonly secretKey?: string;
 }
@@ -75,7 +78,7 @@ export class Fixture {
   async connect(accessKey: string, options: LoginOptions = {}): Promise<Peer> {
     const { clientId = `${this.topic}-client-${this.#clients++}`, secretKey = root.secretKey } = options;
     const relay = new Relay();
-    const address = await relay.listen(this.#t, this.#address, this.#row.webSocket);
+    const address = await relay.listen(this.#t, this.#address, this.#row.webSocket, options.tls);
     const messages: Peer['messages'][number][] = [];
     // ava keeps a test's teardown functions, which would keep the large bodies in memory.
     this.#t.teardown(() => void messages.splice(0));

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { Transform, type Duplex } from 'node:stream';
+import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import type { ExecutionContext } from 'ava';
 import { createWebSocketStream, WebSocket } from 'ws';
 import { splitAddress } from '../../../src/net/address.ts';
 
-/** Carries one TCP connection to the broker, optionally inside a WebSocket, and can stop reading as a slow client does. */
+/** Carries one TCP connection to the broker, optionally inside a WebSocket or TLS, and can stop reading as a slow client does. */
 export class Relay {
   /** The client's address as the broker sees it. */
   sourceAddress = '';
@@ -17,9 +18,18 @@ export class Relay {
   }
 
   /** Returns the address to which the client connects. */
-  async listen(t: ExecutionContext, target: string, webSocket: string | undefined): Promise<string> {
+  async listen(
+    t: ExecutionContext,
+    target: string,
+    webSocket: string | undefined,
+    tls?: ConnectionOptions,
+  ): Promise<string> {
     const address = await acceptOne(t, (client) => {
-      const broker = connect({ noDelay: true, ...splitAddress(target) });
+      const options = { noDelay: true, ...splitAddress(target) };
+      const broker =
+        tls === undefined
+          ? connect(options)
+          : connectTls({ ...options, ...tls, ALPNProtocols: ['h2', 'http/1.1'] });
       broker.on('connect', () => (this.sourceAddress = `127.0.0.1:${broker.localPort}`));
       client.pipe(broker).pipe(this.#valve()).pipe(client);
       return broker;

@@ -9,6 +9,7 @@ import {
   unregisterClient,
 } from '../../../../src/classic-client/requests/membership.ts';
 import { sendMessage } from '../../../../src/classic-client/requests/produce.ts';
+import { tokenUserName } from '../../../../src/model/subjects.ts';
 import { responseCodes } from '../../../../src/proto/remoting/codes.ts';
 import { eventually } from '../../../support/wait.ts';
 import { groupOf, waitMs, type Driver } from './driver.ts';
@@ -20,7 +21,8 @@ export const classic: Driver = {
   connect(t, login, listener) {
     const { address, accessKey, secretKey, clientId, topic } = login;
     const connection = new ClassicConnection(address, {
-      credentials: { accessKey, secretKey },
+      credentials: accessKey === '' ? undefined : { accessKey, secretKey },
+      token: accessKey === tokenUserName ? () => secretKey : undefined,
       timeoutMs: waitMs,
     });
     const timer = setInterval(() => connection.isClosed && listener.ended(), 20);

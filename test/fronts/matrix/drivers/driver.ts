@@ -6,6 +6,7 @@ export const waitMs = 45_000;
 
 export interface Login {
   readonly address: string;
+  /** If it is `$token`, `secretKey` is a token. If it is '', the client sends no credentials. */
   readonly accessKey: string;
   readonly secretKey: string;
   readonly clientId: string;

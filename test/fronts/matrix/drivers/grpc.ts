@@ -1,3 +1,4 @@
+import { tokenUserName } from '../../../../src/model/subjects.ts';
 import { signedHeaders } from '../../../../src/net/signature.ts';
 import { message } from '../../../support/messages.ts';
 import { RawClient, receiveOf, type Receive } from '../../../support/raw/client.ts';
@@ -6,7 +7,9 @@ import { groupOf, type Driver, type Login } from './driver.ts';
 const pollSeconds = 20;
 
 export function signatureOf({ accessKey, secretKey }: Login): Readonly<Record<string, string>> {
-  return signedHeaders({ accessKey, secretKey: Buffer.from(secretKey) }, new Date());
+  if (accessKey === '') return {};
+  const signature = signedHeaders({ accessKey, secretKey: Buffer.from(secretKey) }, new Date());
+  return accessKey === tokenUserName ? { ...signature, 'x-mq-session-token': secretKey } : signature;
 }
 
 /** A RocketMQ 5 push consumer, whose leases the broker renews. */

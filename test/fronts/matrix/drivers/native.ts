@@ -1,4 +1,5 @@
 import { Client, credentials, Metadata, type ClientDuplexStream } from '@grpc/grpc-js';
+import { tokenUserName } from '../../../../src/model/subjects.ts';
 import { consumeMethod } from '../../../../src/proto/consume/method.ts';
 import { encodeConsumeRequest } from '../../../../src/proto/consume/requests.ts';
 import { decodeConsumeResponse } from '../../../../src/proto/consume/responses.ts';
@@ -30,7 +31,11 @@ export const native: Driver = {
     });
     t.teardown(() => client.close());
     function start(path: string, onResponse: (bytes: Buffer) => void = () => undefined): Call {
-      const metadata = Metadata.fromHttp2Headers({ 'x-mq-client-id': clientId, ...signatureOf(login) });
+      const proof =
+        login.accessKey === tokenUserName
+          ? { authorization: `Bearer ${login.secretKey}` }
+          : signatureOf(login);
+      const metadata = Metadata.fromHttp2Headers({ 'x-mq-client-id': clientId, ...proof });
       const same = (bytes: Buffer): Buffer => bytes;
       const call = { stream: client.makeBidiStreamRequest(path, same, same, metadata), hasEnded: false };
       call.stream
