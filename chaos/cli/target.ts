@@ -20,8 +20,8 @@ export async function targetCommand(flags: RunFlags & { readonly target: string 
   // Faults must be healed even if the terminal is gone.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const target = await readTargetFile(flags.target);
-  const dialer = clusterDialer(target);
   const addresses = target.namesrv ?? (target.brokers ?? []).map(({ address }) => address);
+  const dialer = clusterDialer(target, addresses);
   using admin = new AdminClient({ addresses, dialer });
   const { clusterName, places } = await survey(target, { admin, dialer });
   const profile = profileOn(flags, { offered: Object.keys(target.faults), brokers: places.length });

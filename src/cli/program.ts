@@ -15,6 +15,7 @@ import { addErrorCommands } from './errors/commands.ts';
 import { addGroupCommands } from './group/commands.ts';
 import { addLocalCommands } from './local/commands.ts';
 import { addLogCommands } from './log/commands.ts';
+import { addLoginCommands } from './login/commands.ts';
 import { addMessageCommands } from './message/commands.ts';
 import { addMigrateCommands } from './migrate/commands.ts';
 import { addMqttCommands } from './mqtt/commands.ts';
@@ -65,6 +66,7 @@ export function buildProgram(): CliCommand {
   addLogCommands(program);
   addConfigCommands(program);
   addContextCommands(program);
+  addLoginCommands(program);
   addDoctorCommand(program);
   addCompletionCommand(program);
   addErrorCommands(program);

@@ -99,4 +99,5 @@ export type {
 export type { BrokerGroupRemains, RemainingBacklog } from '../model/remains.ts';
 export type { MqttClientEvent, MqttLastEvents } from '../model/sessions/client-events.ts';
 export type { Consumption, MessageTrace, TraceStep } from '../model/message-trace.ts';
+export type { WhoAmI } from '../model/subjects.ts';
 export type { TopicConfig, TopicStatus, TopicType, TopicUpdate } from '../model/topics.ts';

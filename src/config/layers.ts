@@ -17,7 +17,8 @@ export interface Layer {
 
 const ENV_PREFIX = 'FLOTILLA_';
 /** Matches `FLOTILLA_` variables that are not configuration keys. */
-const NOT_KEYS = /^FLOTILLA_(TEST_.*|TIMEOUT|DEBUG|CREDENTIALS_FILE|CA_FILE|TRANSPORT)$/;
+const NOT_KEYS =
+  /^FLOTILLA_(TEST_.*|TIMEOUT|DEBUG|(CREDENTIALS|CA|TOKEN|CERT|CERT_KEY)_FILE|ALLOW_PLAINTEXT_TOKENS|TRANSPORT)$/;
 
 function invalid(message: string): FlotillaError {
   return new FlotillaError('CONFIG_INVALID', message);

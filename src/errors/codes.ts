@@ -91,8 +91,9 @@ export const errorCodes = {
   },
   UNAUTHORIZED: {
     retry: 'no',
-    meaning: 'Authentication failed: the request is not signed by an enabled user; nothing was done.',
-    next: 'check the access key and secret key; `flotilla user ls` shows whether the user is enabled',
+    meaning:
+      'Authentication failed: the request has no valid secret key, token or certificate of an enabled user; nothing was done.',
+    next: 'check the access key and secret key, the token or the certificate with `flotilla whoami`, or run `flotilla login`; `flotilla user ls` shows whether the user is enabled',
   },
   FORBIDDEN: {
     retry: 'no',

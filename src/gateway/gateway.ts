@@ -3,6 +3,7 @@ import { done, type Checked, type Refusal } from '../errors/outcome.ts';
 import { Refusals } from '../metrics/refusals.ts';
 import { FilterCache } from '../model/filter/filter-cache.ts';
 import type { MemberMode } from '../model/members.ts';
+import type { LoginProvider } from '../model/subjects.ts';
 import { noAuthentication, passwordCredentials, type Authenticator } from './access/authenticator.ts';
 import type { DeviceAuthenticator } from './access/device-authenticator.ts';
 import { rightsOf, type Presented } from './access/presented.ts';
@@ -102,6 +103,11 @@ export class Gateway {
 
   /** Returns the broker group's time. Fronts use it for delays and expiration, because the local clock may be wrong (S52). */
   readonly wallMs = (): number => this.#state.wallMs();
+
+  /** The identity providers for `flotilla login`. They are public, because a client needs them to obtain its credentials. */
+  get loginProviders(): readonly LoginProvider[] {
+    return this.#state.subjects?.loginProviders ?? [];
+  }
 
   /** Verifies a client's credentials, or its certificate if it presents no others. A failed login is recorded in the audit log. */
   authenticate(presented: Presented | undefined, origin: Origin): Authenticated<Caller> {

@@ -59,3 +59,27 @@ export function subjectNameFault(name: string): string | undefined {
     ? `a subject must have 1 to ${subjectLimits.nameBytes} bytes and no control characters`
     : undefined;
 }
+
+/** How a server has authenticated a client. */
+export interface WhoAmI {
+  /** `none` means that authentication is disabled. */
+  readonly method: 'none' | 'secret' | Subject['method'];
+  /** The user whose rights apply, or '' if authentication is disabled. */
+  readonly user: string;
+  readonly administrator: boolean;
+  /** The name of the subject. It is present only for a token or certificate, as are `issuer` and `expiresAtMs`. */
+  readonly subject?: string;
+  readonly issuer?: string;
+  /** In ms since 1970. */
+  readonly expiresAtMs?: number;
+}
+
+/** What `flotilla login` needs to know about an issuer. Anyone who can connect may read it. */
+export interface LoginProvider {
+  readonly issuer: string;
+  readonly clientId: string;
+  /** Empty if the client chooses the scope. */
+  readonly scope: string;
+  /** The additional parameters of the authorization request, in the format of a URL's query. */
+  readonly parameters: string;
+}

@@ -1,8 +1,10 @@
 import type { AdminClient } from '../../client/admin/admin-client.ts';
+import { whoami } from '../../client/admin/whoami.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { TopicConfig } from '../../model/topics.ts';
+import { clusterAccess } from '../shared/cluster-client.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import type { Declaration, Declarations } from './resource-file.ts';
 
@@ -96,4 +98,17 @@ export function throwIfRefused(outcome: Outcome<unknown> | undefined): void {
 
 export function invalid(message: string): FlotillaError {
   return new FlotillaError('INVALID_ARGUMENT', message);
+}
+
+/** Returns the user who runs the command, or undefined if it has no credentials. */
+export async function callerOf({ admin, options }: Planning): Promise<string | undefined> {
+  const keys = clusterAccess(options).keys();
+  if (keys !== undefined) return keys.accessKey;
+  try {
+    return (await whoami(admin)).user || undefined;
+  } catch (error) {
+    // An older cluster accepts only secret keys.
+    if (FlotillaError.is(error, 'UNSUPPORTED')) return undefined;
+    throw error;
+  }
 }

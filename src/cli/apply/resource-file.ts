@@ -5,7 +5,7 @@ import type { z } from 'zod';
 import { expandHome } from '../../config/home-path.ts';
 import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
-import { readFile } from '../shared/cluster-client.ts';
+import { readFile } from '../shared/user-files.ts';
 import {
   groupSchema,
   topicSchema,

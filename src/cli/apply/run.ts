@@ -1,13 +1,13 @@
 import { setTimeout } from 'node:timers/promises';
 import type { AdminClient } from '../../client/admin/admin-client.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { keysOf, withAdmin } from '../shared/cluster-client.ts';
+import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import { formatOf, note, printList, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { several } from '../shared/table.ts';
 import { planGroups, pruneGroups } from './consumer-groups.ts';
-import type { Planning, SettingChange, Step } from './plan.ts';
+import { callerOf, type Planning, type SettingChange, type Step } from './plan.ts';
 import { invalidFile, readResources, sections, type Resources, type Section } from './resource-file.ts';
 import { planTopics, pruneTopics } from './topics.ts';
 import { planUsers, pruneUsers } from './users.ts';
@@ -104,7 +104,7 @@ async function plan(
   if (planning.problems.length > 0) throw invalidFile(planning.problems);
   for (const warning of planning.warnings) note(`warning: ${warning}`);
   // The caller's own user is changed last, because a new secret key invalidates this command's credentials.
-  const caller = keysOf(options)?.accessKey;
+  const caller = await callerOf(planning);
   const rank = ({ kind, name }: Step): number => Number(kind === 'user' && name === caller);
   return steps.toSorted((a, b) => rank(a) - rank(b));
 }

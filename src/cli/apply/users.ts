@@ -14,9 +14,10 @@ import {
 } from '../../model/access.ts';
 import { ruleFrom } from '../../proto/admin-wire.ts';
 import { parseResource } from '../access/rules.ts';
-import { keysOf, readFile } from '../shared/cluster-client.ts';
+import { readFile } from '../shared/user-files.ts';
 import { several } from '../shared/table.ts';
 import {
+  callerOf,
   actionFor,
   changesBetween,
   invalid,
@@ -42,9 +43,9 @@ interface UserChange {
 export async function planUsers(planning: Planning, declarations: Declarations<UserSpec>): Promise<Step[]> {
   // An empty section must also work on a cluster without authentication.
   if (declarations.size === 0) return [];
-  const { admin, options } = planning;
+  const { admin } = planning;
   const { users, fileAdministrator } = await admin.accounts();
-  const caller = keysOf(options)?.accessKey;
+  const caller = await callerOf(planning);
   const changes = await planEach(planning, declarations, (declaration): UserChange => {
     const { name, spec } = declaration;
     const fault = userNameFault(name);
@@ -147,12 +148,10 @@ function stepOf(admin: AdminClient, { current, wanted, secretKey }: UserChange):
   return { kind: 'user', name, action: actionFor(current !== undefined, changes), changes, run };
 }
 
-export async function pruneUsers(
-  { admin, options }: Planning,
-  declarations: Declarations<UserSpec>,
-): Promise<Step[]> {
+export async function pruneUsers(planning: Planning, declarations: Declarations<UserSpec>): Promise<Step[]> {
+  const { admin } = planning;
   const { users, fileAdministrator } = await admin.accounts();
-  const kept = new Set([...declarations.keys(), fileAdministrator, keysOf(options)?.accessKey]);
+  const kept = new Set([...declarations.keys(), fileAdministrator, await callerOf(planning)]);
   return users
     .filter(({ name }) => !kept.has(name))
     .map(({ name, rules }) => {

@@ -9,22 +9,28 @@ import {
   writeContext,
 } from '../shared/contexts.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
+import { LoginFile } from '../shared/login/login-file.ts';
+import type { SecurityOptions } from '../shared/options.ts';
+import { securitySettings, type NamedFile } from '../shared/security-settings.ts';
 
-interface AddOptions {
+interface AddOptions extends SecurityOptions {
   readonly namesrv: readonly string[];
-  readonly credentials?: string | undefined;
-  readonly ca?: string | undefined;
 }
 
-function absolute(path: string | undefined): string | undefined {
-  return path === undefined ? undefined : resolve(expandHome(path));
+function absolute(file: NamedFile | undefined): string | undefined {
+  return file && resolve(expandHome(file.path));
 }
 
-export function addContext(name: string, { namesrv, credentials, ca }: AddOptions): void {
+export function addContext(name: string, options: AddOptions): void {
+  const { credentials, tokenFile, ca, cert, certKey } = securitySettings(options);
   writeContext(name, {
-    namesrv: clusterAddresses({ namesrv }),
+    namesrv: clusterAddresses(options),
     credentials: absolute(credentials),
+    tokenFile: absolute(tokenFile),
     ca: absolute(ca),
+    cert: absolute(cert),
+    certKey: absolute(certKey),
+    allowPlaintextTokens: options.allowPlaintextTokens,
   });
   if (chosenContext() === undefined) chooseContext(name);
   note(chosenContext() === name ? `context "${name}" is in use` : `to use it: flotilla context use ${name}`);
@@ -43,7 +49,10 @@ export function listContexts(options: OutputOptions): void {
       { header: 'use', cell: (row) => (row.inUse ? '*' : '') },
       { header: 'name', cell: ({ name }) => name },
       { header: 'namesrv', cell: ({ namesrv }) => namesrv.join(',') },
-      { header: 'credentials', cell: ({ credentials = '' }) => credentials },
+      {
+        header: 'credentials',
+        cell: ({ credentials, tokenFile, cert }) => credentials ?? tokenFile ?? cert ?? '',
+      },
       { header: 'ca', cell: ({ ca = '' }) => ca },
     ],
     name: ({ name }) => name,
@@ -52,5 +61,6 @@ export function listContexts(options: OutputOptions): void {
 
 export function forgetContext(name: string): void {
   removeContext(name);
+  new LoginFile({ addresses: [], context: name }).remove();
   note(`context "${name}" removed`);
 }

@@ -74,7 +74,8 @@ async function checkCluster(
 /** Connects as the broker would, unless a flag selects the cluster. */
 function targetOf(options: ClusterOptions, { namesrv, security }: BrokerConfig): ClusterOptions {
   if (options.namesrv !== undefined || options.context !== undefined || namesrv.length === 0) return options;
-  const { credentials = security.auth?.adminFile, ca = security.namesrvCaFile } = options;
+  const adminFile = (options.tokenFile ?? options.cert) === undefined ? security.auth?.adminFile : undefined;
+  const { credentials = adminFile, ca = security.namesrvCaFile } = options;
   return { ...options, namesrv, credentials, ca };
 }
 

@@ -19,7 +19,7 @@ import { parseFile } from '../../net/tls-material.ts';
 import { responseCodes } from '../../proto/remoting/codes.ts';
 import type { MessageQueue } from '../../proto/remoting/fastjson.ts';
 import type { DecodedMessage } from '../../proto/remoting/message.ts';
-import { readFile } from '../shared/cluster-client.ts';
+import { readFile } from '../shared/user-files.ts';
 import type { MigrateOptions } from './options.ts';
 import { inParallel, listed } from './lists.ts';
 

@@ -1,19 +1,14 @@
-import { readFileSync } from 'node:fs';
-import { expandHome } from '../../config/home-path.ts';
-import { decodeText } from '../../config/text-file.ts';
 import { formatDuration } from '../../config/units.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { AdminClient } from '../../client/admin/admin-client.ts';
 import type { ConnectOptions } from '../../client/connect/connect-options.ts';
 import { targetFault } from '../../net/address.ts';
-import { plainDialer, signingDialer, type Dialer } from '../../net/dialer.ts';
-import { parseCertificates, pemOf } from '../../net/pem.ts';
-import { tlsCredentials } from '../../net/tls-credentials.ts';
-import { parseFile } from '../../net/tls-material.ts';
-import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
-import { currentContext, readContext, type Context } from './contexts.ts';
-import type { ClusterOptions } from './options.ts';
+import type { Dialer } from '../../net/dialer.ts';
+import { ClusterAccess } from './cluster-access.ts';
+import { chosenContext, currentContext, readContext, type Context } from './contexts.ts';
+import type { ClusterOptions, SecurityOptions } from './options.ts';
 import { note } from './format.ts';
+import { securitySettings } from './security-settings.ts';
 
 const DEFAULT_NAMESRV = '127.0.0.1:9876';
 
@@ -64,18 +59,30 @@ export function isClusterNamed(options: Target): boolean {
   return areAddressesGiven(options) || contextOf(options) !== undefined;
 }
 
-type SecurityOptions = Pick<ClusterOptions, 'credentials' | 'ca'> & Target;
+/**
+ * Resolves how a command connects and authenticates to its cluster.
+ * @throws FlotillaError CONFIG_INVALID or USAGE
+ */
+export function clusterAccess(
+  options: SecurityOptions & Target,
+  addresses = clusterAddresses(options),
+): ClusterAccess {
+  const settings = securitySettings(options, (name) => variable(name, options), contextOf(options));
+  return new ClusterAccess({ addresses, context: contextNameOf(options) }, settings);
+}
+
+/** Returns the name of the context that applies, if any. */
+export function contextNameOf(options: Target): string | undefined {
+  return options.context ?? (areAddressesGiven(options) ? undefined : chosenContext());
+}
 
 /**
- * Returns a dialer that opens connections with the configured CA certificates and credentials.
- * @throws FlotillaError CONFIG_INVALID
+ * Returns a dialer that opens connections with the configured TLS files and credentials.
+ * @param addresses the cluster's addresses, if the options do not select them
+ * @throws FlotillaError CONFIG_INVALID or USAGE
  */
-export function clusterDialer(options: SecurityOptions): Dialer {
-  const authorities = authoritiesOf(options);
-  const keys = keysOf(options);
-  const secured = authorities && tlsCredentials({ ca: authorities });
-  const dialer = secured === undefined ? plainDialer : { ...plainDialer, credentials: secured };
-  return keys === undefined ? dialer : signingDialer(dialer, keys);
+export function clusterDialer(options: SecurityOptions & Target, addresses?: readonly string[]): Dialer {
+  return clusterAccess(options, addresses).dialer();
 }
 
 /**
@@ -84,40 +91,7 @@ export function clusterDialer(options: SecurityOptions): Dialer {
  * @throws FlotillaError CONFIG_INVALID or USAGE
  */
 export function clusterConnection(options: ClusterOptions): ConnectOptions {
-  const ca = authoritiesOf(options);
-  const keys = keysOf(options);
-  return {
-    addresses: clusterAddresses(options),
-    tls: ca && { ca },
-    credentials: keys && { accessKey: keys.accessKey, secretKey: keys.secretKey.toString() },
-    timeoutMs: options.timeout,
-    wait: false,
-  };
-}
-
-export function keysOf(options: SecurityOptions): KeyPair | undefined {
-  const file = selectedFile('credentials', 'FLOTILLA_CREDENTIALS_FILE', options);
-  return file && parseKeyPair(decodeText(file.bytes, file.path), file.path);
-}
-
-function authoritiesOf(options: SecurityOptions): Buffer | undefined {
-  const file = selectedFile('ca', 'FLOTILLA_CA_FILE', options);
-  return file && pemOf(parseFile(file.path, file.bytes, parseCertificates));
-}
-
-/** Reads the file that the flag names, or else the environment variable, or else the context. */
-function selectedFile(
-  key: 'ca' | 'credentials',
-  variableName: string,
-  options: SecurityOptions,
-): { readonly path: string; readonly bytes: Buffer } | undefined {
-  const read = (path: string | undefined, source: string): ReturnType<typeof selectedFile> =>
-    path === undefined ? undefined : { path, bytes: readFile(path, source) };
-  return (
-    read(options[key], `--${key}`) ??
-    read(variable(variableName, options), variableName) ??
-    read(contextOf(options)?.[key], `"${key}" in the context`)
-  );
+  return { ...clusterAccess(options).connectOptions(), timeoutMs: options.timeout, wait: false };
 }
 
 /**
@@ -127,18 +101,6 @@ function selectedFile(
 function variable(name: string, { context }: Target): string | undefined {
   const value = process.env[name];
   return value === '' || context !== undefined ? undefined : value;
-}
-
-/** @param source the flag, variable or key that names the file */
-export function readFile(path: string, source: string): Buffer {
-  try {
-    return readFileSync(expandHome(path));
-  } catch (error) {
-    throw new FlotillaError('CONFIG_INVALID', `${source}: cannot read ${path}`, {
-      cause: error,
-      next: 'check the path and the permissions of the file',
-    });
-  }
 }
 
 export function stillTrying({ timeout }: ClusterOptions, reason: string): string {
@@ -152,11 +114,12 @@ export function stillTrying({ timeout }: ClusterOptions, reason: string): string
 export async function withAdmin<T>(
   options: ClusterOptions,
   use: (admin: AdminClient) => Promise<T>,
+  dialer = clusterDialer(options),
 ): Promise<T> {
   using admin = new AdminClient({
     addresses: clusterAddresses(options),
     timeoutMs: options.timeout,
-    dialer: clusterDialer(options),
+    dialer,
     persistent: true,
     onSilence: (reason) => note(stillTrying(options, reason)),
   });

@@ -1,80 +1,33 @@
-import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
 import { isName } from '../../config/keys.ts';
-import { decodeText } from '../../config/text-file.ts';
 import { nearest } from '../../errors/nearest.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { configHome, read, readText, write } from './user-files.ts';
+import type { SecurityOptions } from './options.ts';
 
 /** Saved connection settings for a cluster. Commands use the current context unless another cluster is specified. */
-export interface Context {
+export interface Context extends SecurityOptions {
   readonly namesrv: readonly string[];
-  /** The saved value of `--credentials`, which is the path of the credentials file. */
-  readonly credentials?: string | undefined;
-  readonly ca?: string | undefined;
 }
 
 const contextSchema: z.ZodType<Context> = z.strictObject({
   namesrv: z.array(z.string()).min(1),
   credentials: z.string().optional(),
+  tokenFile: z.string().optional(),
   ca: z.string().optional(),
+  cert: z.string().optional(),
+  certKey: z.string().optional(),
+  allowPlaintextTokens: z.boolean().optional(),
 });
 
 const ending = '.yaml';
-
-/** Returns the home directory. If the user has none, as can happen in a container, returns a path that does not exist. */
-function userHome(): string {
-  try {
-    return homedir();
-  } catch {
-    return '/nonexistent';
-  }
-}
-
-function home(): string {
-  const base = process.env['XDG_CONFIG_HOME'];
-  return join(base === undefined || base === '' ? join(userHome(), '.config') : base, 'flotilla');
-}
-const folder = (): string => join(home(), 'contexts');
+const folder = (): string => join(configHome(), 'contexts');
 const fileOf = (name: string): string => join(folder(), `${name}${ending}`);
 /** Path of the file that stores the name of the current context. */
-const chosen = (): string => join(home(), 'context');
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
-}
-
-/**
- * Calls `take`, which reads the file or directory at `path`. Returns undefined if the path does not exist.
- * @throws FlotillaError CONFIG_INVALID
- */
-function read<T>(path: string, take: () => T): T | undefined {
-  try {
-    return take();
-  } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined;
-    throw new FlotillaError('CONFIG_INVALID', `cannot read ${path}`, { cause: error });
-  }
-}
-
-function readText(path: string): string | undefined {
-  const bytes = read(path, () => readFileSync(path));
-  return bytes && decodeText(bytes, path);
-}
-
-/** Replaces the file atomically, so readers never see a partial write. */
-function write(path: string, text: string): void {
-  try {
-    mkdirSync(folder(), { recursive: true, mode: 0o700 });
-    writeFileSync(`${path}.tmp`, text, { mode: 0o600 });
-    chmodSync(`${path}.tmp`, 0o600);
-    renameSync(`${path}.tmp`, path);
-  } catch (error) {
-    throw new FlotillaError('CONFIG_INVALID', `cannot write ${path}`, { cause: error });
-  }
-}
+const chosen = (): string => join(configHome(), 'context');
 
 /** Returns all contexts, sorted by name. */
 export function readContexts(): ReadonlyMap<string, Context> {

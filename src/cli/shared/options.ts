@@ -6,19 +6,30 @@ export function withOutput<T extends Command>(command: T, formats = 'table, json
   return command.option('-o, --output <format>', formats, 'table').option('--json', 'same as -o json', false);
 }
 
-export interface ClusterOptions {
+/** How a command secures its connections and authenticates. Every string is the path of a file. */
+export interface SecurityOptions {
+  readonly credentials?: string | undefined;
+  readonly tokenFile?: string | undefined;
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly certKey?: string | undefined;
+  readonly allowPlaintextTokens?: boolean | undefined;
+}
+
+export interface ClusterOptions extends SecurityOptions {
   readonly namesrv?: readonly string[] | undefined;
   /** The name of the context (saved connection settings) to use. It overrides the environment variables and the current context. */
   readonly context?: string | undefined;
   readonly timeout: number;
-  readonly credentials?: string | undefined;
-  readonly ca?: string | undefined;
 }
 
 export const connectionHeading = 'Connection options:';
 
-/** Adds the options of commands that connect to a cluster. */
-export function withCluster<T extends Command>(command: T): T {
+/**
+ * Adds the options of commands that connect to a cluster.
+ * @param omitted the flags that do not apply to the command
+ */
+export function withCluster<T extends Command>(command: T, omitted: readonly string[] = []): T {
   const options = [
     new Option(
       '--namesrv <host:port>',
@@ -31,14 +42,31 @@ export function withCluster<T extends Command>(command: T): T {
     durationOption('--timeout <duration>', 'request timeout, including retries', '10s'),
     new Option(
       '--credentials <file>',
-      "file containing ACCESS_KEY:SECRET_KEY (default: FLOTILLA_CREDENTIALS_FILE, then the context's credentials, then no authentication)",
+      "file containing ACCESS_KEY:SECRET_KEY (default: FLOTILLA_CREDENTIALS_FILE, then the context's credentials, then the token of `flotilla login`, then no authentication)",
+    ),
+    new Option(
+      '--token-file <file>',
+      "file containing a token, which is read again when it changes (default: FLOTILLA_TOKEN_FILE, then the context's)",
+    ),
+    new Option(
+      '--cert <file>',
+      "use TLS and present the client certificate in this PEM file (default: FLOTILLA_CERT_FILE, then the context's)",
+    ),
+    new Option(
+      '--cert-key <file>',
+      "PEM file containing the private key of --cert (default: FLOTILLA_CERT_KEY_FILE, then the context's)",
     ),
     new Option(
       '--ca <file>',
       "use TLS and trust the CA certificates in this PEM file (default: FLOTILLA_CA_FILE, then the context's CA, then plaintext)",
     ),
+    new Option(
+      '--allow-plaintext-tokens',
+      "send a token to other machines without TLS (default: FLOTILLA_ALLOW_PLAINTEXT_TOKENS=true, then the context's setting)",
+    ),
   ];
-  for (const option of options) command.addOption(option.helpGroup(connectionHeading));
+  for (const option of options)
+    if (!omitted.includes(option.long ?? '')) command.addOption(option.helpGroup(connectionHeading));
   return command;
 }
 

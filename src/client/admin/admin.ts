@@ -7,6 +7,7 @@ import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 import type { GroupSettings, GroupStatus, GroupSummary, ResetQueue } from '../../model/groups.ts';
 import type { History, HistoryQuery } from '../../model/history.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
+import type { WhoAmI } from '../../model/subjects.ts';
 import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import type { Finding, BrokerGroups, HealthOptions, Members } from './types/cluster.ts';
@@ -143,6 +144,11 @@ export interface Admin extends Inventory {
   history(query?: HistoryQuery, options?: CallOptions): Promise<History>;
   /** Lists administrative changes and failed logins, newest first. Requires an administrator. */
   auditLog(filter?: AuditFilter, options?: PartialOptions): Promise<AuditPage>;
+  /**
+   * Returns how the cluster has authenticated this client. Requires no rights and no leader.
+   * @throws FlotillaError UNAUTHORIZED with the reason why the credentials were refused
+   */
+  whoami(options?: CallOptions): Promise<WhoAmI>;
   readonly brokerGroups: BrokerGroups;
   readonly members: Members;
   readonly mqtt: MqttAdmin;

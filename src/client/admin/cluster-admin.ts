@@ -49,6 +49,7 @@ import { purgesOf } from './purge-methods.ts';
 import { redriveAll, type RedriveCounts } from './redrive.ts';
 import { inventoryOf } from './inventory.ts';
 import { usersOf } from './users.ts';
+import { whoami } from './whoami.ts';
 import { brokerGroupsOf } from './whole-groups.ts';
 
 /** Implements `flotilla.admin`. */
@@ -302,6 +303,7 @@ export class ClusterAdmin implements Admin, Disposable {
   readonly members = membersOf((options, use) => this.#callGroup(options, use));
   readonly auditLog: Admin['auditLog'] = (filter = {}, options = {}) =>
     this.#callPartial(options, (client, onMissing) => readAuditLog(client, filter, onMissing));
+  readonly whoami: Admin['whoami'] = (options) => this.#call(options, whoami);
   readonly mqtt = mqttOf((options, use) => this.#call(options, use));
   readonly users = usersOf((options, use) => this.#call(options, use));
 

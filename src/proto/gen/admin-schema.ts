@@ -58,6 +58,8 @@ export const adminMethods = {
   ImportDevices: ['ImportDevicesRequest', 'ImportDevicesResponse'],
   ListDevices: ['ListDevicesRequest', 'ListDevicesResponse'],
   DeleteDevices: ['DeleteDevicesRequest', 'DeleteDevicesResponse'],
+  WhoAmI: ['WhoAmIRequest', 'WhoAmIResponse'],
+  ListLoginProviders: ['ListLoginProvidersRequest', 'ListLoginProvidersResponse'],
   ListAuditRecords: ['ListAuditRecordsRequest', 'ListAuditRecordsResponse'],
   ListSessions: ['ListSessionsRequest', 'ListSessionsResponse'],
   DescribeSession: ['MqttName', 'DescribeSessionResponse'],
@@ -67,6 +69,25 @@ export const adminMethods = {
 } as const;
 
 export const adminMessages = {
+  WhoAmIRequest: [],
+  WhoAmIResponse: [
+    { name: 'method', number: 1, type: 'string', label: 'single' },
+    { name: 'user', number: 2, type: 'string', label: 'single' },
+    { name: 'administrator', number: 3, type: 'bool', label: 'single' },
+    { name: 'subject', number: 4, type: 'string', label: 'single' },
+    { name: 'issuer', number: 5, type: 'string', label: 'single' },
+    { name: 'expiresAtMs', number: 6, type: 'uint64', label: 'single' },
+  ],
+  ListLoginProvidersRequest: [],
+  ListLoginProvidersResponse: [
+    { name: 'providers', number: 1, type: 'LoginProvider', label: 'repeated' },
+  ],
+  LoginProvider: [
+    { name: 'issuer', number: 1, type: 'string', label: 'single' },
+    { name: 'clientId', number: 2, type: 'string', label: 'single' },
+    { name: 'scope', number: 3, type: 'string', label: 'single' },
+    { name: 'parameters', number: 4, type: 'string', label: 'single' },
+  ],
   AccessRule: [
     { name: 'effect', number: 1, type: 'string', label: 'single' },
     { name: 'resource', number: 2, type: 'string', label: 'single' },

@@ -56,7 +56,7 @@ const adminReads = words(`
   SearchMessages TraceMessage ReadQueue DescribeLog ReadLog
   ClusterStatus BrokerGroupRemains BrokerStatus BrokerConfig ListClients NameServerStatus GroupMembers
   ListUsers ListDevices CompareSecrets ListAuditRecords History ReadDeadLetters ScanMessages ListDelayedMessages
-  ListSessions DescribeSession ListRetained
+  ListSessions DescribeSession ListRetained WhoAmI ListLoginProviders
 `);
 
 const classicChanges = new Map<keyof typeof requestCodes, AuditAction>([

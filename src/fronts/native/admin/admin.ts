@@ -5,6 +5,7 @@ import type { FrontService } from '../../grpc/grpc-front.ts';
 import { auditMethods } from './audit-methods.ts';
 import { clusterMethods } from './cluster-methods.ts';
 import { groupMethods } from './group-methods.ts';
+import { identityMethods } from './identity-methods.ts';
 import { inventoryMethods } from './inventory-methods.ts';
 import { memberMethods } from './member-methods.ts';
 import { messageMethods } from './message-methods.ts';
@@ -30,6 +31,7 @@ export function createAdminService(gateway: Gateway): FrontService {
       ...inventoryMethods(gateway),
       ...memberMethods(gateway),
       ...userMethods(gateway),
+      ...identityMethods(gateway),
       ...mqttMethods(gateway),
       ...auditMethods(gateway),
     },

@@ -1,6 +1,7 @@
 import type { AuthSettings } from '../../../config/types.ts';
 import { done, refused, type Checked } from '../../../errors/outcome.ts';
 import { refusesSubject } from '../../../model/access.ts';
+import type { LoginProvider } from '../../../model/subjects.ts';
 import type { ClientCertificate } from '../../../net/socket-security.ts';
 import { usersNotLoaded } from '../authenticator.ts';
 import { keylessLogin, type UserSource } from '../login.ts';
@@ -49,6 +50,10 @@ export class SubjectAuthenticator {
 
   constructor(deps: SubjectAuthenticatorDeps) {
     this.#deps = deps;
+  }
+
+  get loginProviders(): readonly LoginProvider[] {
+    return this.#deps.tokens?.loginProviders ?? [];
   }
 
   /** @param isPrivate whether the connection is encrypted or local */

@@ -2,7 +2,13 @@ import { createHash } from 'node:crypto';
 import type { verify } from 'jsonwebtoken';
 import { refused, type Refusal } from '../../../errors/outcome.ts';
 import { decodeToken } from '../../../model/jwt.ts';
-import { claimValues, subjectLimits, type Claims, type Subject } from '../../../model/subjects.ts';
+import {
+  claimValues,
+  subjectLimits,
+  type Claims,
+  type LoginProvider,
+  type Subject,
+} from '../../../model/subjects.ts';
 import { lapseOf, mapSubject, type Grant, type LoginRefusal } from './grant.ts';
 import type { HeldKey, Issuer } from './issuer.ts';
 import { algorithms } from './signing-keys.ts';
@@ -32,6 +38,14 @@ export class TokenVerifier {
 
   static async open(issuers: readonly Issuer[]): Promise<TokenVerifier> {
     return new TokenVerifier(issuers, (await import('jsonwebtoken')).default.verify);
+  }
+
+  get loginProviders(): readonly LoginProvider[] {
+    return this.#issuers.flatMap(({ settings }) => {
+      const { issuer, cliClientId: clientId = settings.clientId, scope = '', loginParameters } = settings;
+      const parameters = new URLSearchParams(loginParameters).toString();
+      return clientId === undefined ? [] : { issuer, clientId, scope, parameters };
+    });
   }
 
   verify(token: string): Grant | LoginRefusal {

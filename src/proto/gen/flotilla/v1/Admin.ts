@@ -61,6 +61,8 @@ import type { ListDevicesRequest as _flotilla_v1_ListDevicesRequest, ListDevices
 import type { ListDevicesResponse as _flotilla_v1_ListDevicesResponse, ListDevicesResponse__Output as _flotilla_v1_ListDevicesResponse__Output } from '../../flotilla/v1/ListDevicesResponse.ts';
 import type { ListGroupsRequest as _flotilla_v1_ListGroupsRequest, ListGroupsRequest__Output as _flotilla_v1_ListGroupsRequest__Output } from '../../flotilla/v1/ListGroupsRequest.ts';
 import type { ListGroupsResponse as _flotilla_v1_ListGroupsResponse, ListGroupsResponse__Output as _flotilla_v1_ListGroupsResponse__Output } from '../../flotilla/v1/ListGroupsResponse.ts';
+import type { ListLoginProvidersRequest as _flotilla_v1_ListLoginProvidersRequest, ListLoginProvidersRequest__Output as _flotilla_v1_ListLoginProvidersRequest__Output } from '../../flotilla/v1/ListLoginProvidersRequest.ts';
+import type { ListLoginProvidersResponse as _flotilla_v1_ListLoginProvidersResponse, ListLoginProvidersResponse__Output as _flotilla_v1_ListLoginProvidersResponse__Output } from '../../flotilla/v1/ListLoginProvidersResponse.ts';
 import type { ListRetainedRequest as _flotilla_v1_ListRetainedRequest, ListRetainedRequest__Output as _flotilla_v1_ListRetainedRequest__Output } from '../../flotilla/v1/ListRetainedRequest.ts';
 import type { ListRetainedResponse as _flotilla_v1_ListRetainedResponse, ListRetainedResponse__Output as _flotilla_v1_ListRetainedResponse__Output } from '../../flotilla/v1/ListRetainedResponse.ts';
 import type { ListSessionsRequest as _flotilla_v1_ListSessionsRequest, ListSessionsRequest__Output as _flotilla_v1_ListSessionsRequest__Output } from '../../flotilla/v1/ListSessionsRequest.ts';
@@ -118,6 +120,8 @@ import type { TransferLeaderRequest as _flotilla_v1_TransferLeaderRequest, Trans
 import type { TransferLeaderResponse as _flotilla_v1_TransferLeaderResponse, TransferLeaderResponse__Output as _flotilla_v1_TransferLeaderResponse__Output } from '../../flotilla/v1/TransferLeaderResponse.ts';
 import type { UpdateTopicRequest as _flotilla_v1_UpdateTopicRequest, UpdateTopicRequest__Output as _flotilla_v1_UpdateTopicRequest__Output } from '../../flotilla/v1/UpdateTopicRequest.ts';
 import type { UpdateTopicResponse as _flotilla_v1_UpdateTopicResponse, UpdateTopicResponse__Output as _flotilla_v1_UpdateTopicResponse__Output } from '../../flotilla/v1/UpdateTopicResponse.ts';
+import type { WhoAmIRequest as _flotilla_v1_WhoAmIRequest, WhoAmIRequest__Output as _flotilla_v1_WhoAmIRequest__Output } from '../../flotilla/v1/WhoAmIRequest.ts';
+import type { WhoAmIResponse as _flotilla_v1_WhoAmIResponse, WhoAmIResponse__Output as _flotilla_v1_WhoAmIResponse__Output } from '../../flotilla/v1/WhoAmIResponse.ts';
 
 /**
  * Cluster administration, served on the client port of every broker and NameServer. Topic requests are routed to the topic's
@@ -597,6 +601,21 @@ export interface AdminClient extends grpc.Client {
   listGroups(argument: _flotilla_v1_ListGroupsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListGroupsResponse__Output>): grpc.ClientUnaryCall;
   listGroups(argument: _flotilla_v1_ListGroupsRequest, callback: grpc.requestCallback<_flotilla_v1_ListGroupsResponse__Output>): grpc.ClientUnaryCall;
   
+  /**
+   * Lists the identity providers for `flotilla login`. It is the only call that requires no credentials.
+   */
+  ListLoginProviders(argument: _flotilla_v1_ListLoginProvidersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListLoginProvidersResponse__Output>): grpc.ClientUnaryCall;
+  ListLoginProviders(argument: _flotilla_v1_ListLoginProvidersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListLoginProvidersResponse__Output>): grpc.ClientUnaryCall;
+  ListLoginProviders(argument: _flotilla_v1_ListLoginProvidersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListLoginProvidersResponse__Output>): grpc.ClientUnaryCall;
+  ListLoginProviders(argument: _flotilla_v1_ListLoginProvidersRequest, callback: grpc.requestCallback<_flotilla_v1_ListLoginProvidersResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Lists the identity providers for `flotilla login`. It is the only call that requires no credentials.
+   */
+  listLoginProviders(argument: _flotilla_v1_ListLoginProvidersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListLoginProvidersResponse__Output>): grpc.ClientUnaryCall;
+  listLoginProviders(argument: _flotilla_v1_ListLoginProvidersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListLoginProvidersResponse__Output>): grpc.ClientUnaryCall;
+  listLoginProviders(argument: _flotilla_v1_ListLoginProvidersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListLoginProvidersResponse__Output>): grpc.ClientUnaryCall;
+  listLoginProviders(argument: _flotilla_v1_ListLoginProvidersRequest, callback: grpc.requestCallback<_flotilla_v1_ListLoginProvidersResponse__Output>): grpc.ClientUnaryCall;
+  
   ListRetained(argument: _flotilla_v1_ListRetainedRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListRetainedResponse__Output>): grpc.ClientUnaryCall;
   ListRetained(argument: _flotilla_v1_ListRetainedRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListRetainedResponse__Output>): grpc.ClientUnaryCall;
   ListRetained(argument: _flotilla_v1_ListRetainedRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListRetainedResponse__Output>): grpc.ClientUnaryCall;
@@ -1039,6 +1058,21 @@ export interface AdminClient extends grpc.Client {
   updateTopic(argument: _flotilla_v1_UpdateTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_UpdateTopicResponse__Output>): grpc.ClientUnaryCall;
   updateTopic(argument: _flotilla_v1_UpdateTopicRequest, callback: grpc.requestCallback<_flotilla_v1_UpdateTopicResponse__Output>): grpc.ClientUnaryCall;
   
+  /**
+   * Returns how the server has authenticated the caller. Requires no rights.
+   */
+  WhoAmI(argument: _flotilla_v1_WhoAmIRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_WhoAmIResponse__Output>): grpc.ClientUnaryCall;
+  WhoAmI(argument: _flotilla_v1_WhoAmIRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_WhoAmIResponse__Output>): grpc.ClientUnaryCall;
+  WhoAmI(argument: _flotilla_v1_WhoAmIRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_WhoAmIResponse__Output>): grpc.ClientUnaryCall;
+  WhoAmI(argument: _flotilla_v1_WhoAmIRequest, callback: grpc.requestCallback<_flotilla_v1_WhoAmIResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Returns how the server has authenticated the caller. Requires no rights.
+   */
+  whoAmI(argument: _flotilla_v1_WhoAmIRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_WhoAmIResponse__Output>): grpc.ClientUnaryCall;
+  whoAmI(argument: _flotilla_v1_WhoAmIRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_WhoAmIResponse__Output>): grpc.ClientUnaryCall;
+  whoAmI(argument: _flotilla_v1_WhoAmIRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_WhoAmIResponse__Output>): grpc.ClientUnaryCall;
+  whoAmI(argument: _flotilla_v1_WhoAmIRequest, callback: grpc.requestCallback<_flotilla_v1_WhoAmIResponse__Output>): grpc.ClientUnaryCall;
+  
 }
 
 /**
@@ -1202,6 +1236,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    */
   ListGroups: grpc.handleUnaryCall<_flotilla_v1_ListGroupsRequest__Output, _flotilla_v1_ListGroupsResponse>;
   
+  /**
+   * Lists the identity providers for `flotilla login`. It is the only call that requires no credentials.
+   */
+  ListLoginProviders: grpc.handleUnaryCall<_flotilla_v1_ListLoginProvidersRequest__Output, _flotilla_v1_ListLoginProvidersResponse>;
+  
   ListRetained: grpc.handleUnaryCall<_flotilla_v1_ListRetainedRequest__Output, _flotilla_v1_ListRetainedResponse>;
   
   /**
@@ -1348,6 +1387,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    */
   UpdateTopic: grpc.handleUnaryCall<_flotilla_v1_UpdateTopicRequest__Output, _flotilla_v1_UpdateTopicResponse>;
   
+  /**
+   * Returns how the server has authenticated the caller. Requires no rights.
+   */
+  WhoAmI: grpc.handleUnaryCall<_flotilla_v1_WhoAmIRequest__Output, _flotilla_v1_WhoAmIResponse>;
+  
 }
 
 export interface AdminDefinition extends grpc.ServiceDefinition {
@@ -1384,6 +1428,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ListDelayedMessages: MethodDefinition<_flotilla_v1_ListDelayedMessagesRequest, _flotilla_v1_ListDelayedMessagesResponse, _flotilla_v1_ListDelayedMessagesRequest__Output, _flotilla_v1_ListDelayedMessagesResponse__Output>
   ListDevices: MethodDefinition<_flotilla_v1_ListDevicesRequest, _flotilla_v1_ListDevicesResponse, _flotilla_v1_ListDevicesRequest__Output, _flotilla_v1_ListDevicesResponse__Output>
   ListGroups: MethodDefinition<_flotilla_v1_ListGroupsRequest, _flotilla_v1_ListGroupsResponse, _flotilla_v1_ListGroupsRequest__Output, _flotilla_v1_ListGroupsResponse__Output>
+  ListLoginProviders: MethodDefinition<_flotilla_v1_ListLoginProvidersRequest, _flotilla_v1_ListLoginProvidersResponse, _flotilla_v1_ListLoginProvidersRequest__Output, _flotilla_v1_ListLoginProvidersResponse__Output>
   ListRetained: MethodDefinition<_flotilla_v1_ListRetainedRequest, _flotilla_v1_ListRetainedResponse, _flotilla_v1_ListRetainedRequest__Output, _flotilla_v1_ListRetainedResponse__Output>
   ListSessions: MethodDefinition<_flotilla_v1_ListSessionsRequest, _flotilla_v1_ListSessionsResponse, _flotilla_v1_ListSessionsRequest__Output, _flotilla_v1_ListSessionsResponse__Output>
   ListTopics: MethodDefinition<_flotilla_v1_ListTopicsRequest, _flotilla_v1_ListTopicsResponse, _flotilla_v1_ListTopicsRequest__Output, _flotilla_v1_ListTopicsResponse__Output>
@@ -1414,4 +1459,5 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   TraceMessage: MethodDefinition<_flotilla_v1_TraceMessageRequest, _flotilla_v1_TraceMessageResponse, _flotilla_v1_TraceMessageRequest__Output, _flotilla_v1_TraceMessageResponse__Output>
   TransferLeader: MethodDefinition<_flotilla_v1_TransferLeaderRequest, _flotilla_v1_TransferLeaderResponse, _flotilla_v1_TransferLeaderRequest__Output, _flotilla_v1_TransferLeaderResponse__Output>
   UpdateTopic: MethodDefinition<_flotilla_v1_UpdateTopicRequest, _flotilla_v1_UpdateTopicResponse, _flotilla_v1_UpdateTopicRequest__Output, _flotilla_v1_UpdateTopicResponse__Output>
+  WhoAmI: MethodDefinition<_flotilla_v1_WhoAmIRequest, _flotilla_v1_WhoAmIResponse, _flotilla_v1_WhoAmIRequest__Output, _flotilla_v1_WhoAmIResponse__Output>
 }
