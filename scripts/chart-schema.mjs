@@ -3,11 +3,13 @@ import { z } from 'zod';
 import { groupSchema, topicSchema, userSchema } from '../dist/src/cli/apply/schema.js';
 import { brokerKeys, namesrvKeys } from '../dist/src/config/keys.js';
 import { bytesPattern, durationPattern } from '../dist/src/config/units.js';
+import { userPattern } from '../dist/src/model/access.js';
 import { optionalProtocols } from '../dist/src/net/optional-ports.js';
+import { certificateClaims } from '../dist/src/net/socket-security.js';
 
 /** The chart derives these keys from other values, so the `config` values must not set them. */
 const managed =
-  /^(cluster|group|name|site|archive\.(?!interval|restoreWindow).*|dataDir|listen|peerListen|adminListen|namesrv|members|raft\.join|(mqtt|amqp|stomp)\.listen|classic\.(address|vipPort)|auth\.(enabled|adminFile|secretsKeyFile)|(tls|peerTls)\..*)$/;
+  /^(cluster|group|name|site|archive\.(?!interval|restoreWindow).*|dataDir|listen|peerListen|adminListen|namesrv|members|raft\.join|(mqtt|amqp|stomp)\.listen|classic\.(address|vipPort)|auth\.(enabled|adminFile|secretsKeyFile|oidc|certificates\..*)|(tls|peerTls)\..*)$/;
 
 /** All fields are optional, because Helm merges the defaults in. Unknown fields are errors, which catches typing mistakes. */
 const section = (fields) => z.strictObject(fields).partial();
@@ -87,6 +89,8 @@ const peers = z.array(
   }),
 );
 
+const egress = z.array(section({ to: peers, ports: objects })).meta({ id: 'egress' });
+
 const pod = {
   resources: section({ requests: quantities, limits: quantities }),
   nodeSelector: textMap,
@@ -136,6 +140,51 @@ const certificate = {
   certManager: section({ enabled: flag, issuerRef: section({ name: text, kind: text, group: text }) }),
 };
 
+const user = text.regex(userPattern);
+const mappings = (claim) =>
+  z.array(z.strictObject({ claim, value: z.union([text.min(1), flag, z.number()]), user }));
+
+/** An entry of auth.oidc, with Secrets in place of caFile and clientSecretFile. */
+const issuer = section({
+  issuer: text.min(1),
+  audience: z.union([text.min(1), texts.min(1)]),
+  users: mappings(text.min(1)).min(1),
+  subjectClaim: text.min(1),
+  clockSkew: parsedTypes.duration,
+  caSecretName: text,
+  jwksFile: text.min(1),
+  jwksUri: text.min(1),
+  tokenFile: text.min(1),
+  clientId: text.min(1),
+  clientSecretName: text,
+  cliClientId: text.min(1),
+  scope: text.min(1),
+  loginParameters: textMap,
+}).required({ issuer: true, audience: true, users: true });
+
+const auth = section({
+  secretName: text,
+  oidc: z.array(issuer),
+  serviceAccounts: section({
+    enabled: flag,
+    users: z.array(
+      z.strictObject({
+        namespace: matching('[a-z0-9-]+'),
+        name: matching(String.raw`[a-z0-9.-]+\*?|\*`),
+        user,
+      }),
+    ),
+    audience: text,
+    issuer: text,
+  }),
+  certificates: section({
+    caSecretName: text,
+    users: mappings(z.enum(certificateClaims)),
+    subjectClaim: z.enum(certificateClaims),
+  }),
+  egress,
+});
+
 /** A section of a resource file. The schema checks the names of the settings, and `flotilla apply` checks their values. */
 const resources = (schema) =>
   z.record(
@@ -170,7 +219,7 @@ const values = section({
   namesrv: section({ ...server, replicas: positive, config: config(namesrvKeys) }),
   config: config(namesrvKeys, (name) => name in brokerKeys),
   security: section({
-    auth: section({ secretName: text }),
+    auth,
     tls: section({ ...certificate, required: flag }),
     peerTls: section(certificate),
     networkPolicy: flag,
@@ -225,7 +274,7 @@ const values = section({
     interval: parsedTypes.duration,
     restoreWindow: parsedTypes.duration,
     readOnly: flag,
-    egress: z.array(section({ to: peers, ports: objects })),
+    egress,
   }),
   site: section({
     name: optionalName,

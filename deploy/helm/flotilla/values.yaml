@@ -21,7 +21,7 @@ fullnameOverride: ''
 # Labels for the chart's objects and pods. They never become part of a selector.
 commonLabels: {}
 
-# The service account of all pods. Flotilla itself does not use the Kubernetes API.
+# The service account of all pods. Flotilla calls the Kubernetes API only for security.auth.serviceAccounts.
 serviceAccount:
   create: false
   # Default: the prefix of the object names if create is true, and otherwise the namespace's default account.
@@ -134,6 +134,29 @@ security:
   auth:
     # Enables authentication. The Secret must contain the key files admin.key and secrets.key.
     secretName: ''
+    # The OpenID Connect issuers whose tokens are accepted, in the format of auth.oidc (docs/single-sign-on.md). Requires TLS.
+    # Instead of caFile and clientSecretFile, set caSecretName (a Secret with ca.crt) and clientSecretName (a Secret with client.key).
+    oidc: []
+    # Accepts the service account tokens of this Kubernetes cluster. Requires TLS.
+    serviceAccounts:
+      enabled: false
+      # Maps service accounts to users, for example `- { namespace: shop, name: billing, user: billing }`. A name may end with *.
+      users: []
+      # The audience that the pods request for their projected tokens.
+      audience: flotilla
+      # The issuer that `kubectl get --raw /.well-known/openid-configuration` shows. Default: https://kubernetes.default.svc.CLUSTER_DOMAIN.
+      issuer: ''
+    # Accepts client certificates. Requires TLS.
+    certificates:
+      # A Secret whose ca.crt has issued the client certificates. Do not use the CA of peerTls.
+      caSecretName: ''
+      # Maps certificates to users, for example `- { claim: ou, value: sensors, user: fleet }`.
+      users: []
+      # The field that names a certificate's subject: cn, ou, o, dns, uri or email.
+      subjectClaim: cn
+    # NetworkPolicy egress rules for the issuers and the Kubernetes API, for a namespace that denies egress by default. If any are set,
+    # brokers and NameServers can connect only to these destinations, DNS, this release's pods, site.allowFrom and archive.egress.
+    egress: []
   # TLS on the client port. Set either secretName or certManager.enabled.
   tls:
     # A Secret that contains tls.crt, tls.key and ca.crt.
@@ -161,7 +184,7 @@ security:
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile: { type: RuntimeDefault }
 
-# The Kubernetes cluster's DNS domain. It is used only for the names in cert-manager certificates.
+# The Kubernetes cluster's DNS domain. It is used for the names in cert-manager certificates, and for the default token issuer.
 clusterDomain: cluster.local
 
 # One address for the SDK, the CLI and official gRPC clients outside Kubernetes.
@@ -272,7 +295,7 @@ archive:
   # If true, the brokers read archived messages but upload nothing, as in a restore drill.
   readOnly: false
   # NetworkPolicy egress rules for the bucket, for a namespace that denies egress by default. If any are set, brokers and restore
-  # Jobs can connect only to these destinations, DNS, this release's pods and site.allowFrom.
+  # Jobs can connect only to these destinations, DNS, this release's pods, site.allowFrom and security.auth.egress.
   egress: []
 
 # Joins this release and a release at another site into one cluster.

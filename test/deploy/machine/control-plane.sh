@@ -76,6 +76,7 @@ for program in "$cache/helm/bin/helm" "$tools/kubectl"; do
   printf '#!/usr/bin/env bash\nKUBECONFIG=%q KUBECACHEDIR=%q exec nsenter --net=/proc/%d/ns/net %q "$@"\n' \
     "$state/kubeconfig" "$state/cache" "$servers" "$program" >"$state/bin/${program##*/}"
 done
+printf '#!/usr/bin/env bash\nexec nsenter --net=/proc/%d/ns/net "$@"\n' "$servers" >"$state/bin/beside-control-plane"
 chmod +x "$state"/bin/*
 export PATH=$state/bin:$PATH
 

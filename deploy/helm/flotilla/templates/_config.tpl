@@ -10,6 +10,7 @@ auth:
   enabled: true
   adminFile: /etc/flotilla-auth/admin.key
   secretsKeyFile: /etc/flotilla-auth/secrets.key
+  {{- include "flotilla.identityConfig" . | indent 2 }}
 {{- end }}
 {{- if include "flotilla.tlsSecret" (list . "tls") }}
 tls:

@@ -117,6 +117,7 @@ tls: { name: {{ quote . }}, files: [ca.crt{{ if $isServer }}, tls.crt, tls.key{{
 {{- with and $isServer (include "flotilla.tlsSecret" (list $root "peerTls")) }}
 peer-tls: { name: {{ quote . }}, files: [ca.crt, tls.crt, tls.key] }
 {{- end }}
+{{- if $isServer }}{{ include "flotilla.identitySecrets" $root }}{{ end }}
 {{- end }}
 {{- end }}
 
@@ -132,12 +133,23 @@ peer-tls: { name: {{ quote . }}, files: [ca.crt, tls.crt, tls.key] }
       - { key: {{ . }}, path: {{ . }} }
       {{- end }}
 {{- end }}
+{{- if and (eq (last .) "server") (include "flotilla.acceptsServiceAccounts" (first .)) }}
+- name: kubernetes
+  projected:
+    defaultMode: 288 # 0440
+    sources:
+      - serviceAccountToken: { path: token }
+      - configMap: { name: kube-root-ca.crt, items: [{ key: ca.crt, path: ca.crt }] }
+{{- end }}
 {{- end }}
 
 {{/* Mounts whole directories, because Kubernetes does not update a subPath mount when a certificate is renewed. */}}
 {{- define "flotilla.secretMounts" -}}
 {{- range $volume, $_ := include "flotilla.secrets" . | fromYaml }}
 - { name: {{ $volume }}, mountPath: /etc/flotilla-{{ $volume }}, readOnly: true }
+{{- end }}
+{{- if and (eq (last .) "server") (include "flotilla.acceptsServiceAccounts" (first .)) }}
+- { name: kubernetes, mountPath: /etc/flotilla-kubernetes, readOnly: true }
 {{- end }}
 {{- end }}
 
@@ -169,4 +181,22 @@ resources: { requests: { storage: {{ .size }} } }
 {{- with .className }}
 storageClassName: {{ quote . }}
 {{- end }}
+{{- end }}
+
+{{/* The spec of a NetworkPolicy that allows egress. Takes (list ROOT COMPONENTS RULES). */}}
+{{- define "flotilla.egressPolicy" -}}
+{{- $root := first . }}
+{{- $release := omit (include "flotilla.selector" (list $root "broker") | fromYaml) "app.kubernetes.io/component" -}}
+podSelector:
+  matchLabels: {{- toYaml $release | nindent 4 }}
+  matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [{{ index . 1 }}] }]
+policyTypes: [Egress]
+# An egress policy denies whatever it does not list, so it must also allow DNS and the rest of the cluster.
+egress:
+  - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+  - to:
+      - podSelector:
+          matchLabels: {{- toYaml $release | nindent 12 }}
+      {{- include "flotilla.items" ($root.Values.site).allowFrom | indent 6 }}
+  {{- include "flotilla.items" (last .) | indent 2 }}
 {{- end }}

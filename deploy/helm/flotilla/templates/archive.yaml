@@ -33,19 +33,6 @@ kind: NetworkPolicy
 metadata:
   name: {{ include "flotilla.fullname" $ }}-archive
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
-spec:
-  {{- $release := omit (include "flotilla.selector" (list $ "broker") | fromYaml) "app.kubernetes.io/component" }}
-  podSelector:
-    matchLabels: {{- toYaml $release | nindent 6 }}
-    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [broker, restore] }]
-  policyTypes: [Egress]
-  # An egress policy denies whatever it does not list, so it must also allow DNS and the rest of the cluster.
-  egress:
-    - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
-    - to:
-        - podSelector:
-            matchLabels: {{- toYaml $release | nindent 14 }}
-        {{- include "flotilla.items" ($.Values.site).allowFrom | indent 8 }}
-    {{- include "flotilla.items" .egress | indent 4 }}
+spec: {{- include "flotilla.egressPolicy" (list $ "broker, restore" .egress) | nindent 2 }}
 {{- end }}
 {{- end }}
