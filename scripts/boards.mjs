@@ -329,6 +329,12 @@ const boards = {
           '{{instance}} {{file}}',
         ],
       ]),
+      lines('Signing keys of token issuers', 'short', [
+        [`flotilla_issuer_signing_keys${at}`, '{{instance}} {{issuer}}'],
+      ]),
+      lines('Token issuers that cannot be loaded', 'short', [
+        [`flotilla_issuer_fetch_failing${at}`, '{{instance}} {{issuer}}'],
+      ]),
       lines('Uptime', 's', [[`time() - process_start_time_seconds${at}`]]),
     ],
   },

@@ -233,3 +233,19 @@ groups:
         annotations:
           summary: '{{ $labels.file }} on {{ $labels.instance }} has expired, so new TLS connections fail'
           runbook: docs/runbooks/certificate-expiry.md
+
+      - alert: FlotillaIssuerKeysStale
+        expr: flotilla_issuer_fetch_failing == 1 and flotilla_issuer_signing_keys > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot refresh the signing keys of {{ $labels.issuer }}, and uses the earlier ones'
+          runbook: docs/runbooks/issuer-keys.md
+
+      - alert: FlotillaIssuerKeysMissing
+        expr: flotilla_issuer_signing_keys == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has no signing keys of {{ $labels.issuer }}, so it refuses its tokens'
+          runbook: docs/runbooks/issuer-keys.md

@@ -34,7 +34,7 @@ const cluster: Section = {
     if (path.length > 0) return undefined;
     const pendingHistory = readHistory(sources);
     const [picture, history, deadLetters, lagging] = await Promise.all([
-      readCluster({ ...sources, ...visitor }),
+      readCluster({ ...sources, ...visitor, process: visit.process }),
       pendingHistory,
       countDeadLetters(visit.link),
       readLaggingGroups(visit, pendingHistory),

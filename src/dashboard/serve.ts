@@ -47,7 +47,7 @@ export function serveDashboard(
 }
 
 /** The parts of a broker or NameServer from which its dashboard is built. */
-interface Server extends Pick<OwnProcess, 'name' | 'checks' | 'logLines'> {
+interface Server extends Pick<OwnProcess, 'name' | 'checks' | 'logLines' | 'issuers'> {
   /** Returns the current configuration. */
   readonly config: () => {
     readonly dashboard?: DashboardAccess | undefined;
@@ -77,6 +77,7 @@ export function serveDashboardOf(http: AdminHttp | undefined, stack: ResourceSta
       settings: () => config().settings ?? [],
       metrics: () => metrics.render(),
       logLines,
+      issuers: server.issuers,
     },
     clock: systemClock,
     view: () => cluster.view,

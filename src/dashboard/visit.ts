@@ -2,6 +2,7 @@ import type { Setting } from '../config/types.ts';
 import type { HealthChecks } from '../metrics/health.ts';
 import type { ClusterEvents } from '../model/cluster-events.ts';
 import type { ClusterView } from '../model/cluster.ts';
+import type { IssuerStatus } from '../model/diagnostics.ts';
 import type { Download } from './download.ts';
 import type { Page } from './pages/layout.ts';
 import type { ClusterLink } from './read/cluster-link.ts';
@@ -26,6 +27,8 @@ export interface OwnProcess {
   readonly metrics: () => string | Promise<string>;
   /** Returns the most recent log lines as JSON, oldest first. Undefined if the process does not retain them. */
   readonly logLines: (() => readonly string[]) | undefined;
+  /** The state of a NameServer's token issuers. A broker omits it, because its status already contains that state. */
+  readonly issuers?: (() => readonly IssuerStatus[]) | undefined;
 }
 
 /** One request for a dashboard page, together with the data sources that its handler may use. */

@@ -60,6 +60,16 @@ export const processMetrics = {
     help: 'Length of the validity period of a certificate in use.',
     labels: ['file'],
   },
+  flotilla_issuer_signing_keys: {
+    kind: 'gauge',
+    help: "Signing keys loaded from a token issuer. With none, the process refuses all of the issuer's tokens.",
+    labels: ['issuer'],
+  },
+  flotilla_issuer_fetch_failing: {
+    kind: 'gauge',
+    help: "1 if the latest attempt to load a token issuer's signing keys failed.",
+    labels: ['issuer'],
+  },
   nodejs_eventloop_lag_seconds: {
     kind: 'gauge',
     help: 'Maximum event loop delay in the last 15 to 30 seconds.',

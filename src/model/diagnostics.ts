@@ -31,6 +31,7 @@ export interface Diagnostics {
   readonly failedConnections: readonly FailedConnection[];
   /** The number of enabled users whose secret keys the process cannot decrypt. */
   readonly lockedOutUsers: number;
+  readonly issuers: readonly IssuerStatus[];
 }
 
 /** Returns why the certificate is invalid at `nowMs`, or undefined if it is valid. */

@@ -143,6 +143,7 @@ export class NameServer implements AsyncDisposable {
       name: `NameServer ${address}`,
       checks: admin?.checks ?? { live: [], ready: [], startup: [] },
       logLines,
+      issuers: () => security.issuers.map(({ status }) => status),
       config: () => config,
       metrics,
       cluster: registry,

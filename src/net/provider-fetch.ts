@@ -16,7 +16,8 @@ export interface ProviderRequest {
 /** Returns why Flotilla does not call an identity provider at this URL, or undefined if it does. */
 export function providerUrlFault(text: string): string | undefined {
   if (!URL.canParse(text)) return 'expected a URL such as https://login.example.com/realms/prod';
-  const { protocol, hostname } = new URL(text);
+  const { protocol, hostname, username, password } = new URL(text);
+  if (username + password !== '') return "the provider's URLs must not contain credentials; use tokenFile";
   const isSafe = protocol === 'https:' || (protocol === 'http:' && isLoopback(`${hostname}:0`));
   return isSafe ? undefined : "the provider's URLs must use https, except on loopback";
 }

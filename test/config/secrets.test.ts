@@ -25,6 +25,8 @@ const publicTexts = [
   'tls.caFile',
   'peerTls.certFile',
   'peerTls.caFile',
+  'auth.certificates.caFile',
+  'auth.allowPlaintextTokens',
 ];
 /** These keys refuse a value that looks like a secret, as archive.test.ts checks. */
 const guarded = ['archive.region', 'archive.caFile', 'archive.credentialsFile'];

@@ -101,6 +101,37 @@ tests:
               summary: expired.crt on a has expired, so new TLS connections fail
               runbook: docs/runbooks/certificate-expiry.md
 
+  - name: an issuer that fails for a process with keys, for one without, and briefly for a third
+    interval: 1m
+    input_series:
+      - series: 'flotilla_issuer_signing_keys{instance="a",issuer="login"}'
+        values: '2x15'
+      - series: 'flotilla_issuer_fetch_failing{instance="a",issuer="login"}'
+        values: '1x15'
+      - series: 'flotilla_issuer_signing_keys{instance="b",issuer="login"}'
+        values: '0x15'
+      - series: 'flotilla_issuer_fetch_failing{instance="b",issuer="login"}'
+        values: '1x15'
+      - series: 'flotilla_issuer_signing_keys{instance="c",issuer="login"}'
+        values: '2x15'
+      - series: 'flotilla_issuer_fetch_failing{instance="c",issuer="login"}'
+        values: '0x8 1x6'
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: FlotillaIssuerKeysStale
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, issuer: login }
+            exp_annotations:
+              summary: a cannot refresh the signing keys of login, and uses the earlier ones
+              runbook: docs/runbooks/issuer-keys.md
+      - eval_time: 2m
+        alertname: FlotillaIssuerKeysMissing
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: b, issuer: login }
+            exp_annotations:
+              summary: b has no signing keys of login, so it refuses its tokens
+              runbook: docs/runbooks/issuer-keys.md
+
   - name: a clock that is behind
     interval: 1m
     input_series:

@@ -13,7 +13,7 @@ import type { Finding } from '../../client/admin/types/cluster.ts';
 import {
   clockNotices,
   expiryNotices,
-  mergeProblems,
+  processFindings,
   processProblems,
   storeTimeNotices,
 } from '../../client/admin/process-findings.ts';
@@ -46,12 +46,12 @@ export async function checkHealth(
     Promise.all(groups.map((group) => factsOf(group, askerOf(options)))),
     isWhole ? nameServerDiagnostics(options) : [],
   ]);
-  const problems = mergeProblems(
-    nameServers.map(([name, each]) => [name, processProblems(each, Date.now())]),
-  );
   const findings = [
     ...findingsIn(facts, options.without),
-    ...problems.map(([what, next]): Finding => ({ group: 'NameServer', level: 'warning', what, next })),
+    ...processFindings(
+      'NameServer',
+      nameServers.map(([name, each]) => [name, processProblems(each, Date.now())]),
+    ),
   ];
   const notices = [
     ...facts.flatMap(({ statuses }) => statuses.flatMap(({ diagnostics }) => diagnostics ?? [])),

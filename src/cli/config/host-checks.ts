@@ -12,12 +12,17 @@ import { validityFaults } from '../../model/diagnostics.ts';
 import { Listener } from '../../net/listener.ts';
 import { parseCertificates } from '../../net/pem.ts';
 import { systemDisk } from '../../runtime/disk.ts';
+import { issuerFileFaults } from './issuer-files.ts';
 
-/** Loads the key and certificate files in the same way as a server does at startup. In addition, rejects expired certificates. */
+/**
+ * Loads the key and certificate files in the same way as a server does at startup. In addition, rejects expired certificates and
+ * unusable files of token issuers. It contacts no issuer.
+ */
 export async function checkSecurity(settings: SecuritySettings): Promise<void> {
   await using stack = new ResourceStack();
-  const security = await Security.open(settings, { stack });
-  const [fault] = validityFaults(security.certificates);
+  const security = await Security.open(settings, { stack, isOffline: true });
+  const issuerFaults = await Promise.all((settings.auth?.issuers ?? []).map(issuerFileFaults));
+  const [fault] = [...validityFaults(security.certificates), ...issuerFaults.flat()];
   if (fault !== undefined) throw invalid(fault);
 }
 

@@ -12,7 +12,7 @@ export function addDoctorCommand(program: CliCommand): void {
     )
     .option(
       '-c, --config <file>',
-      "a broker's configuration; also checks its archive and its site, and connects to its NameServers",
+      "a broker's configuration; also checks its archive, its site and its token issuers, and connects to its NameServers",
     )
     .addHelpText(
       'after',

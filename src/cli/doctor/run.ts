@@ -9,6 +9,7 @@ import { note, printList, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { checkArchive } from './archive.ts';
 import type { Check } from './check.ts';
+import { checkIssuer } from './issuers.ts';
 import { checkMachine } from './machine.ts';
 import { checkNetwork } from './network.ts';
 import { checkRegistrations, checkSite } from './site.ts';
@@ -31,6 +32,7 @@ export async function doctor(options: DoctorOptions): Promise<void> {
     ...checkMachine(options.dataDir ?? nearestExisting(broker?.dataDir ?? '.')),
     ...(await checkCluster(options, broker)),
     ...(await checkConfiguredArchive(broker?.archive)),
+    ...(await checkIssuers(broker, options.timeout)),
   ];
   printList(options, {
     rows: checks.map((check) => ({ ok: check.next === undefined, ...check })),
@@ -83,4 +85,9 @@ async function checkConfiguredArchive(archive: BrokerConfig['archive']): Promise
   if (archive?.url === undefined) return [];
   note(`testing the archive at ${archive.url}`);
   return checkArchive(archive.url, objectStores(archive.access));
+}
+
+async function checkIssuers(broker: BrokerConfig | undefined, timeoutMs: number): Promise<readonly Check[]> {
+  const issuers = broker?.security.auth?.issuers ?? [];
+  return (await Promise.all(issuers.map((issuer) => checkIssuer(issuer, timeoutMs)))).flat();
 }

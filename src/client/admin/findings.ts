@@ -7,7 +7,7 @@ import { diskFullProblem } from '../../model/disk-usage.ts';
 import { fullDiskAdvice, refusedTopics } from './disk-findings.ts';
 import {
   problemAdvice,
-  mergeProblems,
+  processFindings,
   processProblems,
   registrationAdvice,
   tlsAdvice,
@@ -284,7 +284,7 @@ function processes(facts: BrokerGroupFacts): Finding[] {
     const failedConnections = diagnostics.failedConnections.filter(({ peer }) => !down.has(peer));
     return [[name, processProblems({ ...diagnostics, failedConnections }, clockMs)] as const];
   });
-  return mergeProblems(problems).map((problem) => finding(facts, 'warning', problem));
+  return processFindings(facts.group.name, problems);
 }
 
 /** Reports brokers that did not answer this client's status request, even though they are running and registered. */

@@ -1,13 +1,22 @@
-import { validityFault, type CertificateStatus, type Diagnostics } from '../../model/diagnostics.ts';
+import {
+  validityFault,
+  type CertificateStatus,
+  type Diagnostics,
+  type IssuerStatus,
+} from '../../model/diagnostics.ts';
 import { archiveProblem } from '../../model/archive.ts';
 import { span } from '../../model/figures.ts';
 import { clockSkewProblem, type BrokerStatus } from '../../model/brokers.ts';
+import type { Finding } from './types/cluster.ts';
 
 /** A health problem, as a pair of its description and advice on how to fix it. */
 export type Problem = [what: string, next: string];
 
 const dayMs = 86_400_000;
 const renew = 'renew it; the process loads the new files within 5 s, without a restart';
+
+/** Marks the problem of a process that has no signing keys of an issuer. */
+export const tokensRefused = 'no token is accepted from issuer';
 
 export const registrationAdvice =
   'read its log, and compare its keys namesrv (or FLOTILLA_NAMESRV), auth.* and tls.caFile with those of the other brokers';
@@ -67,6 +76,25 @@ export function expiryNotices({ certificates }: Diagnostics, nowMs: number): rea
     .map((each) => expiryText(each, nowMs));
 }
 
+/** Returns advice for the error text of a failed attempt to load an issuer's signing keys. */
+export function issuerAdvice(cause: string): string {
+  if (/HTTP 40[13]|tokenFile/.test(cause))
+    return "put a token that may read the keys in the issuer's tokenFile";
+  if (cause.includes('caFile')) return "put the provider's CA certificate in the issuer's caFile";
+  return 'check that the provider is running and reachable, and check its entry in auth.oidc';
+}
+
+export function issuerProblems(issuers: readonly IssuerStatus[]): readonly Problem[] {
+  return issuers
+    .filter(({ keys, problem }) => keys === 0 || problem !== '')
+    .map(({ issuer, keys, problem }) => [
+      keys === 0
+        ? `${tokensRefused} ${issuer}, because its signing keys are not loaded: ${problem || 'the first fetch has not ended'}`
+        : `the signing keys of issuer ${issuer} cannot be refreshed, so the earlier keys stay in use: ${problem}`,
+      `${issuerAdvice(problem)}; see docs/runbooks/issuer-keys.md`,
+    ]);
+}
+
 /** Returns the certificate, key and connection problems of a broker or NameServer. */
 export function processProblems(diagnostics: Diagnostics, nowMs: number): readonly Problem[] {
   const { certificates, rejectedFiles, failedConnections, lockedOutUsers } = diagnostics;
@@ -88,19 +116,25 @@ export function processProblems(diagnostics: Diagnostics, nowMs: number): readon
       `${what}: ${cause}`,
       tlsAdvice(cause) ?? 'check that both processes are running, and check their addresses',
     ]);
-  return problems;
+  return [...issuerProblems(diagnostics.issuers), ...problems];
 }
 
 /**
- * Combines the problems of several servers into one list. A problem that several servers share appears once, prefixed with the
+ * Combines the problems of several servers into findings. A problem that several servers share appears once, prefixed with the
  * names of those servers.
  */
-export function mergeProblems(
+export function processFindings(
+  group: string,
   byProcess: readonly (readonly [string, readonly Problem[]])[],
-): readonly Problem[] {
+): Finding[] {
   const merged = new Map<string, { readonly names: Set<string>; readonly next: string }>();
   for (const [name, problems] of byProcess)
     for (const [what, next] of problems)
       merged.set(what, { names: (merged.get(what)?.names ?? new Set<string>()).add(`"${name}"`), next });
-  return Array.from(merged, ([what, { names, next }]) => [`${[...names].join(', ')}: ${what}`, next]);
+  return Array.from(merged, ([what, { names, next }]) => ({
+    group,
+    level: what.startsWith(tokensRefused) ? 'critical' : 'warning',
+    what: `${[...names].join(', ')}: ${what}`,
+    next,
+  }));
 }

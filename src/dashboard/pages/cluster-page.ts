@@ -1,3 +1,4 @@
+import { tokensRefused } from '../../client/admin/process-findings.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import { count, several, span } from '../../model/figures.ts';
 import type { GroupMember } from '../../model/members.ts';
@@ -83,7 +84,10 @@ export function verdict({
     return ['unknown', 'Availability is not known yet, because some brokers are responding slowly.'];
   if (worst !== undefined) {
     const { level, group, what } = worst;
-    const begin = level === 'critical' ? `${group} cannot store messages` : 'Available, but needs attention';
+    const outage = what.includes(tokensRefused)
+      ? 'Clients with tokens are refused'
+      : `${group} cannot store messages`;
+    const begin = level === 'critical' ? outage : 'Available, but needs attention';
     return [level, findings.length === 1 ? `${begin}: ${what}.` : `${begin}: ${findings.length} problems.`];
   }
   const brokers = groups.reduce((sum, group) => sum + group.brokers.length, 0);

@@ -1,8 +1,10 @@
 import { findingsOf, publicFindings, unregisteredMembers } from '../../client/admin/findings.ts';
+import { issuerProblems, processFindings } from '../../client/admin/process-findings.ts';
 import type { Finding } from '../../client/admin/types/cluster.ts';
 import { absentMembers, modeOf, type BrokerGroupInfo, type ClusterView } from '../../model/cluster.ts';
 import { span } from '../../model/figures.ts';
 import type { BrokerGroupPicture, ClusterPicture } from '../model.ts';
+import type { OwnProcess } from '../visit.ts';
 import type { ClusterLink } from './cluster-link.ts';
 import { movesIn } from './placements.ts';
 import type { RecentFacts } from './recent-facts.ts';
@@ -12,6 +14,7 @@ interface ClusterSources {
   readonly link: ClusterLink;
   /** Whether the visitor is an administrator. Brokers report their status only to administrators. */
   readonly isAdministrator: boolean;
+  readonly process?: Pick<OwnProcess, 'name' | 'issuers'>;
 }
 
 /** Reads the data for the cluster page. If a broker does not respond, its values are undefined. */
@@ -23,7 +26,9 @@ export async function readCluster(sources: ClusterSources): Promise<ClusterPictu
       : view.groups.map(outerFacts),
     link.traffic(view.groups),
   ]);
-  const findings = isAdministrator ? facts.flatMap(innerFindings) : view.groups.flatMap(publicFindings);
+  const findings = isAdministrator
+    ? [...facts.flatMap(innerFindings), ...ownFindings(sources)]
+    : view.groups.flatMap(publicFindings);
   return {
     clusterName: view.clusterName,
     groups: facts.map(pictureOf),
@@ -34,6 +39,12 @@ export async function readCluster(sources: ClusterSources): Promise<ClusterPictu
     isWhole: isAdministrator,
     awaitsLeader: facts.some(({ awaitsLeader }) => awaitsLeader),
   };
+}
+
+function ownFindings({ process }: ClusterSources): readonly Finding[] {
+  return process?.issuers === undefined
+    ? []
+    : processFindings('NameServer', [[process.name, issuerProblems(process.issuers())]]);
 }
 
 function pictureOf({ group, statuses, members, late }: RecentFacts): BrokerGroupPicture {

@@ -17,6 +17,12 @@ export function observeSecurity(metrics: Metrics, security: Security): void {
   metrics.observe('flotilla_old_secret_authentications_total', () =>
     security.oldSecretUses.map(([user, count]) => [{ user }, count]),
   );
+  metrics.observe('flotilla_issuer_signing_keys', () =>
+    security.issuers.map(({ status: { issuer, keys } }) => [{ issuer }, keys]),
+  );
+  metrics.observe('flotilla_issuer_fetch_failing', () =>
+    security.issuers.map(({ status: { issuer, problem } }) => [{ issuer }, Number(problem !== '')]),
+  );
   metrics.observe('flotilla_connection_failures_total', () =>
     Array.from(security.connections.totals, ([kind, count]) => [{ kind }, count]),
   );

@@ -34,6 +34,13 @@ interface Subjects extends Pick<
   readonly issuers: readonly Issuer[];
 }
 
+interface OpenOptions {
+  readonly stack: ResourceStack;
+  readonly logger?: Logger;
+  /** Only checks the files: no issuer is contacted, and the result accepts no tokens or certificates. @default false */
+  readonly isOffline?: boolean;
+}
+
 interface Parts {
   readonly authentication: Authentication | undefined;
   readonly subjects: Subjects | undefined;
@@ -69,7 +76,7 @@ export class Security {
    */
   static async open(
     settings: SecuritySettings,
-    { stack, logger }: { readonly stack: ResourceStack; readonly logger?: Logger },
+    { stack, logger, isOffline }: OpenOptions,
   ): Promise<Security> {
     const watch = async (section: string, paths: TlsPaths | undefined): Promise<TlsFiles | undefined> =>
       paths &&
@@ -95,7 +102,7 @@ export class Security {
     });
     const security = new Security({
       authentication,
-      subjects: auth && (await openSubjects(auth, stack, logger)),
+      subjects: isOffline === true ? undefined : auth && (await openSubjects(auth, stack, logger)),
       clientPort: {
         files: client,
         required: tls?.required === true,
@@ -141,6 +148,7 @@ export class Security {
       rejectedFiles: this.#parts.files.flatMap(({ rejection }) => rejection ?? []),
       failedConnections: this.connections.current,
       lockedOutUsers: authenticator instanceof UserAuthenticator ? authenticator.countLockedOut() : 0,
+      issuers: this.issuers.map(({ status }) => status),
     };
   }
 

@@ -704,6 +704,12 @@ export const adminMessages = {
     { name: 'rejectedFiles', number: 2, type: 'string', label: 'repeated' },
     { name: 'failedConnections', number: 3, type: 'FailedConnection', label: 'repeated' },
     { name: 'lockedOutUsers', number: 4, type: 'uint32', label: 'single' },
+    { name: 'issuers', number: 5, type: 'IssuerStatus', label: 'repeated' },
+  ],
+  IssuerStatus: [
+    { name: 'issuer', number: 1, type: 'string', label: 'single' },
+    { name: 'keys', number: 2, type: 'uint32', label: 'single' },
+    { name: 'problem', number: 3, type: 'string', label: 'single' },
   ],
   CertificateStatus: [
     { name: 'file', number: 1, type: 'string', label: 'single' },

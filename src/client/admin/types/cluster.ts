@@ -97,8 +97,8 @@ export interface Members {
 export interface Finding {
   readonly group: string;
   /**
-   * The severity. `critical` means that writes fail. `warning` means that writes succeed, but the broker group tolerates fewer
-   * failures than it should.
+   * The severity. `critical` means that writes fail, or that an issuer's tokens are refused. `warning` means that writes succeed,
+   * but the broker group tolerates fewer failures than it should.
    */
   readonly level: 'critical' | 'warning';
   readonly what: string;

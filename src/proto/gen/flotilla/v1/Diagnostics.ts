@@ -2,6 +2,7 @@
 
 import type { CertificateStatus as _flotilla_v1_CertificateStatus, CertificateStatus__Output as _flotilla_v1_CertificateStatus__Output } from '../../flotilla/v1/CertificateStatus.ts';
 import type { FailedConnection as _flotilla_v1_FailedConnection, FailedConnection__Output as _flotilla_v1_FailedConnection__Output } from '../../flotilla/v1/FailedConnection.ts';
+import type { IssuerStatus as _flotilla_v1_IssuerStatus, IssuerStatus__Output as _flotilla_v1_IssuerStatus__Output } from '../../flotilla/v1/IssuerStatus.ts';
 
 /**
  * What a broker or NameServer reports about its certificates, keys and connections.
@@ -17,6 +18,7 @@ export interface Diagnostics {
    * Enabled users whose secret keys the process cannot decrypt.
    */
   'lockedOutUsers'?: (number);
+  'issuers'?: (_flotilla_v1_IssuerStatus)[];
 }
 
 /**
@@ -33,4 +35,5 @@ export interface Diagnostics__Output {
    * Enabled users whose secret keys the process cannot decrypt.
    */
   'lockedOutUsers': (number);
+  'issuers': (_flotilla_v1_IssuerStatus__Output)[];
 }
