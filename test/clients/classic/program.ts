@@ -19,6 +19,9 @@ export interface Program {
   /** The working and home directory of the program, which receives its logs. */
   readonly dir: string;
   readonly onKill?: (() => void) | undefined;
+  /** The changes that the program requests by printing their names. */
+  readonly cues?: ReadonlyMap<string, () => Promise<void>>;
+  readonly timeoutMs?: number;
   /** The cases that must fail, each with a text that its failure must contain. */
   readonly expectedFailures?: Readonly<Record<string, string>>;
 }
@@ -36,6 +39,12 @@ function applyExpectation(line: string, { expectedFailures = {} }: Program): str
   return line.includes(expected) ? `ok ${name} (expected difference: ${expected})` : line;
 }
 
+/** Makes the change that a line requests. Any other line goes to the log. */
+async function runCue({ cues }: Program, line: string, log: (text: string) => void): Promise<void> {
+  log(`${line}\n`);
+  await cues?.get(line)?.();
+}
+
 /** Runs a program, prints its results as they arrive, and returns the cases that passed. */
 export async function runProgram(program: Program): Promise<string[]> {
   const { client, target, cases, prefix, dir, onKill } = program;
@@ -44,7 +53,7 @@ export async function runProgram(program: Program): Promise<string[]> {
     cwd: dir,
     env: { ...process.env, ...target.env, NAMESRV_ADDR: undefined, CLIENTS_PREFIX: prefix, HOME: dir },
     stdio: ['ignore', 'pipe', 'pipe'],
-    timeout: programMs,
+    timeout: program.timeoutMs ?? programMs,
     killSignal: 'SIGKILL',
   });
   let tail = '';
@@ -68,7 +77,7 @@ export async function runProgram(program: Program): Promise<string[]> {
         print(`  ${line}  (${((performance.now() - startMs) / 1000).toFixed(0)} s)`);
       } else if (line === 'kill') await target.killLeader?.().then(onKill);
       else if (line.startsWith('longest ')) print(`  ${line}`);
-      else log(`${line}\n`);
+      else await runCue(program, line, log);
     }
   } catch (error) {
     child.kill('SIGKILL');
