@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../errors/codes.ts';
 import type { Failure, Outcome } from '../../errors/outcome.ts';
+import { isTokenLapse } from '../../model/jwt.ts';
 
 export type Condition =
   | 'amqp:connection:forced'
@@ -66,8 +67,10 @@ const conditions: Partial<Record<ErrorCode, Condition>> = {
 export function errorOf(failure: Failure, condition?: Condition): AmqpError {
   if (failure.kind === 'unknown')
     return new AmqpError('amqp:connection:forced', `OUTCOME_UNKNOWN: ${failure.message}`);
+  // Qpid JMS stops its failover after unauthorized-access, but must reconnect with a new token and repeat its sends.
+  const needsNewToken = failure.code === 'UNAUTHORIZED' && isTokenLapse(failure.message);
   return new AmqpError(
-    condition ?? conditions[failure.code] ?? 'amqp:not-allowed',
+    needsNewToken ? 'amqp:connection:forced' : (condition ?? conditions[failure.code] ?? 'amqp:not-allowed'),
     `${failure.code}: ${failure.message}`,
   );
 }
