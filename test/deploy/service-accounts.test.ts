@@ -69,7 +69,7 @@ async function acceptsServiceAccounts(t: ExecutionContext): Promise<void> {
     sets: [`auth.oidc=${JSON.stringify([{ ...settings, clockSkew: undefined }])}`],
   });
   const { admin } = broker.flotilla;
-  await admin.users.set({ name: 'billing', secretKey: 'a-secret-that-is-never-used' });
+  await admin.users.set({ name: 'billing', noSecret: true });
   await admin.users.setRule('billing', {
     effect: 'allow',
     resource: 'topic',

@@ -84,8 +84,8 @@ async function createResources(cluster: LocalCluster): Promise<void> {
   await using connection = await connect({ addresses: cluster.namesrvAddresses, credentials: secrets.root });
   const { admin } = connection;
   await admin.users.set(secrets.user);
-  await cli(cluster, 'user set operators --admin --no-secret');
-  for (const name of [users.token, users.certificate]) await cli(cluster, `user set ${name} --no-secret`);
+  await admin.users.set({ name: 'operators', administrator: true, noSecret: true });
+  for (const name of [users.token, users.certificate]) await admin.users.set({ name, noSecret: true });
   for (const [kind, user] of Object.entries(users)) {
     const rule = { effect: 'allow', match: 'prefix', name: `${prefix}-${kind}` } as const;
     for (const resource of ['topic', 'mqtt'] as const)
@@ -151,17 +151,20 @@ async function runCases(): Promise<number> {
   const issuer = keycloak?.issuer ?? values.issuer ?? '';
   await using cluster = await startCluster(issuer);
   await createResources(cluster);
-  let passed = javaCases.length === 0 ? 0 : (await runJava(cluster, issuer, javaCases)).length;
-  for (const [name, logIn] of Object.entries(logins).filter(([each]) => selected.includes(each))) {
-    try {
-      await logIn(cluster, dir);
-      print(`  ok ${name}`);
-      passed += 1;
-    } catch (error) {
-      print(`  failed ${name}: ${String(error)}`);
-    }
-  }
-  return passed;
+  const passed = javaCases.length === 0 ? [] : await runJava(cluster, issuer, javaCases);
+  const attempts = Object.entries(logins)
+    .filter(([name]) => selected.includes(name))
+    .map(async ([name, logIn]) => {
+      try {
+        await logIn({ cluster, issuer, dir });
+        print(`  ok ${name}`);
+        passed.push(name);
+      } catch (error) {
+        print(`  failed ${name}: ${String(error)}`);
+      }
+    });
+  await Promise.all(attempts);
+  return passed.length;
 }
 
 print(`${client.title}\n  the logs are in ${dir}, which is deleted if all cases pass`);
