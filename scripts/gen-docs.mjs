@@ -40,6 +40,13 @@ function helpOf(command) {
 
 const connectionOptions = /\nConnection options:\n((?: .+\n)+)/;
 
+/** `login` and `logout` accept only some of the connection options, so their help stays complete. */
+function shortened(help) {
+  return help.replace(connectionOptions, (all) =>
+    all.includes('--credentials') ? '  and the connection options\n' : all,
+  );
+}
+
 function cliPage() {
   // The main CLI only has a stub for `chaos`. The chaos harness defines the options.
   const commands = leaves(buildProgram(), 'flotilla').flatMap(([path, command]) =>
@@ -56,12 +63,9 @@ function cliPage() {
     '## Exit codes',
     table(['code', 'meaning'], exitCodeRows),
     '## Connection options',
-    'Every command that connects to a cluster accepts these options:',
+    'Every command that connects to a cluster accepts these options, unless its section lists fewer:',
     '```\n' + connection + '```',
-    ...texts.flatMap(([path, text]) => [
-      `## ${path}`,
-      '```\n' + text.replace(connectionOptions, '  and the connection options\n') + '\n```',
-    ]),
+    ...texts.flatMap(([path, text]) => [`## ${path}`, '```\n' + shortened(text) + '\n```']),
   ];
 }
 

@@ -12,7 +12,7 @@ export type { Output, Outputs } from './messages/output.ts';
 export type { Reply, ReplyOptions, RequestOptions } from './requests/request.ts';
 export type { Check, HalfMessage, Transactions, Verdict } from './producer/transactions/transactions.ts';
 export type { ConnectOptions } from './connect/connect-options.ts';
-export type { Credentials, TlsOptions, TokenCredentials } from './wire/security-options.ts';
+export type { Credentials, TlsOptions, TokenCredentials } from './wire/credentials/security-options.ts';
 export type { CallOptions, Hooks } from './arguments/options.ts';
 export type { Consumed, Telemetry } from './telemetry/telemetry.ts';
 export { FlotillaError } from '../errors/flotilla-error.ts';

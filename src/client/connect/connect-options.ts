@@ -1,6 +1,6 @@
 import type { CallOptions, Hooks } from '../arguments/options.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
-import type { IdentityOptions } from '../wire/security-options.ts';
+import type { IdentityOptions } from '../wire/credentials/security-options.ts';
 
 export interface ConnectOptions extends CallOptions, IdentityOptions {
   /**

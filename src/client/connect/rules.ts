@@ -14,7 +14,7 @@ import {
 import { callRules } from '../arguments/rules.ts';
 import type { Hooks } from '../arguments/options.ts';
 import type { ConnectOptions } from './connect-options.ts';
-import { credentials, type TlsOptions } from '../wire/security-options.ts';
+import { credentials, type TlsOptions } from '../wire/credentials/security-options.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 
 const pem: Rule = (value) =>

@@ -8,7 +8,7 @@ import { plainDialer, type Dialer } from '../../net/dialer.ts';
 import { LoopbackCredentials, remoteAddressIn } from '../../net/loopback-credentials.ts';
 import { parseCertificates, parsePrivateKey, pemOf } from '../../net/pem.ts';
 import { tlsCredentials } from '../../net/tls-credentials.ts';
-import type { TlsOptions, IdentityOptions } from './security-options.ts';
+import type { TlsOptions, IdentityOptions } from './credentials/security-options.ts';
 import { defaultTransport } from './transport.ts';
 import type { Hooks } from '../arguments/options.ts';
 import { CredentialSource } from './credentials/credential-source.ts';

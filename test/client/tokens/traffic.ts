@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Flotilla } from '../../../src/client/index.ts';
+import { json, topic, type Flotilla } from '../../../src/client/index.ts';
 import { eventually } from '../../support/wait.ts';
 
 const limits = { timeoutMs: 60_000 };
@@ -83,14 +83,14 @@ export class Traffic {
 
   async #send(): Promise<void> {
     const [client, prefix] = [this.#client, this.#prefix];
-    const transactions = client.transactions(`${prefix}payments`, () => 'unknown');
+    const transactions = client.transactions(topic(`${prefix}payments`, json<number>()), () => 'unknown');
     for (; this.#isSending; this.rounds += 1) {
       const value = String(this.rounds);
       const [reply] = await Promise.all([
         client.request(`${prefix}calls`, value, limits),
         client.send(`${prefix}plain`, value, limits),
         client.send(`${prefix}ordered`, value, { messageGroup: 'one', ...limits }),
-        transactions.run(value, () => Promise.resolve(), limits),
+        transactions.run(this.rounds, () => Promise.resolve(), limits),
         sleep(100),
       ]);
       if (reply.body.toString() !== value) this.faults.push(`request ${value} got another reply`);

@@ -9,7 +9,7 @@ import {
   credentials as credentialsRule,
   type AnyCredentials,
   type IdentityOptions,
-} from '../security-options.ts';
+} from './security-options.ts';
 import { delayMs, TokenLifetime } from './token-lifetime.ts';
 
 type Given = NonNullable<IdentityOptions['credentials']>;

@@ -1,5 +1,5 @@
-import { isTokenText } from '../../model/jwt.ts';
-import { isObject, shape, type Rule } from '../arguments/expect.ts';
+import { isTokenText } from '../../../model/jwt.ts';
+import { isObject, shape, type Rule } from '../../arguments/expect.ts';
 
 export interface Credentials {
   readonly accessKey: string;
