@@ -1,5 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { connect, type Flotilla } from '../../client/index.ts';
+import { connect, type Flotilla, type Hooks } from '../../client/index.ts';
 import { clusterConnection, withAdmin } from '../shared/cluster-client.ts';
 import { note, type OutputOptions } from '../shared/format.ts';
 import { interruption } from '../shared/interruption.ts';
@@ -84,7 +84,10 @@ async function receiveAll(topic: string, group: string, options: ConsumeOptions)
   const write = messagePrinter(options);
   const signal = interruption();
   const outage = new OutageNotes();
-  const hooks = { repeated: ({ reason }: { readonly reason: string }) => outage.begin(reason) };
+  // The SDK itself warns if it cannot renew a token.
+  const hooks: Hooks = {
+    repeated: ({ code, reason }) => (code === 'UNAUTHORIZED' ? undefined : outage.begin(reason)),
+  };
   await using flotilla = await connect({ ...clusterConnection(options), hooks });
   await using consumer = flotilla.consumer(topic, { group, filter: sql === undefined ? filter : { sql } });
   const receive: typeof consumer.receive = async (call) => {

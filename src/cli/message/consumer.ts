@@ -1,5 +1,6 @@
 import type { Consumer, Delivery } from '../../client/index.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { isOutage } from './outage.ts';
 
 export interface ConsumePlan {
   /** Maximum number of messages to receive. */
@@ -64,7 +65,7 @@ export async function consumeMessages(
       return messages;
     } catch (error) {
       if (signal.aborted) return [];
-      if (follow && hasResponded && FlotillaError.is(error) && error.isPassing) return undefined;
+      if (follow && hasResponded && isOutage(error)) return undefined;
       throw error;
     }
   };

@@ -5,6 +5,7 @@ import type { CallOptions } from '../../client/arguments/options.ts';
 import { sleep } from '../../net/aborts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { searchLimits } from '../../model/message-search.ts';
+import { isOutage } from './outage.ts';
 import { clusterConnection } from '../shared/cluster-client.ts';
 import { escapeLine } from '../shared/escape.ts';
 import { note, rowPrinter, type OutputOptions } from '../shared/format.ts';
@@ -82,7 +83,7 @@ function noteUnscanned({ messages, progress }: FoundMessages, last: number): voi
 }
 
 function transient(error: unknown): FlotillaError {
-  if (FlotillaError.is(error) && error.isPassing) return error;
+  if (isOutage(error)) return error;
   throw error;
 }
 

@@ -157,3 +157,14 @@ test('with --follow, a failed acknowledgement is an error if it is permanent or 
   last.refusal = unreachable;
   await t.throwsAsync(last.run({ follow: true, max: 1 }), { code: 'UNREACHABLE' });
 });
+
+test('with --follow, it waits for a new token, but not for other credentials', async (t) => {
+  const refusedWith = (message: string): Promise<void> => {
+    const fake = new Fake(33);
+    fake.reader = (name) =>
+      Promise.resolve(void (name === 'm0' && fake.failures.push(new FlotillaError('UNAUTHORIZED', message))));
+    return fake.run({ follow: true, max: 33 });
+  };
+  await refusedWith('the token expired at 2026-01-01T00:00:00.000Z; connect again with a new one');
+  await t.throwsAsync(refusedWith('the user is disabled'), { code: 'UNAUTHORIZED' });
+});
