@@ -8,6 +8,7 @@ import type { GroupSettings } from '../model/groups.ts';
 import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
 import type { Subject } from '../model/subjects.ts';
 import type { TopicConfig } from '../model/topics.ts';
+import { isLoopback } from '../net/address.ts';
 import { forwardedCertificateScheme } from '../net/signature.ts';
 import { Login } from './access/login.ts';
 import { MqttRights } from './access/mqtt-rights.ts';
@@ -196,6 +197,11 @@ export class Caller {
     const [rights, newer] = [this.#rights, later.#rights];
     if (rights instanceof Login) return newer instanceof Login && rights.renew(newer);
     return rights instanceof SubjectLogin && newer instanceof SubjectLogin && rights.renew(newer);
+  }
+
+  /** Returns a refusal if this server may not send the client's token or certificate to the address without TLS. */
+  plaintextRefusal(address: string): Refusal | undefined {
+    return this.subject && this.#state.subjects?.plaintextRefusal(isLoopback(address));
   }
 
   /** The `authorization` header with which another server authenticates this client, if the client presented a certificate. */

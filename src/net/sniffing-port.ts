@@ -127,7 +127,11 @@ export class SniffingPort {
     })
       .on('secureConnection', (socket: TLSSocket) => {
         if (this.#tls.isTrustedProxy !== undefined) setRemoteAddress(socket, underlyingSocket(socket));
-        markEncrypted(socket, clientAuthorities !== undefined);
+        try {
+          markEncrypted(socket, clientAuthorities !== undefined);
+        } catch {
+          return this.#reject(socket, 'the client certificate is malformed');
+        }
         this.#accept(socket);
       })
       .on('tlsClientError', (error, socket) => this.#onHandshakeError(error, socket));

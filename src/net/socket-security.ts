@@ -1,4 +1,4 @@
-import type { PeerCertificate, TLSSocket } from 'node:tls';
+import type { PeerCertificate } from 'node:tls';
 import { field, streamBelow } from './joined-messages.ts';
 
 /** The fields of a client certificate that can select a user or name the subject. The last three are subject alternative names. */
@@ -19,12 +19,18 @@ export interface SocketSecurity {
   readonly certificate: ClientCertificate | undefined;
 }
 
+interface Handshake {
+  readonly authorized: boolean;
+  readonly authorizationError?: Error | string;
+  getPeerCertificate(): PeerCertificate;
+}
+
 /** A property, and not a WeakMap, because HTTP/2 sessions expose their socket only through a proxy. */
 const property = Symbol('socket security');
 const encrypted: SocketSecurity = { certificate: undefined };
 
 /** Records the result of the handshake, which a later renegotiation therefore cannot change. */
-export function markEncrypted(socket: TLSSocket, readsCertificate: boolean): void {
+export function markEncrypted(socket: Handshake, readsCertificate: boolean): void {
   const peer: Partial<PeerCertificate> = readsCertificate ? socket.getPeerCertificate() : {};
   const fault = socket.authorized ? '' : String(socket.authorizationError);
   Reflect.set(socket, property, peer.raw === undefined ? encrypted : { certificate: describe(peer, fault) });
@@ -44,10 +50,10 @@ export function callSecurity(call: object): SocketSecurity | undefined {
 }
 
 function describe(peer: Partial<PeerCertificate>, fault: string): ClientCertificate {
-  const { subject, issuer, subjectaltname = '', valid_to: validTo = '' } = peer;
-  // Node.js writes a name that contains a comma or a quote as a JSON string, in which it escapes the commas.
+  const { subject, issuer, subjectaltname, valid_to: validTo = '' } = peer;
+  // Node.js writes a name that contains a comma or a quote as a JSON string, in which it escapes the commas. A malformed list is null.
   const alternative = (prefix: string): readonly string[] =>
-    subjectaltname
+    (subjectaltname ?? '')
       .split(', ')
       .flatMap((entry) => (entry.startsWith(prefix) ? entry.slice(prefix.length) : []))
       .map((name) => (name.startsWith('"') ? String(JSON.parse(name)) : name));

@@ -44,7 +44,9 @@ export function rightsOf(
   if ('accessKey' in presented && (presented.accessKey !== tokenUserName || token === '')) {
     const rights = secrets.authenticate(presented);
     // A client with a secret key may also send a session token of another system.
-    if (rights.kind === 'done' || decodeToken(token) === undefined) return rights;
+    const isFinal =
+      rights.kind === 'done' || rights.code !== 'UNAUTHORIZED' || subjects?.acceptsTokens !== true;
+    if (isFinal || decodeToken(token) === undefined) return rights;
   }
   return subjects?.byToken(token, isPrivate(connection)) ?? tokensDisabled;
 }

@@ -94,6 +94,11 @@ export class Subscription {
     return authorize(rights, 'sub', 'group', this.group) ?? authorize(rights, 'sub', 'topic', this.topic);
   }
 
+  /** The same subscription without the expiry of the client's token, for the settlements that are still pending at that time. */
+  get lasting(): Subscription {
+    return new Subscription(this.#state, this.#rights.lasting ?? this.#rights, this.#keys());
+  }
+
   /** Calls `end` once, shortly after the user has lost a right that `authorize` requires. */
   onRefused(end: (refusal: Refusal) => void): Unwatch {
     return this.#state.watcher.onRefused(this.#rights, () => this.authorize(), end);

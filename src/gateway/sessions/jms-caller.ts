@@ -63,12 +63,12 @@ export class JmsCaller {
    * receipt handles come from the broker and not from the client.
    */
   #settlerOf(subscription: Subscription): SettledSubscription {
-    const { topic, group } = subscription;
+    const { topic, group, lasting } = subscription;
     return {
       topic,
       group,
-      ack: (...args) => subscription.ack(...args),
-      deadLetterRun: (...args) => subscription.deadLetterRun(...args),
+      ack: (...args) => lasting.ack(...args),
+      deadLetterRun: (...args) => lasting.deadLetterRun(...args),
       giveBack: (run, limits) => {
         if (subscription.authorize() === undefined) return subscription.giveBack(run, limits);
         const { handle, count } = run;

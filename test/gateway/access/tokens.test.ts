@@ -101,6 +101,10 @@ test('S82 each invalid token is refused with its reason, which never contains th
   const cases: readonly (readonly [string, RegExp])[] = [
     ['opaque', /not a JSON Web Token/],
     [
+      `e30.${Buffer.from(`{"iss":${'['.repeat(4200)}${']'.repeat(4200)}}`).toString('base64url')}.`,
+      /issuer \(none\)/,
+    ],
+    [
       provider.sign({ ...billing, iss: 'https://evil.example' }),
       /issuer "https:..evil.example" is not in auth.oidc/,
     ],

@@ -75,6 +75,8 @@ class Relay {
     const address = members.find((member) => member === wanted);
     if (address === undefined)
       return refused('UNREACHABLE', 'no broker that this server knows has the requested address');
+    const exposure = this.#dialer.credentials._isSecure() ? undefined : caller.plaintextRefusal(address);
+    if (exposure !== undefined) return exposure;
     if (this.#inFlight >= relayedCallsMax)
       return refused('OVERLOADED', `this server is already relaying ${relayedCallsMax} calls; retry later`);
     this.#inFlight += 1;

@@ -107,6 +107,8 @@ function register(call: BrokerCall, client: ClassicClient): Promise<Refusal | un
     caller,
     classic: { members },
   } = call;
+  // The connection may have closed while the request waited for a token's signing key.
+  if (session.signal.aborted) return Promise.resolve(undefined);
   const peer = session.membership?.peer ?? peerOf(call);
   session.membership?.unwatch();
   // Registering again removes the consumers that have lost a right, so that the other members take over their queues.

@@ -1,5 +1,5 @@
 import type { AuthSettings } from '../../../config/types.ts';
-import { done, refused, type Checked } from '../../../errors/outcome.ts';
+import { done, refused, type Checked, type Refusal } from '../../../errors/outcome.ts';
 import { refusesSubject } from '../../../model/access.ts';
 import type { LoginProvider } from '../../../model/subjects.ts';
 import type { ClientCertificate } from '../../../net/socket-security.ts';
@@ -56,11 +56,19 @@ export class SubjectAuthenticator {
     return this.#deps.tokens?.loginProviders ?? [];
   }
 
+  get acceptsTokens(): boolean {
+    return this.#deps.tokens !== undefined;
+  }
+
   /** @param isPrivate whether the connection is encrypted or local */
+  plaintextRefusal(isPrivate: boolean): Refusal | undefined {
+    return isPrivate || this.#deps.allowsPlaintextTokens === true ? undefined : plaintext;
+  }
+
   byToken(token: string, isPrivate: boolean): Authenticated<Rights> {
-    const { tokens, allowsPlaintextTokens } = this.#deps;
+    const { tokens } = this.#deps;
     if (tokens === undefined) return tokensDisabled;
-    return isPrivate || allowsPlaintextTokens === true ? this.#logIn(tokens.verify(token)) : plaintext;
+    return this.plaintextRefusal(isPrivate) ?? this.#logIn(tokens.verify(token));
   }
 
   byCertificate(certificate: ClientCertificate): Authenticated<Rights> {
@@ -73,9 +81,11 @@ export class SubjectAuthenticator {
 
   /** Authenticates the result of another server's `forward`. */
   byForwardedCertificate(sealed: string, isPrivate: boolean): Authenticated<Rights> {
-    if (!isPrivate && this.#deps.allowsPlaintextTokens !== true) return plaintext;
     const certificate = openCertificate(this.#deps.secrets, sealed);
-    return certificate === undefined ? notForwarded : this.byCertificate(certificate);
+    return (
+      this.plaintextRefusal(isPrivate) ??
+      (certificate === undefined ? notForwarded : this.byCertificate(certificate))
+    );
   }
 
   /** Returns what another server accepts in place of the login's certificate, or undefined if the login used none. */

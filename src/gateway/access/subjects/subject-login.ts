@@ -66,9 +66,9 @@ export class SubjectLogin implements Rights {
   renew(later: SubjectLogin): boolean {
     const [before, after] = [this.subject, later.subject];
     const isSame = this.user === later.user && before.name === after.name && before.issuer === after.issuer;
-    if (!isSame || this.isRevoked) return false;
+    if (!isSame || this.#login.isRevoked || this.#isRefused) return false;
     // Concurrent requests may carry the old and the new token in any order.
-    if (later.#grant.untilMs >= this.#grant.untilMs) this.#grant = later.#grant;
+    if (later.#grant.untilMs >= this.#grant.untilMs || this.lapse !== undefined) this.#grant = later.#grant;
     return true;
   }
 }

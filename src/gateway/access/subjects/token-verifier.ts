@@ -77,8 +77,8 @@ export class TokenVerifier {
       return unauthorized(`the token's algorithm ${quote(header['alg'])} is not accepted; use RSA or ECDSA`);
     if (header['crit'] !== undefined)
       return unauthorized('the token requires an extension that Flotilla lacks');
-    const keyId =
-      header['kid'] === undefined ? undefined : textOf(header['kid']).slice(0, subjectLimits.nameBytes);
+    const { kid } = header;
+    const keyId = typeof kid === 'string' ? kid.slice(0, subjectLimits.nameBytes) : undefined;
     const keys = issuer.find(keyId);
     if (keys === undefined) {
       const text = `this server has not loaded the token's signing key from ${issuer.settings.issuer} yet; retry later`;
@@ -90,7 +90,8 @@ export class TokenVerifier {
       return unauthorized(`the issuer does not publish the token's signing key ${quote(keyId)}`);
     // The issuer may have replaced the key and kept its id.
     issuer.refresh();
-    return unauthorized("the token's signature or algorithm does not match the issuer's key");
+    const mismatch = unauthorized("the token's signature or algorithm does not match the issuer's key");
+    return { ...mismatch, keysFetched: issuer.fetched };
   }
 
   #isSignedBy({ publicKey, algorithms: fitting }: HeldKey, token: string): boolean {
@@ -127,11 +128,8 @@ function grantOf({ settings }: Issuer, claims: Claims, key: HeldKey): Grant | Lo
     : user;
 }
 
-function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-/** Formats a value that the client controls. */
+/** Formats a value that the client controls. A deeply nested one would overflow the stack of `JSON.stringify`. */
 function quote(value: unknown): string {
-  return value === undefined ? '(none)' : JSON.stringify(value).slice(0, quotedCharsMax);
+  const texts = [value].flat().filter((one) => typeof one === 'string');
+  return texts.length === 0 ? '(none)' : JSON.stringify(texts).slice(1, -1).slice(0, quotedCharsMax);
 }
