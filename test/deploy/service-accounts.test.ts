@@ -98,7 +98,7 @@ async function acceptsServiceAccounts(t: ExecutionContext): Promise<void> {
   const projected =
     'billing --audience flotilla --duration 600s --bound-object-kind Pod --bound-object-name billing';
   t.regex((await run(projected, 'whoami')).stdout, /system:serviceaccount:shop:billing/);
-  const sent = await run(projected, 'message send ready hello');
+  const sent = await run(projected, 'produce ready hello');
   t.is(sent.code, 0, sent.stderr);
   t.regex((await run('billing', 'whoami')).stderr, /audience .* must include flotilla/);
   t.regex((await run('other --audience flotilla', 'whoami')).stderr, /no entry of .* matches the token/);

@@ -19,6 +19,8 @@ public final class Tour extends Cases {
   private static final int RENEWALS = 30;
   /** Counts the token cases that have not sent a message yet. */
   private static CountDownLatch starting;
+  /** Keeps the token cases sending until the signing key has been replaced. */
+  private static volatile boolean isRotating;
 
   interface Client {
     Flow.Sender connect(Flow flow) throws Exception;
@@ -28,13 +30,20 @@ public final class Tour extends Cases {
     Tls.configureClassicClients();
     Tokens.start();
     starting = new CountDownLatch((int) List.of(names).stream().filter(name -> name.startsWith("token-")).count());
+    isRotating = List.of(names).contains("signing-key");
     var cases = new Cases();
     cases.staggerMs = 2000;
     cases.add("token-grpc", name -> renew(name, 0, flow -> Connect.grpc(name, flow, () -> new SessionCredentials("$token", "unused", Tokens.current()))));
     cases.add("token-classic", name -> renew(name, 0, flow -> Connect.classic(name, flow, tokenHook())));
     cases.add("token-mqtt", name -> renew(name, 8, flow -> Connect.mqtt(name, flow, flow::loginToken)));
     cases.add("token-jms", name -> renew(name, 8, flow -> Connect.jms(name, flow, tokenFactory(flow))));
-    cases.add("signing-key", name -> rotateSigningKey());
+    cases.add("signing-key", name -> {
+      try {
+        rotateSigningKey();
+      } finally {
+        isRotating = false;
+      }
+    });
     cases.add("secret", Tour::rotateSecret);
     cases.add("certificate-classic", name -> exchange(name, flow -> Connect.classic(name, flow, null)));
     cases.add("certificate-mqtt", name -> exchange(name, flow -> Connect.mqtt(name, flow, null)));
@@ -83,7 +92,7 @@ public final class Tour extends Cases {
     }
     starting.await();
     int end = Tokens.renewals.get() + RENEWALS;
-    flow.sendUntil(sender, () -> Tokens.renewals.get() >= end);
+    flow.sendUntil(sender, () -> Tokens.renewals.get() >= end && !isRotating);
     flow.verify();
     check(flow.logins.get() >= loginsMin, "the connections outlived their tokens");
   }
