@@ -1,6 +1,7 @@
 import { lagMetrics } from './lag-catalog.ts';
 import { memoryCatalog } from './memory-catalog.ts';
 import { archiveMetrics } from './archive-catalog.ts';
+import { securityMetrics } from './security-catalog.ts';
 import { usageMetrics } from './usage-catalog.ts';
 
 /**
@@ -50,26 +51,7 @@ export const processMetrics = {
     help: "Logins and signed requests that used a user's old secret key. A user is listed while that key is valid.",
     labels: ['user'],
   },
-  flotilla_tls_certificate_expiry_seconds: {
-    kind: 'gauge',
-    help: 'Time until a certificate in use expires; negative after it has expired.',
-    labels: ['file'],
-  },
-  flotilla_tls_certificate_lifetime_seconds: {
-    kind: 'gauge',
-    help: 'Length of the validity period of a certificate in use.',
-    labels: ['file'],
-  },
-  flotilla_issuer_signing_keys: {
-    kind: 'gauge',
-    help: "Signing keys loaded from a token issuer. With none, the process refuses all of the issuer's tokens.",
-    labels: ['issuer'],
-  },
-  flotilla_issuer_fetch_failing: {
-    kind: 'gauge',
-    help: "1 if the latest attempt to load a token issuer's signing keys failed.",
-    labels: ['issuer'],
-  },
+  ...securityMetrics,
   nodejs_eventloop_lag_seconds: {
     kind: 'gauge',
     help: 'Maximum event loop delay in the last 15 to 30 seconds.',
