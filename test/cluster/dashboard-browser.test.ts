@@ -3,6 +3,7 @@ import { done } from '../../src/errors/outcome.ts';
 import type { ClusterView } from '../../src/model/cluster.ts';
 import { placed, spread } from '../../src/model/placement.ts';
 import { startDashboard } from '../dashboard/support.ts';
+import { startSignOn } from '../dashboard/visitor.ts';
 import { startGateway } from '../gateway/harness.ts';
 import { findBrowser, openBrowser, openPage } from '../support/browser.ts';
 import { FakeBackend } from '../support/fake-backend.ts';
@@ -67,4 +68,41 @@ browserTest(`a phone shows the mode of a broker group in one piece${without}`, a
   const { page } = await openPage(browser, { width: 390 });
   await page.goto(`http://${pages.http.address}/cluster`);
   t.is(await page.evaluate("document.querySelector('h2 .badge').getClientRects().length"), 1);
+});
+
+browserTest(`a browser logs in through a provider on another site${without}`, async (t) => {
+  t.timeout(200_000);
+  const { provider, origin } = await startSignOn(t, { host: 'localhost' });
+  await using browser = await openBrowser(path);
+  const page = await browser.newPage();
+  page.setDefaultTimeout(90_000);
+  const origins = new Set<string>();
+  const violations: string[] = [];
+  page.on('request', (request) => origins.add(new URL(request.url()).origin));
+  page.on(
+    'console',
+    (message) => /Content Security Policy/i.test(message.text()) && violations.push(message.text()),
+  );
+  const click = (name: string): Promise<void> => page.getByRole('button', { name }).click();
+
+  await page.goto(`${origin}/topics?find=rea`);
+  await click('Log in with localhost');
+  await click('Deny');
+  t.regex(await page.getByRole('alert').innerText(), /access was denied at the provider/);
+
+  await click('Log in with localhost');
+  await page.getByLabel('Account').fill('alice');
+  await click('Allow');
+  await page.waitForURL(`${origin}/topics?find=rea`);
+  t.is(await page.locator('header .user').textContent(), 'alice@example.com (operators)');
+  await page.getByText('Live', { exact: true }).waitFor();
+  await page.getByRole('link', { name: 'ready' }).waitFor();
+
+  await click('Log out');
+  await page.waitForURL(`${origin}/login`);
+  // The provider still knows the browser, and redirects it back without showing a page.
+  await click('Log in with localhost');
+  await page.waitForURL(`${origin}/cluster`);
+  t.deepEqual(violations, []);
+  t.deepEqual(origins, new Set([origin, provider.url]));
 });

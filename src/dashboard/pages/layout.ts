@@ -109,7 +109,10 @@ ${section !== 'login' && markup`<nav aria-label="Pages">${links}</nav>`}
 
 /** A browser keeps presenting its certificate, so the holder of one cannot log out. */
 function visitorMenu(user: string, subject: Subject | undefined): Markup {
-  const name = markup`<span class="user">${subject === undefined ? user : `${subject.name} (${user})`}</span>`;
+  const name =
+    subject === undefined
+      ? markup`<span class="user">${user}</span>`
+      : markup`<span class="user" title="${subject.name}">${subject.name} <small>(${user})</small></span>`;
   return subject?.method === 'certificate'
     ? markup`${name} <a href="/login">Switch user</a>`
     : markup`<form method="post" action="/logout">${name} <button class="quiet">Log out</button></form>`;
