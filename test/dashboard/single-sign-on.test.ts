@@ -11,7 +11,11 @@ import { audience, confidentialClient, publicClient } from '../support/provider.
 import { within } from '../support/wait.ts';
 import { authorize, logIn, shared, startSignOn, Visitor } from './visitor.ts';
 
-const start = shared((scope) => startSignOn(scope, { fields: { scope: 'email profile', loginParameters: { prompt: 'login', state: 'fixed' } } }));
+const start = shared((scope) =>
+  startSignOn(scope, {
+    fields: { scope: 'email profile', loginParameters: { prompt: 'login', state: 'fixed' } },
+  }),
+);
 
 test.serial(
   'a visitor logs in through the provider, has the rights of the mapped user, and logs out',

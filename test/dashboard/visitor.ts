@@ -60,7 +60,11 @@ export class Visitor {
 
   /** Returns the name in the header of a page, or '' if the visitor is sent to the login page. */
   async name(): Promise<string> {
-    return /<span class="user"[^>]*>(.*?)<\/span>/.exec((await this.get('/topics')).html)?.[1]?.replaceAll(/<\/?small>/g, '') ?? '';
+    return (
+      /<span class="user"[^>]*>(.*?)<\/span>/
+        .exec((await this.get('/topics')).html)?.[1]
+        ?.replaceAll(/<\/?small>/g, '') ?? ''
+    );
   }
 
   async #read(response: IncomingMessage): Promise<Reply> {
@@ -100,10 +104,7 @@ interface DashboardBroker extends TestBroker {
 }
 
 /** Starts a broker with a dashboard, the administrator `operators`, and the user `readers` without any rights. */
-export async function startDashboardBroker(
-  t: Scope,
-  sets: readonly string[],
-): Promise<DashboardBroker> {
+export async function startDashboardBroker(t: Scope, sets: readonly string[]): Promise<DashboardBroker> {
   const adminAddress = `127.0.0.1:${await freePort()}`;
   const log: string[] = [];
   const logger = pino({ level: 'debug' }, { write: (line) => void log.push(line) });

@@ -47,7 +47,8 @@ export function forwardingPage(url: string): Page {
 }
 
 function refusal(what: string, { code, message, subject = '' }: VisitorRefusal): Markup {
-  const advice = code === 'UNAUTHORIZED' ? subject !== '' && 'Ask an administrator for access.' : 'Try again later.';
+  const advice =
+    code === 'UNAUTHORIZED' ? subject !== '' && 'Ask an administrator for access.' : 'Try again later.';
   return markup`<p class="fault" role="alert">${what}${subject !== '' && markup` for <strong>${subject}</strong>`}: ${message}</p>
 ${advice !== false && markup`<p>${advice}</p>`}`;
 }
