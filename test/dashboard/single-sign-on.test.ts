@@ -3,12 +3,14 @@ import { connect, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import test from 'ava';
 import { resolveNamesrvConfig } from '../../src/config/namesrv-config.ts';
+import { loginPage } from '../../src/dashboard/pages/login-page.ts';
 import { NameServer } from '../../src/namesrv/name-server.ts';
 import { splitAddress } from '../../src/net/address.ts';
 import { root } from '../fronts/broker.ts';
 import { freePort } from '../support/free-port.ts';
 import { audience, confidentialClient, publicClient } from '../support/provider.ts';
 import { within } from '../support/wait.ts';
+import { wordsOf } from './support.ts';
 import { authorize, logIn, shared, startSignOn, Visitor } from './visitor.ts';
 
 const start = shared((scope) =>
@@ -148,6 +150,11 @@ test.serial('a public client logs in with the ID token if the access token is op
     clientId: publicClient.id,
     clientSecretFile: undefined,
     audience: [audience, publicClient.id],
+    // Only access tokens have the claim `client_id`.
+    users: [
+      { claim: 'client_id', value: publicClient.id, user: 'readers' },
+      { claim: 'groups', value: 'mq-admins', user: 'operators' },
+    ],
   };
   const world = await startSignOn(t, { fields });
   world.provider.accessTokenFormat = 'opaque';
@@ -157,6 +164,14 @@ test.serial('a public client logs in with the ID token if the access token is op
   t.regex(
     (await logIn(world, 'carol')).reply.words,
     /access token: the token is not a JSON Web Token.* ID token: no entry/,
+  );
+
+  world.provider.accessTokenFormat = 'jwt';
+  await world.broker.flotilla.admin.users.set({ name: 'readers', enabled: false });
+  t.regex(
+    (await logIn(world, 'alice')).reply.words,
+    /maps to user readers, which is disabled/,
+    'no fallback',
   );
 });
 
@@ -227,4 +242,15 @@ test.serial("a NameServer's dashboard logs in through the provider too", async (
   );
   const { visitor } = await logIn({ provider, origin }, 'alice');
   t.is((await visitor.post('/topics', { name: 'orders' })).next, '/topics/orders');
+});
+
+test('the buttons distinguish issuers on one host', (t) => {
+  const { main } = loginPage({
+    next: '/',
+    issuers: ['https://id.example.com/staff', 'https://id.example.com/partners'],
+  });
+  t.regex(
+    wordsOf(`<main>${main.text}</main>`),
+    /Log in with id.example.com\/staff Log in with id.example.com\/partners/,
+  );
 });
