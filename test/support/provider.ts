@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
-import Provider, { type ClientMetadata, type Configuration, type KoaContextWithOIDC } from 'oidc-provider';
+import { Provider, type ClientMetadata, type Configuration, type KoaContextWithOIDC } from 'oidc-provider';
 import { z } from 'zod';
 import type { UserMapping } from '../../src/model/subjects.ts';
 
@@ -136,10 +136,7 @@ export class TestProvider {
       for (const [pair = ''] of response.headers.getSetCookie().map((cookie) => cookie.split(';')))
         cookies.set(pair.slice(0, pair.indexOf('=')), pair);
       const html = await response.text();
-      const problem = /<p id="problem">(.*?)<\/p>/.exec(html)?.[1];
-      if (problem !== undefined && account === undefined) break;
-      if (problem !== undefined || response.status >= 400)
-        throw new Error(`the provider says: ${problem ?? html}`);
+      if (isDenied(response, html, account)) break;
       const location = response.headers.get('location');
       const next = location ?? /<form[^>]* action="([^"]*)"/.exec(html)?.[1];
       if (next === undefined) break;
@@ -267,6 +264,14 @@ function show(context: KoaContextWithOIDC, body: string): void {
 
 function problemOf(problem: string): string {
   return `<p id="problem">${problem.replaceAll('<', '&lt;')}</p>`;
+}
+
+/** Whether the page reports the denial that the person has chosen. @throws Error if it reports any other problem */
+function isDenied({ status }: Response, html: string, account: string | undefined): boolean {
+  const problem = /<p id="problem">(.*?)<\/p>/.exec(html)?.[1];
+  if (problem !== undefined && account === undefined) return true;
+  if (problem !== undefined || status >= 400) throw new Error(`the provider says: ${problem ?? html}`);
+  return false;
 }
 
 function submittable(form: string, id: string): string {

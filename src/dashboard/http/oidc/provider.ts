@@ -154,8 +154,8 @@ export class Provider {
   }
 }
 
-/** `providerFetch` requires HTTPS everywhere else. */
-const allowLoopbackHttp = oidc.allowInsecureRequests;
+// oxlint-disable-next-line typescript/no-deprecated -- `providerFetch` allows http only on loopback
+const allowLoopbackHttp: (configuration: oidc.Configuration) => void = oidc.allowInsecureRequests;
 
 /** The error omits the path, because an operator may have put the secret in its place. */
 async function readSecret(path: string): Promise<string> {
