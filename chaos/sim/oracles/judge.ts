@@ -167,7 +167,9 @@ async function readOnce(
     });
   // The read needs simulated time to pass. Its error is thrown later, when the result is awaited.
   records?.catch(() => undefined);
-  for (let i = 0; i < 100 && !read.done; i++) await what.settle();
+  // An archived read makes three requests in a row, and each may take as long as its timeout.
+  const stepsMax = what.cluster.world.archive === undefined ? 100 : 400;
+  for (let i = 0; i < stepsMax && !read.done; i++) await what.settle();
   if (records === undefined || !read.done) throw new Error(`queue ${queue} of ${id} cannot be read`);
   return records;
 }
