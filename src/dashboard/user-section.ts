@@ -2,6 +2,7 @@ import { asFlotillaError } from '../errors/flotilla-error.ts';
 import type { Page } from './pages/layout.ts';
 import {
   confirmationPage,
+  confirmedActions,
   evictedPage,
   secretPage,
   userPage,
@@ -23,18 +24,21 @@ async function showUser(
   rejected?: RejectedForm,
 ): Promise<Page> {
   const user = await readUser(link, textOf(query, 'user'));
-  const action = query.get('action');
-  return mayChange && (action === 'delete' || action === 'newSecret' || action === 'evict')
+  const action = confirmedActions.find((known) => known === query.get('action'));
+  return mayChange && action !== undefined
     ? confirmationPage(user, action, rejected)
     : userPage(user, mayChange, rejected);
 }
 
 /** A generated secret key appears only in the response to the form that generated it, so it is never stored or part of a URL. */
 async function submit(visit: Visit, form: URLSearchParams): Promise<string | Page | undefined> {
-  if (!visit.query.has('user')) return secretPage(textOf(form, 'name'), await createUser(visit.link, form));
+  if (!visit.query.has('user')) {
+    const [created, secretKey] = [textOf(form, 'name'), await createUser(visit.link, form)];
+    return secretKey === undefined ? userPath(created) : secretPage(created, secretKey);
+  }
   const name = textOf(visit.query, 'user');
   const action = form.get('action');
-  if (action === 'newSecret') return secretPage(name, await replaceSecret(visit.link, name));
+  if (action === 'newSecret') return secretPage(name, await replaceSecret(visit.link, name, form));
   if (!(await changeUser(visit, name, form))) return undefined;
   if (action === 'evict') return evictedPage(name);
   return action === 'delete' ? '/users' : userPath(name);

@@ -45,12 +45,12 @@ async function exportUsers(admin: AdminClient): Promise<object | undefined> {
   }
 }
 
-function userEntry({ name, administrator, enabled, rules }: UserInfo): Entry {
+function userEntry({ name, administrator, enabled, noSecret, rules }: UserInfo): Entry {
   const [allow, deny] = effects.map((effect) =>
     sorted(rules.filter((rule) => rule.effect === effect).map((rule) => [patternOf(rule), rule.actions])),
   );
   // As with a pause, an exported file must not enable a user whom an operator disables later.
-  return [name, { admin: administrator, ...(!enabled && { enabled }), allow, deny }];
+  return [name, { admin: administrator, ...(!enabled && { enabled }), ...(noSecret === true && { noSecret }), allow, deny }];
 }
 
 function sorted(entries: readonly Entry[]): object {

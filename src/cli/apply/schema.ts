@@ -12,7 +12,7 @@ import {
   topicTypes,
 } from '../../model/topics.ts';
 import { parseActions } from '../access/rules.ts';
-import { wholeNumber } from '../shared/options.ts';
+import { readDuration, wholeNumber } from '../shared/options.ts';
 import { period } from '../shared/period.ts';
 import { byteQuota } from '../topic/commands.ts';
 
@@ -94,7 +94,7 @@ export const groupSchema = z
   .partial();
 
 export const userSchema = z
-  .strictObject({ secretFile: scalar, admin: flag, enabled: flag, allow: rules, deny: rules })
+  .strictObject({ secretFile: scalar, noSecret: flag, keepOld: parsed(scalar, readDuration), admin: flag, enabled: flag, allow: rules, deny: rules })
   .partial();
 
 export type TopicSpec = z.output<typeof topicSchema>;

@@ -7,6 +7,7 @@ import {
   effects,
   patternOf,
   secretFault,
+  secretOptionsFault,
   shadowedNotice,
   userNameFault,
   type AccessRule,
@@ -38,6 +39,8 @@ interface UserChange {
   readonly current: UserInfo | undefined;
   readonly wanted: UserInfo;
   readonly secretKey: string | undefined;
+  /** How long a secret key that this change replaces or removes stays valid. */
+  readonly keepOldMs: number | undefined;
 }
 
 export async function planUsers(planning: Planning, declarations: Declarations<UserSpec>): Promise<Step[]> {
@@ -52,15 +55,17 @@ export async function planUsers(planning: Planning, declarations: Declarations<U
     if (fault !== undefined) throw invalid(fault);
     if (name === fileAdministrator) throw invalid(shadowedNotice(name));
     const current = users.find((user) => user.name === name);
-    if (current === undefined && spec.secretFile === undefined)
-      throw invalid('the user does not exist yet, so it needs a secretFile');
+    checkSecretKeys(current, spec);
     const wanted = wantedUser(current ?? newUser, declaration);
-    if (name === caller && !(wanted.administrator && wanted.enabled))
+    if (name === caller && !(wanted.administrator && wanted.enabled && wanted.noSecret !== true))
       throw invalid(
         "this would lock out the user who runs the command; use another administrator's credentials",
       );
     warnOfOmitted(planning, declaration, summaryOf(newUser), summaryOf(wanted));
-    return { current, wanted, secretKey: readSecret(declaration) };
+    const secrets = { secretKey: readSecret(declaration), keepOldMs: spec.keepOld };
+    const secretsFault = secretOptionsFault({ ...wanted, ...secrets });
+    if (secretsFault !== undefined) throw invalid(secretsFault);
+    return { current, wanted, ...secrets };
   });
   const matching = await matchingSecrets(admin, changes);
   return changes.map((change) =>
@@ -68,18 +73,27 @@ export async function planUsers(planning: Planning, declarations: Declarations<U
   );
 }
 
+function checkSecretKeys(current: UserInfo | undefined, { secretFile, noSecret }: UserSpec): void {
+  if (secretFile !== undefined || noSecret === true) return;
+  if (current === undefined) throw invalid('the user does not exist yet, so it needs a secretFile or noSecret: true');
+  if (noSecret === false && current.noSecret === true) throw invalid('the user has no secret key yet, so it needs a secretFile');
+}
+
+/** Keeps the user's `subject` rules, because a deployment must not admit a subject that an operator has refused. */
 function wantedUser(current: UserInfo, { name, spec }: Declaration<UserSpec>): UserInfo {
   const rules = effects.flatMap((effect): AccessRule[] => {
     const declared = spec[effect];
     if (declared === undefined) return current.rules.filter((rule) => rule.effect === effect);
-    return Object.entries(declared).map(([resource, actions]) =>
+    const listed = Object.entries(declared).map(([resource, actions]) =>
       ruleFrom({ effect, ...parseResource(resource), actions: [...actions] }),
     );
+    return [...current.rules.filter((rule) => rule.effect === effect && isSubjectRule(rule)), ...listed];
   });
   return {
     name,
     administrator: spec.admin ?? current.administrator,
     enabled: spec.enabled ?? current.enabled,
+    noSecret: spec.noSecret ?? (spec.secretFile === undefined && current.noSecret === true),
     rules,
   };
 }
@@ -111,10 +125,14 @@ async function matchingSecrets(
   }
 }
 
+function isSubjectRule({ resource }: AccessRule): boolean {
+  return resource === 'subject';
+}
+
 function summaryOf({ administrator, enabled, rules }: UserInfo): Settings {
   const [allow, deny] = effects.map((effect) =>
     rules
-      .filter((rule) => rule.effect === effect)
+      .filter((rule) => rule.effect === effect && !isSubjectRule(rule))
       .map(patternOf)
       .join(' '),
   );
@@ -123,22 +141,27 @@ function summaryOf({ administrator, enabled, rules }: UserInfo): Settings {
 
 function ruleSettings({ rules }: UserInfo): Settings {
   return Object.fromEntries(
-    rules.map((rule) => [ruleName(rule), actionsOf(rule, rules).join() || undefined]),
+    rules.map((rule) => [ruleName(rule), isSubjectRule(rule) ? 'refused' : actionsOf(rule, rules).join() || undefined]),
   );
 }
 
-function stepOf(admin: AdminClient, { current, wanted, secretKey }: UserChange): Step {
+function stepOf(admin: AdminClient, { current, wanted, secretKey, keepOldMs }: UserChange): Step {
   const { name, administrator, enabled } = wanted;
   const before = current ?? newUser;
+  const noSecret = wanted.noSecret === true && before.noSecret !== true;
+  const secret = noSecret ? '(none)' : secretKey && '(new)';
+  const secrets = secret === undefined || current === undefined ? { secretKey, noSecret } : { secretKey, noSecret, keepOldMs };
   const account = changesBetween(
     { admin: before.administrator, enabled: before.enabled },
-    { admin: administrator, enabled, secret: secretKey === undefined ? undefined : '(new)' },
+    { admin: administrator, enabled, secret },
   );
   const changes = [...account, ...changesBetween(ruleSettings(before), ruleSettings(wanted))];
   const setAccount = async (): Promise<void> => {
-    if (account.length > 0) await admin.setUser({ name, administrator, enabled, secretKey });
+    if (account.length > 0) await admin.setUser({ name, administrator, enabled, ...secrets });
   };
   const setRules = async (): Promise<void> => {
+    const known = new Set(before.rules.map(ruleName));
+    for (const rule of wanted.rules) if (isSubjectRule(rule) && !known.has(ruleName(rule))) await admin.setRule(name, rule);
     for (const rule of ruleChanges(before.rules, wanted.rules))
       await (rule.actions.length > 0 ? admin.setRule(name, rule) : admin.deleteRule(name, rule));
   };

@@ -83,7 +83,7 @@ export function collect(value: string, previous: readonly string[] = []): readon
   return [...previous, value];
 }
 
-function readDuration(text: string): number {
+export function readDuration(text: string): number {
   const value = parseDuration(text);
   if (value === undefined || value === 0)
     throw new InvalidArgumentError('expected a duration such as 10s or 500ms');

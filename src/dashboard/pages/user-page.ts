@@ -13,7 +13,7 @@ import { copyable, type Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { command } from './shell.ts';
 import { table } from './table.ts';
-import { factList } from './words.ts';
+import { factList, moment } from './words.ts';
 
 /** A submitted form that failed, which the page shows again with its input. */
 export interface RejectedForm {
@@ -47,6 +47,7 @@ export function userPage(user: UserInfo, mayChange: boolean, rejected: RejectedF
   const facts = factList([
     ['Role', roleOf(user)],
     ['State', stateOf(user)],
+    ['Secret key', secretFact(user)],
   ]);
   return {
     title: name,
@@ -59,12 +60,17 @@ export function userPage(user: UserInfo, mayChange: boolean, rejected: RejectedF
     main: markup`${back}<h1>${name}</h1>${rejection(rejected)}${facts}
 <section><h2>Rules</h2><p class="next">${
       administrator
-        ? 'An administrator has full access, so the rules have no effect.'
+        ? 'An administrator has full access, so the rules have no effect, except those that refuse a subject.'
         : 'Access is denied unless a rule allows it, and a deny rule overrides all allow rules.'
     }</p>
 ${rules.length === 0 ? markup`<p class="empty move">This user has no rules.</p>` : rulesTable(user, mayChange)}</section>
 ${mayChange && [newRuleForm(name, rejected?.form), accountForm(user)]}`,
   };
+}
+
+function secretFact({ noSecret = false, oldSecretExpiresAtMs }: UserInfo): Markup {
+  const old = oldSecretExpiresAtMs !== undefined && markup`; the old one expires ${moment(oldSecretExpiresAtMs)} (<a href="/clients?find=old+secret">show the clients that use an old secret key</a>)`;
+  return markup`${noSecret ? 'none (only tokens and certificates)' : 'set'}${old}`;
 }
 
 function rulesTable({ name, rules }: UserInfo, mayChange: boolean): Markup {
@@ -93,9 +99,10 @@ function ruleForm(user: string, rule: AccessRule): Markup {
   const key = Object.entries({ effect, resource, pattern: namePattern(rule) }).map(
     ([name, value]) => markup`<input type="hidden" name="${name}" value="${value}">`,
   );
+  const editor = markup`${actions.map((action) => checkbox(action, action, rule.actions.includes(action)))}
+<button class="quiet" name="action" value="setRule" aria-label="Save ${label}">Save</button>`;
   return markup`<form method="post" action="${userPath(user)}" class="choices" aria-label="Rule ${label}">${key}
-${actions.map((action) => checkbox(action, action, rule.actions.includes(action)))}
-<button class="quiet" name="action" value="setRule" aria-label="Save ${label}">Save</button>
+${resource !== 'subject' && editor}
 <button class="quiet" name="action" value="deleteRule" aria-label="Delete ${label}">Delete</button></form>`;
 }
 
@@ -108,23 +115,36 @@ function newRuleForm(user: string, draft = new URLSearchParams()): Markup {
 <label>Name <input name="pattern" value="${draft.get('pattern') ?? ''}" required placeholder="orders*" spellcheck="false"></label>
 <fieldset class="choices"><legend>Actions</legend>${actions.map((action) => checkbox(action, action, draft.has(action)))}</fieldset>
 <button name="action" value="setRule">Add the rule</button></form>
-<p class="next">A trailing * matches all names with that prefix. A consumer needs sub on both its topic and its consumer group. A new rule replaces a rule with the same effect, resource and name.</p></section>`;
+<p class="next">A trailing * matches all names with that prefix. A consumer needs sub on both its topic and its consumer group. A new rule replaces a rule with the same effect, resource and name. A deny rule for a subject takes no actions, and refuses that subject’s tokens and certificates.</p></section>`;
 }
 
-function accountForm({ name, administrator, enabled }: UserInfo): Markup {
+function accountForm({ name, administrator, enabled, noSecret = false, oldSecretExpiresAtMs }: UserInfo): Markup {
   const path = userPath(name);
+  const link = (action: ConfirmedAction, text: string): Markup => markup`<a href="${path}&amp;action=${action}">${text}</a> `;
+  const links = [
+    link('newSecret', noSecret ? 'Create a secret key' : 'Replace the secret key'),
+    oldSecretExpiresAtMs !== undefined && link('dropOld', 'Drop the old secret key'),
+    !noSecret && link('noSecret', 'Remove the secret key'),
+    link('evict', 'Evict old connections'),
+    link('delete', 'Delete this user'),
+  ];
   return markup`<section><h2>Account</h2><form method="post" action="${path}" class="line">
 ${checkbox('enabled', 'Enabled', enabled)}${checkbox('administrator', 'Administrator', administrator)}
 <button name="action" value="update">Save the account</button></form>
-<p class="line"><a href="${path}&amp;action=newSecret">Replace the secret key</a> <a href="${path}&amp;action=evict">Evict old connections</a> <a href="${path}&amp;action=delete">Delete this user</a></p></section>`;
+<p class="line">${links}</p></section>`;
 }
+
+export const confirmedActions = ['delete', 'newSecret', 'noSecret', 'dropOld', 'evict'] as const;
+type ConfirmedAction = (typeof confirmedActions)[number];
 
 /** Asks for confirmation before a change that cannot be undone. */
 export function confirmationPage(
   { name, rules }: UserInfo,
-  action: 'delete' | 'newSecret' | 'evict',
+  action: ConfirmedAction,
   rejected: RejectedForm | undefined,
 ): Page {
+  const keepOld = markup`<label>Keep the current key valid for <input name="keepOld" value="${rejected?.form.get('keepOld') ?? ''}" placeholder="such as 24h" size="10" autocomplete="off" spellcheck="false"></label> `;
+  const stops = 'stops working for new requests and dashboard sessions. Open connections stay open until you evict them on the user’s page.';
   const { title, line, effect, controls } = {
     delete: {
       title: `Delete ${name}`,
@@ -135,15 +155,26 @@ export function confirmationPage(
     newSecret: {
       title: `Replace the secret key of ${name}`,
       line: command`flotilla user set ${name} --new-secret`,
-      effect:
-        'The current secret key stops working for new requests and dashboard sessions. Open connections stay open until you evict them on the user’s page.',
-      controls: markup`<button class="danger">Replace the secret key</button>`,
+      effect: `Unless you keep it valid for a while, the current secret key ${stops}`,
+      controls: markup`${keepOld}<button class="danger">Replace the secret key</button>`,
+    },
+    noSecret: {
+      title: `Remove the secret key of ${name}`,
+      line: command`flotilla user set ${name} --no-secret`,
+      effect: `The user can then authenticate only with tokens or certificates. Unless you keep it valid for a while, the current secret key ${stops}`,
+      controls: markup`${keepOld}<button class="danger">Remove the secret key</button>`,
+    },
+    dropOld: {
+      title: `Drop the old secret key of ${name}`,
+      line: command`flotilla user set ${name} --drop-old`,
+      effect: `The old secret key ${stops}`,
+      controls: markup`<button class="danger">Drop the old secret key</button>`,
     },
     evict: {
       title: `Evict old connections of ${name}`,
       line: command`flotilla user evict ${name}`,
       effect:
-        'This closes the connections that authenticated with a replaced secret key. The current secret key stays valid.',
+        'This closes the connections that authenticated with a replaced secret key. The current secret key stays valid, and so does an old one until it expires or you drop it.',
       controls: markup`<button class="danger">Evict old connections</button>`,
     },
   }[action];

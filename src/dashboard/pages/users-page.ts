@@ -49,7 +49,7 @@ ${mayChange && createForm(rejected?.form)}`,
 function createForm(draft = new URLSearchParams()): Markup {
   return markup`<section><h2>Create a user</h2><form method="post" action="/users" class="line">
 <label>Name <input name="name" value="${draft.get('name') ?? ''}" required maxlength="64" autocomplete="off" spellcheck="false"></label>
-${checkbox('administrator', 'Administrator', draft.has('administrator'))}<button>Create the user</button></form>
+${checkbox('administrator', 'Administrator', draft.has('administrator'))}${checkbox('noSecret', 'Only tokens or certificates', draft.has('noSecret'))}<button>Create the user</button></form>
 <p class="next">The name is the user’s access key. The next page shows the generated secret key once.</p></section>`;
 }
 

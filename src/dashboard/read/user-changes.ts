@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { parseDuration } from '../../config/units.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import {
   actions,
@@ -7,6 +8,7 @@ import {
   resources,
   type AccessRule,
   type UserInfo,
+  type UserUpdate,
 } from '../../model/access.ts';
 import { textOf, type Visit } from '../visit.ts';
 import type { ClusterLink } from './cluster-link.ts';
@@ -22,8 +24,8 @@ export async function readUser(link: ClusterLink, name: string): Promise<UserInf
   return user;
 }
 
-/** Creates a user, and returns the generated secret key. */
-export async function createUser(link: ClusterLink, form: URLSearchParams): Promise<string> {
+/** Creates a user, and returns the generated secret key unless the form asks for none. */
+export async function createUser(link: ClusterLink, form: URLSearchParams): Promise<string | undefined> {
   const name = textOf(form, 'name');
   const { users, fileAdministrator } = await link.cluster.accounts();
   if (name !== '' && name === fileAdministrator)
@@ -34,20 +36,41 @@ export async function createUser(link: ClusterLink, form: URLSearchParams): Prom
   // Without this check, submitting the form twice would replace the secret key that was just shown.
   if (users.some((known) => known.name === name))
     throw new FlotillaError('CHANGE_REFUSED', `user ${name} already exists`);
-  return setSecret(link, { name, administrator: form.has('administrator'), enabled: true });
+  const user = { name, administrator: form.has('administrator'), enabled: true };
+  if (!form.has('noSecret')) return setSecret(link, user);
+  await link.cluster.setUser({ ...user, noSecret: true });
+  return undefined;
 }
 
 /** Replaces a user's secret key, and returns the new one. */
-export async function replaceSecret(link: ClusterLink, name: string): Promise<string> {
+export async function replaceSecret(link: ClusterLink, name: string, form: URLSearchParams): Promise<string> {
+  const keepOldMs = keepOldIn(form);
   const { administrator, enabled } = await readUser(link, name);
-  return setSecret(link, { name, administrator, enabled });
+  return setSecret(link, { name, administrator, enabled, keepOldMs });
 }
 
-async function setSecret(link: ClusterLink, user: Omit<UserInfo, 'rules'>): Promise<string> {
+function keepOldIn(form: URLSearchParams): number | undefined {
+  const text = textOf(form, 'keepOld');
+  if (text === '') return undefined;
+  const keepOldMs = parseDuration(text) ?? 0;
+  if (keepOldMs > 0) return keepOldMs;
+  throw new FlotillaError('USAGE', `"${text}" is not a duration such as 24h; leave the field empty to keep no old secret key`);
+}
+
+async function removeSecret({ link, visitor }: Sources, name: string, form: URLSearchParams): Promise<void> {
+  const isOld = form.get('action') === 'dropOld';
+  if (!isOld) await refuseLockout({ link, visitor }, name);
+  const { administrator, enabled } = await readUser(link, name);
+  const secrets = isOld ? { dropOld: true } : { noSecret: true, keepOldMs: keepOldIn(form) };
+  await link.cluster.setUser({ name, administrator, enabled, ...secrets });
+}
+
+async function setSecret(link: ClusterLink, user: UserUpdate): Promise<string> {
   const secretKey = randomBytes(secretBytes).toString('base64url');
   await link.cluster.setUser({ ...user, secretKey }).catch((error: unknown) => {
     if (!FlotillaError.is(error, 'OUTCOME_UNKNOWN')) throw error;
-    const text = `a response was lost, so user ${user.name} may have a secret key that was never shown; if the user exists, replace its secret key`;
+    const remedy = user.keepOldMs === undefined ? 'if the user exists, replace its secret key' : 'the old one is still valid, so restore it with flotilla user set --secret-file, and then rotate again';
+    const text = `a response was lost, so user ${user.name} may have a secret key that was never shown; ${remedy}`;
     throw new FlotillaError('OUTCOME_UNKNOWN', text, { cause: error });
   });
   return secretKey;
@@ -67,6 +90,7 @@ export async function changeUser(
   if (action === 'update') await cluster.setUser({ name, administrator, enabled });
   else if (action === 'delete') await cluster.deleteUser(confirmed(name, form));
   else if (action === 'evict') await cluster.evictUser(name);
+  else if (action === 'dropOld' || action === 'noSecret') await removeSecret({ link, visitor }, name, form);
   else if (action === 'deleteRule') await cluster.deleteRule(name, ruleIn(form));
   else if (action === 'setRule') await cluster.setRule(name, withActions(ruleIn(form)));
   else return false;
@@ -102,6 +126,6 @@ function ruleIn(form: URLSearchParams): AccessRule {
 }
 
 function withActions(rule: AccessRule): AccessRule {
-  if (rule.actions.length > 0) return rule;
+  if (rule.actions.length > 0 || rule.resource === 'subject') return rule;
   throw new FlotillaError('USAGE', 'select at least one action, or delete the rule');
 }

@@ -6,7 +6,7 @@ import type { IConnectPacket } from 'mqtt-packet';
 import { ClassicClient } from '../../../src/classic-client/client.ts';
 import { heartbeat, listConsumers, lockQueues } from '../../../src/classic-client/requests/membership.ts';
 import { connect } from '../../../src/client/index.ts';
-import { resources, type AccessRule, type ResourceKind } from '../../../src/model/access.ts';
+import type { AccessRule, ResourceKind } from '../../../src/model/access.ts';
 import { flotilla as cli } from '../../cli/flotilla.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { within } from '../../support/wait.ts';
@@ -33,7 +33,7 @@ async function start(name: string): Promise<TestBroker> {
   const { admin } = (await broker()).flotilla;
   await admin.createTopic({ name, type: 'MIXED', queues: 1 });
   await admin.users.set({ name, secretKey: password });
-  for (const resource of resources) await admin.users.setRule(name, ruleFor(resource));
+  for (const resource of ['topic', 'group', 'mqtt'] as const) await admin.users.setRule(name, ruleFor(resource));
   return broker();
 }
 

@@ -108,6 +108,7 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
   RecoverGroup: { group: 'g1', dryRun: false },
   TransferLeader: { group: 'g1', name: 'broker-9' },
   SetUser: { name: 'alice', secretKey: 'a secret of alice', administrator: false, enabled: true },
+  SetUserSecrets: { name: 'alice', noSecret: true, keepOldMs: 1000, administrator: false, enabled: true },
   DeleteUser: { name: 'alice' },
   SetRule: { user: 'alice', rule },
   ImportDevices: { user: 'alice', devices: [{ name: 'a:1', password: '1234' }] },
