@@ -130,3 +130,30 @@ browserTest('neither a double click nor a reload replaces the secret key that wa
   t.is(await page.textContent('h1'), 'alice');
   t.is((await logIn('alice', secretKey)).status, 303);
 });
+
+test('a session with the old secret key lasts until that key is dropped', async (t) => {
+  const { admin, logIn } = await start(t);
+  const path = '/users?user=alice';
+  const first = await secretIn(await admin.post('/users', { name: 'alice', administrator: 'on' }));
+  const old = await logIn('alice', first);
+  t.regex(await (await admin.post(path, { action: 'newSecret', keepOld: 'soon' })).text(), /not a duration/);
+  const second = await secretIn(await admin.post(path, { action: 'newSecret', keepOld: '24h' }));
+  t.regex(wordsOf(await old.read(path)), /the old one expires .* Drop the old secret key/);
+  await admin.post(path, { action: 'dropOld' });
+  t.notRegex(await old.read(path), /Secret key<|Account/);
+  const renewed = await logIn('alice', second);
+  t.regex(await (await renewed.post(path, { action: 'noSecret' })).text(), /would end your own access/);
+  await admin.post(path, { action: 'noSecret' });
+  t.is((await logIn('alice', second)).status, 401);
+});
+
+test('a user is created without a secret key, and one of its subjects is refused', async (t) => {
+  const { admin, backend } = await start(t);
+  const path = '/users?user=fleet';
+  const rule = { effect: 'deny', resource: 'subject', pattern: 'van-7' };
+  await admin.post('/users', { name: 'fleet', noSecret: 'on' });
+  await admin.post(path, { action: 'setRule', ...rule });
+  t.regex(wordsOf(await admin.read(path)), /Secret key none .* subject:van-7 deny Delete/);
+  await admin.post(path, { action: 'deleteRule', ...rule });
+  t.deepEqual(backend.access.users.get('fleet')?.rules, []);
+});

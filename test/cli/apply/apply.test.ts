@@ -104,3 +104,22 @@ test('pruning requires confirmation, and spares internal objects and the caller'
   const rotated = await apply('users: { alice: { secretFile: new }, bob: { secretFile: new } }', ...asAlice);
   t.like(rotated, { code: 0, stdout: 'bob\nalice\n' }, "the caller's own key is replaced last");
 });
+
+test('apply rotates a secret key once, and never admits a subject that an operator has refused', async (t) => {
+  const { admin, write, run, apply } = await start(t);
+  await admin.users.set({ name: 'alice', secretKey });
+  await admin.users.setRule('alice', { effect: 'deny', resource: 'subject', match: 'exact', name: 'a', actions: [] });
+  write('alice', 'the-second-secret-of-alice');
+  const file = `
+users:
+  alice: { secretFile: alice, keepOld: 24h, deny: { 'subject:b*': [] } }
+  fleet: { noSecret: true }`;
+  t.like(await apply(file), { code: 0, stderr: 'changed 2 objects, 0 unchanged\n' });
+  const users = await admin.users.list();
+  t.like(users, [{ rules: [{ name: 'a' }, { name: 'b' }] }, { noSecret: true }]);
+  t.truthy(users[0]?.oldSecretExpiresAtMs);
+  const { stdout: exported } = await run(['export']);
+  t.regex(exported, /subject:a: \[\][^]*noSecret: true/);
+  t.like(await apply(file), { code: 0, stdout: '' });
+  t.deepEqual(await admin.users.list(), users);
+});
