@@ -36,7 +36,7 @@ for (const [name, driver] of Object.entries(drivers))
     t.is(await marked(), 0);
 
     await admin.users.set({ name: alice, secretKey: newSecret, keepOldMs });
-    t.is(await oldSecretUses(alice) >= 0, true, 'the metric lists the user at once');
+    t.true((await oldSecretUses(alice)) >= 0, 'the metric lists the user at once');
     const renewed = await fixture.subscribe(alice, 'private', { secretKey: newSecret });
     await renewed.send(Buffer.from('second'));
     await early.receives('second');
@@ -83,7 +83,7 @@ test('no SDK or classic send fails during a rotation', async (t) => {
   });
   const marked = async (): Promise<readonly string[]> =>
     (await admin.clients({ usesOldSecret: true })).clients.flatMap((client) => (client.user === name ? client.protocol : []));
-  const steps = [
+  const steps: (() => unknown)[] = [
     () => admin.users.set({ name, secretKey: newSecret, keepOldMs }),
     async () => t.deepEqual((await marked()).toSorted(), ['classic', 'flotilla']),
     () => (credentials.secretKey = newSecret),

@@ -76,7 +76,8 @@ test('a session belongs to a subject with "/" or ":", and is deleted with its us
   for (const [clientId, subject] of Object.entries(subjects)) {
     t.is((await mqtt(t, 'pods', subject, { clientId, ...persistent })).reasonCode, 0);
     t.not((await mqtt(t, 'pods', `${subject}/x`, { clientId, ...persistent })).reasonCode, 0);
-    t.is((await admin.mqtt.lastEvents(clientId)).refusal?.user, `pods/${subject}/x`);
+    const refused = async () => (await admin.mqtt.lastEvents(clientId)).lastRefusal?.user;
+    await within(waitMs, async () => (await refused()) === `pods/${subject}/x`, 'the refusal names the subject');
   }
   t.deepEqual(await owners(), [`pods/${subjects.spiffe}`, `pods/${subjects.kube}`]);
   const listed = (await admin.clients()).clients.filter(({ user }) => user === 'pods');

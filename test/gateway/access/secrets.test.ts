@@ -15,7 +15,7 @@ async function start(t: ExecutionContext) {
   const gateway = await startGuarded();
   const admin = adminOf(gateway, root);
   t.teardown(async () => {
-    admin.close();
+    admin[Symbol.dispose]();
     await gateway[Symbol.asyncDispose]();
   });
   // The users pass through the encoding in which a NameServer receives them.

@@ -56,7 +56,7 @@ test('all broker groups store the changes, also one that missed them, and a stat
   t.truthy(expected.oldSecret);
   t.deepEqual(expected.rules, [subjectRule, topicRule]);
   for (const name of ['g1', 'g2']) t.deepEqual(userIn(groups, name), expected);
-  t.deepEqual(copyThroughImage(groups.world('g0').store.state).access.users.get(user), expected);
+  t.deepEqual(copyThroughImage(groups.world('g0').store).access.users.get(user), expected);
 });
 
 test('the gateway and the leader refuse the changes before data format 7', async (t) => {
