@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { UserAuthenticator } from '../../src/gateway/access/authenticator.ts';
+import { dataFormats } from '../../src/model/data-formats.ts';
 import type { FakeBackend } from '../support/fake-backend.ts';
 import { keys } from '../gateway/access/support.ts';
 import { startGateway, testSecrets } from '../gateway/harness.ts';
@@ -19,6 +20,7 @@ function authenticatorOf(backend: FakeBackend): UserAuthenticator {
 async function start(t: ExecutionContext, access: 'read' | 'change' = 'change') {
   const gateway = await startGateway({}, authenticatorOf);
   t.teardown(() => gateway[Symbol.asyncDispose]());
+  gateway.backend.format = dataFormats.identity;
   const pages = await startDashboard(gateway, { gate: authenticatorOf(gateway.backend), access });
   t.teardown(() => pages[Symbol.asyncDispose]());
   const logIn = async (accessKey: string, secretKey: string) => {

@@ -11,9 +11,8 @@ import { waitMs } from './matrix/drivers/driver.ts';
 import { Fixture } from './matrix/fixture.ts';
 import { drivers } from './matrix/rows.ts';
 
-extendLockTimeout();
-
 const adminListen = `127.0.0.1:${await freePort()}`;
+extendLockTimeout();
 const broker = sharedBroker({ hasUsers: true, mqtt: true, amqp: true, stomp: true, sets: [`adminListen=${adminListen}`] });
 const [oldSecret, newSecret] = [root.secretKey, 'another-secret-of-enough-characters'];
 const keepOldMs = 3_600_000;

@@ -13,12 +13,13 @@ import { within } from '../support/wait.ts';
 import { root, sharedBroker } from './broker.ts';
 import { RawClient } from './mqtt/raw-client.ts';
 
-extendLockTimeout();
-
 const waitMs = 45_000;
 const notAuthorized = 0x87;
 const persistent = { clean: false, properties: { sessionExpiryInterval: 600 } };
-const issuer = await TestIssuer.start({ teardown: (stop) => test.after.always(async () => stop()) });
+const teardowns: (() => unknown)[] = [];
+const issuer = await TestIssuer.start({ teardown: (stop) => void teardowns.push(stop) });
+test.after.always(async () => void (await Promise.all(teardowns.map(async (stop) => stop()))));
+extendLockTimeout();
 const mappings = ['fleet', 'pods', 'operators'].map((user) => ({ claim: 'azp', value: user, user }));
 const broker = sharedBroker({
   hasUsers: true,
@@ -43,6 +44,15 @@ async function mqtt(t: ExecutionContext, azp: string, sub: string, fields: Parti
     return (await client.next('puback')).reasonCode !== notAuthorized;
   };
   return { client, reasonCode, mayPublish };
+}
+
+async function runAsRoot(t: ExecutionContext, line: string): Promise<string> {
+  const keyFile = join(tempDir(t), 'root.key');
+  writeFileSync(keyFile, `root:${root.secretKey}`, { mode: 0o600 });
+  const env = { FLOTILLA_NAMESRV: (await broker()).clientAddress, FLOTILLA_CREDENTIALS_FILE: keyFile };
+  const { code, stdout, stderr } = await cli([...line.split(' '), '--timeout', '1m'], env);
+  t.is(code, 0, stderr);
+  return stdout;
 }
 
 test('a rule confines each subject to its own names, and a deny rule refuses some subjects', async (t) => {
@@ -82,20 +92,17 @@ test('a session belongs to a subject with "/" or ":", and is deleted with its us
   t.deepEqual(await owners(), [`pods/${subjects.spiffe}`, `pods/${subjects.kube}`]);
   const listed = (await admin.clients()).clients.filter(({ user }) => user === 'pods');
   t.deepEqual(listed.map(({ subject }) => subject), Object.values(subjects));
+  const owner = await mqtt(t, 'pods', subjects.spiffe, { clientId: 'gone', ...persistent });
+  owner.client.send({ cmd: 'disconnect' });
+  await within(waitMs, async () => (await admin.mqtt.session('gone'))?.broker === '', 'the session is disconnected');
+  t.regex(await runAsRoot(t, 'session prune gone --user pods --yes'), /gone/);
   await admin.users.delete('pods');
   t.deepEqual(await owners(), []);
 });
 
 test('the commands refuse one administrator of a user without a secret key, and name it in the audit log', async (t) => {
   const { clientAddress } = await broker();
-  const keyFile = join(tempDir(t), 'root.key');
-  writeFileSync(keyFile, `root:${root.secretKey}`, { mode: 0o600 });
-  const run = async (line: string): Promise<string> => {
-    const env = { FLOTILLA_NAMESRV: clientAddress, FLOTILLA_CREDENTIALS_FILE: keyFile };
-    const { code, stdout, stderr } = await cli([...line.split(' '), '--timeout', '1m'], env);
-    t.is(code, 0, stderr);
-    return stdout;
-  };
+  const run = (line: string): Promise<string> => runAsRoot(t, line);
   t.is(await run('user set operators --admin --no-secret'), 'operators\n');
   const token = issuer.sign({ azp: 'operators', sub: 'ann@example.com' });
   await using ann = await connect({ addresses: clientAddress, credentials: { token } });

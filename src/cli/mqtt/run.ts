@@ -8,6 +8,7 @@ import {
   type MqttSession,
   type RetainedMessage,
 } from '../../model/mqtt/inspection.ts';
+import { userOfOwner } from '../../model/devices.ts';
 import { listedRowsMax } from '../../model/sessions/listing.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
@@ -161,7 +162,7 @@ export async function pruneSessions(
   const ids = await readRows({ ...options, limit: Infinity }, async (mqtt, page) => {
     const { sessions, next } = await mqtt.sessions({ ...page, prefix, state: 'disconnected' });
     return [
-      sessions.filter((one) => user === undefined || one.user === user).map(({ clientId }) => clientId),
+      sessions.filter((one) => user === undefined || [one.user, userOfOwner(one.user)].includes(user)).map(({ clientId }) => clientId),
       next,
     ];
   });

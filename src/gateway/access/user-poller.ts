@@ -1,7 +1,12 @@
 import { performance } from 'node:perf_hooks';
+import { refused, type Outcome } from '../../errors/outcome.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import type { AccessSnapshot } from '../../store/api.ts';
 import type { User } from '../../store/settings/access-codec.ts';
 import type { ClusterBackend } from '../backend.ts';
+import { hasLeader } from '../forward/every-group.ts';
 import { readAccess } from '../operations/access.ts';
+import { formatOf } from '../view/formats.ts';
 
 const everyMs = 1000;
 const retryMs = 100;
@@ -12,13 +17,13 @@ const timeoutMs = 2000;
  * While no leader responds, the poller keeps the users that it last fetched.
  */
 export class UserPoller implements Disposable {
-  readonly #backend: Pick<ClusterBackend, 'call'>;
+  readonly #backend: Pick<ClusterBackend, 'call' | 'view'>;
   readonly #closed = new AbortController();
   #timer: NodeJS.Timeout | undefined;
   #users: ReadonlyMap<string, User> | undefined;
   #digest = '';
 
-  constructor(backend: Pick<ClusterBackend, 'call'>) {
+  constructor(backend: Pick<ClusterBackend, 'call' | 'view'>) {
     this.#backend = backend;
     this.#arm(0);
   }
@@ -38,12 +43,33 @@ export class UserPoller implements Disposable {
   }
 
   async #poll(): Promise<void> {
-    const limits = { deadlineMs: performance.now() + timeoutMs, signal: this.#closed.signal };
-    const outcome = await this.#backend.call(readAccess, this.#digest, limits);
+    const outcome = (await this.#readSubjectRules()) ?? (await this.#read(readAccess));
     if (outcome.kind === 'done' && outcome.value.users !== undefined) {
       this.#users = new Map(outcome.value.users.map((user) => [user.name, user]));
       this.#digest = outcome.value.digest;
     }
     this.#arm(outcome.kind === 'done' ? everyMs : retryMs);
+  }
+
+  /**
+   * A broker group that has joined with an older data format lacks the `subject` rules, so its users would admit refused subjects.
+   * Reads from a newer broker group instead. Returns undefined if any broker group will do.
+   */
+  async #readSubjectRules(): Promise<Outcome<AccessSnapshot> | undefined> {
+    const { groups } = this.#backend.view;
+    const newer = groups.filter((group) => formatOf(group) >= dataFormats.identity);
+    const source = newer.find(hasLeader);
+    if (newer.length === 0 || newer.length === groups.length) return undefined;
+    const outcome: Outcome<AccessSnapshot> =
+      source === undefined
+        ? refused('NO_LEADER', 'no broker group with the subject rules has a leader')
+        : await this.#read({ ...readAccess, route: { to: 'broker group', brokerGroup: () => source.name } });
+    const users = (outcome.kind === 'done' ? outcome.value.users : undefined) ?? [...(this.#users?.values() ?? [])];
+    return users.some(({ rules }) => rules.some(({ resource }) => resource === 'subject')) ? outcome : undefined;
+  }
+
+  #read(operation: typeof readAccess): Promise<Outcome<AccessSnapshot>> {
+    const limits = { deadlineMs: performance.now() + timeoutMs, signal: this.#closed.signal };
+    return this.#backend.call(operation, this.#digest, limits);
   }
 }

@@ -2,6 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { passwordCredentials, UserAuthenticator } from '../../../src/gateway/access/authenticator.ts';
 import type { UserUpdate } from '../../../src/model/access.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
 import { decodeUser, encodeUser } from '../../../src/store/settings/access-codec.ts';
 import { within } from '../../support/wait.ts';
 import { testSecrets } from '../harness.ts';
@@ -13,6 +14,7 @@ const name = 'alice';
 
 async function start(t: ExecutionContext) {
   const gateway = await startGuarded();
+  gateway.backend.format = dataFormats.identity;
   const admin = adminOf(gateway, root);
   t.teardown(async () => {
     admin[Symbol.dispose]();

@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { Reader } from '../../../src/bytes/bytes.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import { SecretBox } from '../../../src/gateway/access/secret-box.ts';
+import { UserPoller } from '../../../src/gateway/access/user-poller.ts';
 import type { ClusterAdmin } from '../../../src/gateway/admin/cluster-admin.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
 import type { AccessRule } from '../../../src/model/access.ts';
@@ -11,6 +12,7 @@ import { encodeUser, readRule, type AccessChange, type User } from '../../../src
 import { absentSecret } from '../../../src/store/settings/secrets.ts';
 import { adoptionOf } from '../../../src/store/settings/user-record.ts';
 import { copyThroughImage } from '../../store/state-dump.ts';
+import { within as waitFor } from '../../support/wait.ts';
 import { BrokerGroups } from './broker-groups.ts';
 import { within } from './harness.ts';
 
@@ -96,6 +98,19 @@ test('an older broker group that joins gets what it can store, and never overwri
   groups.world('g1').format = dataFormats.identity;
   await groups.catchUp(t, 'g1');
   t.deepEqual(userIn(groups, 'g1'), userIn(groups, 'g0'));
+});
+
+test('a NameServer gets the subject rules even if the first broker group lacks them', async (t) => {
+  const groups = await BrokerGroups.open(t, 'g0', 'g1');
+  groups.setLeader('g0', false);
+  await change(t, groups, create, setRule(subjectRule));
+  groups.world('g0').format = dataFormats.sessions;
+  groups.setLeader('g0', true);
+  await groups.catchUp(t, 'g0');
+  t.deepEqual(userIn(groups, 'g0').rules, []);
+  using poller = new UserPoller(groups.gateway(t).router);
+  await groups.complete(waitFor(60_000, () => poller.users !== undefined, 'the users are loaded'));
+  t.deepEqual(poller.users?.get(user)?.rules, [subjectRule]);
 });
 
 test('an older NameServer reads the current secret key and only the rules that it knows', async (t) => {
