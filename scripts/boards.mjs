@@ -320,6 +320,9 @@ const boards = {
       lines('Failed connections', 'cps', [
         [`sum by (instance, kind) (${rate('flotilla_connection_failures_total')})`, '{{instance}} {{kind}}'],
       ]),
+      lines('Authentications with an old secret key', 'cps', [
+        [`sum by (user) (${rate('flotilla_old_secret_authentications_total')})`, '{{user}}'],
+      ]),
       lines('Time until certificates expire', 's', [
         [`flotilla_tls_certificate_expiry_seconds${at}`, '{{instance}} {{file}}'],
       ]),

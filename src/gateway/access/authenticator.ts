@@ -2,9 +2,9 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
 import type { KeyPair } from '../../net/signature.ts';
 import type { User } from '../../store/settings/access-codec.ts';
-import { hasSecret, validOldSecret, type OldSecret } from '../../store/settings/secrets.ts';
+import { hasSecret, type OldSecret } from '../../store/settings/secrets.ts';
 import type { GatewayLogger } from '../logger.ts';
-import { Login, type UserDirectory, type UserSource } from './login.ts';
+import { Login, validOldSecret, type UserDirectory, type UserSource } from './login.ts';
 import { allRights, type Rights } from './rights.ts';
 import type { SecretBox } from './secret-box.ts';
 

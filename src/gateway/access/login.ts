@@ -1,5 +1,6 @@
 import { mayUser, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
 import type { User } from '../../store/settings/access-codec.ts';
+import type { OldSecret, Secrets } from '../../store/settings/secrets.ts';
 import type { Rights } from './rights.ts';
 
 /** Returns the users of the cluster, or undefined while this process has not loaded them. */
@@ -10,6 +11,11 @@ export interface UserDirectory {
   readonly secretOf: (user: User) => Buffer;
   /** Returns the user's old secret key while it is accepted. @default there is none */
   readonly oldSecretOf?: (user: User) => Buffer | undefined;
+}
+
+/** Returns the old secret key, unless it has expired. */
+export function validOldSecret({ oldSecret }: Secrets): OldSecret | undefined {
+  return oldSecret !== undefined && Date.now() < oldSecret.expiresAtMs ? oldSecret : undefined;
 }
 
 const noSecret = Buffer.alloc(0);

@@ -13,7 +13,8 @@ import {
   type User,
 } from '../../store/settings/access-codec.ts';
 import { revocationRule, type Revocations } from '../../store/settings/revocations.ts';
-import { hasSecret, packSecrets, validOldSecret } from '../../store/settings/secrets.ts';
+import { hasSecret, packSecrets } from '../../store/settings/secrets.ts';
+import { validOldSecret } from '../access/login.ts';
 import { secretsAfter } from './user-secrets.ts';
 import { deleteSessionsOf } from './user-sessions.ts';
 import { listAuditRecords } from './list-audit-records.ts';

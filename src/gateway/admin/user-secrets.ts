@@ -1,7 +1,8 @@
 import { timingSafeEqual } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
 import type { UserUpdate } from '../../model/access.ts';
-import { absentSecret, hasSecret, validOldSecret, type Secrets } from '../../store/settings/secrets.ts';
+import { absentSecret, hasSecret, type Secrets } from '../../store/settings/secrets.ts';
+import { validOldSecret } from '../access/login.ts';
 import type { SecretBox } from '../access/secret-box.ts';
 
 /**

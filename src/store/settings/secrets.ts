@@ -46,8 +46,3 @@ export function holdsOldSecret(packed: Buffer): boolean {
 export function hasSecret({ sealedSecret }: Secrets): boolean {
   return !sealedSecret.equals(absentSecret);
 }
-
-/** Returns the old secret key, unless it has expired. */
-export function validOldSecret({ oldSecret }: Secrets): OldSecret | undefined {
-  return oldSecret !== undefined && Date.now() < oldSecret.expiresAtMs ? oldSecret : undefined;
-}
