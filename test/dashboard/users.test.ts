@@ -20,7 +20,7 @@ function authenticatorOf(backend: FakeBackend): UserAuthenticator {
 async function start(t: ExecutionContext, access: 'read' | 'change' = 'change') {
   const gateway = await startGateway({}, authenticatorOf);
   t.teardown(() => gateway[Symbol.asyncDispose]());
-  gateway.backend.format = dataFormats.identity;
+  gateway.backend.reportedFormat = dataFormats.identity;
   const pages = await startDashboard(gateway, { gate: authenticatorOf(gateway.backend), access });
   t.teardown(() => pages[Symbol.asyncDispose]());
   const logIn = async (accessKey: string, secretKey: string) => {

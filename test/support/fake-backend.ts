@@ -86,7 +86,7 @@ export class FakeBackend implements ClusterBackend {
   /** If false, the view omits topics, so only a lookup finds them. */
   topicsInView = true;
   /** The data format that the view reports. @default none */
-  format: number | undefined;
+  reportedFormat: number | undefined;
   get parked(): number {
     return this.#calls.count;
   }
@@ -117,7 +117,7 @@ export class FakeBackend implements ClusterBackend {
     const topics = this.topicsInView ? this.topics : new Map<string, TopicConfig>();
     return {
       clusterName: 'test',
-      groups: [{ name: 'g0', term: 1, leader: brokers[0]?.name, brokers, topics, ...(this.format !== undefined && { format: this.format }) }],
+      groups: [{ name: 'g0', term: 1, leader: brokers[0]?.name, brokers, topics, ...(this.reportedFormat !== undefined && { format: this.reportedFormat }) }],
     };
   }
 

@@ -14,7 +14,7 @@ const name = 'alice';
 
 async function start(t: ExecutionContext) {
   const gateway = await startGuarded();
-  gateway.backend.format = dataFormats.identity;
+  gateway.backend.reportedFormat = dataFormats.identity;
   const admin = adminOf(gateway, root);
   t.teardown(async () => {
     admin[Symbol.dispose]();
