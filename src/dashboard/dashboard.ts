@@ -213,7 +213,7 @@ export class Dashboard implements AsyncDisposable {
     const { process, view, events, dialer, addresses, mayChange } = this.#deps;
     const { user, isAdministrator, credentials } = identified;
     const connections = this.#links.linkOf([changedFrom, user, credentials.id, addresses()], () => {
-      const own = dialerFor(credentials, dialer);
+      const own = dialerFor(credentials, dialer, this.#deps.subjects?.mayCallRemotely === true);
       return new Connections(
         changedFrom === undefined ? failingFast(own) : viaDashboard(own, changedFrom),
         addresses(),

@@ -38,6 +38,7 @@ export function providerFetch(caFile?: string): (url: string, request: ProviderR
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request(url, { method, headers, ca, signal, agent: false }, resolve)
         .on('error', reject)
+        .on('close', () => reject(new Error('the connection closed without a response')))
         .end(body instanceof URLSearchParams ? body.toString() : (body ?? undefined));
     });
     const bytes = await readBody(response);

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import type { ConnectOptions } from '../../client/connect/connect-options.ts';
 import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
@@ -109,7 +110,8 @@ export class ClusterAccess {
     if (tokenFile !== undefined) return { source: TokenFile.open(tokenFile), allowsPlaintext };
     if (this.identitySource !== undefined) return undefined;
     const file = new LoginFile(this.target);
-    const login = file.read();
+    // A user without a readable home directory has no login.
+    const login = existsSync(file.path) ? file.read() : undefined;
     if (login?.cluster !== this.fingerprint) return undefined;
     return {
       source: new LoginSession(file, login),

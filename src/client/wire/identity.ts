@@ -34,8 +34,9 @@ export class Identity implements Dialer, Disposable {
   static async of(options: IdentityOptions, addresses: readonly string[], hooks: Hooks): Promise<Identity> {
     const channel = channelCredentials(options.tls);
     const source = options.credentials && (await CredentialSource.open(options.credentials, hooks));
-    const isConfined =
-      source?.isToken === true && !channel._isSecure() && options.allowPlaintextTokens !== true;
+    const isExposed = !channel._isSecure() && options.allowPlaintextTokens !== true;
+    const isConfined = isExposed && source?.isToken === true;
+    if (isExposed && !isConfined) source?.refuseTokens();
     try {
       if (isConfined) requireLoopback(addresses);
       return new Identity(

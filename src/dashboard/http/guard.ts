@@ -5,7 +5,7 @@ import { isLoopback, splitAddress } from '../../net/address.ts';
 /**
  * Whether the request's `Host` header is an IP address or one of this process's host names. The check prevents DNS rebinding, in
  * which an attacker points a host name at this process so that the attacker's site can read the dashboard. If authentication is
- * enabled, the check is unnecessary, because the browser sends the session cookie only to the real host name.
+ * enabled, the check is unnecessary, because the browser sends a session cookie, or a certificate over TLS, only to the real host name.
  * @param names the host names of this process
  */
 export function isOwnHost(host: string | undefined, names: ReadonlySet<string>): boolean {

@@ -1,5 +1,6 @@
 import { done } from '../../errors/outcome.ts';
 import { signingDialer, withHeaders, type Dialer } from '../../net/dialer.ts';
+import { LoopbackCredentials } from '../../net/loopback-credentials.ts';
 import type { KeyPair } from '../../net/signature.ts';
 import type { Admission, LoginRights } from '../authenticators.ts';
 import type { Visitor } from '../visit.ts';
@@ -27,8 +28,15 @@ export const anonymous: Identified = {
   credentials: { id: '' },
 };
 
-export function dialerFor({ keys, authorization }: VisitorCredentials, dialer: Dialer): Dialer {
-  if (authorization !== undefined) return withHeaders(dialer, () => ({ authorization: authorization() }));
+export function dialerFor(
+  { keys, authorization }: VisitorCredentials,
+  dialer: Dialer,
+  mayCallRemotely: boolean,
+): Dialer {
+  if (authorization !== undefined) {
+    const channel = mayCallRemotely ? dialer : { ...dialer, credentials: new LoopbackCredentials() };
+    return withHeaders(channel, () => ({ authorization: authorization() }));
+  }
   return keys === undefined ? dialer : signingDialer(dialer, keys);
 }
 

@@ -97,16 +97,20 @@ export class Provider {
   }
 
   refresh(refreshToken: string): Promise<Tokens> {
-    return explained('refresh the login', () =>
-      oidc.refreshTokenGrant(this.#config, refreshToken, this.#resources()),
+    return explained(
+      'refresh the login',
+      () => oidc.refreshTokenGrant(this.#config, refreshToken, this.#resources()),
+      refreshToken,
     );
   }
 
   /** Does nothing if the provider does not support revocation. */
   async revoke(refreshToken: string): Promise<void> {
     if (this.#config.serverMetadata().revocation_endpoint === undefined) return;
-    await explained('revoke the refresh token', () =>
-      oidc.tokenRevocation(this.#config, refreshToken, { token_type_hint: 'refresh_token' }),
+    await explained(
+      'revoke the refresh token',
+      () => oidc.tokenRevocation(this.#config, refreshToken, { token_type_hint: 'refresh_token' }),
+      refreshToken,
     );
   }
 
@@ -137,14 +141,19 @@ export function tokenOf(
 }
 
 /** Converts the library's errors. It keeps only their text, because their causes can hold a response with tokens. */
-async function explained<T>(action: string, request: () => Promise<T>): Promise<T> {
+async function explained<T>(action: string, request: () => Promise<T>, secret?: string): Promise<T> {
   try {
     return await request();
   } catch (thrown) {
     const { code, description } = oauthErrorOf(thrown) ?? {};
     if (code !== undefined) {
       const text = `cannot ${action}: the provider responded with ${code}${description === undefined ? '' : ` (${description})`}`;
-      throw new FlotillaError('UNAUTHORIZED', text, { next: advice[code] ?? again });
+      // Some providers quote the token that they refuse.
+      throw new FlotillaError(
+        'UNAUTHORIZED',
+        secret === undefined ? text : text.replaceAll(secret, '(hidden)'),
+        { next: advice[code] ?? again },
+      );
     }
     throw new FlotillaError('UNREACHABLE', `cannot ${action}: ${causeOf(toError(thrown))}`, {
       next: 'check that this machine can reach the provider; if it uses a private CA, pass --issuer-ca to `flotilla login`',
@@ -156,7 +165,10 @@ function oauthErrorOf(
   error: unknown,
 ): { readonly code: string; readonly description: string | undefined } | undefined {
   if (error instanceof oidc.ResponseBodyError)
-    return { code: error.error, description: error.error_description };
+    return {
+      code: error.error,
+      description: typeof error.error_description === 'string' ? error.error_description : undefined,
+    };
   return error instanceof oidc.WWWAuthenticateChallengeError
     ? { code: 'invalid_client', description: undefined }
     : undefined;

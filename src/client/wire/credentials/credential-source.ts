@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
-import { toError } from '../../../errors/flotilla-error.ts';
+import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { LinkedSignal, sleep } from '../../../net/aborts.ts';
 import { bearerDialer, plainDialer, signingDialer, type Dialer } from '../../../net/dialer.ts';
 import { expect } from '../../arguments/expect.ts';
@@ -38,6 +38,10 @@ export class CredentialSource implements Disposable {
   #timer: NodeJS.Timeout | undefined;
   /** The number of consecutive renewals that have failed, or have returned the same token although it is about to expire. */
   #failures = 0;
+  /** The number of consecutive tokens that were fetched because the cluster had refused the previous one. */
+  #refusals = 0;
+  #isAwaited = false;
+  #acceptsTokens = true;
   #problem: string | undefined;
 
   /** @throws FlotillaError INVALID_ARGUMENT, or whatever the credentials function throws */
@@ -75,6 +79,11 @@ export class CredentialSource implements Disposable {
     return this.#problem;
   }
 
+  /** Makes a renewal fail if it returns a token, because the client's connections would expose it. */
+  refuseTokens(): void {
+    this.#acceptsTokens = false;
+  }
+
   /** Calls the credentials function, unless a call is in flight. @throws whatever that call throws */
   load(): Promise<void> {
     return (this.#loading ??= this.#load().finally(() => (this.#loading = undefined)));
@@ -82,6 +91,7 @@ export class CredentialSource implements Disposable {
 
   /** Requests a new token as soon as the backoff allows, and waits up to `waitMs` for it. */
   async awaitToken(waitMs: number, signal: AbortSignal | undefined): Promise<void> {
+    this.#isAwaited = true;
     if (this.#loading === undefined) this.#schedule(this.#loadedMs + this.#backoffMs - performance.now());
     using ended = new LinkedSignal(signal, this.replaced, this.#closed.signal);
     await sleep(waitMs, ended.signal);
@@ -93,7 +103,7 @@ export class CredentialSource implements Disposable {
   }
 
   get #backoffMs(): number {
-    return Math.min(backoffMaxMs, delayMs.min * 2 ** this.#failures);
+    return Math.min(backoffMaxMs, delayMs.min * 2 ** Math.max(this.#failures, this.#refusals));
   }
 
   #schedule(inMs: number | undefined): void {
@@ -107,6 +117,11 @@ export class CredentialSource implements Disposable {
     clearTimeout(this.#timer);
     try {
       const next = await readInTime(this.#given);
+      if (next.lifetime !== undefined && !this.#acceptsTokens)
+        throw new FlotillaError(
+          'INVALID_ARGUMENT',
+          'credentials: changing from a secret key to a token needs tls or allowPlaintextTokens',
+        );
       this.#loadedMs = performance.now();
       if (next.text === this.#current.text) this.#keep();
       else this.#replace(next);
@@ -120,6 +135,7 @@ export class CredentialSource implements Disposable {
   #replace(next: Current): void {
     const { replaced } = this.#current;
     [this.#current, this.#failures, this.#problem] = [next, 0, undefined];
+    [this.#refusals, this.#isAwaited] = [this.#isAwaited ? this.#refusals + 1 : 0, false];
     this.#schedule(next.lifetime?.firstDelayMs(this.#loadedMs, true));
     replaced.abort();
   }

@@ -175,7 +175,10 @@ function refusalOf(error: unknown, quote: (text: string) => string): Refusal | u
   const isResponse = error instanceof oidc.ResponseBodyError;
   if (!isResponse && !(error instanceof oidc.AuthorizationResponseError)) return undefined;
   if (isResponse && (error.status === 401 || error.error === 'invalid_client')) return wrongClient;
-  const why = quote([error.error, error.error_description].filter(Boolean).join(': '));
+  // The library does not check the description's type.
+  const why = quote(
+    [error.error, error.error_description].filter((part) => typeof part === 'string').join(': '),
+  );
   const isTransient =
     (isResponse && error.status === 429) || ['temporarily_unavailable', 'server_error'].includes(error.error);
   if (isTransient) return refused('UNREACHABLE', `the provider is unavailable (${why}); retry later`);
