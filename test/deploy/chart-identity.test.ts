@@ -14,7 +14,7 @@ const withAuth = (auth: object, security: object = { tls: { secretName: 'tls' } 
 helmTest('servers mount every file of their issuers and client CA, and Jobs mount none', (t) => {
   const objects = render({
     ...withAuth({ oidc, serviceAccounts, certificates, egress }),
-    apply: { topics: { orders: {} } },
+    apply: { users: { billing: { noSecret: true } } },
   });
   const { auth } = brokerConfig(t, objects).security;
   t.like(auth, {
