@@ -183,7 +183,8 @@ test.serial('a client certificate, a token file and a secret key each identify t
     });
     await client.admin.createTopic({ name: transport, queues: 1 }, limits);
     await client.send(transport, 'hello', limits);
-    const { value } = await client.consumer(transport, { group: transport })[Symbol.asyncIterator]().next();
-    t.like(value, { value: Buffer.from('hello') });
+    t.like(await client.consumer(transport, { group: transport })[Symbol.asyncIterator]().next(), {
+      value: { value: Buffer.from('hello') },
+    });
   }
 });

@@ -20,7 +20,7 @@ export class Traffic {
   };
   readonly #stopped = new AbortController();
   readonly #sending: Promise<void>;
-  #isSending = true;
+  readonly #finishing = new AbortController();
 
   static async start(admin: Flotilla['admin'], client: Flotilla, prefix: string): Promise<Traffic> {
     for (const [name, type] of Object.entries(kinds))
@@ -59,7 +59,7 @@ export class Traffic {
 
   /** Stops sending, waits for all messages, and returns the faults. */
   async finish(): Promise<readonly string[]> {
-    this.#isSending = false;
+    this.#finishing.abort();
     await this.#sending;
     const lists = Object.entries(this.#received);
     const hasAll = (): boolean => lists.every(([, values]) => new Set(values).size >= this.rounds);
@@ -84,7 +84,7 @@ export class Traffic {
   async #send(): Promise<void> {
     const [client, prefix] = [this.#client, this.#prefix];
     const transactions = client.transactions(topic(`${prefix}payments`, json<number>()), () => 'unknown');
-    for (; this.#isSending; this.rounds += 1) {
+    for (; !this.#finishing.signal.aborted; this.rounds += 1) {
       const value = String(this.rounds);
       const [reply] = await Promise.all([
         client.request(`${prefix}calls`, value, limits),
