@@ -13,7 +13,13 @@ import { drivers } from './matrix/rows.ts';
 
 const adminListen = `127.0.0.1:${await freePort()}`;
 extendLockTimeout();
-const broker = sharedBroker({ hasUsers: true, mqtt: true, amqp: true, stomp: true, sets: [`adminListen=${adminListen}`] });
+const broker = sharedBroker({
+  hasUsers: true,
+  mqtt: true,
+  amqp: true,
+  stomp: true,
+  sets: [`adminListen=${adminListen}`],
+});
 const [oldSecret, newSecret] = [root.secretKey, 'another-secret-of-enough-characters'];
 const keepOldMs = 3_600_000;
 const body = Buffer.from('x');
@@ -22,7 +28,9 @@ const refusal = { message: /^(?!not within)/u };
 
 async function oldSecretUses(user: string): Promise<number> {
   const metrics = await (await fetch(`http://${adminListen}/metrics`)).text();
-  return Number(new RegExp(`^flotilla_old_secret_authentications_total{user="${user}"} (\\d+)$`, 'm').exec(metrics)?.[1]);
+  return Number(
+    new RegExp(`^flotilla_old_secret_authentications_total{user="${user}"} (\\d+)$`, 'm').exec(metrics)?.[1],
+  );
 }
 
 for (const [name, driver] of Object.entries(drivers))
@@ -81,7 +89,9 @@ test('no SDK or classic send fails during a rotation', async (t) => {
       );
   });
   const marked = async (): Promise<readonly string[]> =>
-    (await admin.clients({ usesOldSecret: true })).clients.flatMap((client) => (client.user === name ? client.protocol : []));
+    (await admin.clients({ usesOldSecret: true })).clients.flatMap((client) =>
+      client.user === name ? client.protocol : [],
+    );
   const steps: (() => unknown)[] = [
     () => admin.users.set({ name, secretKey: newSecret, keepOldMs }),
     async () => t.deepEqual((await marked()).toSorted(), ['classic', 'flotilla']),

@@ -27,12 +27,22 @@ const broker = sharedBroker({
   sets: [`auth.oidc=${JSON.stringify([{ issuer: issuer.url, audience, users: mappings }])}`],
 });
 
-const denial = (pattern: string): AccessRule => ({ effect: 'deny', resource: 'subject', ...parsePattern(pattern), actions: [] });
+const denial = (pattern: string): AccessRule => ({
+  effect: 'deny',
+  resource: 'subject',
+  ...parsePattern(pattern),
+  actions: [],
+});
 
 async function addUser(name: string, pattern: string): Promise<void> {
   const { users } = (await broker()).flotilla.admin;
   await users.set({ name, noSecret: true });
-  await users.setRule(name, { effect: 'allow', resource: 'mqtt', ...parsePattern(pattern), actions: ['pub', 'sub'] });
+  await users.setRule(name, {
+    effect: 'allow',
+    resource: 'mqtt',
+    ...parsePattern(pattern),
+    actions: ['pub', 'sub'],
+  });
 }
 
 async function mqtt(t: ExecutionContext, azp: string, sub: string, fields: Partial<IConnectPacket> = {}) {
@@ -59,7 +69,10 @@ test('a rule confines each subject to its own names, and a deny rule refuses som
   const { admin } = (await broker()).flotilla;
   await addUser('fleet', 'site/${subject}/*');
   const [stolen, other] = [await mqtt(t, 'fleet', 'van-7'), await mqtt(t, 'fleet', 'truck-1')];
-  t.deepEqual([await stolen.mayPublish('site/van-7/gps'), await stolen.mayPublish('site/truck-1/gps')], [true, false]);
+  t.deepEqual(
+    [await stolen.mayPublish('site/van-7/gps'), await stolen.mayPublish('site/truck-1/gps')],
+    [true, false],
+  );
   await admin.users.setRule('fleet', denial('van-*'));
   t.like((await stolen.client.closed()).at(-1), { cmd: 'disconnect', reasonCode: notAuthorized });
   t.not((await mqtt(t, 'fleet', 'van-8')).reasonCode, 0);
@@ -82,19 +95,32 @@ test('a session belongs to a subject with "/" or ":", and is deleted with its us
   await addUser('pods', 'jobs/*');
   const subjects = { kube: 'system:serviceaccount:shop:cart', spiffe: 'spiffe://example.com/ns/shop' };
   const owners = async (): Promise<readonly string[]> =>
-    (await admin.mqtt.sessions()).sessions.flatMap(({ user }) => (user.startsWith('pods') ? user : [])).toSorted();
+    (await admin.mqtt.sessions()).sessions
+      .flatMap(({ user }) => (user.startsWith('pods') ? user : []))
+      .toSorted();
   for (const [clientId, subject] of Object.entries(subjects)) {
     t.is((await mqtt(t, 'pods', subject, { clientId, ...persistent })).reasonCode, 0);
     t.not((await mqtt(t, 'pods', `${subject}/x`, { clientId, ...persistent })).reasonCode, 0);
     const refused = async () => (await admin.mqtt.lastEvents(clientId)).lastRefusal?.user;
-    await within(waitMs, async () => (await refused()) === `pods/${subject}/x`, 'the refusal names the subject');
+    await within(
+      waitMs,
+      async () => (await refused()) === `pods/${subject}/x`,
+      'the refusal names the subject',
+    );
   }
   t.deepEqual(await owners(), [`pods/${subjects.spiffe}`, `pods/${subjects.kube}`]);
   const listed = (await admin.clients()).clients.filter(({ user }) => user === 'pods');
-  t.deepEqual(listed.map(({ subject }) => subject), Object.values(subjects));
+  t.deepEqual(
+    listed.map(({ subject }) => subject),
+    Object.values(subjects),
+  );
   const owner = await mqtt(t, 'pods', subjects.spiffe, { clientId: 'gone', ...persistent });
   owner.client.send({ cmd: 'disconnect' });
-  await within(waitMs, async () => (await admin.mqtt.session('gone'))?.broker === '', 'the session is disconnected');
+  await within(
+    waitMs,
+    async () => (await admin.mqtt.session('gone'))?.broker === '',
+    'the session is disconnected',
+  );
   t.regex(await runAsRoot(t, 'session prune gone --user pods --yes'), /gone/);
   await admin.users.delete('pods');
   t.deepEqual(await owners(), []);
@@ -109,7 +135,10 @@ test('the commands refuse one administrator of a user without a secret key, and 
   await ann.admin.createTopic({ name: 'by-ann', queues: 1 });
   await run('acl deny operators subject:ann@example.com');
   await t.throwsAsync(ann.admin.users.list(), { code: 'UNAUTHORIZED', message: /refuses this subject/ });
-  t.regex(await run('audit --subject ann@example.com --action topic'), /^TIME +USER +SUBJECT .*\n\S+ +operators +ann@example.com .*topic:by-ann.*\n$/);
+  t.regex(
+    await run('audit --subject ann@example.com --action topic'),
+    /^TIME +USER +SUBJECT .*\n\S+ +operators +ann@example.com .*topic:by-ann.*\n$/,
+  );
   await run('acl revoke operators subject:ann@example.com');
   await ann.admin.users.set({ name: 'operators', secretKey: root.secretKey });
   t.regex(await run('user set operators --new-secret --keep-old 24h'), /^operators:[\w-]{43}\n$/);

@@ -117,7 +117,16 @@ export class FakeBackend implements ClusterBackend {
     const topics = this.topicsInView ? this.topics : new Map<string, TopicConfig>();
     return {
       clusterName: 'test',
-      groups: [{ name: 'g0', term: 1, leader: brokers[0]?.name, brokers, topics, ...(this.reportedFormat !== undefined && { format: this.reportedFormat }) }],
+      groups: [
+        {
+          name: 'g0',
+          term: 1,
+          leader: brokers[0]?.name,
+          brokers,
+          topics,
+          ...(this.reportedFormat !== undefined && { format: this.reportedFormat }),
+        },
+      ],
     };
   }
 

@@ -50,7 +50,16 @@ function userEntry({ name, administrator, enabled, noSecret, rules }: UserInfo):
     sorted(rules.filter((rule) => rule.effect === effect).map((rule) => [patternOf(rule), rule.actions])),
   );
   // As with a pause, an exported file must not enable a user whom an operator disables later.
-  return [name, { admin: administrator, ...(!enabled && { enabled }), ...(noSecret === true && { noSecret }), allow, deny }];
+  return [
+    name,
+    {
+      admin: administrator,
+      ...(!enabled && { enabled }),
+      ...(noSecret === true && { noSecret }),
+      allow,
+      deny,
+    },
+  ];
 }
 
 function sorted(entries: readonly Entry[]): object {

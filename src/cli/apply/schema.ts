@@ -62,7 +62,9 @@ const rules = z.record(
 );
 
 export function unknownKeyText(key: string, known: readonly string[]): string {
-  return `unknown key "${key}"${didYouMean(key, known) || `, expected one of ${known.join(', ')}`}`;
+  // `secret` is closer to `noSecret`, but means `secretFile`.
+  const suggestion = didYouMean(key, key === 'secret' ? known.filter((name) => name !== 'noSecret') : known);
+  return `unknown key "${key}"${suggestion || `, expected one of ${known.join(', ')}`}`;
 }
 
 export const topicSchema = z
@@ -94,7 +96,15 @@ export const groupSchema = z
   .partial();
 
 export const userSchema = z
-  .strictObject({ secretFile: scalar, noSecret: flag, keepOld: parsed(scalar, readDuration), admin: flag, enabled: flag, allow: rules, deny: rules })
+  .strictObject({
+    secretFile: scalar,
+    noSecret: flag,
+    keepOld: parsed(scalar, readDuration),
+    admin: flag,
+    enabled: flag,
+    allow: rules,
+    deny: rules,
+  })
   .partial();
 
 export type TopicSpec = z.output<typeof topicSchema>;

@@ -75,8 +75,10 @@ export async function planUsers(planning: Planning, declarations: Declarations<U
 
 function checkSecretKeys(current: UserInfo | undefined, { secretFile, noSecret }: UserSpec): void {
   if (secretFile !== undefined || noSecret === true) return;
-  if (current === undefined) throw invalid('the user does not exist yet, so it needs a secretFile or noSecret: true');
-  if (noSecret === false && current.noSecret === true) throw invalid('the user has no secret key yet, so it needs a secretFile');
+  if (current === undefined)
+    throw invalid('the user does not exist yet, so it needs a secretFile or noSecret: true');
+  if (noSecret === false && current.noSecret === true)
+    throw invalid('the user has no secret key yet, so it needs a secretFile');
 }
 
 /** Keeps the user's `subject` rules, because a deployment must not admit a subject that an operator has refused. */
@@ -141,7 +143,10 @@ function summaryOf({ administrator, enabled, rules }: UserInfo): Settings {
 
 function ruleSettings({ rules }: UserInfo): Settings {
   return Object.fromEntries(
-    rules.map((rule) => [ruleName(rule), isSubjectRule(rule) ? 'refused' : actionsOf(rule, rules).join() || undefined]),
+    rules.map((rule) => [
+      ruleName(rule),
+      isSubjectRule(rule) ? 'refused' : actionsOf(rule, rules).join() || undefined,
+    ]),
   );
 }
 
@@ -150,7 +155,10 @@ function stepOf(admin: AdminClient, { current, wanted, secretKey, keepOldMs }: U
   const before = current ?? newUser;
   const noSecret = wanted.noSecret === true && before.noSecret !== true;
   const secret = noSecret ? '(none)' : secretKey && '(new)';
-  const secrets = secret === undefined || current === undefined ? { secretKey, noSecret } : { secretKey, noSecret, keepOldMs };
+  const secrets =
+    secret === undefined || current === undefined
+      ? { secretKey, noSecret }
+      : { secretKey, noSecret, keepOldMs };
   const account = changesBetween(
     { admin: before.administrator, enabled: before.enabled },
     { admin: administrator, enabled, secret },
@@ -161,7 +169,8 @@ function stepOf(admin: AdminClient, { current, wanted, secretKey, keepOldMs }: U
   };
   const setRules = async (): Promise<void> => {
     const known = new Set(before.rules.map(ruleName));
-    for (const rule of wanted.rules) if (isSubjectRule(rule) && !known.has(ruleName(rule))) await admin.setRule(name, rule);
+    for (const rule of wanted.rules)
+      if (isSubjectRule(rule) && !known.has(ruleName(rule))) await admin.setRule(name, rule);
     for (const rule of ruleChanges(before.rules, wanted.rules))
       await (rule.actions.length > 0 ? admin.setRule(name, rule) : admin.deleteRule(name, rule));
   };

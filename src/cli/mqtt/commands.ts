@@ -28,7 +28,10 @@ export function addMqttCommands(program: CliCommand): void {
     .description(
       'delete all disconnected MQTT sessions, or those whose client id starts with a prefix (modifies state)',
     )
-    .option('--user <name>', 'only the sessions of this user, including its devices and subjects, or of one USER/NAME')
+    .option(
+      '--user <name>',
+      'only the sessions of this user, including its devices and subjects, or of one USER/NAME',
+    )
     .option('--yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only show what would be deleted', false)
     .examples(

@@ -162,7 +162,9 @@ export async function pruneSessions(
   const ids = await readRows({ ...options, limit: Infinity }, async (mqtt, page) => {
     const { sessions, next } = await mqtt.sessions({ ...page, prefix, state: 'disconnected' });
     return [
-      sessions.filter((one) => user === undefined || [one.user, userOfOwner(one.user)].includes(user)).map(({ clientId }) => clientId),
+      sessions
+        .filter((one) => user === undefined || [one.user, userOfOwner(one.user)].includes(user))
+        .map(({ clientId }) => clientId),
       next,
     ];
   });

@@ -69,7 +69,9 @@ ${mayChange && [newRuleForm(name, rejected?.form), accountForm(user)]}`,
 }
 
 function secretFact({ noSecret = false, oldSecretExpiresAtMs }: UserInfo): Markup {
-  const old = oldSecretExpiresAtMs !== undefined && markup`; the old one expires ${moment(oldSecretExpiresAtMs)} (<a href="/clients?find=old+secret">show the clients that use an old secret key</a>)`;
+  const old =
+    oldSecretExpiresAtMs !== undefined &&
+    markup`; the old one expires ${moment(oldSecretExpiresAtMs)} (<a href="/clients?find=old+secret">show the clients that use an old secret key</a>)`;
   return markup`${noSecret ? 'none (only tokens and certificates)' : 'set'}${old}`;
 }
 
@@ -118,9 +120,16 @@ function newRuleForm(user: string, draft = new URLSearchParams()): Markup {
 <p class="next">A trailing * matches all names with that prefix. A consumer needs sub on both its topic and its consumer group. A new rule replaces a rule with the same effect, resource and name. A deny rule for a subject takes no actions, and refuses that subject’s tokens and certificates.</p></section>`;
 }
 
-function accountForm({ name, administrator, enabled, noSecret = false, oldSecretExpiresAtMs }: UserInfo): Markup {
+function accountForm({
+  name,
+  administrator,
+  enabled,
+  noSecret = false,
+  oldSecretExpiresAtMs,
+}: UserInfo): Markup {
   const path = userPath(name);
-  const link = (action: ConfirmedAction, text: string): Markup => markup`<a href="${path}&amp;action=${action}">${text}</a> `;
+  const link = (action: ConfirmedAction, text: string): Markup =>
+    markup`<a href="${path}&amp;action=${action}">${text}</a> `;
   const links = [
     link('newSecret', noSecret ? 'Create a secret key' : 'Replace the secret key'),
     oldSecretExpiresAtMs !== undefined && link('dropOld', 'Drop the old secret key'),
@@ -144,7 +153,8 @@ export function confirmationPage(
   rejected: RejectedForm | undefined,
 ): Page {
   const keepOld = markup`<label>Keep the current key valid for <input name="keepOld" value="${rejected?.form.get('keepOld') ?? ''}" placeholder="such as 24h" size="10" autocomplete="off" spellcheck="false"></label> `;
-  const stops = 'stops working for new requests and dashboard sessions. Open connections stay open until you evict them on the user’s page.';
+  const stops =
+    'stops working for new requests and dashboard sessions. Open connections stay open until you evict them on the user’s page.';
   const { title, line, effect, controls } = {
     delete: {
       title: `Delete ${name}`,

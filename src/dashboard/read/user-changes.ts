@@ -54,7 +54,10 @@ function keepOldIn(form: URLSearchParams): number | undefined {
   if (text === '') return undefined;
   const keepOldMs = parseDuration(text) ?? 0;
   if (keepOldMs > 0) return keepOldMs;
-  throw new FlotillaError('USAGE', `"${text}" is not a duration such as 24h; leave the field empty to keep no old secret key`);
+  throw new FlotillaError(
+    'USAGE',
+    `"${text}" is not a duration such as 24h; leave the field empty to keep no old secret key`,
+  );
 }
 
 async function removeSecret({ link, visitor }: Sources, name: string, form: URLSearchParams): Promise<void> {
@@ -69,7 +72,10 @@ async function setSecret(link: ClusterLink, user: UserUpdate): Promise<string> {
   const secretKey = randomBytes(secretBytes).toString('base64url');
   await link.cluster.setUser({ ...user, secretKey }).catch((error: unknown) => {
     if (!FlotillaError.is(error, 'OUTCOME_UNKNOWN')) throw error;
-    const remedy = user.keepOldMs === undefined ? 'if the user exists, replace its secret key' : 'the old one is still valid, so restore it with flotilla user set --secret-file, and then rotate again';
+    const remedy =
+      user.keepOldMs === undefined
+        ? 'if the user exists, replace its secret key'
+        : 'the old one is still valid, so restore it with flotilla user set --secret-file, and then rotate again';
     const text = `a response was lost, so user ${user.name} may have a secret key that was never shown; ${remedy}`;
     throw new FlotillaError('OUTCOME_UNKNOWN', text, { cause: error });
   });

@@ -64,8 +64,12 @@ export class UserPoller implements Disposable {
       source === undefined
         ? refused('NO_LEADER', 'no broker group with the subject rules has a leader')
         : await this.#read({ ...readAccess, route: { to: 'broker group', brokerGroup: () => source.name } });
-    const users = (outcome.kind === 'done' ? outcome.value.users : undefined) ?? [...(this.#users?.values() ?? [])];
-    return users.some(({ rules }) => rules.some(({ resource }) => resource === 'subject')) ? outcome : undefined;
+    const users = (outcome.kind === 'done' ? outcome.value.users : undefined) ?? [
+      ...(this.#users?.values() ?? []),
+    ];
+    return users.some(({ rules }) => rules.some(({ resource }) => resource === 'subject'))
+      ? outcome
+      : undefined;
   }
 
   #read(operation: typeof readAccess): Promise<Outcome<AccessSnapshot>> {

@@ -108,7 +108,13 @@ test('pruning requires confirmation, and spares internal objects and the caller'
 test('apply rotates a secret key once, and never admits a subject that an operator has refused', async (t) => {
   const { admin, write, run, apply } = await start(t);
   await admin.users.set({ name: 'alice', secretKey });
-  await admin.users.setRule('alice', { effect: 'deny', resource: 'subject', match: 'exact', name: 'a', actions: [] });
+  await admin.users.setRule('alice', {
+    effect: 'deny',
+    resource: 'subject',
+    match: 'exact',
+    name: 'a',
+    actions: [],
+  });
   write('alice', 'the-second-secret-of-alice');
   const file = `
 users:

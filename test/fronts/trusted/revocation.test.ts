@@ -33,7 +33,8 @@ async function start(name: string): Promise<TestBroker> {
   const { admin } = (await broker()).flotilla;
   await admin.createTopic({ name, type: 'MIXED', queues: 1 });
   await admin.users.set({ name, secretKey: password });
-  for (const resource of ['topic', 'group', 'mqtt'] as const) await admin.users.setRule(name, ruleFor(resource));
+  for (const resource of ['topic', 'group', 'mqtt'] as const)
+    await admin.users.setRule(name, ruleFor(resource));
   return broker();
 }
 

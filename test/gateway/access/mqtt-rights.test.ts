@@ -151,20 +151,34 @@ test('the mqtt rules of an encoded user follow the bytes that older releases rea
 });
 
 test('${subject} stands for a subject or a device, and without a usable one it grants nothing and denies more', (t) => {
-  const rules = [rule('allow', 'own/${subject}'), rule('allow', 'all/*'), rule('deny', 'all/${subject}/keys')];
+  const rules = [
+    rule('allow', 'own/${subject}'),
+    rule('allow', 'all/*'),
+    rule('deny', 'all/${subject}/keys'),
+  ];
   const user = { user: 'fleet', administrator: false, rules, may: () => false };
-  const subject = (name: string) => ({ subject: { name, method: 'token', issuer: '', expiresAtMs: 0 } as const });
+  const subject = (name: string) => ({
+    subject: { name, method: 'token', issuer: '', expiresAtMs: 0 } as const,
+  });
   for (const login of [subject('a:b'), { device: 'a:b' }]) {
     const rights = new MqttRights({ ...user, ...login }, 'c');
-    t.deepEqual(['own/a:b', 'own/c', 'all/a:b/keys', 'all/c/keys'].map((name) => rights.mayPublish(name)), [true, false, false, true]);
+    t.deepEqual(
+      ['own/a:b', 'own/c', 'all/a:b/keys', 'all/c/keys'].map((name) => rights.mayPublish(name)),
+      [true, false, false, true],
+    );
   }
   for (const login of [{}, subject('a/b')]) {
     const rights = new MqttRights({ ...user, ...login }, 'c');
-    for (const name of ['own/', 'own/a/b', 'own/fleet', 'own/${subject}', 'all/c']) t.false(rights.mayPublish(name), name);
+    for (const name of ['own/', 'own/a/b', 'own/fleet', 'own/${subject}', 'all/c'])
+      t.false(rights.mayPublish(name), name);
   }
 });
 
 test('a rule for a subject is no messaging right', (t) => {
-  const rules: AccessRule[] = [{ effect: 'allow', resource: 'subject', match: 'prefix', name: '', actions: ['pub'] }];
-  t.like(authorizeMessaging({ user: 'fleet', administrator: false, rules, may: () => false }), { code: 'FORBIDDEN' });
+  const rules: AccessRule[] = [
+    { effect: 'allow', resource: 'subject', match: 'prefix', name: '', actions: ['pub'] },
+  ];
+  t.like(authorizeMessaging({ user: 'fleet', administrator: false, rules, may: () => false }), {
+    code: 'FORBIDDEN',
+  });
 });

@@ -25,12 +25,20 @@ async function start(t: ExecutionContext) {
     new Map([...gateway.backend.access.users].map(([key, user]) => [key, decodeUser(encodeUser(user))]));
   const errors: object[] = [];
   const logger = { warn: () => undefined, error: (fields: object) => void errors.push(fields) };
-  const authenticator = new UserAuthenticator({ administrator: root, users, secrets: testSecrets, clockSkewMs: 0, logger });
-  const works = (secret: string): boolean => authenticator.authenticate(passwordCredentials(keys(name, secret))).kind === 'done';
+  const authenticator = new UserAuthenticator({
+    administrator: root,
+    users,
+    secrets: testSecrets,
+    clockSkewMs: 0,
+    logger,
+  });
+  const works = (secret: string): boolean =>
+    authenticator.authenticate(passwordCredentials(keys(name, secret))).kind === 'done';
   return {
     authenticator,
     errors,
-    set: (update: Partial<UserUpdate>) => admin.setUser({ name, administrator: false, enabled: true, ...update }),
+    set: (update: Partial<UserUpdate>) =>
+      admin.setUser({ name, administrator: false, enabled: true, ...update }),
     listed: async () => (await admin.listUsers())[0],
     valid: () => [first, second, third].filter(works),
   };
@@ -116,5 +124,6 @@ test('contradictory options are refused', async (t) => {
     { secretKey: first, keepOldMs: 366 * 24 * keepOldMs },
   ])
     await t.throwsAsync(set(update), { code: 'INVALID_ARGUMENT' });
-  for (const update of [{ dropOld: true }, { keepOldMs }]) await t.throwsAsync(set(update), { code: 'USER_NOT_FOUND' });
+  for (const update of [{ dropOld: true }, { keepOldMs }])
+    await t.throwsAsync(set(update), { code: 'USER_NOT_FOUND' });
 });

@@ -8,7 +8,12 @@ import type { ClusterAdmin } from '../../../src/gateway/admin/cluster-admin.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
 import type { AccessRule } from '../../../src/model/access.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
-import { encodeUser, readRule, type AccessChange, type User } from '../../../src/store/settings/access-codec.ts';
+import {
+  encodeUser,
+  readRule,
+  type AccessChange,
+  type User,
+} from '../../../src/store/settings/access-codec.ts';
 import { absentSecret } from '../../../src/store/settings/secrets.ts';
 import { adoptionOf } from '../../../src/store/settings/user-record.ts';
 import { copyThroughImage } from '../../store/state-dump.ts';
@@ -22,13 +27,29 @@ const secrets = SecretBox.parse('a'.repeat(64), 'test');
 const limits = () => within(120_000);
 const user = 'fleet';
 const account = { name: user, administrator: false, enabled: true };
-const topicRule: AccessRule = { effect: 'allow', resource: 'topic', match: 'exact', name: 'a', actions: ['pub'] };
-const subjectRule: AccessRule = { effect: 'deny', resource: 'subject', match: 'exact', name: 'stolen', actions: [] };
+const topicRule: AccessRule = {
+  effect: 'allow',
+  resource: 'topic',
+  match: 'exact',
+  name: 'a',
+  actions: ['pub'],
+};
+const subjectRule: AccessRule = {
+  effect: 'deny',
+  resource: 'subject',
+  match: 'exact',
+  name: 'stolen',
+  actions: [],
+};
 const variableRule: AccessRule = { ...topicRule, resource: 'mqtt', name: 'site/${subject}' };
 const create: Attempt = (admin) => admin.setUser({ ...account, secretKey: '1'.repeat(16) }, limits());
-const rotate: Attempt = (admin) => admin.setUser({ ...account, secretKey: '2'.repeat(16), keepOldMs: 3_600_000 }, limits());
+const rotate: Attempt = (admin) =>
+  admin.setUser({ ...account, secretKey: '2'.repeat(16), keepOldMs: 3_600_000 }, limits());
 const removeSecret: Attempt = (admin) => admin.setUser({ ...account, noSecret: true }, limits());
-const setRule = (rule: AccessRule): Attempt => (admin) => admin.changeAccess({ kind: 'setRule', user, rule }, limits());
+const setRule =
+  (rule: AccessRule): Attempt =>
+  (admin) =>
+    admin.changeAccess({ kind: 'setRule', user, rule }, limits());
 
 function run(t: ExecutionContext, groups: BrokerGroups, attempt: Attempt): Promise<Outcome<unknown>> {
   const gateway = new Gateway({ backend: groups.gateway(t).router, local: { secrets } });
@@ -68,7 +89,9 @@ test('the gateway and the leader refuse the changes before data format 7', async
   older.format = dataFormats.sessions;
   const before = userIn(groups, 'g0');
   const attempts = [rotate, removeSecret, setRule(subjectRule), setRule(variableRule)];
-  for (const outcome of await groups.complete(Promise.all(attempts.map((attempt) => run(t, groups, attempt)))))
+  for (const outcome of await groups.complete(
+    Promise.all(attempts.map((attempt) => run(t, groups, attempt))),
+  ))
     t.regex(JSON.stringify(outcome), /CHANGE_PENDING.*g1.* does not use data format 7 yet/);
   t.deepEqual(userIn(groups, 'g0'), before);
 
@@ -80,7 +103,9 @@ test('the gateway and the leader refuse the changes before data format 7', async
     adoptionOf(newer.store.state.access.records.get(user) ?? t.fail()),
   ];
   for (const refused of changes)
-    t.like(await older.request((reply) => older.session.access.change(refused, reply)), { code: 'CHANGE_PENDING' });
+    t.like(await older.request((reply) => older.session.access.change(refused, reply)), {
+      code: 'CHANGE_PENDING',
+    });
 });
 
 test('an older broker group that joins gets what it can store, and never overwrites the rest', async (t) => {
