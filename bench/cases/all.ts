@@ -28,6 +28,7 @@ import { sdkSend } from './sdk-send.ts';
 import { standby } from './standby.ts';
 import { packs, stream } from './stream.ts';
 import { threads } from './threads.ts';
+import { tokens } from './tokens.ts';
 import { fixedRateLatency, oneInFlight, unaryBatch, unarySingle } from './unary.ts';
 
 /** All cases, in run order. `idle` must run on fresh brokers, and `restart` recovers the log that the other cases wrote. */
@@ -75,4 +76,5 @@ export const cases: readonly BenchCase[] = [
   queueFiles,
   archive,
   standby,
+  tokens,
 ];

@@ -23,7 +23,7 @@ export function frame({ type, flags, stream }: FrameHead, payload: Buffer): Buff
 
 /**
  * Encodes the headers common to all calls of a connection with HPACK. The first call adds them to the dynamic table, and later
- * calls refer to them by index. Names and values must be shorter than 128 bytes.
+ * calls refer to them by index. Together, they must fit in the table's 4 KiB.
  */
 export function repeatedHeaders(headers: Readonly<Record<string, string>>): {
   readonly first: Buffer;
@@ -42,7 +42,16 @@ export function pathHeader(path: string): Buffer {
 }
 
 function text(value: string): Buffer {
-  return Buffer.concat([Buffer.of(value.length), Buffer.from(value)]);
+  return Buffer.concat([lengthPrefix(value.length), Buffer.from(value)]);
+}
+
+/** Encodes an HPACK integer with a 7-bit prefix. */
+function lengthPrefix(length: number): Buffer {
+  if (length < 127) return Buffer.of(length);
+  const bytes = [127];
+  let rest = length - 127;
+  for (; rest >= 128; rest >>= 7) bytes.push(0x80 | (rest & 0x7f));
+  return Buffer.from([...bytes, rest]);
 }
 
 /** Encodes the frames of a request with one gRPC message. */

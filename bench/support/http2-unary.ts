@@ -44,7 +44,8 @@ export class Http2Sender implements Disposable {
   #ungrantedBytes = 0;
   #isCorked = false;
 
-  constructor(address: string, clientId: string) {
+  /** @param headers further headers of every call */
+  constructor(address: string, clientId: string, headers: Readonly<Record<string, string>> = {}) {
     this.#repeated = repeatedHeaders({
       ':method': 'POST',
       ':scheme': 'http',
@@ -53,6 +54,7 @@ export class Http2Sender implements Disposable {
       te: 'trailers',
       'grpc-timeout': '10S',
       'x-mq-client-id': clientId,
+      ...headers,
     });
     this.#socket = connect({ ...splitAddress(address), noDelay: true });
     this.#socket.on('error', () => undefined);

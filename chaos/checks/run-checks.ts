@@ -44,6 +44,7 @@ import { backlogKept } from './c41-backlog-kept.ts';
 import { pointInTime } from './c42-point-in-time.ts';
 import { reportedIsKept } from './c43-reported-is-kept.ts';
 import { isolatedDrills } from './c45-isolated-drills.ts';
+import { tokenExpiry, untestedProtocols } from './c46-token-expiry.ts';
 import { consumedAccepted } from './c47-consumed-accepted.ts';
 import { diskBounded } from './c48-disk-bounded.ts';
 import { ownedGroups } from './c52-owned-groups.ts';
@@ -95,6 +96,7 @@ export const checks: readonly HistoryCheck[] = [
   pointInTime,
   reportedIsKept,
   isolatedDrills,
+  tokenExpiry,
   consumedAccepted,
   diskBounded,
   ownedGroups,
@@ -172,7 +174,7 @@ export function judgeFacts(
 }
 
 function coverageGaps(facts: Facts, limits: RunLimits): string[] {
-  const reasons: string[] = [];
+  const reasons = untestedProtocols(facts.tokens);
   const effective = facts.faults.filter((fault) => fault.effective).length;
   if (effective < limits.minFaults) {
     reasons.push(`only ${effective} of at least ${limits.minFaults} faults took effect`);

@@ -57,7 +57,8 @@ export function profileOn(
     flags,
     offered.filter((fault) => !isFault(fault)),
   );
-  if (profile.cluster?.restoreWindowMs !== undefined || profile.cluster?.hasStandbys === true)
+  const { restoreWindowMs, hasStandbys, hasIssuer } = profile.cluster ?? {};
+  if (restoreWindowMs !== undefined || hasStandbys === true || hasIssuer === true)
     throw new FlotillaError(
       'USAGE',
       `${profile.name} needs a cluster that the harness starts; omit --target`,

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { recoveryFields, recoveryFunctions } from './recovery-events.ts';
+import { tokenFunctions, tokenUse } from './token-events.ts';
 
 /** `inv` starts an operation. It ends with `ok`, `fail` (certainly no effect) or `info` (unknown, may take effect later). */
 const phases = ['inv', 'ok', 'fail', 'info'] as const;
@@ -37,6 +38,7 @@ export const agingFunctions = ['backlog-send', 'backlog-read', 'large-send', 'di
  * - large-send: a send of a large message has ended.
  * - disk-usage: the size of a broker's segments and queue files.
  * - safe-point, restore, drill, fork: see recovery-events.ts.
+ * - token-request, token-feed, token-delivery, key-accepted, provider-back: see token-events.ts.
  */
 const functions = [
   'send',
@@ -73,6 +75,7 @@ const functions = [
   'held-up',
   ...agingFunctions,
   ...recoveryFunctions,
+  ...tokenFunctions,
 ] as const;
 
 /** The phases of a run, in order. The load ends when `heal` begins. */
@@ -119,7 +122,7 @@ const result = z.object({
   evidence: z.string().optional(),
   /** For a leader event: the new term. */
   term: z.int().optional(),
-  /** Duration of an outage or of a harness stall, in ms. */
+  /** Duration of an outage, a harness stall or a wait for a signing key, in ms. */
   ms: z.number().optional(),
   /** For a connect: whether the broker resumed a session. */
   resumed: z.boolean().optional(),
@@ -162,7 +165,7 @@ const event = z.object({
   f: z.enum(functions),
   /** The queue of a drain, bounds, progress or resume event. */
   k: z.int().optional(),
-  /** Consumer group, or MQTT client id. */
+  /** Consumer group, MQTT client id, or the protocol of a token probe. */
   g: z.string().optional(),
   /** The broker that served the operation, was hit by the fault, or is the leader. Absent while a term has no leader. */
   node: z.string().optional(),
@@ -188,6 +191,8 @@ const event = z.object({
   /** Set for a transact event, whose `v` lists the values that it acknowledges. */
   tx: tx.optional(),
   ...recoveryFields,
+  /** Set for the events of a probe that never renews its token. */
+  token: tokenUse.optional(),
   r: result.optional(),
   err: z.string().optional(),
 });

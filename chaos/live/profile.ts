@@ -45,6 +45,8 @@ export interface Profile {
     readonly restoreWindowMs?: number;
     /** Whether each broker has a standby at a second site. @default false */
     readonly hasStandbys?: boolean;
+    /** Whether the cluster requires authentication, and accepts the tokens of the harness's issuer. @default false */
+    readonly hasIssuer?: boolean;
   };
   /** The size of each broker's disk image. @default 512 MiB */
   readonly diskBytes?: number;

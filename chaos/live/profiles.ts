@@ -24,6 +24,7 @@ import { pauseLeader } from './rounds/pause-leader.ts';
 import { interruptedSwitch, siteLoss, siteSwitch } from './rounds/site-rounds.ts';
 import { spreadAndKill, spreadTopic } from './rounds/spread-topic.ts';
 import { together } from './rounds/together.ts';
+import { providerOutage, providerOutageAndKill, rotateKey } from './rounds/token-rounds.ts';
 import { whileCopying } from './rounds/while-copying.ts';
 import { agingCluster } from './workloads/aging/aging.ts';
 
@@ -220,6 +221,25 @@ export const profiles: readonly Profile[] = [
     maxUnavailableMs: repairMs,
     cluster: twoSites,
   }),
+  profile(
+    'tokens',
+    'ten-second tokens, with key rotations, outages of the provider and leader kills',
+    [rotateKey, providerOutage, providerOutageAndKill, { ...killOneLeader, weight: 2 }],
+    {
+      workload: 'tokens',
+      hasFixedSetup: true,
+      proofs: [
+        {
+          sabotage: 'ignore-token-expiry',
+          check: 'C46',
+          counts: ['lateRequests', 'lateDeliveries'],
+          profile: 'tokens',
+        },
+      ],
+      cluster: { sets: [], hasIssuer: true },
+      maxUnavailableMs: repairMs,
+    },
+  ),
   profile(
     'smoke',
     'one fault of each family, in half a minute',

@@ -154,7 +154,7 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   const { options, ledger } = stage;
   const { rate, seed, run } = options;
   await using deployment = await options.deploy();
-  const { brokers, nameServers } = deployment;
+  const { brokers, nameServers, auth } = deployment;
   await using resources = new ResourceStack();
   const groups = GroupWatch.of(brokers, { recorder, ledger });
   for (const group of groups) resources.use(group);
@@ -174,6 +174,7 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
     ledger,
     brokers,
     nameServers,
+    auth,
     rate,
     seed,
   });

@@ -12,6 +12,7 @@ import { LocalProcess } from './process.ts';
 import type { BrokerStatus } from '../model/brokers.ts';
 import type { BrokerGroupInfo, ClusterView } from '../model/cluster.ts';
 import type { TopicConfig } from '../model/topics.ts';
+import { plainDialer } from '../net/dialer.ts';
 import type { OptionalAddresses } from '../net/optional-ports.ts';
 
 export interface LocalBroker extends OptionalAddresses {
@@ -219,9 +220,9 @@ export class LocalCluster implements AsyncDisposable {
 
   /** Resolves when every broker and NameServer has discovered all broker groups, so that topics can be spread across them. */
   async groupsMet(signal?: AbortSignal): Promise<void> {
-    const { groups = 1 } = this.#options;
+    const { groups = 1, dialer = plainDialer } = this.#options;
     const addresses = [...this.namesrvAddresses, ...this.brokers.map((broker) => broker.clientAddress)];
-    if (groups > 1) await haveMet(addresses, { groups, signal });
+    if (groups > 1) await haveMet(addresses, { groups, signal, dialer });
   }
 
   /**
@@ -233,9 +234,9 @@ export class LocalCluster implements AsyncDisposable {
     topic: Pick<TopicConfig, 'name' | 'queues'> & Partial<TopicConfig>,
     brokerGroups: readonly string[] = [],
   ): Promise<void> {
-    using admin = new AdminClient({ addresses: this.brokers.map((broker) => broker.clientAddress) });
+    const { groups: count = 1, dialer = plainDialer } = this.#options;
+    using admin = new AdminClient({ addresses: this.brokers.map((broker) => broker.clientAddress), dialer });
     const config = { type: 'NORMAL', permission: 'READ_WRITE', ...topic } as const;
-    const { groups: count = 1 } = this.#options;
     const isReady = (group: BrokerGroupInfo): boolean =>
       brokerGroups.length === 0 || canShare(group, config.type);
     if (count > 1) await waitForView(admin, ({ groups }) => groups.filter(isReady).length >= count);
@@ -269,8 +270,10 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   #admin(address: string): AdminClient {
+    const { dialer = plainDialer } = this.#options;
     const admin =
-      this.#admins.get(address) ?? new AdminClient({ addresses: [address], timeoutMs: STATUS_TIMEOUT_MS });
+      this.#admins.get(address) ??
+      new AdminClient({ addresses: [address], timeoutMs: STATUS_TIMEOUT_MS, dialer });
     this.#admins.set(address, admin);
     return admin;
   }

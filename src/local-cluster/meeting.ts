@@ -3,6 +3,7 @@ import { AdminClient } from '../client/admin/admin-client.ts';
 import type { BrokerGroupInfo } from '../model/cluster.ts';
 import type { TopicType } from '../model/topics.ts';
 import { formatToShare } from '../model/data-formats.ts';
+import { plainDialer, type Dialer } from '../net/dialer.ts';
 
 const timeoutMs = 5000;
 const checkIntervalMs = 40;
@@ -22,11 +23,15 @@ export function canShare({ leader, format = 0 }: BrokerGroupInfo, type: TopicTyp
  */
 export async function haveMet(
   addresses: readonly string[],
-  { groups: count, signal }: { readonly groups: number; readonly signal?: AbortSignal | undefined },
+  {
+    groups: count,
+    signal,
+    dialer = plainDialer,
+  }: { readonly groups: number; readonly dialer?: Dialer; readonly signal?: AbortSignal | undefined },
 ): Promise<void> {
   const untilMs = performance.now() + timeoutMs;
   for (const address of addresses) {
-    using admin = new AdminClient({ addresses: [address], signal });
+    using admin = new AdminClient({ addresses: [address], signal, dialer });
     const hasMet = async (): Promise<boolean> =>
       (await admin.clusterStatus()).groups.filter((group) => canShare(group)).length >= count;
     while (!(await hasMet()) && performance.now() < untilMs) await setTimeout(checkIntervalMs);

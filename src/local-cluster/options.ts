@@ -1,3 +1,5 @@
+import type { Dialer } from '../net/dialer.ts';
+
 /** A small segment size for development. Retention deletes whole segments, so small ones free the disk sooner. */
 export const smallSegmentBytes: number = 64 << 20;
 
@@ -34,6 +36,8 @@ export interface LocalClusterOptions {
   readonly segmentBytes?: number | undefined;
   /** Additional environment variables for every process. */
   readonly env?: Readonly<Record<string, string>> | undefined;
+  /** The credentials for the cluster's own admin calls, if `env` enables authentication. @default none */
+  readonly dialer?: Dialer | undefined;
   readonly durability?: 'fsync' | 'page-cache' | undefined;
   /** The number of NameServers. @default 1 */
   readonly namesrvCount?: number | undefined;

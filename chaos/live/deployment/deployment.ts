@@ -3,6 +3,7 @@ import type { RunRandom } from '../../history/random.ts';
 import type { Fault } from '../../host/fault.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import type { LocalArchive } from './local-archive.ts';
+import type { LocalAuth } from './local-auth.ts';
 import type { LocalSites } from './local-sites.ts';
 
 /** A broker as clients see it. */
@@ -68,6 +69,8 @@ export interface Deployment extends AsyncDisposable {
   readonly archive?: LocalArchive | undefined;
   /** Undefined if the cluster has no standby site that the harness controls. */
   readonly sites?: LocalSites | undefined;
+  /** Undefined if the cluster has no token issuer that the harness controls. */
+  readonly auth?: LocalAuth | undefined;
   /** The supported faults, by name. */
   readonly faults: ReadonlyMap<string, FaultBuilder>;
   /** @param host the broker group of the topic. By default, the cluster chooses. */

@@ -14,6 +14,7 @@ import { linkFaults, relayFaults } from '../faults/network-faults.ts';
 import { buildFaults, callFaults, clockFaults, processFaults } from '../faults/process-faults.ts';
 import type { DeployedBroker, Deployment, FaultBuilder, Growth, NewTopic } from './deployment.ts';
 import { LocalArchive } from './local-archive.ts';
+import { LocalAuth } from './local-auth.ts';
 import { homeSite, LocalSites } from './local-sites.ts';
 
 const defaultSegmentBytes = 16 * 1024 * 1024;
@@ -59,6 +60,8 @@ export interface LocalDeploymentOptions {
   readonly restoreWindowMs?: number | undefined;
   /** Whether each broker has a standby at a second site. The standbys need places on the `host`. @default false */
   readonly hasStandbys?: boolean | undefined;
+  /** Whether the cluster requires authentication, and accepts the tokens of an issuer in this process. @default false */
+  readonly hasIssuer?: boolean | undefined;
 }
 
 /** A cluster that is started for the run, on this machine. */
@@ -68,6 +71,7 @@ export class LocalDeployment implements Deployment {
   readonly faults: ReadonlyMap<string, FaultBuilder>;
   readonly archive: LocalArchive | undefined;
   readonly sites: LocalSites | undefined;
+  readonly auth: LocalAuth | undefined;
   readonly #cluster: LocalCluster;
   readonly #resources: ResourceStack;
   readonly #initialBrokers: ReadonlySet<string>;
@@ -81,6 +85,7 @@ export class LocalDeployment implements Deployment {
       readonly faults: ReadonlyMap<string, FaultBuilder>;
       readonly archive: LocalArchive | undefined;
       readonly sites: LocalSites | undefined;
+      readonly auth: LocalAuth | undefined;
       readonly resources: ResourceStack;
     },
   ) {
@@ -88,6 +93,7 @@ export class LocalDeployment implements Deployment {
     this.faults = parts.faults;
     this.archive = parts.archive;
     this.sites = parts.sites;
+    this.auth = parts.auth;
     this.#resources = parts.resources;
     // The other build may not support topics across broker groups.
     this.sharesTopics = groups > 1 && otherProgram === undefined;
@@ -111,7 +117,7 @@ export class LocalDeployment implements Deployment {
             ...(prepared.calls ? [failing.env] : []),
           ])
         : {};
-    const { archive, sets, env } = await configure(options);
+    const { archive, auth, sets, env } = await configure(options, resources);
     const cluster = resources.use(
       await LocalCluster.start({
         brokers,
@@ -124,6 +130,7 @@ export class LocalDeployment implements Deployment {
         stomp: options.stomp,
         durability,
         env,
+        dialer: auth?.adminDialer,
         place: (name) => ({ ...places(name), env: envOf(name) }),
         // Start with the other build, because both builds can open data that the older one created.
         program: otherProgram,
@@ -132,6 +139,7 @@ export class LocalDeployment implements Deployment {
     resources.use(continueAtExit(cluster));
     await changeToOwnBuild(cluster, otherProgram);
     await archive?.productionFolder();
+    await auth?.createUser(cluster.brokers);
     const victim = (name: string): ReturnType<typeof victimOf> => victimOf(cluster, name);
     const groupName = { groupName: `${host?.layout.namePrefix ?? `flotilla-${process.pid}-`}run` };
     const faults = new Map([...processFaults(victim, groupName), ...dataFaults(cluster)]);
@@ -150,13 +158,21 @@ export class LocalDeployment implements Deployment {
       add(diskFaults((name) => ({ victim: victim(name), disk: host.disk(name) }), groupName));
       if (options.hasStandbys === true) sites = await LocalSites.start(cluster, host, relay);
     }
-    return new LocalDeployment(options, { cluster, faults, archive, sites, resources: resources.move() });
+    return new LocalDeployment(options, {
+      cluster,
+      faults,
+      archive,
+      sites,
+      auth,
+      resources: resources.move(),
+    });
   }
 
   get brokers(): readonly DeployedBroker[] {
-    return this.#cluster.brokers.filter(
-      ({ name, group }) => this.#initialBrokers.has(name) && !this.#stoppedGroups.has(group),
-    );
+    const credentials = this.auth && { dialer: this.auth.adminDialer };
+    return this.#cluster.brokers
+      .filter(({ name, group }) => this.#initialBrokers.has(name) && !this.#stoppedGroups.has(group))
+      .map((broker) => ({ ...broker, ...credentials }));
   }
 
   get nameServers(): readonly string[] {
@@ -210,8 +226,12 @@ export class LocalDeployment implements Deployment {
   }
 }
 
-/** Creates the archive if there is one, and returns it with the brokers' configuration. */
-async function configure(options: LocalDeploymentOptions): Promise<{
+/** Creates the archive and the token issuer if the options ask for them, and returns them with the brokers' configuration. */
+async function configure(
+  options: LocalDeploymentOptions,
+  resources: ResourceStack,
+): Promise<{
+  readonly auth: LocalAuth | undefined;
   readonly archive: LocalArchive | undefined;
   readonly sets: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -219,7 +239,9 @@ async function configure(options: LocalDeploymentOptions): Promise<{
   const { outDir, sabotage, restoreWindowMs, segmentBytes = defaultSegmentBytes } = options;
   const site = options.hasStandbys === true ? [`site=${homeSite}`] : [];
   const sets = [...(options.sets ?? []), `commitLog.segmentBytes=${segmentBytes}B`, ...site];
+  const auth = options.hasIssuer === true ? resources.use(await LocalAuth.start(outDir)) : undefined;
   const env = {
+    ...auth?.env,
     // The default drain would outlast a fault.
     FLOTILLA_DRAIN_TIMEOUT: '500ms',
     FLOTILLA_TEST_POISON: '1',
@@ -227,9 +249,9 @@ async function configure(options: LocalDeploymentOptions): Promise<{
     FLOTILLA_COMMIT_LOG__CACHE_BYTES: '4MiB',
     ...(sabotage !== '' && { FLOTILLA_TEST_SABOTAGE: sabotage }),
   };
-  if (restoreWindowMs === undefined) return { archive: undefined, sets, env };
+  if (restoreWindowMs === undefined) return { archive: undefined, auth, sets, env };
   const archive = await LocalArchive.create(outDir, restoreWindowMs, { sets, env });
-  return { archive, sets: [...sets, ...archive.sets], env };
+  return { archive, auth, sets: [...sets, ...archive.sets], env };
 }
 
 /** @param from the build that the brokers run now, or undefined if they already run this one */

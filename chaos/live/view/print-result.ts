@@ -3,6 +3,7 @@ import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
 import { families } from '../../history/families.ts';
 import { plural, seconds } from '../../report/format.ts';
 import { quantile, type FaultSummary } from '../../report/impact.ts';
+import { describeKeys } from '../../report/key-figures.ts';
 import { electionsIn, type HistoryAnalysis } from '../../report/report-content.ts';
 import { describeSites } from '../../report/site-figures.ts';
 import type { RunResult } from '../run.ts';
@@ -19,6 +20,7 @@ export function printResult(result: RunResult, { run, log }: { run: string; log:
   log('');
   logSends(log, result);
   if (content.analysis !== undefined) logFaults(log, content.analysis);
+  for (const [value, label] of describeKeys(report.results)) log(`${label}: ${value}`);
   logTimes(log, 'restart to ready', result.readyTimes);
   log('');
   logChecks(log, report.results);

@@ -78,8 +78,8 @@ export class SdkWorkload implements Workload {
   }
 
   start(): void {
-    const { brokers, rate } = this.#deps;
-    this.#clients = clientsOf(brokers);
+    const { brokers, rate, sdkClients } = this.#deps;
+    this.#clients = sdkClients ?? clientsOf(brokers);
     this.#consumers = this.#topics.flatMap((topic) => this.#consume(topic));
     this.#loop = new OpenLoop(rate, () => this.#begin());
   }
@@ -220,10 +220,12 @@ export class SdkWorkload implements Workload {
 }
 
 /** Handlers fail on purpose. */
-const hooks = { failed: () => undefined };
+export const quietHooks = { failed: () => undefined };
 
 /** Creates one client per broker, each with a different first address. */
 export function clientsOf(brokers: readonly DeployedBroker[]): readonly Flotilla[] {
   const addresses = brokers.map(({ clientAddress }) => clientAddress);
-  return brokers.map(({ dialer = plainDialer }, at) => connectWith(dialer, rotate(addresses, at), hooks));
+  return brokers.map(({ dialer = plainDialer }, at) =>
+    connectWith(dialer, rotate(addresses, at), quietHooks),
+  );
 }

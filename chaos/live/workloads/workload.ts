@@ -1,5 +1,7 @@
+import type { Flotilla } from '../../../src/client/index.ts';
 import type { HistoryRecorder } from '../../history/recorder.ts';
 import type { DeployedBroker, NewTopic } from '../deployment/deployment.ts';
+import type { LocalAuth } from '../deployment/local-auth.ts';
 import type { RunLedger } from '../watch/ledger.ts';
 import { firstQueueOf } from '../../../src/model/placement.ts';
 
@@ -30,6 +32,10 @@ export interface WorkloadDeps {
   readonly brokers: readonly DeployedBroker[];
   /** The addresses of the NameServers. @default the brokers, which also serve routes */
   readonly nameServers?: readonly string[] | undefined;
+  /** Undefined if the cluster has no token issuer that the harness controls. */
+  readonly auth?: LocalAuth | undefined;
+  /** The SDK clients to use, which the workload closes. @default one for each broker, with the broker's `dialer` */
+  readonly sdkClients?: readonly Flotilla[];
   /** Messages per second outside of bursts. */
   readonly rate: number;
   readonly seed: number;

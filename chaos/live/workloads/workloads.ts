@@ -8,6 +8,7 @@ import { mqtt } from './mqtt/mqtt.ts';
 import { official } from './official/official.ts';
 import { plain } from './plain.ts';
 import { sdk } from './sdk.ts';
+import { tokens } from './tokens/tokens.ts';
 
 export const workloads: readonly WorkloadKind[] = [
   mixed,
@@ -19,4 +20,5 @@ export const workloads: readonly WorkloadKind[] = [
   amqp,
   aging,
   lagging,
+  tokens,
 ];

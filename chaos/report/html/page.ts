@@ -3,6 +3,7 @@ import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
 import { escapeXml } from '../escape.ts';
 import { plural, seconds } from '../format.ts';
 import { electionsIn, type ReportContent, type HistoryAnalysis } from '../report-content.ts';
+import { describeKeys } from '../key-figures.ts';
 import { describeSites } from '../site-figures.ts';
 import { lineChart, stackedChart } from './charts.ts';
 import { faultTables } from './faults.ts';
@@ -91,7 +92,7 @@ function factsOf(
     fact(`${count(effective)} of ${count(impact.faults.length)}`, 'faults took effect'),
     fact(count(elected), elected === 1 ? 'election' : 'elections'),
     fact(seconds(counted('C18', 'longestGapMs')), 'longest pause'),
-    ...describeSites(sites).map(([value, text]) => fact(value, text)),
+    ...[...describeSites(sites), ...describeKeys(results)].map(([value, text]) => fact(value, text)),
     fact(count(totals.unknown), 'of unknown outcome'),
   ].join('');
 }

@@ -75,14 +75,14 @@ test('a profile gets as many broker groups as it needs, and mix leaves out what 
   });
 });
 
-test('the profiles that restore or fail over refuse a setup that their checks do not understand', (t) => {
-  for (const name of ['archive', 'site-loss']) {
+test('the profiles with their own setup refuse a setup that their checks do not understand', (t) => {
+  for (const name of ['archive', 'site-loss', 'tokens']) {
     const requested = flags('--profile', name, '--groups', '2', '--workload', 'mixed');
     const profile = profileOf(requested);
     t.throws(() => sized(profile, requested), { code: 'USAGE', message: /needs a single broker group/ });
     t.throws(() => workloadOf(requested, profile), { code: 'USAGE', message: /omit --workload/ });
   }
-  for (const name of ['archive', 'site-switch', 'site-loss'])
+  for (const name of ['archive', 'site-switch', 'site-loss', 'tokens'])
     t.throws(
       () => profileOn(flags('--profile', name), { offered: ['kill', 'latency', 'split'], brokers: 3 }),
       {

@@ -33,6 +33,10 @@ export const corruptorsOfStorage: readonly Corruptor[] = [
     f: 'drill',
     drill: { objects: 1, changes: [{ key: 'head', change: 'changed' }] },
   }),
+  adding('C46', 'an expired token receives a message', {
+    f: 'token-delivery',
+    token: { validUntilMs: 0, startedMs: 1001 },
+  }),
   adding('C47', 'a consumed topic is refused', { f: 'large-send', kind: 'consumed', err: 'DISK_FULL: full' }),
   adding('C48', 'a disk stays above its limit', { f: 'disk-usage', node: 'n1', r: { bytes: 2, limit: 1 } }),
 ];
