@@ -1,6 +1,7 @@
 import type { IssuerSettings } from '../../../config/identity-keys.ts';
 import { toError } from '../../../errors/flotilla-error.ts';
 import type { IssuerStatus } from '../../../model/diagnostics.ts';
+import { LinkedSignal } from '../../../net/aborts.ts';
 import type { GatewayLogger } from '../../logger.ts';
 import { loadSigningKeys, type SigningKey } from './signing-keys.ts';
 
@@ -88,9 +89,10 @@ export class Issuer implements Disposable {
   async #fetch(): Promise<void> {
     [this.#startedMs, this.#dueMs] = [performance.now(), Infinity];
     const wanted = [...this.#unknownIds.keys()];
-    const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(this.#times.timeoutMs)]);
+    // On Node.js 20, `AbortSignal.any` lets the garbage collector remove a timeout, and the fetch would then hang forever.
+    using limit = new LinkedSignal(this.#closed.signal, AbortSignal.timeout(this.#times.timeoutMs));
     try {
-      this.#replace(await loadSigningKeys(this.settings, signal));
+      this.#replace(await loadSigningKeys(this.settings, limit.signal));
       for (const id of wanted) this.#unknownIds.set(id, true);
       this.#report('');
     } catch (error) {
