@@ -16,6 +16,8 @@ import { BufferLimit } from './buffer-limit.ts';
 import { withReason } from '../outgoing/wrong-type.ts';
 
 const checkIntervalMs = 100;
+/** How many appended bodies may share the deadline of an earlier message, and so its reading of the clock. */
+const appendsMax = 15;
 
 /**
  * Batches outgoing messages into frames (produce requests). Messages that the application sends to one topic in the same event
@@ -30,6 +32,9 @@ export class Accumulator implements Disposable {
   #timer: NodeJS.Timeout | undefined;
   #isAwake = false;
   #isConnecting = false;
+  /** The queue that received the latest `put` of this event loop iteration. */
+  #latest: BatchQueue | undefined;
+  #appends = 0;
   /**
    * The error from the latest failed attempt to connect. Sends that time out while the client is disconnected fail with this
    * error.
@@ -44,7 +49,18 @@ export class Accumulator implements Disposable {
   }
 
   put(message: OutgoingMessage, callback: SendCallback, timeoutMs: number): Frame {
-    return this.#batchQueue(message).put(message, callback, timeoutMs);
+    this.#latest = this.#batchQueue(message);
+    this.#appends = 0;
+    return this.#latest.put(message, callback, timeoutMs);
+  }
+
+  /**
+   * Writes a body directly into the pack that holds the callback's previous message, with the same topic and timeout. Returns
+   * false if the caller must use `put` instead.
+   */
+  append(body: OutgoingMessage['body'], callback: SendCallback): boolean {
+    this.#appends += 1;
+    return this.#appends <= appendsMax && this.#latest?.append(body, callback) === true;
   }
 
   /** Queues messages that must be stored atomically. The caller must ensure that they all have the same topic and message type. */
@@ -116,6 +132,7 @@ export class Accumulator implements Disposable {
     this.#timer ??= setInterval(() => this.#expire(), checkIntervalMs);
     setImmediate(() => {
       this.#isAwake = false;
+      this.#latest = undefined;
       this.#flush();
     });
   }

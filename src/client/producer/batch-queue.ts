@@ -99,6 +99,15 @@ export class BatchQueue {
     return frame;
   }
 
+  /** Adds a body to the last queued frame. Returns false if that frame does not accept it; see `Frame.addBody`. */
+  append(body: OutgoingMessage['body'], callback: SendCallback): boolean {
+    const last = this.#queue.at(-1);
+    const bytes = last?.addBody(body, callback) ?? 0;
+    if (last === undefined || bytes === 0) return false;
+    this.#options.room.take(last.content.topic, bytes);
+    return true;
+  }
+
   /** Queues the messages as a produce request of their own, which the broker stores atomically. */
   putWhole(messages: readonly OutgoingMessage[], callback: SendCallback, timeoutMs: number): Frame {
     const [first, ...others] = messages.map((message) => this.#trackOf(message));

@@ -25,6 +25,8 @@ export interface Content extends FrameBytes {
    */
   readonly knowsIds: boolean;
   add(message: OutgoingMessage): void;
+  /** Adds a message that has only a body. Returns the added bytes, or 0 if the body does not fit. */
+  addBody?(body: OutgoingMessage['body']): number;
   messageId(index: number): string;
   messageGroup(index: number): string | undefined;
   /** Returns a new `Content` with `count` of the messages, starting at index `first`. The messages keep their ids. */
@@ -83,6 +85,14 @@ export class PackContent implements Content {
   add(message: OutgoingMessage): void {
     assert(this.#writer !== undefined, 'a written pack takes no message');
     this.#writer.append(message);
+  }
+
+  addBody(body: OutgoingMessage['body']): number {
+    const writer = this.#writer;
+    if (writer === undefined || writer.full || body.length >= packLimits.fullBytes) return 0;
+    const before = writer.bytes;
+    writer.append({ body });
+    return writer.bytes - before;
   }
 
   messageId(index: number): string {

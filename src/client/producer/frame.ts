@@ -65,8 +65,19 @@ export class Frame {
     this.untilMs = Math.max(this.untilMs, message.bornMs + this.timeoutMs);
   }
 
+  /**
+   * Adds a message that has only a body. It shares the deadline of the previous message, which must have the same callback.
+   * Returns the bytes by which the frame has grown, or 0 if the frame does not accept the body.
+   */
+  addBody(body: OutgoingMessage['body'], callback: SendCallback): number {
+    if (this.#callbacks.at(-1) !== callback) return 0;
+    const bytes = this.content.addBody?.(body) ?? 0;
+    if (bytes > 0) this.#callbacks.push(callback);
+    return bytes;
+  }
+
   stored(places: Places): void {
-    for (const [index, callback] of this.#callbacks.entries()) callback.stored(this, index, places);
+    this.#callbacks.forEach((callback, index) => callback.stored(this, index, places));
   }
 
   /**

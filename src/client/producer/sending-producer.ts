@@ -31,6 +31,7 @@ import { receipt as receiptRule, roomOptions, sendAllOptions, values as valuesRu
 
 /** The most messages and bytes that the server accepts in one `sendBatch` call. */
 const batchMax = { messages: 1024, bytes: 16 << 20 } as const;
+const noOptions: MessageOptions = {};
 
 /** Implements `Producer`. */
 export class SendingProducer implements Producer {
@@ -110,9 +111,11 @@ export class SendingProducer implements Producer {
     const optionsOf = (value: NoInfer<In>): MessageOptions => {
       const own = each?.(value);
       if (each !== undefined) expect('options.each(value)', own, messageOptions);
-      return own ?? {};
+      return own ?? noOptions;
     };
     const putBody = (body: Plain, own: MessageOptions, sendCallback: SendCallback): number => {
+      if (own === noOptions && !this.#isClosed && this.#accumulator.append(body, sendCallback))
+        return body.length;
       const message = outgoingMessage({ to, session }, body, own);
       this.#put([message], sendCallback, timeoutMs);
       return message.body.length;

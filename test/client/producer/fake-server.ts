@@ -22,12 +22,15 @@ export interface FakeServer {
 
 export async function fakeServer(
   t: ExecutionContext,
-  { type = 'NORMAL', takesPacks = true }: { type?: TopicType; takesPacks?: boolean } = {},
+  {
+    type = 'NORMAL',
+    takesPacks = true,
+    topics = ['t'],
+  }: { type?: TopicType; takesPacks?: boolean; topics?: string[] } = {},
 ): Promise<FakeServer> {
   const leader = new FakeLeader();
-  const config = { ...topic('t'), type };
-  leader.topics.set('t', config);
-  const group = { ...groupInfo([], undefined), leader: 'a', topics: new Map([['t', config]]) };
+  for (const name of topics) leader.topics.set(name, { ...topic(name), type });
+  const group = { ...groupInfo([], undefined), leader: 'a', topics: new Map(leader.topics) };
   const view = new FakeView([group]);
   const router = view.router({ localLeader: () => leader });
   const firstAttempts: boolean[] = [];

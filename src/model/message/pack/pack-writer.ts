@@ -40,8 +40,8 @@ export class PackWriter {
   readonly #writer: Writer;
   readonly #messages: number;
   readonly #ends: number[] = [];
-  readonly #tagHashes: Buffer[] = [];
-  #tagged = false;
+  /** One hash per message, or undefined until a message has a tag. */
+  #tagHashes: Buffer[] | undefined;
   /** The hash of each distinct tag in the pack. Hashing a tag costs more than encoding a whole message. */
   readonly #hashesByTag = new Map<string, Buffer>();
 
@@ -66,7 +66,7 @@ export class PackWriter {
 
   /** The size in bytes that the pack would have if it were finished now. */
   get bytes(): number {
-    return this.#writer.length + this.count * (packColumn.end + (this.#tagged ? packColumn.tagHash : 0));
+    return this.#writer.length + this.count * (packColumn.end + (this.#tagHashes ? packColumn.tagHash : 0));
   }
 
   /** Whether the pack has reached its target size or message limit, so that the producer should start a new pack. */
@@ -87,8 +87,9 @@ export class PackWriter {
       throw error;
     }
     if (encodedFields !== undefined) this.#writer.raw(encodedFields);
+    if (message.tag === undefined || message.tag === '') this.#tagHashes?.push(noTag);
+    else (this.#tagHashes ??= this.#ends.map(() => noTag)).push(this.#hashOf(message.tag));
     this.#ends.push(this.#writer.length - this.#messages);
-    this.#tagHashes.push(message.tag === undefined || message.tag === '' ? noTag : this.#hashOf(message.tag));
   }
 
   #write(message: PackedMessage): void {
@@ -111,18 +112,17 @@ export class PackWriter {
     const writer = this.#writer;
     const count = this.#ends.length;
     for (const end of this.#ends) writer.u32(end);
-    if (this.#tagged) for (const tagHash of this.#tagHashes) writer.raw(tagHash);
+    for (const tagHash of this.#tagHashes ?? []) writer.raw(tagHash);
     const record = writer.finish();
     record.writeUInt32LE(record.length, packRecord.bytes);
     record.writeUInt32LE(count, packRecord.count);
-    record[packRecord.flags] = this.#tagged ? packFlag.tags : 0;
+    record[packRecord.flags] = this.#tagHashes ? packFlag.tags : 0;
     if (slice !== undefined) record[packRecord.slice] = slice + 1;
     record.writeUInt32LE(packCrc(record), packRecord.crc);
     return record;
   }
 
   #hashOf(tag: string): Buffer {
-    this.#tagged = true;
     let tagHash = this.#hashesByTag.get(tag);
     if (tagHash === undefined) {
       tagHash = hash('md5', tag, 'buffer').subarray(0, packColumn.tagHash);
