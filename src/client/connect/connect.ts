@@ -1,4 +1,5 @@
 import { done, type Outcome } from '../../errors/outcome.ts';
+import { LinkedSignal } from '../../net/aborts.ts';
 import { ClusterClient, defaultBufferBytes } from './cluster-client.ts';
 import type { ConnectOptions } from './connect-options.ts';
 import { expect } from '../arguments/expect.ts';
@@ -42,8 +43,8 @@ export async function connectWithClock(
     wait = true,
     bufferBytes = defaultBufferBytes,
   } = given;
-  const limits = [AbortSignal.timeout(Math.ceil(timeoutMs)), signal].filter((one) => one !== undefined);
-  const addresses = await clientPorts(given.addresses, AbortSignal.any(limits));
+  using limit = new LinkedSignal(AbortSignal.timeout(Math.ceil(timeoutMs)), signal);
+  const addresses = await clientPorts(given.addresses, limit.signal);
   const hooks = guarded(given.hooks);
   const identity = await Identity.of(given, addresses, hooks);
   const cluster = new ClusterConnection({ addresses, identity, hooks });
