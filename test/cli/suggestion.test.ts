@@ -12,7 +12,7 @@ test('an error about an unknown name suggests the most similar one', async (t) =
   backend.access.apply({
     kind: 'setUser',
     user: 'alice',
-    sealedSecret: Buffer.alloc(8),
+    sealedSecret: Buffer.from('sealed'),
     administrator: false,
     enabled: true,
   });

@@ -207,6 +207,10 @@ function fetches(check: StartedCheck): void {
   });
 
   check('a fetch fails as the peer refused it', async (t, { a, atB, settle }) => {
+    // This fetch comes first, because the client reduces the size of its requests after a slow response.
+    const tooMuch: FetchRequest = { ...wanted, bytes: fetchBytesMax + 1 };
+    await t.throwsAsync(settle(a.fetch('b', tooMuch, never)), refusedWith('INVALID_ARGUMENT'));
+    t.is(atB.fetches.length, 0);
     await t.throwsAsync(settle(a.fetch('b', wanted, never)), {
       ...refusedWith('DATA_CORRUPT'),
       message: /damaged here too/,
@@ -219,10 +223,6 @@ function fetches(check: StartedCheck): void {
     atB.respond = () => Promise.resolve(Buffer.alloc(10));
     const few: FetchRequest = { ...wanted, bytes: 9 };
     await t.throwsAsync(settle(a.fetch('b', few, never)), refusedWith('INTERNAL'));
-    const count = atB.fetches.length;
-    const tooMuch: FetchRequest = { ...wanted, bytes: fetchBytesMax + 1 };
-    await t.throwsAsync(settle(a.fetch('b', tooMuch, never)), refusedWith('INVALID_ARGUMENT'));
-    t.is(atB.fetches.length, count);
   });
 
   check('a fetch that is given up ends at once', async (t, { a, atB, until, settle }) => {

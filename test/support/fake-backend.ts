@@ -115,19 +115,9 @@ export class FakeBackend implements ClusterBackend {
       peerAddress: address,
     }));
     const topics = this.topicsInView ? this.topics : new Map<string, TopicConfig>();
-    return {
-      clusterName: 'test',
-      groups: [
-        {
-          name: 'g0',
-          term: 1,
-          leader: brokers[0]?.name,
-          brokers,
-          topics,
-          ...(this.reportedFormat !== undefined && { format: this.reportedFormat }),
-        },
-      ],
-    };
+    const group = { name: 'g0', term: 1, leader: brokers[0]?.name, brokers, topics };
+    const format = this.reportedFormat;
+    return { clusterName: 'test', groups: [format === undefined ? group : { ...group, format }] };
   }
 
   /** Dispatches the operation to the method with the same name. */

@@ -6,7 +6,6 @@ import { ProduceStream } from '../../../src/client/wire/produce/produce-stream.t
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import { bearerDialer, plainDialer, signingDialer, type Dialer } from '../../../src/net/dialer.ts';
 import { waitFor } from '../../host/wait.ts';
-import type { DeployedBroker } from './deployment.ts';
 import { audience, TokenIssuer, type IssuedToken } from './token-issuer.ts';
 
 export const tokenLifetimeMs = 10_000;
@@ -50,7 +49,9 @@ export class LocalAuth implements Disposable {
   }
 
   /** Creates the stored user, and waits until every broker accepts its tokens. */
-  async createUser(brokers: readonly DeployedBroker[]): Promise<void> {
+  async createUser(
+    brokers: readonly { readonly name: string; readonly clientAddress: string }[],
+  ): Promise<void> {
     const addresses = brokers.map(({ clientAddress }) => clientAddress);
     using admin = new AdminClient({ addresses, dialer: this.adminDialer, timeoutMs: setupMs });
     const { accessKey: name, secretKey } = this.user;
@@ -96,7 +97,7 @@ export class LocalAuth implements Disposable {
 
 /** Presents a token to one broker, without a retry. Returns undefined if the broker accepts it. */
 export async function refusalOf(
-  { clientAddress }: DeployedBroker,
+  { clientAddress }: { readonly clientAddress: string },
   { token }: IssuedToken,
 ): Promise<FlotillaError | undefined> {
   try {

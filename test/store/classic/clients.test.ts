@@ -209,7 +209,7 @@ test("a producer that may not publish does not use up the checks of another user
   access.apply({
     kind: 'setUser',
     user: 'guest',
-    sealedSecret: Buffer.alloc(1),
+    sealedSecret: Buffer.from('sealed'),
     administrator: false,
     enabled: true,
   });
