@@ -117,7 +117,7 @@ export class ConnectedClient implements Client {
   send(destination: Destination, message: Message, then: SendCallback, transaction?: Transaction): void {
     if (this.#closing === undefined && !this.#failIfRevoked())
       this.#producer.send(destination, message, then, OpenTransaction.of(transaction));
-    else then(closed);
+    else then(this.#scope.caller.revocation ?? closed);
   }
 
   openConsumer(options: ConsumerOptions, listener: ConsumerListener): Promise<Outcome<Consumer>> {

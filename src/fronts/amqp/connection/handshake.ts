@@ -77,10 +77,14 @@ export class Handshake {
   }
 
   #onInit(mechanism: string | undefined, response: Buffer | undefined): Promise<void> | undefined {
-    if (mechanism === 'ANONYMOUS' || mechanism === 'EXTERNAL') return this.#conclude(this.#logIn());
+    const usesCertificate = mechanism === 'EXTERNAL' && this.#wire.security?.certificate !== undefined;
+    if (mechanism === 'ANONYMOUS' || usesCertificate) return this.#conclude(this.#logIn());
     if (mechanism !== 'PLAIN') {
       this.#send(descriptors.saslOutcome, encode.ubyte(saslCodes.auth));
-      throw new AmqpError('amqp:not-implemented', 'the SASL mechanism is not supported; use PLAIN');
+      throw new AmqpError(
+        'amqp:not-implemented',
+        'the SASL mechanism is not supported; use PLAIN, or EXTERNAL with a client certificate',
+      );
     }
     if (response !== undefined && response.length > 0) return this.#onPlain(response.toString());
     this.#send(descriptors.saslChallenge, encode.binary(Buffer.alloc(0)));
