@@ -15,6 +15,8 @@ const needsOwnThread = [
   /^const (?!\w*[sS]eed )\w+ = [^>\n]*\.now\(\)/m,
   // It changes globals permanently.
   /Object\.assign\((globalThis|\w+\.prototype)|process\.env\[.*\] = |^process\.on\(|\.register\(\)|^suite\.transport = /m,
+  // It expects a warning that the SDK emits only once per thread.
+  /\bawait warningsOf\(/,
   // It inspects the resources or modules of its thread.
   /\b(memoryUsage|memoryBudget|getActiveResourcesInfo|node:inspector)\b/,
 ];

@@ -22,7 +22,10 @@ export const tokens: WorkloadKind = {
   async create(deps) {
     const { auth } = deps;
     if (auth === undefined)
-      throw new FlotillaError('USAGE', 'the tokens workload needs a token issuer; use --profile tokens');
+      throw new FlotillaError(
+        'USAGE',
+        'the tokens workload needs a token issuer; use --profile tokens, and omit --target',
+      );
     const probes = await createProbes(deps, auth);
     return withProbes(await createRenewing(deps, auth), probes);
   },
