@@ -21,6 +21,11 @@ function parsePart(part: string): unknown {
   }
 }
 
+/** Whether the text contains a token and more, such as quotes or the prefix "Bearer". A token's encoded claims start with `eyJ`. */
+export function isWrappedToken(text: string): boolean {
+  return /\.eyJ[\w-]{16}/.test(text) && /[^\w.=-]/.test(text);
+}
+
 /** Whether the text can be the value of a Bearer header. */
 export function isTokenText(text: string): boolean {
   return /^[!-~]+$/.test(text);

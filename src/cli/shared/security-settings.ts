@@ -1,5 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { decodeToken } from '../../model/jwt.ts';
+import { decodeToken, isWrappedToken } from '../../model/jwt.ts';
 import type { SecurityOptions } from './options.ts';
 
 /** The flag and the environment variable of each setting. A context uses the key. */
@@ -81,7 +81,7 @@ function fileIn(layer: Layer | undefined, key: FileKey): NamedFile | undefined {
   if (layer === undefined || path === undefined) return undefined;
   const source = layer.nameOf(key);
   // Other errors would print the path.
-  if (decodeToken(path) !== undefined)
+  if (decodeToken(path) !== undefined || isWrappedToken(path))
     throw new FlotillaError('USAGE', `${source} is a token, but must be the path of a file`);
   return { path, source };
 }

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { expandHome } from '../../config/home-path.ts';
 import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { decodeToken, isTokenText } from '../../model/jwt.ts';
+import { decodeToken, isTokenText, isWrappedToken } from '../../model/jwt.ts';
 import { readFile } from './user-files.ts';
 import type { NamedFile } from './security-settings.ts';
 
@@ -48,7 +48,7 @@ export class TokenFile implements TokenSource {
 
 function readToken({ path, source }: NamedFile): string {
   const token = decodeText(readFile(path, source), path).trim();
-  if (isTokenText(token) && decodeToken(token) !== undefined) return token;
+  if (isTokenText(token) && !isWrappedToken(token) && decodeToken(token) !== undefined) return token;
   throw new FlotillaError(
     'CONFIG_INVALID',
     `${source}: ${path} must contain one JSON Web Token and nothing else`,

@@ -39,6 +39,21 @@ test('conflicting and incomplete settings are refused by name', (t) => {
     t.throws(() => securitySettings(...sources), { code: 'USAGE', message });
 });
 
+test('a token in quotes or with a prefix is refused without being shown', (t) => {
+  const tokenFile = join(tempDir(t), 'token');
+  const target = { addresses: ['127.0.0.1:1'], context: undefined };
+  const token = tokenOf('service-account-billing');
+  for (const text of [`Bearer ${token}`, `"${token}"`, JSON.stringify({ access_token: token })]) {
+    t.throws(() => securitySettings({ tokenFile: text }), {
+      message: '--token-file is a token, but must be the path of a file',
+    });
+    writeFileSync(tokenFile, text);
+    t.throws(() => new ClusterAccess(target, securitySettings({ tokenFile })).dialer(), {
+      message: /must contain one JSON Web Token and nothing else$/,
+    });
+  }
+});
+
 test('a token file is read again, and its token leaves the machine in plaintext only on request', async (t) => {
   const tokenFile = join(tempDir(t), 'token');
   writeFileSync(tokenFile, tokenOf('first'));

@@ -138,6 +138,27 @@ test('S82 each invalid token is refused with its reason, which never contains th
   }
 });
 
+test('a token inside other text is refused as such, but surrounding whitespace is ignored', async (t) => {
+  const provider = await TestIssuer.start(t);
+  const { logIn } = await serverOf(t, provider);
+  const token = provider.sign(billing);
+  for (const text of [`"${token}"`, `Bearer ${token}`, JSON.stringify({ access_token: token })])
+    t.regex(textOf(logIn(text)), /^UNAUTHORIZED: the token has extra characters; .* "Bearer"$/);
+  t.is(textOf(logIn(`\uFEFF${token}\r\n`)), 'pod-7 as billing');
+});
+
+test('a refusal points out a trailing slash in the issuer', async (t) => {
+  const provider = await TestIssuer.start(t);
+  for (const [issuer, iss] of [
+    [provider.url, `${provider.url}/`],
+    [`${provider.url}/`, provider.url],
+  ]) {
+    const { logIn } = await serverOf(t, provider, { issuer }, waitMs);
+    t.regex(textOf(logIn(provider.sign({ ...billing, iss }))), /^UNAUTHORIZED: .* only by a trailing slash/);
+    t.notRegex(textOf(logIn(provider.sign({ ...billing, iss: 'other' }))), /slash/);
+  }
+});
+
 test('a secret key takes precedence over a token, and a token needs TLS or loopback', async (t) => {
   const provider = await TestIssuer.start(t);
   const { present } = await serverOf(t, provider);

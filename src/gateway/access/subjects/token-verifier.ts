@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { verify } from 'jsonwebtoken';
 import { refused, type Refusal } from '../../../errors/outcome.ts';
-import { decodeToken } from '../../../model/jwt.ts';
+import { decodeToken, isWrappedToken } from '../../../model/jwt.ts';
 import {
   claimValues,
   subjectLimits,
@@ -21,6 +21,9 @@ const timeMsMax = 8.64e15;
 const unauthorized = (text: string): Refusal => refused('UNAUTHORIZED', text);
 const oversized = unauthorized(
   `the token is larger than ${subjectLimits.tokenBytes} bytes; remove claims from it`,
+);
+const wrapped = unauthorized(
+  'the token has extra characters; send it without quotes, line breaks, surrounding JSON or the prefix "Bearer"',
 );
 const notJwt = unauthorized('the token is not a JSON Web Token; have the provider issue JWT access tokens');
 
@@ -53,7 +56,7 @@ export class TokenVerifier {
     const hash = createHash('sha256').update(token).digest('base64');
     const cached = this.#cache.get(hash);
     if (cached !== undefined && cached.key?.isWithdrawn === false) return cached;
-    const grant = this.#check(token);
+    const grant = this.#check(token.trim());
     if (grant.kind === 'granted' && lapseOf(grant) === undefined) this.#remember(hash, grant);
     return grant;
   }
@@ -67,12 +70,12 @@ export class TokenVerifier {
   }
 
   #check(token: string): Grant | LoginRefusal {
+    if (isWrappedToken(token)) return wrapped;
     const decoded = decodeToken(token);
     if (decoded === undefined) return notJwt;
     const { header, claims } = decoded;
     const issuer = this.#issuers.find(({ settings }) => settings.issuer === claims['iss']);
-    if (issuer === undefined)
-      return unauthorized(`the token's issuer ${quote(claims['iss'])} is not in auth.oidc`);
+    if (issuer === undefined) return this.#unknownIssuer(claims['iss']);
     if (!algorithms.some((known) => known === header['alg']))
       return unauthorized(`the token's algorithm ${quote(header['alg'])} is not accepted; use RSA or ECDSA`);
     if (header['crit'] !== undefined)
@@ -92,6 +95,14 @@ export class TokenVerifier {
     issuer.refresh();
     const mismatch = unauthorized("the token's signature or algorithm does not match the issuer's key");
     return { ...mismatch, keysFetched: issuer.fetched };
+  }
+
+  #unknownIssuer(name: unknown): Refusal {
+    const isSimilar = this.#issuers.some(
+      ({ settings: { issuer } }) => name === `${issuer}/` || name === issuer.replace(/\/$/, ''),
+    );
+    const hint = isSimilar ? '; correct the entry that differs only by a trailing slash' : '';
+    return unauthorized(`the token's issuer ${quote(name)} is not in auth.oidc${hint}`);
   }
 
   #isSignedBy({ publicKey, algorithms: fitting }: HeldKey, token: string): boolean {
