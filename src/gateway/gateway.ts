@@ -4,7 +4,12 @@ import { Refusals } from '../metrics/refusals.ts';
 import { FilterCache } from '../model/filter/filter-cache.ts';
 import type { MemberMode } from '../model/members.ts';
 import type { LoginProvider } from '../model/subjects.ts';
-import { noAuthentication, passwordCredentials, type Authenticator } from './access/authenticator.ts';
+import {
+  noAuthentication,
+  passwordCredentials,
+  wrongPassword,
+  type Authenticator,
+} from './access/authenticator.ts';
 import type { DeviceAuthenticator } from './access/device-authenticator.ts';
 import { rightsOf, type Presented } from './access/presented.ts';
 import type { Rights } from './access/rights.ts';
@@ -130,7 +135,9 @@ export class Gateway {
     );
     if (user.kind === 'done' || user.code !== 'UNAUTHORIZED' || this.#devices === undefined)
       return this.#admit(user, name, origin);
-    return this.#devices.authenticate(name, password).then((device) => this.#admit(device, name, origin));
+    return this.#devices
+      .authenticate(name, password)
+      .then((device) => this.#admit(device === wrongPassword ? user : device, name, origin));
   }
 
   #admit(rights: Authenticated<Rights>, accessKey: string, origin: Origin): Authenticated<Caller> {

@@ -1,5 +1,7 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
+import { decodeToken } from '../../model/jwt.ts';
+import { tokenUserName } from '../../model/subjects.ts';
 import type { KeyPair } from '../../net/signature.ts';
 import type { User } from '../../store/settings/access-codec.ts';
 import { hasSecret, type OldSecret } from '../../store/settings/secrets.ts';
@@ -20,6 +22,8 @@ export interface Credentials {
   readonly signedAtMs?: number;
   /** Whether the client sent a password instead of a signature. @default false */
   readonly isPassword?: boolean;
+  /** Whether the password looks like a token. It changes only the text of a refusal. @default false */
+  readonly resemblesToken?: boolean;
 }
 
 /** Verifies credentials and returns the rights of the authenticated client. */
@@ -39,6 +43,7 @@ export function passwordCredentials({ accessKey, secretKey }: KeyPair): Credenti
   return {
     accessKey,
     isPassword: true,
+    resemblesToken: decodeToken(secretKey.toString()) !== undefined,
     verify: (secret) => timingSafeEqual(digest(secret), digest(secretKey)),
   };
 }
@@ -87,8 +92,9 @@ export class UserAuthenticator implements Authenticator {
 
   authenticate(credentials: Credentials | undefined): Checked<Rights> {
     if (credentials === undefined) return noCredentials;
-    const { accessKey, signedAtMs, isPassword = false } = credentials;
-    const wrongCredentials = isPassword ? wrongPassword : wrongSignature;
+    const { accessKey, signedAtMs, isPassword = false, resemblesToken = false } = credentials;
+    const passwordRefusal = resemblesToken ? misplacedToken : wrongPassword;
+    const wrongCredentials = isPassword ? passwordRefusal : wrongSignature;
     const { administrator, users, clockSkewMs } = this.#deps;
     if (signedAtMs !== undefined && Math.abs(Date.now() - signedAtMs) > clockSkewMs) return clockSkewed;
     if (accessKey === administrator.accessKey)
@@ -183,4 +189,8 @@ const wrongSignature = refused(
 export const wrongPassword = refused(
   'UNAUTHORIZED',
   'the user is unknown or disabled, or the password is wrong',
+);
+const misplacedToken = refused(
+  'UNAUTHORIZED',
+  `${wrongPassword.message}; to send a token over MQTT, AMQP or STOMP, use the user name ${tokenUserName}`,
 );

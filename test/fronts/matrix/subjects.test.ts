@@ -223,3 +223,21 @@ test.serial(
     );
   },
 );
+
+test.serial('a token that is sent under another user name is refused with the name to use', async (t) => {
+  // The other cases can exhaust the shared broker's audit records for failed logins.
+  const own = await startBroker(t, { hasUsers: true, mqtt: true, amqp: true, stomp: true });
+  for (const row of rows.filter(({ name }) => ['mqtt', 'amqp', 'stomp'].includes(name))) {
+    const fixture = await Fixture.create(t, own, row);
+    const secretKey = issuer.sign({ sub: `${fixture.alice}.a` });
+    await t.throwsAsync(fixture.connect(fixture.alice, { secretKey }), refusal);
+    let reason: string | undefined;
+    const isRecorded = async (): Promise<boolean> => {
+      const { records } = await fixture.admin.auditLog({ action: 'login' });
+      reason = records.find(({ protocol }) => protocol === row.name)?.reason;
+      return reason !== undefined;
+    };
+    await eventually(waitMs, isRecorded, 'the audit log has the refusal');
+    t.regex(reason ?? '', /use the user name \$token$/, row.name);
+  }
+});
