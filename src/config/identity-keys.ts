@@ -1,5 +1,6 @@
 import { parse } from 'yaml';
 import { z } from 'zod';
+import { didYouMean } from '../errors/nearest.ts';
 import { userNameFault, userPattern } from '../model/access.ts';
 import type { UserMapping } from '../model/subjects.ts';
 import { providerUrlFault } from '../net/provider-fetch.ts';
@@ -8,6 +9,7 @@ import { expandHome } from './home-path.ts';
 import { flag, key, lowerCase } from './key.ts';
 import { duration } from './quantity.ts';
 
+const discoveryPath = '/.well-known/openid-configuration';
 const text = z.string().min(1);
 const path = text.transform((given) => expandHome(given));
 
@@ -25,12 +27,22 @@ function listOf<T>(item: z.ZodType<T>): z.ZodType<readonly T[]> {
   );
 }
 
-function mappings(claim: z.ZodType<string>): z.ZodType<readonly UserMapping[]> {
-  const value = z.union([text, z.boolean(), z.number()], 'expected the value of the claim').transform(String);
-  return listOf(z.strictObject({ claim, value, user: z.string().regex(userPattern, userNameFault('')) }));
+function entryOf<Shape extends z.ZodRawShape>(fields: Shape): z.ZodObject<Shape, z.core.$strict> {
+  return z.strictObject(fields, {
+    error: (issue) => {
+      if (issue.code !== 'unrecognized_keys') return undefined;
+      const [name = ''] = issue.keys;
+      return `unknown field "${name}"${didYouMean(name, Object.keys(fields))}`;
+    },
+  });
 }
 
-const issuerFields = z.strictObject({
+function mappings(claim: z.ZodType<string>): z.ZodType<readonly UserMapping[]> {
+  const value = z.union([text, z.boolean(), z.number()], 'expected the value of the claim').transform(String);
+  return listOf(entryOf({ claim, value, user: z.string().regex(userPattern, userNameFault('')) }));
+}
+
+const issuerFields = entryOf({
   issuer: text,
   audience: z.union([text.transform((one) => [one]), z.array(text).min(1)], 'expected one or more audiences'),
   users: mappings(text).refine((users) => users.length > 0, 'expected at least one mapping to a user'),
@@ -52,6 +64,8 @@ export type IssuerSettings = Readonly<z.output<typeof issuerFields>>;
 
 function issuerFault(entry: IssuerSettings): string | undefined {
   const { issuer, jwksFile, jwksUri, clientId, cliClientId = clientId, clientSecretFile } = entry;
+  if (issuer.endsWith(discoveryPath))
+    return `issuer must equal the tokens' iss claim; remove ${discoveryPath}`;
   if (jwksFile !== undefined && jwksUri !== undefined) return 'set either jwksFile or jwksUri';
   if (clientSecretFile !== undefined && clientId === undefined) return 'clientSecretFile needs clientId';
   const isDiscovered = cliClientId !== undefined || (jwksFile ?? jwksUri) === undefined;

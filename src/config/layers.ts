@@ -79,6 +79,11 @@ export function fileLayer(path: string, table: KeyTable): Layer {
   for (const [key, raw] of flatten(document, '')) {
     // Skip an empty section. YAML parses a section as null if all of its keys are commented out.
     if (raw === null && keys.some((known) => known.startsWith(`${key}.`))) continue;
+    const list = keys.find(
+      (known) => key.startsWith(`${known}.`) && table[known]?.type.startsWith('list') === true,
+    );
+    if (list !== undefined && !(key in table))
+      throw invalid(`${origin}: ${list} must be a list; start each entry with "- "`);
     if (!(key in table)) throw unknownKey(key, origin, keys);
     entries.push([key, raw, origin]);
   }

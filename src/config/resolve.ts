@@ -23,7 +23,8 @@ export interface Resolved<T extends KeyTable> {
 }
 
 function reason(error: z.ZodError): string {
-  const issue = error.issues[0];
+  // A misspelled field is also reported as a missing one, which would hide the cause.
+  const issue = error.issues.find(({ code }) => code === 'unrecognized_keys') ?? error.issues[0];
   if (issue === undefined) return 'invalid value';
   const path = issue.path.length === 0 ? '' : `${issue.path.join('.')}: `;
   return path + issue.message;

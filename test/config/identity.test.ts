@@ -1,7 +1,10 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import test from 'ava';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
 import { resolveNamesrvConfig } from '../../src/config/namesrv-config.ts';
 import type { Sources } from '../../src/config/resolve.ts';
+import { tempDir } from '../support/temp-dir.ts';
 
 const members = ['a=127.0.0.1:10912,127.0.0.1:10911'];
 const broker = { cluster: 'c', group: 'g0', name: 'a', dataDir: '/data', members };
@@ -64,6 +67,30 @@ for (const [name, read] of Object.entries(processes)) {
     ];
     for (const [sets, message] of mistakes)
       t.notRegex(t.throws(() => read({ sets }), { message }).message, /hunter2/);
+  });
+
+  test(`${name}: a misspelled field is named, and not the field that is therefore missing`, (t) => {
+    const mistakes: readonly (readonly [object, RegExp])[] = [
+      [{ audience: undefined, audiance: 'mq' }, /unknown field "audiance", did you mean "audience"\?/],
+      [{ clientSecret: 'hunter2' }, /unknown field "clientSecret", did you mean "clientSecretFile"\?/],
+      [
+        { users: [{ claim: 'azp', values: 'a', user: 'a' }] },
+        /unknown field "values", did you mean "value"\?/,
+      ],
+    ];
+    for (const [fields, message] of mistakes)
+      t.throws(() => read({ sets: [...auth, oidc(fields)] }), { message });
+  });
+
+  test(`${name}: an issuer without its dash is reported as a malformed list`, (t) => {
+    const file = join(tempDir(t), 'config.yaml');
+    writeFileSync(file, 'auth:\n  oidc:\n    issuer: https://login.example.com\n');
+    t.throws(() => read({ file }), { message: /auth\.oidc must be a list; start each entry with "- "$/ });
+  });
+
+  test(`${name}: the URL of the discovery document is refused as an issuer`, (t) => {
+    const sets = [...auth, oidc({ issuer: `${issuer.issuer}/.well-known/openid-configuration` })];
+    t.throws(() => read({ sets }), { message: /remove \/\.well-known\/openid-configuration/ });
   });
 
   test(`${name}: a secret in place of an issuer's file is not listed`, (t) => {
