@@ -159,3 +159,14 @@ test('a user is created without a secret key, and one of its subjects is refused
   await admin.post(path, { action: 'deleteRule', ...rule });
   t.deepEqual(backend.access.users.get('fleet')?.rules, []);
 });
+
+test('the list shows which users have no secret key, and which have two', async (t) => {
+  const { admin } = await start(t);
+  await admin.post('/users', { name: 'fleet', noSecret: 'on' });
+  for (const name of ['alice', 'bob']) await admin.post('/users', { name });
+  await admin.post('/users?user=alice', { action: 'newSecret', keepOld: '24h' });
+  t.regex(
+    wordsOf(await admin.read('/users')),
+    /alice user enabled 0 set; old one still valid bob user enabled 0 set fleet user enabled 0 none/,
+  );
+});

@@ -8,7 +8,15 @@ import { checkbox, rejection, roleOf, stateOf, userPath, type RejectedForm } fro
 
 const nameOf = ({ name }: UserInfo): string => name;
 const rulesOf = ({ rules }: UserInfo): number => rules.length;
-const keys: SortKeys<UserInfo> = { name: nameOf, role: roleOf, state: stateOf, rules: rulesOf };
+const secretOf = ({ noSecret, oldSecretExpiresAtMs }: UserInfo): string =>
+  (noSecret === true ? 'none' : 'set') + (oldSecretExpiresAtMs === undefined ? '' : '; old one still valid');
+const keys: SortKeys<UserInfo> = {
+  name: nameOf,
+  role: roleOf,
+  state: stateOf,
+  rules: rulesOf,
+  secret: secretOf,
+};
 const columns: readonly Column<UserInfo>[] = [
   {
     header: 'User',
@@ -20,6 +28,7 @@ const columns: readonly Column<UserInfo>[] = [
   { header: 'Role', sort: 'role', value: roleOf },
   { header: 'State', sort: 'state', value: stateOf },
   { header: 'Rules', sort: 'rules', value: rulesOf },
+  { header: 'Secret key', sort: 'secret', value: secretOf },
 ];
 const commands = ['flotilla user ls', 'flotilla acl ls'];
 
