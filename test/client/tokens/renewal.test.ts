@@ -54,7 +54,7 @@ for (const transport of ['auto', 'grpc'] as const)
     const flotilla = await client(t, { transport, credentials });
     const traffic = await Traffic.start(broker.flotilla.admin, flotilla, `${transport}-`);
     await traffic.progress();
-    const wanted = calls + 5;
+    const wanted = calls + 30;
     await eventually(waitMs, () => calls >= wanted, 'the token is renewed');
     t.deepEqual(await traffic.finish(), []);
   });
