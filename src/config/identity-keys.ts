@@ -16,7 +16,7 @@ const path = text.transform((given) => expandHome(given));
 /** The environment and `--set` pass a list as JSON or YAML text. */
 function listOf<T>(item: z.ZodType<T>): z.ZodType<readonly T[]> {
   return z.preprocess(
-    (raw) => {
+    (raw): unknown => {
       try {
         return typeof raw === 'string' ? (parse(raw) ?? []) : raw;
       } catch {

@@ -214,7 +214,8 @@ test.serial(
     // A slow machine may already refuse this token, and the test then shows less.
     const brief = await open('device', 2000).catch(() => undefined);
     let sent = 0;
-    for (; sent === 0 || brief?.connected === true; sent += 1) await fixture.publish(String(sent));
+    const isConnected = (): boolean => brief?.connected === true;
+    for (; sent === 0 || isConnected(); sent += 1) await fixture.publish(String(sent));
     await open('device', dayMs);
     await within(
       waitMs,
