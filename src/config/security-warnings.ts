@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { isLoopback } from '../net/address.ts';
 import type { Values, namesrvKeys } from './keys.ts';
 
@@ -10,13 +11,21 @@ export function* securityWarnings(values: SecurityValues): Generator<string> {
     yield 'auth.adminFile is set, but auth.enabled is not: this process serves every client without authentication';
   if (values['tls.required'] && values['tls.caFile'] === undefined)
     yield 'tls.required is set, but tls.caFile is not: this process cannot connect to NameServers or brokers that require TLS';
-  if (
-    values['peerTls.caFile'] !== undefined &&
-    values['peerTls.caFile'] === values['auth.certificates.caFile']
-  )
-    yield 'auth.certificates.caFile and peerTls.caFile are the same file: every client certificate also grants cluster membership';
+  const clientCas = certificatesIn(values['auth.certificates.caFile']);
+  if (clientCas.some((ca) => certificatesIn(values['peerTls.caFile']).includes(ca)))
+    yield 'auth.certificates.caFile and peerTls.caFile contain the same CA: every client certificate also grants cluster membership; use a separate CA for clients';
   if (forwardsInPlaintext(values))
     yield 'auth.oidc or auth.certificates is set, but tls.caFile is not: the dashboard and relayed commands call other machines in plaintext, where tokens and client certificates are refused; set tls.caFile';
+}
+
+/** Returns the base64 text of each certificate. The code that loads the file reports if it is unreadable. */
+function certificatesIn(path: string | undefined): readonly string[] {
+  try {
+    const text = path === undefined ? '' : readFileSync(path, 'utf8');
+    return text.replaceAll(/\s/g, '').match(/(?<=BEGINCERTIFICATE-----)[^-]+/g) ?? [];
+  } catch {
+    return [];
+  }
 }
 
 function forwardsInPlaintext(values: SecurityValues): boolean {

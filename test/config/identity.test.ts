@@ -102,6 +102,26 @@ for (const [name, read] of Object.entries(processes)) {
     t.regex(listed('/etc/oidc.key'), /\/etc\/oidc\.key/);
   });
 
+  test(`${name}: a warning reports a client CA that peerTls also trusts, even in another file`, (t) => {
+    const bundle = (...cas: string[]): string => {
+      const path = join(tempDir(t), 'ca.crt');
+      writeFileSync(
+        path,
+        cas.map((ca) => `-----BEGIN CERTIFICATE-----\n${ca}\n-----END CERTIFICATE-----\n`).join(''),
+      );
+      return path;
+    };
+    const peerTls = ['peerTls.certFile=/c', 'peerTls.keyFile=/k', `peerTls.caFile=${bundle('AAAA', 'BBBB')}`];
+    const warningsFor = (ca: string): string => {
+      const warnings: string[] = [];
+      const sets = [...auth, ...certificates.slice(1), `auth.certificates.caFile=${bundle(ca)}`, ...peerTls];
+      read({ sets, onWarning: (warning) => warnings.push(warning) });
+      return warnings.join();
+    };
+    t.regex(warningsFor('BB\r\nBB'), /contain the same CA/);
+    t.notRegex(warningsFor('CCCC'), /contain the same CA/);
+  });
+
   test(`${name}: a warning names tls.caFile if tokens or certificates would be forwarded in plaintext`, (t) => {
     const warns = (...sets: string[]): boolean => {
       const warnings: string[] = [];
