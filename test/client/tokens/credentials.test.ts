@@ -46,6 +46,9 @@ test('an invalid token is refused without being shown', async (t) => {
     code: 'INVALID_ARGUMENT',
     message: 'credentials.token: expected a token, without the prefix "Bearer"',
   });
+  await t.throwsAsync(CredentialSource.open({ token: 'x'.repeat(100_000) }, {}), {
+    message: 'credentials.token: the token is larger than 12288 bytes; remove claims from it',
+  });
 });
 
 test("an older server's refusal of a token is explained", (t) => {

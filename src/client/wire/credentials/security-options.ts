@@ -1,4 +1,5 @@
 import { isTokenText } from '../../../model/jwt.ts';
+import { subjectLimits } from '../../../model/subjects.ts';
 import { isObject, shape, type Rule } from '../../arguments/expect.ts';
 
 export interface Credentials {
@@ -46,11 +47,16 @@ export interface IdentityOptions {
 /** Validates an access key or secret key. The error message omits the value, because the value may be a secret. */
 const key: Rule = (value) => (typeof value === 'string' ? undefined : ': expected a string');
 const keys = shape<Credentials>({ accessKey: key, secretKey: key });
+/** The server refuses and audits an oversized token up to this size. A larger header could reset the stream without a reason. */
+const headerBytesMax = 48 * 1024;
 const token = shape<TokenCredentials>({
-  token: (value) =>
-    typeof value === 'string' && isTokenText(value.trim())
-      ? undefined
-      : ': expected a token, without the prefix "Bearer"',
+  token: (value) => {
+    if (typeof value !== 'string' || !isTokenText(value.trim()))
+      return ': expected a token, without the prefix "Bearer"';
+    return value.length > headerBytesMax
+      ? `: the token is larger than ${subjectLimits.tokenBytes} bytes; remove claims from it`
+      : undefined;
+  },
 });
 /** An object with an access key is a key pair, even if it has other properties. */
 export const credentials: Rule = (value) =>
