@@ -1,4 +1,5 @@
 import test from 'ava';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { refused, type Outcome } from '../../src/errors/outcome.ts';
 import type { CallLimits } from '../../src/gateway/call-limits.ts';
@@ -38,7 +39,7 @@ test('pages do not wait for an election, but changes do', async (t) => {
   const backend = new ObservedBackend([]);
   backend.addTopic('orders');
   await using gateway = await startGateway({}, undefined, { backend });
-  await using pages = await startDashboard(gateway);
+  await using pages = await startDashboard(gateway, { clock: systemClock });
   for (const path of ['/topics/orders', '/groups', '/messages?topic=orders']) await pages.get(path);
   t.deepEqual(new Set(backend.failsFast.values()), new Set([true]));
   await pages.post('/topics/orders/delete', { name: 'orders' });
@@ -50,7 +51,7 @@ test('a browser that waits for the complete page receives the navigation first',
   backend.addTopic('orders');
   const release = backend.hold();
   await using gateway = await startGateway({}, undefined, { backend });
-  await using pages = await startDashboard(gateway);
+  await using pages = await startDashboard(gateway, { clock: systemClock });
   const headers = { accept: 'text/html' };
   const download = pages.get('/topics?as=csv', headers);
   const { body } = await pages.get('/topics?wait=1', headers);
@@ -69,7 +70,7 @@ test('a page shows late responses as unknown, and completes itself when they arr
   backend.addTopic('orders');
   const release = backend.hold();
   await using gateway = await startGateway({}, undefined, { backend });
-  await using pages = await startDashboard(gateway);
+  await using pages = await startDashboard(gateway, { clock: systemClock });
   const open = async (path: string): Promise<string> =>
     (await pages.get(path, { accept: 'text/html' })).text();
   const preview = open('/topics/orders/change');
@@ -106,7 +107,7 @@ browserTest('a browser completes an incomplete search result, and then stops upd
   backend.addTopic('orders');
   const release = backend.hold();
   await using gateway = await startGateway({}, undefined, { backend });
-  await using pages = await startDashboard(gateway);
+  await using pages = await startDashboard(gateway, { clock: systemClock });
   await using browser = await openBrowser(browserPath ?? '');
   const { page, faults } = await openPage(browser, { allowsIncomplete: true });
   await page.goto(`http://${pages.http.address}/messages?topic=orders`);

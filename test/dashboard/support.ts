@@ -5,7 +5,8 @@ import { AdminHttp } from '../../src/metrics/admin-http.ts';
 import { Metrics } from '../../src/metrics/metrics.ts';
 import { plainDialer } from '../../src/net/dialer.ts';
 import type { ClusterView } from '../../src/model/cluster.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { pageWaitMs } from '../../src/dashboard/http/incomplete-page.ts';
+import { systemClock, type Clock } from '../../src/runtime/clock.ts';
 import type { TestGateway } from '../gateway/harness.ts';
 
 interface TestDashboard extends AsyncDisposable {
@@ -18,10 +19,22 @@ interface TestDashboard extends AsyncDisposable {
   post(path: string, form: Record<string, string>, headers?: Record<string, string>): Promise<Response>;
 }
 
+interface Options {
+  readonly gate?: Authenticator;
+  readonly access?: 'read' | 'change';
+  readonly clock?: Clock;
+}
+
+/** With this clock, pages wait for the cluster, so a slow machine cannot make them incomplete. */
+const withLongPageWait: Clock = {
+  ...systemClock,
+  after: (ms, run) => systemClock.after(ms === pageWaitMs ? 60_000 : ms, run),
+};
+
 /** Starts a gateway's dashboard. @param gate authenticates logins; if undefined, no login is required */
 export async function startDashboard(
   gateway: TestGateway,
-  { gate, access = 'change' }: { readonly gate?: Authenticator; readonly access?: 'read' | 'change' } = {},
+  { gate, access = 'change', clock = withLongPageWait }: Options = {},
 ): Promise<TestDashboard> {
   const stack = new ResourceStack();
   const checks = { live: [], ready: [], startup: [] };
@@ -44,7 +57,7 @@ export async function startDashboard(
         '{"level":40,"time":2000,"broker":"broker-0","topic":"<b>","msg":"second <i>"}',
       ],
     },
-    clock: systemClock,
+    clock,
     view: () => gateway.backend.view,
     onViewChange(listener) {
       listeners.add(listener);

@@ -15,11 +15,11 @@ function loadedScripts(): readonly string[] {
 
 function loadedParts(): readonly string[] {
   const optional =
-    /\/(?:src\/fronts|node_modules)\/(mqtt|amqp|stomp|destinations|transport|mqtt-packet|ws)\//;
+    /\/(?:src\/fronts|node_modules)\/(mqtt|amqp|stomp|destinations|transport|mqtt-packet|ws|jsonwebtoken|openid-client|@aws-sdk)\//;
   return [...new Set(loadedScripts().flatMap((url) => optional.exec(url)?.[1] ?? []))].sort();
 }
 
-test('a broker loads an optional front and its libraries only if its port is configured', async (t) => {
+test('a broker loads optional fronts and libraries only if they are configured', async (t) => {
   await startBroker(t);
   t.deepEqual(loadedParts(), []);
   await startBroker(t, { stomp: true });

@@ -5,7 +5,7 @@ import type { Page } from '../pages/layout.ts';
 import { markup } from '../pages/markup.ts';
 
 /** How long a page waits for the cluster when a browser opens it. The rest of one second is left for rendering. */
-const pageWaitMs = 700;
+export const pageWaitMs = 700;
 /** The query parameter with which a visitor waits for the complete page. */
 export const waitParameter = 'wait';
 
