@@ -158,3 +158,20 @@ test('a restored log has everything, one member with a new disk, and a higher te
   });
   await driver.log.close();
 });
+
+test('a broker and a second restore both explain the directory that an interrupted restore left', async (t) => {
+  const driver = await LogDriver.open(logOptions(tempDir(t)));
+  const source = new Source(driver);
+  await source.grow(3);
+  const dir = tempDir(t);
+  await backUp(dir, source);
+  await driver.log.close();
+  const home = onDisk(tempDir(t));
+  copyBackup(onDisk(dir), home, () => undefined);
+  for (const options of [logOptions(home.dir), { ...logOptions(home.dir), clusterId: 'drill' }])
+    await t.throwsAsync(LogDriver.open(options), {
+      code: 'CONFIG_INVALID',
+      message: /holds a backup or an unfinished restore.*flotilla backup restore/,
+    });
+  t.throws(() => requireEmpty(home), { code: 'USAGE', message: /interrupted restore/ });
+});

@@ -1,9 +1,9 @@
-import { backupNode } from '../../commitlog/backup/backup-dir.ts';
 import { loadManifest, manifestProblems } from '../../commitlog/backup/queue-manifest.ts';
 import { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import type { DataDir } from '../../commitlog/format/paths.ts';
 import { verifyQueueFiles } from '../../commitlog/offline/queue-files.ts';
 import { verifyLog } from '../../commitlog/offline/verify.ts';
+import { backupNode } from '../../commitlog/open/identity.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { note } from '../shared/format.ts';

@@ -21,15 +21,9 @@ import {
   encodeHardState,
   type LogFloor,
 } from '../format/state-files.ts';
-import { readIdentity, saveIdentity, type IdentityFile } from '../open/identity.ts';
+import { backupNode, readIdentity, saveIdentity, type IdentityFile } from '../open/identity.ts';
 import type { LogEnd } from '../read/log-facts.ts';
 import { readWalked, SegmentFile } from '../read/scan.ts';
-
-/**
- * The placeholder that a backup's identity file stores as its broker name. No broker may have this name, so no broker can start
- * on a backup folder by mistake.
- */
-export const backupNode = '(backup)';
 
 /** Lists the names in a folder. Omits `lost+found`, so that the root of a new file system counts as empty. */
 export function namesIn({ disk, dir }: DataDir): readonly string[] {

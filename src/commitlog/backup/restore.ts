@@ -9,12 +9,12 @@ import { systemRandom } from '../../runtime/random.ts';
 import { CommitLog } from '../commit-log.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 import { singleRecordDraft } from '../format/record.ts';
-import { readIdentity, saveIdentity } from '../open/identity.ts';
+import { backupNode, readIdentity, saveIdentity } from '../open/identity.ts';
 import type { CommitLogOptions } from '../open/open-log.ts';
 import { listQueueFiles } from '../offline/queue-files.ts';
 import { queueFilePath, queueFolder } from '../queue-files/queue-file.ts';
 import { threadWriter } from '../write/log-writer.ts';
-import { backupNode, namesIn } from './backup-dir.ts';
+import { namesIn } from './backup-dir.ts';
 
 /** The first broker of the restored cluster. */
 export interface NewBroker {
@@ -37,7 +37,10 @@ export function requireEmpty(home: DataDir): void {
   disk.makeDirectory(dir);
   const hasSegments = disk.exists(paths.segments(dir)) && disk.list(paths.segments(dir)).length > 0;
   if (hasSegments || namesIn(home).some((name) => name !== 'commitlog'))
-    throw new FlotillaError('USAGE', `${dir} is not empty; restore into a new directory`);
+    throw new FlotillaError(
+      'USAGE',
+      `${dir} is not empty; restore into a new directory, or empty this one if an interrupted restore left it`,
+    );
 }
 
 /**

@@ -11,6 +11,12 @@ import { SegmentFile } from '../read/scan.ts';
 import { floorSlots, flushMarkSlots, hardStateSlots, initialSlots } from '../format/slots.ts';
 import { encodeFloor, encodeFlushMark, encodeHardState } from '../format/state-files.ts';
 
+/**
+ * The placeholder that a backup's identity file stores as its broker name. No broker may have this name, so no broker can start
+ * on a backup folder by mistake.
+ */
+export const backupNode = '(backup)';
+
 const identityFile = z.object({
   format: z.number().int().positive(),
   clusterId: z.string(),
@@ -39,8 +45,14 @@ export function openIdentity(home: Formattable, expected: Expected, config: Grou
   return found;
 }
 
-/** @throws FlotillaError CONFIG_INVALID if the directory belongs to another broker or has a different segment size */
+/** @throws FlotillaError CONFIG_INVALID if the directory is a backup, belongs to another broker or has a different segment size */
 export function checkIdentity(dir: string, found: IdentityFile, expected: Expected): void {
+  if (found.nodeId === backupNode && expected.nodeId !== backupNode)
+    throw new FlotillaError(
+      'CONFIG_INVALID',
+      `${dir} holds a backup or an unfinished restore; run \`flotilla backup restore\` into an empty directory, and start the broker on that directory`,
+      { details: { key: 'nodeId', found: found.nodeId, expected: expected.nodeId } },
+    );
   for (const key of ['clusterId', 'groupId', 'nodeId', 'segmentBytes'] as const)
     if (found[key] !== expected[key])
       throw new FlotillaError(
