@@ -17,6 +17,15 @@ export function isUrl(source: string): boolean {
   return source.includes('://');
 }
 
+/** The error does not repeat the address, because it may contain a credential. */
+function checkEndpoint({ endpoint }: ArchiveOptions): void {
+  if (endpoint === undefined || (/^https?:\/\/[^@]+$/i.test(endpoint) && URL.canParse(endpoint))) return;
+  throw new FlotillaError(
+    'USAGE',
+    '--endpoint: expected https://HOST[:PORT] or http://HOST[:PORT]; credentials belong in the file that --archive-credentials names',
+  );
+}
+
 /** An archive that a command reads. No command writes to an archive. */
 export class OpenArchive implements AsyncDisposable {
   readonly url: string;
@@ -33,7 +42,7 @@ export class OpenArchive implements AsyncDisposable {
     );
   }
 
-  /** @throws FlotillaError USAGE if the text is no archive URL, or if nothing has been archived there */
+  /** @throws FlotillaError USAGE if the URL or the endpoint is invalid, or if nothing has been archived there */
   static async open(text: string, options: ArchiveOptions): Promise<OpenArchive> {
     const url = parseArchiveUrl(text);
     // The text is not repeated, because it may contain a credential.
@@ -42,6 +51,7 @@ export class OpenArchive implements AsyncDisposable {
         'USAGE',
         "expected an archive's URL, such as s3://BUCKET/PREFIX or file:///PATH",
       );
+    checkEndpoint(options);
     const archive = new OpenArchive(url, options);
     try {
       archive.#folders = await listHistories(archive.#archives.storeAt(url), archive.signal);
