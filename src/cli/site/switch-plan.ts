@@ -95,7 +95,11 @@ function siteObstacle({ group, format, members }: GroupMembers, site: string): s
 }
 
 function sizeObstacle({ members }: GroupMembers, here: readonly GroupMember[]): string | undefined {
-  const [before, after] = [votersFor(members.filter(isVoter).length), votersFor(here.length)];
+  const voters = members.filter(isVoter);
+  const leaving = voters.filter((voter) => !here.includes(voter));
+  // An even number is rounded down, because an interrupted switch can leave an extra voter. Two old voters still hold two copies.
+  const before = Math.max(votersFor(voters.length), Math.min(leaving.length, 2));
+  const after = votersFor(here.length);
   if (after >= before) return undefined;
   return `it would shrink from ${before} voters to ${after}; add standbys with \`flotilla cluster add\`, or pass --force`;
 }

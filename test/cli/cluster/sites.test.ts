@@ -90,6 +90,14 @@ test('a switch is refused if the site is unknown, too small or not running, or t
   t.regex(switchText([...voters, standby('x')], { force: true }), /promote x, .*\| demote a/);
 });
 
+test('a switch needs --force to replace two voters with one', (t) => {
+  const members = [...voters.slice(0, 2), standby('x'), standby('y')];
+  t.throws(() => switchText(members), { code: 'CHANGE_REFUSED', message: /shrink from 2 voters to 1/ });
+  t.regex(switchText(members, { force: true }), /promote x/);
+  const interrupted = [member('a', { leads: true }), member('x', { site: 'dr' })];
+  t.is(switchText(interrupted), 'drain a | demote a, undrain a');
+});
+
 function survivor(broker: string, rest: Partial<SurvivingBroker> = {}): SurvivingBroker {
   return {
     broker,
