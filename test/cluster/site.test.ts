@@ -143,6 +143,9 @@ test.serial(
     const early = await run('site', 'failover', 'dr', '--yes');
     t.is(early.code, 1);
     t.regex(early.stderr, /cannot fail over to site "dr": .*flotilla site switch/);
+    const redundant = await must('site', 'failover', 'main', '--yes');
+    t.regex(redundant.stderr, /site "main" is already active, so nothing was changed/);
+    t.notRegex(redundant.stderr, /broker rejoin/);
 
     await must('site', 'switch', 'dr', '--yes', '--route-wait', '1s');
     await load.more();
@@ -170,6 +173,7 @@ test.serial(
     t.regex((await run('site', 'failover', 'main')).stderr, /cannot be undone.*pass --yes/s);
     const failover = await must('site', 'failover', 'main', '--yes', '--json');
     t.like(JSON.parse(failover.stdout), [{ site: 'main', voters: 3, responding: 3 }]);
+    t.regex(failover.stderr, /site "main" is now active.*broker rejoin/);
     t.deepEqual(identities(), before, 'every standby keeps its disk');
     await load.more();
 

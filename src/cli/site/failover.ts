@@ -41,13 +41,16 @@ export async function failOver(site: string, options: FailoverOptions): Promise<
     );
   if (options.dryRun) return printSurvivors(options, plans);
   if (!options.yes) await confirm('fail over to it', site);
-  const result = await forAllGroups(plans.map((plan) => failOverGroup(plan, site, options)));
+  const outcomes = await forAllGroups(plans.map((plan) => failOverGroup(plan, site, options)));
+  const result = outcomes.map(({ members }) => members);
   for (const { name } of result
     .flatMap(({ members }) => members)
     .filter((each) => each.site === site && !each.alive))
     note(`"${name}" does not respond; start it, and run this command again to complete the failover`);
   note(
-    `site "${site}" is now active; before you start a broker of the old site, run \`flotilla broker rejoin\` on it`,
+    outcomes.some(({ changed }) => changed)
+      ? `site "${site}" is now active; before you start a broker of the old site, run \`flotilla broker rejoin\` on it`
+      : `site "${site}" is already active, so nothing was changed`,
   );
   printSites(options, result);
 }
@@ -80,7 +83,7 @@ async function failOverGroup(
   { group, survivors, decision }: GroupPlan,
   site: string,
   options: FailoverOptions,
-): Promise<GroupMembers> {
+): Promise<{ readonly members: GroupMembers; readonly changed: boolean }> {
   const leader = decision.action === 'recover' ? decision.survivor : undefined;
   if (leader !== undefined) {
     using broker = clientOf(leader, options, options.timeout);
@@ -92,7 +95,8 @@ async function failOverGroup(
   using client = brokerGroupClient(options, group, leader === undefined ? brokers : [leader.clientAddress]);
   const responded = leader === undefined ? [] : survivors.toSorted(healthyFirst).map(({ broker }) => broker);
   const steps = planCompletion(await client.members(), site, responded);
-  return await execute(client, steps, { waitMs: options.wait, force: true });
+  const members = await execute(client, steps, { waitMs: options.wait, force: true });
+  return { members, changed: leader !== undefined || steps.length > 0 };
 }
 
 /** A damaged or lagging standby may be unable to follow the new leader, and must not delay the promotion of the others. */
