@@ -23,6 +23,8 @@ export interface BrokerPicture {
   /** Whether other processes can reach the broker. */
   readonly live: boolean;
   readonly leads: boolean;
+  /** Whether the broker has registered as a standby. Unlike `member`, this is known without a leader. */
+  readonly isStandby?: boolean;
   readonly status: BrokerStatus | undefined;
   /** Whether the latest status request to the broker timed out. If so, `status` holds the broker's previous response. */
   readonly isLate: boolean;

@@ -89,3 +89,9 @@ test('the lag of archives and standbys is shown only if they exist', (t) => {
   t.regex(text, /g0 Standby dr-1 at site dr 1 min 30 s no response for 1 min 35 s/);
   t.regex(text, /The lag of g1 is unknown/);
 });
+
+test('a standby is still identified after its leader is lost', (t) => {
+  const brokers = [{ ...broker('dr-0'), isStandby: true, status: status('dr-0', { ready: false }) }];
+  const { main } = clusterPage({ ...nothing, groups: [{ ...group, leader: undefined, brokers }] }, history);
+  t.regex(wordsOf(`<main>${main.text}</main>`), /dr-0 standby, not ready/);
+});

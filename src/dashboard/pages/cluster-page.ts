@@ -152,7 +152,7 @@ function latencyOf({ sendLatency }: BrokerStatus): string {
 }
 
 function stateOf(
-  { live, status, member, isLate }: BrokerPicture,
+  { live, status, member, isLate, isStandby }: BrokerPicture,
   isWhole: boolean,
 ): readonly [string, string] {
   if (!isWhole) return live ? ['good', 'up'] : ['critical', 'not responding'];
@@ -166,7 +166,7 @@ function stateOf(
     const percent = Math.floor((100 * seeding.doneBytes) / Math.max(1, seeding.totalBytes));
     return ['warning', `receiving a snapshot from ${seeding.fromBroker}: ${percent} %`];
   }
-  if (!ready) return ['warning', 'not ready'];
+  if (!ready) return ['warning', isStandby === true ? 'standby, not ready' : 'not ready'];
   return member === undefined ? ['good', 'ready'] : readyAs(member);
 }
 

@@ -62,6 +62,7 @@ function pictureOf({ group, statuses, members, late }: RecentFacts): BrokerGroup
       clientAddress,
       live,
       leads: name === leader,
+      isStandby: group.brokers.some((one) => one.name === name && one.standby === true),
       status: statuses.find((status) => status.name === name),
       isLate: late.has(name),
       member,
