@@ -161,7 +161,9 @@ function quorum(facts: BrokerGroupFacts): Finding[] {
     found.push(
       finding(facts, 'warning', [
         `${voters.length} voters tolerate no more failures than ${voters.length - 1}`,
-        'add or remove a voter, so that their number is odd',
+        new Set(voters.map(({ site }) => site)).size === 2
+          ? 'if `flotilla site switch` was interrupted, run it again; otherwise, add or remove a voter'
+          : 'add or remove a voter, so that their number is odd',
       ]),
     );
   return found;

@@ -188,3 +188,12 @@ test('a standby is healthy while it lags by a round trip, and is reported if it 
   t.regex(found({ caughtUp: false, lagEntries: 2000, lagMs: 6000 }), /^warning: "x" is 2,000 entries behind/);
   t.is(found({ alive: false }), 'warning: the standby "x" at site "dr" does not respond to the leader');
 });
+
+test('health advises resuming a switch if an even number of voters spans two sites', (t) => {
+  const advice = (site: string): string =>
+    findingsOf(facts({ members: sited([...voters, member('x', { site })]) })).find(({ what }) =>
+      what.startsWith('4 voters'),
+    )?.next ?? '';
+  t.regex(advice('dr'), /^if `flotilla site switch` was interrupted, run it again/);
+  t.regex(advice('default'), /^add or remove a voter/);
+});
