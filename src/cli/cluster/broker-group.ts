@@ -50,6 +50,8 @@ export function brokerGroupClient(
  */
 export function groupName(groups: readonly BrokerGroupInfo[], wanted: string | undefined): string {
   const names = groups.map(({ name }) => name);
+  const [first, ...others] = names;
+  if (first === undefined) throw new FlotillaError('NO_LEADER', 'no broker group is known');
   if (wanted !== undefined) {
     if (names.includes(wanted)) return wanted;
     const known = `; known groups: ${names.join(', ')}`;
@@ -58,8 +60,6 @@ export function groupName(groups: readonly BrokerGroupInfo[], wanted: string | u
       `there is no broker group "${wanted}"${didYouMean(wanted, names) || known}`,
     );
   }
-  const [first, ...others] = names;
-  if (first === undefined) throw new FlotillaError('NO_LEADER', 'no broker group is known');
   if (others.length > 0)
     throw new FlotillaError(
       'USAGE',
