@@ -134,7 +134,8 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
 
   /** Reports that the client uses this broker, and disconnects it if the broker is drained. */
   checkDrain(): void {
-    if (this.#isClosed) return;
+    // A client that awaits its CONNACK is left for the next check, because MQTT.js stops reconnecting after a refusal.
+    if (this.#isClosed || this.#tracked === undefined) return;
     const { clients } = this.#login.caller;
     const retired = clients.retiredRefusal();
     if (retired !== undefined) this.close({ ...problems.drained, text: retired.message });

@@ -17,6 +17,7 @@ import type { SessionStore } from '../../../../src/gateway/sessions/session-stor
 import { prepareEncoded } from '../../../../src/gateway/validate/prepare-encoded.ts';
 import { validated } from '../../../../src/gateway/validate/rejected.ts';
 import { MqttMetrics } from '../../../../src/metrics/mqtt.ts';
+import type { MemberMode } from '../../../../src/model/members.ts';
 import { readMqttMessages } from '../../../../src/model/mqtt/records.ts';
 import type {
   OpenSessionsRequest,
@@ -102,7 +103,7 @@ export class ScriptedFront implements Disposable {
   readonly #stopped = new AbortController();
   #epoch = 0;
 
-  constructor() {
+  constructor(mode: MemberMode = 'open') {
     setMaxListeners(0, this.#stopped.signal);
     const store: SessionStore = {
       topic: 'mqtt',
@@ -129,7 +130,7 @@ export class ScriptedFront implements Disposable {
       close: ignore,
     };
     this.#context = {
-      gateway: new Gateway({ backend: new FakeBackend([]) }),
+      gateway: new Gateway({ backend: new FakeBackend([]), mode: () => mode }),
       store,
       encoder: new SendEncoder(store),
       metrics: new MqttMetrics(),

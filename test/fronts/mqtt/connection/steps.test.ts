@@ -319,3 +319,13 @@ test('an open request that waits for a takeover does not block later connections
     [[], ['connack'], ['connack']],
   );
 });
+
+test('a drain disconnects a connecting client only after its CONNACK', async (t) => {
+  using front = new ScriptedFront('drained');
+  const { connection, link } = front.apply('a');
+  connection.checkDrain();
+  t.deepEqual([...link.sent], []);
+  await front.grant();
+  connection.checkDrain();
+  t.deepEqual(link.sent, ['connack', 'close 0x9c']);
+});
