@@ -13,7 +13,7 @@ import { decoderOf, type Of } from '../messages/topic.ts';
 import type { MessageRun } from '../wire/message-run.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
 import { isAwaitingToken } from '../wire/credentials/reauthentication.ts';
-import { defaultTimeoutMs } from '../wire/retry.ts';
+import { defaultTimeoutMs, failureToReport } from '../wire/retry.ts';
 import { LinkedSignal, sleep } from '../../net/aborts.ts';
 import { BatchCursor } from './batch-cursor.ts';
 import { BatchedIterator } from './batched-iterator.ts';
@@ -339,14 +339,16 @@ export class TopicReader<Out> implements Reader<Out> {
   async #withRetries<T>(signal: AbortSignal, use: (options: CallOptions) => Promise<T>): Promise<T> {
     const { follow = false, timeoutMs = follow ? Infinity : readerTimeoutMs } = this.#options;
     const untilMs = Date.now() + timeoutMs;
+    let failure: FlotillaError | undefined;
     for (;;) {
       const remainingMs = Math.max(1, Math.min(defaultTimeoutMs, untilMs - Date.now()));
       try {
         return await use({ signal, timeoutMs: remainingMs });
       } catch (error) {
         const isOver = signal.aborted || Date.now() + pauseMs >= untilMs;
-        const isPassing = FlotillaError.is(error) && error.isPassing;
-        if (isOver || !(isPassing || isAwaitingToken(error, this.#source.credentials))) throw error;
+        if (!FlotillaError.is(error)) throw error;
+        failure = failureToReport(failure, error);
+        if (isOver || !(error.isPassing || isAwaitingToken(error, this.#source.credentials))) throw failure;
         await sleep(pauseMs, signal);
       }
     }

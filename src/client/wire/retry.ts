@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../errors/codes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Outcome } from '../../errors/outcome.ts';
-import { isPermanent } from '../../errors/retry-policy.ts';
+import { isPermanent, isUnavailable } from '../../errors/retry-policy.ts';
 import type { CallOptions, Hooks } from '../arguments/options.ts';
 import { sleep } from '../../net/aborts.ts';
 import type { AttemptLimits, ClusterConnection } from './cluster-connection.ts';
@@ -38,6 +38,7 @@ export async function retry<T>(
   signal?.throwIfAborted();
   const untilMs = Date.now() + timeoutMs;
   let maybeDone = false;
+  let failure: FlotillaError | undefined;
   const shouldRetry = retryDecider(means, { untilMs, signal });
   for (let count = 1; ; count += 1) {
     const outcome = await attempt({ untilMs, signal });
@@ -45,7 +46,7 @@ export async function retry<T>(
     maybeDone ||= outcome.kind === 'unknown';
     const code = codeOf(outcome);
     const shown = maybeDone ? 'OUTCOME_UNKNOWN' : code;
-    const failure = failureOf(shown, outcome.message, { messageId, ...means });
+    failure = failureToReport(failure, failureOf(shown, outcome.message, { messageId, ...means }));
     if (signal?.aborted === true) throw aborted(failure, signal);
     if (!(await shouldRetry(code, outcome.message))) throw failure;
     const pause = Math.min(pauseMs.last, pauseMs.first * 2 ** (count - 1));
@@ -53,6 +54,11 @@ export async function retry<T>(
     hooks.repeated?.({ call, code, reason: outcome.message, attempt: count });
     await sleep(pause, signal);
   }
+}
+
+/** The last attempt often has too little time for a response. Its timeout must not hide an earlier report of damaged data. */
+export function failureToReport(earlier: FlotillaError | undefined, latest: FlotillaError): FlotillaError {
+  return earlier?.code === 'DATA_CORRUPT' && isUnavailable(latest.code) ? earlier : latest;
 }
 
 function failureOf(
