@@ -207,7 +207,7 @@ export class Caller {
   /** The `authorization` header with which another server authenticates this client, if the client presented a certificate. */
   forwardedAuthorization(): string | undefined {
     const sealed = this.#state.subjects?.forward(this.#rights);
-    return sealed && `${forwardedCertificateScheme} ${sealed}`;
+    return sealed === undefined ? undefined : `${forwardedCertificateScheme} ${sealed}`;
   }
 
   /** Makes administrative changes, and records them in the audit log. */

@@ -41,7 +41,7 @@ export class TestIssuer {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const bound = server.address();
     issuer.url = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${typeof bound === 'object' ? bound?.port : 0}`;
-    t.teardown(() => void server.close().closeAllConnections());
+    t.teardown(() => server.close().closeAllConnections());
     return issuer;
   }
 

@@ -108,8 +108,7 @@ export class LocalDeployment implements Deployment {
     const clockOf = (name: string): ShiftableClock => new ShiftableClock(join(outDir, `${name}.clock`));
     const places = host === undefined ? (): LocalPlace => ({}) : placesOn(host);
     const failing = resources.use(new FailingCalls(join(outDir, 'calls')));
-    if (prepared.clocks)
-      for (let number = 0; number < brokers * groups; number++) await clockOf(`broker-${number}`).shift(0);
+    await resetClocks(options, clockOf);
     const envOf = (name: string): Readonly<Record<string, string>> =>
       name.startsWith('broker-')
         ? joinedEnv([
@@ -271,4 +270,12 @@ export function continueAtExit(cluster: Pick<LocalCluster, 'brokers' | 'kill'>):
   };
   process.on('exit', resumeAll);
   return { [Symbol.dispose]: () => void process.off('exit', resumeAll) };
+}
+
+async function resetClocks(
+  { brokers, groups, prepared }: LocalDeploymentOptions,
+  clockOf: (name: string) => ShiftableClock,
+): Promise<void> {
+  if (!prepared.clocks) return;
+  for (let number = 0; number < brokers * groups; number++) await clockOf(`broker-${number}`).shift(0);
 }

@@ -220,7 +220,7 @@ export class SdkWorkload implements Workload {
 }
 
 /** Handlers fail on purpose. */
-export const quietHooks = { failed: () => undefined };
+export const quietHooks = { failed: (): void => undefined };
 
 /** Creates one client per broker, each with a different first address. */
 export function clientsOf(brokers: readonly DeployedBroker[]): readonly Flotilla[] {

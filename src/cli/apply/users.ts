@@ -154,7 +154,8 @@ function stepOf(admin: AdminClient, { current, wanted, secretKey, keepOldMs }: U
   const { name, administrator, enabled } = wanted;
   const before = current ?? newUser;
   const noSecret = wanted.noSecret === true && before.noSecret !== true;
-  const secret = noSecret ? '(none)' : secretKey && '(new)';
+  const newSecret = secretKey === undefined ? undefined : '(new)';
+  const secret = noSecret ? '(none)' : newSecret;
   const secrets =
     secret === undefined || current === undefined
       ? { secretKey, noSecret }

@@ -83,17 +83,19 @@ export function verdict({
   if (awaitsLeader && worst?.level !== 'critical')
     return ['unknown', 'Availability is not known yet, because some brokers are responding slowly.'];
   if (worst !== undefined) {
-    const { level, group, what } = worst;
-    const outage = what.includes(tokensRefused)
-      ? 'Clients with tokens are refused'
-      : `${group} cannot store messages`;
-    const begin = level === 'critical' ? outage : 'Available, but needs attention';
+    const { level, what } = worst;
+    const begin = impactOf(worst);
     return [level, findings.length === 1 ? `${begin}: ${what}.` : `${begin}: ${findings.length} problems.`];
   }
   const brokers = groups.reduce((sum, group) => sum + group.brokers.length, 0);
   const up = brokers === 1 ? 'the only broker is up' : `all ${brokers} brokers are up`;
   const lead = groups.length === 1 ? `${groups[0]?.leader} is the leader` : 'each broker group has a leader';
   return ['good', `Healthy: ${up}, and ${lead}.`];
+}
+
+function impactOf({ level, group, what }: ClusterPicture['findings'][number]): string {
+  if (level !== 'critical') return 'Available, but needs attention';
+  return what.includes(tokensRefused) ? 'Clients with tokens are refused' : `${group} cannot store messages`;
 }
 
 const modes = {

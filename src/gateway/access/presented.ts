@@ -31,24 +31,41 @@ export function rightsOf(
   subjects: SubjectAuthenticator | undefined,
 ): Authenticated<Rights> {
   if (!secrets.requiresCredentials) return secrets.authenticate(undefined);
-  if (presented === undefined) {
-    const certificate = connection.security?.certificate;
-    return (certificate && subjects?.byCertificate(certificate)) ?? secrets.authenticate(undefined);
-  }
+  if (presented === undefined) return byCertificate(connection, subjects) ?? secrets.authenticate(undefined);
   if ('forwardedCertificate' in presented)
     return (
       subjects?.byForwardedCertificate(presented.forwardedCertificate, isPrivate(connection)) ??
       certificatesDisabled
     );
   const { token = '' } = presented;
-  if ('accessKey' in presented && (presented.accessKey !== tokenUserName || token === '')) {
-    const rights = secrets.authenticate(presented);
-    // A client with a secret key may also send a session token of another system.
-    const isFinal =
-      rights.kind === 'done' || rights.code !== 'UNAUTHORIZED' || subjects?.acceptsTokens !== true;
-    if (isFinal || decodeToken(token) === undefined) return rights;
-  }
-  return subjects?.byToken(token, isPrivate(connection)) ?? tokensDisabled;
+  return (
+    bySecret(presented, secrets, subjects) ??
+    subjects?.byToken(token, isPrivate(connection)) ??
+    tokensDisabled
+  );
+}
+
+function byCertificate(
+  { security }: Connection,
+  subjects: SubjectAuthenticator | undefined,
+): Authenticated<Rights> | undefined {
+  return security?.certificate && subjects?.byCertificate(security.certificate);
+}
+
+/** Returns undefined if the client's token decides instead. */
+function bySecret(
+  presented: Exclude<Presented, { forwardedCertificate: string }>,
+  secrets: Authenticator,
+  subjects: SubjectAuthenticator | undefined,
+): Checked<Rights> | undefined {
+  const { token = '' } = presented;
+  if (!('accessKey' in presented) || (presented.accessKey === tokenUserName && token !== ''))
+    return undefined;
+  const rights = secrets.authenticate(presented);
+  // A client with a secret key may also send a session token of another system.
+  const isFinal =
+    rights.kind === 'done' || rights.code !== 'UNAUTHORIZED' || subjects?.acceptsTokens !== true;
+  return isFinal || decodeToken(token) === undefined ? rights : undefined;
 }
 
 function isPrivate(connection: Connection): boolean {

@@ -83,15 +83,14 @@ export class Security {
       stack.use(
         await TlsFiles.open({ paths, section, onChange: (problem) => report(logger, paths, problem) }),
       );
+    const watchCa = (section: string, caFile: string | undefined): Promise<TlsFiles | undefined> =>
+      watch(section, caFile === undefined ? undefined : { caFile });
     const { auth, tls, namesrvCaFile, peerTls, trustedProxies } = settings;
     const authentication = auth && (await readAuthentication(auth));
     const client = await watch('tls', tls && { certFile: tls.certFile, keyFile: tls.keyFile });
-    const authorities = await watch(
-      'auth.certificates',
-      auth?.certificates && { caFile: auth.certificates.caFile },
-    );
+    const authorities = await watchCa('auth.certificates', auth?.certificates?.caFile);
     const peer = await watch('peerTls', peerTls);
-    const namesrv = await watch('tls', namesrvCaFile === undefined ? undefined : { caFile: namesrvCaFile });
+    const namesrv = await watchCa('tls', namesrvCaFile);
     const connections = new ConnectionLog(logger);
     const rejected = (kind: Connection['kind']) => (address: string, cause: string) =>
       connections.failed({ kind, address }, cause);

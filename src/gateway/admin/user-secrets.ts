@@ -16,18 +16,26 @@ export function secretsAfter(
   box: SecretBox,
 ): Checked<Secrets | undefined> {
   const { name, secretKey = '', noSecret = false, keepOldMs = 0, dropOld = false } = update;
-  if (noSecret || secretKey !== '') {
-    const secret = noSecret ? undefined : Buffer.from(secretKey);
-    const sealedSecret = secret === undefined ? absentSecret : box.seal(name, secret);
-    if (known === undefined || keepOldMs === 0) return done({ sealedSecret });
-    const isGiven = (sealed: Buffer): boolean =>
-      secret === undefined ? sealed.equals(absentSecret) : isEqual(box.open(name, sealed), secret);
-    const kept = secretToKeep(name, known, isGiven);
-    return kept.kind === 'done' ? done(withOld(sealedSecret, kept.value, keepOldMs)) : kept;
-  }
+  if (noSecret) return replaced(update, undefined, known, box);
+  if (secretKey !== '') return replaced(update, Buffer.from(secretKey), known, box);
   if (known === undefined) return done(undefined);
   if (dropOld) return done(known.oldSecret && { sealedSecret: known.sealedSecret });
   return keepOldMs === 0 ? done(undefined) : withNewExpiry(name, known, keepOldMs);
+}
+
+/** @param secret the new secret key, or undefined to remove it */
+function replaced(
+  { name, keepOldMs = 0 }: UserUpdate,
+  secret: Buffer | undefined,
+  known: Secrets | undefined,
+  box: SecretBox,
+): Checked<Secrets> {
+  const sealedSecret = secret === undefined ? absentSecret : box.seal(name, secret);
+  if (known === undefined || keepOldMs === 0) return done({ sealedSecret });
+  const isGiven = (sealed: Buffer): boolean =>
+    secret === undefined ? sealed.equals(absentSecret) : isEqual(box.open(name, sealed), secret);
+  const kept = secretToKeep(name, known, isGiven);
+  return kept.kind === 'done' ? done(withOld(sealedSecret, kept.value, keepOldMs)) : kept;
 }
 
 function secretToKeep(

@@ -10,7 +10,7 @@ import { waitFor } from '../../../chaos/host/wait.ts';
 test('a fetch from a provider that never responds times out, even after a garbage collection', async (t) => {
   setFlagsFromString('--expose-gc');
   const server = createServer();
-  t.teardown(() => void server.close().closeAllConnections());
+  t.teardown(() => server.close().closeAllConnections());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const bound = server.address();
   const url = `http://127.0.0.1:${typeof bound === 'object' ? bound?.port : 0}`;
