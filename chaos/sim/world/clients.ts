@@ -152,7 +152,19 @@ export class SimClients {
       const noRetryShare = forwarding ? 0.5 : 0;
       const times = { pauseMs, attemptMs: electionTimeoutMs, sendMs: 6 * electionTimeoutMs, noRetryShare };
       this.producers.push(
-        new SimProducer(this.#deps, { ...common, ...times, type, nextTraits, bodyBytes, batchMax }, random),
+        new SimProducer(
+          this.#deps,
+          {
+            ...common,
+            ...times,
+            type,
+            isMultiGroup: this.#topic.placement !== undefined,
+            nextTraits,
+            bodyBytes,
+            batchMax,
+          },
+          random,
+        ),
       );
       return;
     }

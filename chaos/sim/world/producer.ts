@@ -20,6 +20,7 @@ interface ProducerPlan {
   readonly name: string;
   readonly topic: string;
   readonly type: SimTopic['type'];
+  readonly isMultiGroup: boolean;
   readonly nextTraits: NextTraits;
   readonly bodyBytes: number;
   readonly servers: () => readonly string[];
@@ -105,7 +106,9 @@ export class SimProducer {
 
   #attempt(group: SendRequest, so: Attempt): void {
     const to = this.#guess.get();
-    const { name, attemptMs } = this.#plan;
+    const { name, attemptMs, isMultiGroup } = this.#plan;
+    // Only clients that send packs set this flag.
+    const isFirstAttempt = this.#packs && !so.unknown;
     const records = unassigned(group.records);
     call<SendResult>(
       this.#deps,
@@ -113,8 +116,9 @@ export class SimProducer {
         client: name,
         to,
         timeoutMs: attemptMs,
-        // Only clients that send packs set this flag.
-        isFirstAttempt: this.#packs && !so.unknown,
+        isFirstAttempt,
+        // Such an attempt is diverted without a duplicate check. Deduplication alone must cope with all other late attempts.
+        expires: isFirstAttempt && isMultiGroup,
         request: (leader, reply) => leader.run(send, { ...group, records }, reply),
       },
       (result) => {

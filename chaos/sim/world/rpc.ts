@@ -36,6 +36,8 @@ interface RpcRequest<T> {
   readonly timeoutMs: number;
   /** For a send, whether the client declares that no earlier attempt can have taken effect. */
   readonly isFirstAttempt?: boolean;
+  /** Whether the gateway drops the request if it arrives after its timeout, as the SDK's front does. @default false */
+  readonly expires?: boolean;
   readonly request: (leader: ClientCalls, reply: Reply<T>) => void;
 }
 
@@ -57,10 +59,14 @@ export function call<T>(deps: RpcDeps, what: RpcRequest<T>, end: (result: RpcEnd
     if (giveUp !== undefined) network.transmit(what.client, what.to, giveUp);
     finish({ kind: 'timeout' });
   });
+  // The front measures the delay per stream and on its own clock, so the gateway must have been running at the time of the send.
+  const connected = what.expires === true ? deps.server(what.to).gateway : undefined;
+  const expiresAtMs = (connected?.nowMs ?? Infinity) + what.timeoutMs;
   network.transmit(what.client, what.to, () => {
     const server = deps.server(what.to);
     server.run(() => {
       const { gateway } = server;
+      if (gateway === connected && (gateway?.nowMs ?? 0) > expiresAtMs) return;
       const respond = (outcome: Outcome<T>): void => {
         // A gateway's clients receive no leader hint.
         const hint = gateway === undefined ? server.leaderHint : undefined;
