@@ -69,8 +69,9 @@ export class FailingCalls implements AsyncDisposable {
 
   async #sendCommands(pid: number, commands: readonly string[]): Promise<void> {
     const args = commands.flatMap((command) => ['-c', command]);
+    // If the process exits, a child of fiu-ctrl waits forever for its reply. `timeout` also ends that child.
+    const errorOutput = await run('timeout', ['10s', 'fiu-ctrl', '-f', this.#pipes, ...args, String(pid)]);
     // fiu-ctrl prints to stdout only if something fails.
-    const errorOutput = await run('fiu-ctrl', ['-f', this.#pipes, ...args, String(pid)]);
     if (errorOutput !== '') throw new HostError(errorOutput.trim());
   }
 
@@ -89,7 +90,12 @@ export function failCalls(victim: Victim, failing: FailingCalls, kind: keyof typ
     name: kind,
     async inject() {
       const pid = pidOf(victim);
-      await failing.fail(pid, kind);
+      if (hasEnded(pid)) throw new HostError(`process ${pid} has already exited`);
+      // The first failing call can end the process before it has confirmed all commands.
+      const unlessEnded = (error: unknown): void => {
+        if (!hasEnded(pid)) throw error;
+      };
+      await failing.fail(pid, kind).catch(unlessEnded);
       return {
         effect: async () => ({
           effective: hasEnded(pid),
@@ -97,9 +103,7 @@ export function failCalls(victim: Victim, failing: FailingCalls, kind: keyof typ
         }),
         async heal() {
           if (hasEnded(pid)) return;
-          await failing.work(pid, kind).catch((error: unknown) => {
-            if (!hasEnded(pid)) throw error;
-          });
+          await failing.work(pid, kind).catch(unlessEnded);
         },
       };
     },

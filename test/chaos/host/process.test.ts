@@ -89,6 +89,19 @@ for (const kind of ['sync-error', 'write-error'] as const) {
   });
 }
 
+hostTest(
+  'a fault takes effect if the process exits before it confirms the command',
+  ['write-error'],
+  async (t) => {
+    const folder = tempDir(t);
+    await using failing = new FailingCalls(folder);
+    const exits = 'mkfifo "$0/of-$$.in" "$0/of-$$.out"; echo ready; read -r command <"$0/of-$$.in"';
+    const victim = await StubProcess.run(t, 'exiting', { command: ['sh', '-c', exits, folder] });
+    const met = await failCalls(victim, failing, 'write-error').inject();
+    t.true((await met.effect()).effective);
+  },
+);
+
 hostTest('a process changes to another build and back', ['stop'], async (t) => {
   const own = await StubProcess.run(t, 'own', { command: script('ticker') });
   const [tool = '', program = ''] = script('appender');
