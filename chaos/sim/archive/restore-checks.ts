@@ -42,7 +42,10 @@ export function checkPrefix(
       `a restore ends at entry ${lastIndex}, but the head reported entry ${head.last.index} (C43)`,
     );
   const time = new Date(atMs).toISOString();
-  assert(last.batch.storeTimestampMs <= atMs, `a restore to ${time} has entry ${lastIndex}, which is ${last.batch.storeTimestampMs - atMs} ms later (C42)`);
+  assert(
+    last.batch.storeTimestampMs <= atMs,
+    `a restore to ${time} has entry ${lastIndex}, which is ${last.batch.storeTimestampMs - atMs} ms later (C42)`,
+  );
   if (next === undefined || next.batch.storeTimestampMs > atMs) return;
   // An entry that was committed after its timestamp may not have been uploaded yet.
   const isPromised = lastIndex < head.last.index || wallMsAt(next.appliedUs) < atMs;

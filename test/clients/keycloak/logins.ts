@@ -43,8 +43,14 @@ class UserAgent {
   submit({ url, html }: Page, fields: Record<string, string>): Promise<Page> {
     const [, action] = /<form[^>]* action="([^"]+)"/.exec(html) ?? [];
     assert(action !== undefined, `${new URL(url).pathname} has no form`);
-    const hidden = Array.from(html.matchAll(/<input type="hidden" name="(\w+)" value="([^"]*)"/g), ([, name = '', value = '']) => [name, value] as const);
-    return this.open(new URL(action.replaceAll('&amp;', '&'), url).href, { ...Object.fromEntries(hidden), ...fields });
+    const hidden = Array.from(
+      html.matchAll(/<input type="hidden" name="(\w+)" value="([^"]*)"/g),
+      ([, name = '', value = '']) => [name, value] as const,
+    );
+    return this.open(new URL(action.replaceAll('&amp;', '&'), url).href, {
+      ...Object.fromEntries(hidden),
+      ...fields,
+    });
   }
 
   async logIn(page: Promise<Page>, username: string): Promise<Page> {
@@ -54,7 +60,8 @@ class UserAgent {
 
 async function dashboardLogin({ cluster, issuer }: Setting): Promise<void> {
   const base = `http://${cluster.namesrvs[0]?.adminAddress}`;
-  const visit = (agent: UserAgent, name: string): Promise<Page> => agent.logIn(agent.open(`${base}/login`, { issuer, next: '/topics' }), name);
+  const visit = (agent: UserAgent, name: string): Promise<Page> =>
+    agent.logIn(agent.open(`${base}/login`, { issuer, next: '/topics' }), name);
   assert.match((await visit(new UserAgent(), 'bob')).html, /no entry of .* matches the token/);
   const agent = new UserAgent();
   const first = await visit(agent, 'alice');
@@ -74,7 +81,11 @@ async function cliLogin({ cluster, dir }: Setting): Promise<void> {
   let output = '';
   login.stderr.setEncoding('utf8').on('data', (text: string) => (output += text));
   try {
-    await within(120_000, () => output.includes('the code') || login.exitCode !== null, 'the command prints a URL');
+    await within(
+      120_000,
+      () => output.includes('the code') || login.exitCode !== null,
+      'the command prints a URL',
+    );
     const [, url] = /open (\S+)/.exec(output) ?? [];
     assert(url !== undefined, output);
     const agent = new UserAgent();
