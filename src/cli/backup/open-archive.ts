@@ -1,6 +1,6 @@
 import { Archives } from '../../broker/archive/archives.ts';
 import { listHistories, type ArchiveFolder } from '../../commitlog/archive/folder.ts';
-import { parseArchiveUrl } from '../../config/archive-config.ts';
+import { archiveKeys, parseArchiveUrl } from '../../config/archive-config.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ArchivedHistory } from '../../model/archive.ts';
 import { objectStores } from '../../object-store/open.ts';
@@ -19,7 +19,7 @@ export function isUrl(source: string): boolean {
 
 /** The error does not repeat the address, because it may contain a credential. */
 function checkEndpoint({ endpoint }: ArchiveOptions): void {
-  if (endpoint === undefined || (/^https?:\/\/[^@]+$/i.test(endpoint) && URL.canParse(endpoint))) return;
+  if (archiveKeys['archive.endpoint'].schema.safeParse(endpoint).success) return;
   throw new FlotillaError(
     'USAGE',
     '--endpoint: expected https://HOST[:PORT] or http://HOST[:PORT]; credentials belong in the file that --archive-credentials names',
