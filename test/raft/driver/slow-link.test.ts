@@ -124,3 +124,15 @@ test.serial('fetches over a slow link request less data until they finish in tim
     waitFor('a part arrives', async () => fetch().catch(() => undefined), { timeoutMs: 120_000 }),
   );
 });
+
+test.serial('a busy link carries several MiB without a response, as a distant standby needs', async (t) => {
+  const route = await wire(t);
+  const { link } = linkTo(t, route, 1 << 30, new FakeClock());
+  await until(t, 'the link is up', () => link.open);
+  const frame = appendPayload(1 << 20);
+  for (let i = 0; i < 32; i++) link.send(frame);
+  await until(t, 'everything is confirmed', () => link.checkArrival());
+  route.proxy.alter = (chunk, to) => (to === 'server' ? chunk : Buffer.alloc(0));
+  for (let i = 0; i < 3; i++) link.send(frame);
+  await until(t, 'the frames arrive', () => route.received.length === 35);
+});

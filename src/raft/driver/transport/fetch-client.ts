@@ -12,6 +12,8 @@ import { fetchBytesMax, type FetchRequest } from './transport.ts';
 export const fetchCodeTrailer = 'flotilla-code';
 const defaultTimeoutMs = 10_000;
 const partBytesMin = 64 << 10;
+/** A whole response must fit into the unused half of the window, or each fetch takes a second round trip. */
+const fetchOptions = { 'grpc.enable_retries': 0, 'grpc-node.flow_control_window': 4 * fetchBytesMax };
 
 export interface FetchTarget {
   readonly self: TransportIdentity;
@@ -70,7 +72,7 @@ export class FetchClient {
     const address = this.#target.address();
     if (address !== this.#address) this.close();
     this.#address = address;
-    this.#client ??= openClient(address, credentials, { 'grpc.enable_retries': 0 });
+    this.#client ??= openClient(address, credentials, fetchOptions);
     const metadata = linkMetadata(self, peer);
     const options = { deadline: Date.now() + this.#timeoutMs };
     const client = this.#client;

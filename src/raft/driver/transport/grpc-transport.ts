@@ -2,11 +2,13 @@ import { type ChannelCredentials, credentials, status } from '@grpc/grpc-js';
 import { allocateSlab, unpin } from '../../../bytes/slabs.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { ConnectionObserver } from '../../../net/connection-log.ts';
+import { GrowingWindow } from '../../../net/growing-window.ts';
 import type { LaneService } from '../../../net/lane/lane-server.ts';
 import { receiveInSlabs } from '../../../net/slab-decoder.ts';
 import type { ServerStream } from '../../../net/streams.ts';
 import { decodeFrame, rawMethod } from '../../../proto/frame.ts';
 import { PieceJoiner } from '../../../proto/pieces.ts';
+import { systemClock } from '../../../runtime/clock.ts';
 import type { Append, Member, Message, NodeId } from '../../core/types.ts';
 import { AddressBook, type Found } from './address-book.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
@@ -299,7 +301,9 @@ export class GrpcTransport implements Transport {
       this.#redial();
     };
     const pieces = new PieceJoiner(allocateSlab);
+    const window = new GrowingWindow(call, systemClock);
     receiveInSlabs(call, (bytes) => {
+      window.received(bytes.length);
       try {
         const whole = pieces.join(bytes);
         if (whole === undefined || whole.length === 0) {
