@@ -2,7 +2,7 @@ import { allocateSlab } from '../../bytes/slabs.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import { batchDamage, chainAt, openBatch, previousChainAt } from '../format/batch.ts';
+import { batchDamage, chainAt, headerDamage, openBatch, previousChainAt } from '../format/batch.ts';
 import { readU64 } from '../../bytes/u64.ts';
 import { firstNonZero } from '../format/bytes.ts';
 import { FilePool } from './file-pool.ts';
@@ -58,12 +58,13 @@ export class LogReader {
     let bytes = 0;
     let chain: Buffer | undefined;
     for (let index: number = near.index; index <= range.to && position < limit; index++) {
-      if (!window.covers(position))
-        await window.load(position, Math.min(range.bytesMax - bytes, range.chunkBytes ?? readAheadBytes));
-      const batch = window.batch(position, index);
+      if (!window.covers(position)) {
+        if (batches.length > 0 && bytes + window.sizeAt(position, index) > range.bytesMax) break;
+        const bytesWanted = Math.min(range.bytesMax - bytes, range.chunkBytes ?? readAheadBytes);
+        await window.load(position, index, bytesWanted);
+      }
+      const batch = window.batch(position, index, chain);
       if (batch === undefined) break;
-      if (chain !== undefined && !chain.equals(previousChainAt(batch.data)))
-        throw damaged(index, position, 'hash chain is broken');
       chain = chainAt(batch.data);
       position += batch.bytes;
       if (index < range.from) continue;
@@ -113,24 +114,35 @@ class Window {
     return held < H.bytes || held >= Math.min(this.#total(start), this.#limit - position);
   }
 
-  async load(position: number, bytesWanted: number): Promise<void> {
-    const ahead = Math.max(bytesWanted, chunkBytesMin);
+  /** Returns the size of the batch at `position`, or 0 unless the buffer holds a valid header of it. */
+  sizeAt(position: number, index: number): number {
+    const data = this.#bytes.subarray(position - this.#at);
+    const isValid = isBatchAt(data, position, index) && headerDamage(data) === undefined;
+    return isValid ? data.readUInt32LE(H.totalBytes) : 0;
+  }
+
+  /** A large batch is read with only the next header, because the start of an incomplete batch would be read twice. */
+  async load(position: number, index: number, bytesWanted: number): Promise<void> {
+    const size = this.sizeAt(position, index);
+    const ahead = size > readAheadBytes / 4 ? size + H.bytes : Math.max(bytesWanted, chunkBytesMin);
     this.#bytes = await this.#pread(position, Math.min(ahead, this.#limit - position));
     this.#at = position;
     if (this.covers(position)) return;
-    this.#bytes = await this.#pread(position, Math.min(this.#total(0), this.#limit - position));
+    this.#bytes = await this.#pread(position, Math.min(this.#total(0) + H.bytes, this.#limit - position));
   }
 
   /**
    * Returns the verified batch at `position`, or undefined if the segment's batches end there. The caller must check `covers`
    * first.
    */
-  batch(position: number, index: number): BatchInfo | undefined {
+  batch(position: number, index: number, previousChain: Buffer | undefined): BatchInfo | undefined {
     const data = this.#bytes.subarray(position - this.#at);
     if (data.length < H.bytes) return undefined;
     if (data[0] === 0 && firstNonZero(data.subarray(0, H.bytes)) < 0) return undefined;
     const damage = isBatchAt(data, position, index) ? batchDamage(data) : 'not the expected batch';
     if (damage !== undefined) throw damaged(index, position, damage);
+    if (previousChain?.equals(previousChainAt(data)) === false)
+      throw damaged(index, position, 'hash chain is broken');
     return openBatch(data);
   }
 

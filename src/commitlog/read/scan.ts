@@ -18,6 +18,8 @@ import { paths, type DataDir } from '../format/paths.ts';
 import { atOnce, type Steps } from '../steps.ts';
 
 const windowBytes = 1024 * 1024;
+/** After a batch of this size, a scan of the headers does not read ahead, because it would skip nearly all of those bytes. */
+const largeBatchBytes = 128 * 1024;
 
 /** Read-only access to one segment file. Bytes beyond the end of the file read as zeros, like unused space. */
 export class SegmentFile implements Disposable {
@@ -35,12 +37,12 @@ export class SegmentFile implements Disposable {
     return disk.exists(paths.segment(dir, base));
   }
 
-  /** Reads `length` bytes at a CommitLog position in this segment. */
-  read(position: number, length: number): Buffer {
+  /** Reads `length` bytes at a CommitLog position in this segment. If they are not cached, caches `aheadBytes` from there. */
+  read(position: number, length: number, aheadBytes: number = windowBytes): Buffer {
     const start = position - this.#windowAt;
     if (this.#windowAt >= 0 && start >= 0 && start + length <= this.#window.length)
       return this.#window.subarray(start, start + length);
-    const wanted = Math.max(length, windowBytes);
+    const wanted = Math.max(length, aheadBytes);
     const bytes = this.#file.read(position - this.base, wanted);
     this.#window =
       bytes.length >= length ? bytes : Buffer.concat([bytes, Buffer.alloc(length - bytes.length)]);
@@ -128,6 +130,7 @@ export function* walkInSteps(
   let position = Math.max(after.end, file.base);
   let nextStep = position + windowBytes;
   let commitSeen = 0;
+  let aheadBytes = windowBytes;
   const limit = footerPosition(file.base, options.segmentBytes);
   for (;;) {
     if (position >= nextStep) {
@@ -143,7 +146,7 @@ export function* walkInSteps(
         commitSeen,
       };
     }
-    const header = file.read(position, H.bytes);
+    const header = file.read(position, H.bytes, aheadBytes);
     if (firstNonZero(header) < 0) return { last, position, damage: undefined, commitSeen };
     const damage = batchDamageAt(file, position, last, { ...options, limit });
     if (damage !== undefined) return { last, position, damage, commitSeen };
@@ -151,6 +154,7 @@ export function* walkInSteps(
     visit(batch);
     commitSeen = Math.max(commitSeen, commitAtAppendAt(batch.data));
     position += batch.bytes;
+    aheadBytes = options.bodies || batch.bytes < largeBatchBytes ? windowBytes : 0;
     const chain = Buffer.from(batch.data.subarray(H.chain, H.chain + 8));
     last = { index: batch.index, term: batch.term, end: position, chain };
   }
