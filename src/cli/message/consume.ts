@@ -114,17 +114,17 @@ async function receiveAll(topic: string, group: string, options: ConsumeOptions)
   (await missingGroups(flotilla, topic, timeoutMs)).demandNone();
 }
 
-/** Prints a note when the cluster stops responding, and another when it recovers. */
+/** Prints a note when receives start to fail, and another when they succeed again. */
 class OutageNotes {
   #isOutage = false;
 
   begin(reason: string): void {
-    if (!this.#isOutage) note(`the cluster is not responding, retrying: ${reason}`);
+    if (!this.#isOutage) note(`cannot receive messages, retrying: ${reason}`);
     this.#isOutage = true;
   }
 
   end(): void {
-    if (this.#isOutage) note('the cluster is responding again');
+    if (this.#isOutage) note('receiving messages again');
     this.#isOutage = false;
   }
 }
