@@ -15,6 +15,7 @@ import { messageView } from '../../src/model/message/message-record.ts';
 import { objectStores } from '../../src/object-store/open.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
 import type { BatchInfo } from '../../src/raft/driver/raft-log.ts';
+import { systemDisk, type Disk } from '../../src/runtime/disk.ts';
 import { message } from '../store/support.ts';
 import { draft, LogDriver, logOptions, onDisk, tempDir } from './helpers.ts';
 
@@ -23,14 +24,14 @@ const history = { cluster: 'prod', group: 'g0', id: 'first', url: '', isOwned: t
 const queue = { topic: '%DLQ%a.b', queueId: 0 };
 const entries = 40;
 
-/** An archive whose entry `n` was stored at the time `n` seconds. */
-async function open(t: ExecutionContext, timeOf = (index: number): number => index * 1000) {
+/** An archive whose entry `n` was stored at the time `n` seconds. `scale` multiplies the sizes of entries and segments. */
+async function open(t: ExecutionContext, timeOf = (index: number): number => index * 1000, scale = 1) {
   const store = objectStores({})(`file://${tempDir(t)}`);
   t.teardown(() => store[Symbol.asyncDispose]());
   const folder = new ArchiveFolder(store, history);
-  const driver = await LogDriver.open(logOptions(tempDir(t)));
+  const driver = await LogDriver.open(logOptions(tempDir(t), { segmentBytes: scale * 64 * 1024 }));
   for (let index = 1; index <= entries; index++)
-    driver.own({ ...draft(index, 5000), storeTimestampMs: timeOf(index) });
+    driver.own({ ...draft(index, scale * 5000), storeTimestampMs: timeOf(index) });
   await driver.durable();
   const batches: BatchInfo[] = [];
   while (batches.length < entries)
@@ -253,4 +254,20 @@ test('histories are found among other objects', async (t) => {
     'prod/g0/first/',
     'prod/g1/first/',
   ]);
+});
+
+test('a restore fails if a background sync fails, although the final sync would succeed', async (t) => {
+  const archive = await open(t, undefined, 100);
+  await archive.upload(0, entries);
+  await archive.head(entries);
+  t.like(await archive.restore(), { lastIndex: entries });
+  const failure = new Error('EIO');
+  const disk: Disk = {
+    ...systemDisk,
+    openAsync: async (path, mode) =>
+      Object.assign(await systemDisk.openAsync(path, mode), { sync: () => Promise.reject(failure) }),
+  };
+  await t.throwsAsync(downloadArchive(archive.folder, { disk, dir: tempDir(t) }, { signal }), {
+    is: failure,
+  });
 });

@@ -11,6 +11,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { systemRandom } from '../../runtime/random.ts';
 import { newHistoryRecord } from '../../store/begin-history.ts';
+import { relaxHeapGrowth } from '../service/heap.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';
@@ -74,6 +75,7 @@ async function restoreInto(
   { cluster, name, takeOver }: RestoreOptions,
 ): Promise<Copied> {
   requireEmpty(home);
+  relaxHeapGrowth();
   using progress = new Progress();
   try {
     const copied = await source.copyTo(home, progress);

@@ -49,7 +49,8 @@ export async function downloadArchive(
   const storeBehindMs = Math.max(0, object.timeMs - object.modifiedMs);
   let [bytes, storedMs] = [0, 0];
   let isClockWrong = false;
-  const result = (endWarnings: readonly string[] = []): Downloaded => {
+  const result = async (endWarnings: readonly string[] = []): Promise<Downloaded> => {
+    await backup.writtenBack;
     backup.checkpoint();
     const warnings = [...(isClockWrong && atMs !== Infinity ? [wrongClock] : []), ...endWarnings];
     return { base, lastIndex: backup.last.index, storedMs, warnings };
@@ -59,17 +60,18 @@ export async function downloadArchive(
     for (const batch of part.batches) {
       const isFuture = batch.storeTimestampMs > uploadedMs + clockSkewMaxMs;
       const timeMs = isFuture ? uploadedMs : batch.storeTimestampMs;
-      if (batch.index > base.validIndex && timeMs > atMs) return result();
+      if (batch.index > base.validIndex && timeMs > atMs) return await result();
       isClockWrong ||= isFuture;
       backup.append(batch);
       bytes += batch.bytes;
       storedMs = timeMs;
     }
     onProgress?.(bytes, storedMs);
+    await backup.writeBack();
   }
   const isValid = backup.last.index >= base.validIndex;
-  if (isValid && atMs <= storedMs) return result();
-  return result(
+  if (isValid && atMs <= storedMs) return await result();
+  return await result(
     await checkEnd(folder, { head, end: backup.last.end, hole: chain.hole, isValid }, { atMs, signal }),
   );
 }

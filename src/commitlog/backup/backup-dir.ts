@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { toIndex, toTerm } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import { type DiskFile, withFile, writeWholeDurably } from '../../runtime/disk.ts';
+import { type DiskFile, withAsyncFile, withFile, writeWholeDurably } from '../../runtime/disk.ts';
 import { chainAt, parseBatches, previousChainAt } from '../format/batch.ts';
 import { encodeFooter } from '../format/footer.ts';
 import { sealPosition, segmentBase } from '../format/geometry.ts';
@@ -24,6 +24,8 @@ import {
 import { backupNode, readIdentity, saveIdentity, type IdentityFile } from '../open/identity.ts';
 import type { LogEnd } from '../read/log-facts.ts';
 import { readWalked, SegmentFile } from '../read/scan.ts';
+
+const writeBackBytes = 16 * 1024 * 1024;
 
 /** Lists the names in a folder. Omits `lost+found`, so that the root of a new file system counts as empty. */
 export function namesIn({ disk, dir }: DataDir): readonly string[] {
@@ -60,6 +62,7 @@ export class BackupDir implements Disposable {
   readonly #home: DataDir;
   #last: LogEnd;
   #open: { readonly base: number; readonly file: DiskFile } | undefined;
+  #writeBack = { end: 0, synced: Promise.resolve() };
 
   /**
    * Opens the backup and discards any data that an interrupted run left unfinished.
@@ -108,6 +111,25 @@ export class BackupDir implements Disposable {
     const { file, base } = this.#segment(offset, bytes);
     file.write(data, offset - base);
     this.#last = { index, term, end: offset + bytes, chain: Buffer.from(chainAt(data)) };
+  }
+
+  /**
+   * Starts a sync in the background if enough has been added, so that the disk works while the caller fetches more entries. First
+   * waits for the previous sync, and throws its error. Only `checkpoint` guarantees durability.
+   */
+  async writeBack(): Promise<void> {
+    const { end } = this.#last;
+    if (this.#open === undefined || end - this.#writeBack.end < writeBackBytes) return;
+    const { disk, dir } = this.#home;
+    const path = paths.segment(dir, this.#open.base);
+    await this.writtenBack;
+    this.#writeBack = { end, synced: withAsyncFile(disk, path, 'write', (file) => file.sync()) };
+    this.writtenBack.catch(() => undefined);
+  }
+
+  /** The latest background sync. Await it before a checkpoint, because the kernel may report a write error only once. */
+  get writtenBack(): Promise<void> {
+    return this.#writeBack.synced;
   }
 
   /** Syncs the added entries and records the last one in the flush mark file, so that the next backup run can resume there. */
