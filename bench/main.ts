@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { cpus, tmpdir, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -46,6 +47,7 @@ const program = new Command('bench')
   .action(main);
 
 const stop = new AbortController();
+setMaxListeners(0, stop.signal);
 
 async function main(flags: Flags): Promise<void> {
   const interrupt = (): void => stop.abort();

@@ -8,6 +8,7 @@ import { liveTopic, measureColdReads } from '../deep-backlog/cold-reads.ts';
 import { evict } from '../deep-backlog/page-cache.ts';
 import { backlogSizes, minMessages, requireSpace } from '../deep-backlog/plan.ts';
 import type { BenchCase, CaseContext } from '../support/case.ts';
+import { killOnAbort } from '../support/child.ts';
 import { median } from '../support/median.ts';
 import { diskReadBytes, processUse } from '../support/proc.ts';
 import { formatNumbers, type CaseResult, type Numbers } from '../support/result.ts';
@@ -26,10 +27,7 @@ export const deepBacklog: BenchCase = {
     const dataDir = join(rig.cluster.dataDir, this.name);
     try {
       await using cluster = await LocalCluster.start({ brokers: 1, dataDir, logLevel: 'warn' });
-      // A running broker would recreate its folders while the benchmark deletes them.
-      context.signal.addEventListener('abort', () => {
-        for (const { name, running } of cluster.brokers) if (running) void cluster.kill(name, 'SIGKILL');
-      });
+      killOnAbort(cluster, context.signal);
       for (const name of [backlogTopic, liveTopic]) await cluster.createTopic({ name, queues: queueCount });
       return await measureBothSizes(new Backlog(cluster, context.log), rig, context);
     } finally {

@@ -12,6 +12,7 @@ import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { distantPort } from '../standby/distant-port.ts';
 import type { BenchCase } from '../support/case.ts';
+import { killOnAbort } from '../support/child.ts';
 import { fixedRate } from '../support/load.ts';
 import { target } from '../support/result.ts';
 
@@ -31,6 +32,7 @@ export const standby: BenchCase = {
     const dataDir = join(shared.dataDir, this.name);
     const cluster = await LocalCluster.start({ brokers: 3, dataDir, sets: ['site=main'], env, signal });
     stack.defer(() => cluster.stop());
+    killOnAbort(cluster, signal);
     const addresses = cluster.namesrvAddresses;
     const flotilla = (...args: readonly string[]): Promise<unknown> =>
       promisify(execFile)(process.execPath, [program, ...args, '--namesrv', addresses.join()], { signal });

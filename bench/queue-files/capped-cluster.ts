@@ -5,6 +5,7 @@ import { listSegments } from '../../src/commitlog/format/paths.ts';
 import { inParallel } from '../../src/lifecycle/in-parallel.ts';
 import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
+import { killOnAbort } from '../support/child.ts';
 import { PackSender } from '../support/packs.ts';
 import { Rig } from '../support/rig.ts';
 import { until } from '../support/until.ts';
@@ -39,10 +40,7 @@ export class CappedCluster extends Rig implements AsyncDisposable {
     const { dataDir, brokers, maxBytes, env } = options;
     const sets = [`commitLog.retention.maxBytes=${maxBytes}B`, ...(options.sets ?? [])];
     const cluster = await LocalCluster.start({ dataDir, brokers, env, sets, logLevel: 'warn' });
-    // A running broker would recreate its folders while the benchmark deletes them.
-    options.signal.addEventListener('abort', () => {
-      for (const { name, running } of cluster.brokers) if (running) void cluster.kill(name, 'SIGKILL');
-    });
+    killOnAbort(cluster, options.signal);
     await cluster.createTopic({ name: busyTopic, queues: 8, unconsumed: 'drop' });
     return new CappedCluster(cluster, options);
   }

@@ -6,11 +6,14 @@ export interface DistantPort extends Disposable {
   readonly address: string;
 }
 
-/** Relays a loopback port, and delays each direction by half of the round-trip time. */
+/**
+ * Relays a loopback port, and delays the bytes that travel to it by the whole round-trip time. Delaying both directions by half
+ * would understate the lag, because a broker sends its Raft responses on a connection of its own.
+ */
 export async function distantPort(target: string, roundTripMs: number): Promise<DistantPort> {
   const sockets = new Set<Socket>();
-  const later = (action: () => void): unknown => setTimeout(action, roundTripMs / 2);
-  const relay = (from: Socket, to: Socket): void => {
+  const relay = (from: Socket, to: Socket, delayMs: number): void => {
+    const later = (action: () => void): unknown => setTimeout(action, delayMs);
     sockets.add(from.setNoDelay());
     from.on('data', (chunk) => later(() => to.write(chunk))).on('error', () => undefined);
     from.once('close', () => {
@@ -20,8 +23,8 @@ export async function distantPort(target: string, roundTripMs: number): Promise<
   };
   const server = createServer((near) => {
     const far = connect(splitAddress(target));
-    relay(near, far);
-    relay(far, near);
+    relay(near, far, roundTripMs);
+    relay(far, near, 0);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const bound = server.address();

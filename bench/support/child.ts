@@ -1,5 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { HeldPorts } from '../../src/local-cluster/ports.ts';
 
 export async function kill(child: ChildProcess): Promise<void> {
@@ -7,6 +8,13 @@ export async function kill(child: ChildProcess): Promise<void> {
   const ended = running ? once(child, 'exit') : undefined;
   child.kill('SIGKILL');
   await ended;
+}
+
+/** A running broker would recreate its folders while an interrupted benchmark deletes them. */
+export function killOnAbort(cluster: LocalCluster, signal: AbortSignal): void {
+  signal.addEventListener('abort', () => {
+    for (const { name, running } of cluster.brokers) if (running) void cluster.kill(name, 'SIGKILL');
+  });
 }
 
 export async function freePorts(count: number): Promise<number[]> {
