@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { MqttClient } from 'mqtt';
-import type { Connection, EventContext } from 'rhea';
+import type { Connection, ConnectionOptions, EventContext } from 'rhea';
 import { loadLibrary } from '../common/library.ts';
 import { dial, type AbsentReader, type Attempt } from './absent-reader.ts';
 
@@ -29,10 +29,14 @@ export async function mqttReader(name: string): Promise<AbsentReader> {
   };
 }
 
-export async function amqpReader(name: string): Promise<AbsentReader> {
+type AmqpCredentials = Pick<ConnectionOptions, 'username' | 'password'>;
+
+/** Loads rhea, and returns a function that opens a connection which does not reconnect. */
+export async function amqpConnector(): Promise<
+  (attempt: Attempt, credentials?: AmqpCredentials) => Connection
+> {
   const { default: rhea } = await loadLibrary('rhea@3', import('rhea'));
-  const queue = { address: name, capabilities: ['queue'] };
-  function open(attempt: Attempt): Connection {
+  return (attempt, credentials) => {
     const details = {
       host: attempt.broker.name,
       port: 0,
@@ -41,8 +45,18 @@ export async function amqpReader(name: string): Promise<AbsentReader> {
     };
     const container = rhea.create_container();
     container.on('error', () => undefined).on('disconnected', () => undefined);
-    return container.connect({ port: 0, reconnect: false, connection_details: () => details });
-  }
+    return container.connect({
+      ...credentials,
+      port: 0,
+      reconnect: false,
+      connection_details: () => details,
+    });
+  };
+}
+
+export async function amqpReader(name: string): Promise<AbsentReader> {
+  const open = await amqpConnector();
+  const queue = { address: name, capabilities: ['queue'] };
   return {
     name,
     async send(attempt, body) {

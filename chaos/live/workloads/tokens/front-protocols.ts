@@ -5,6 +5,7 @@ import type { MqttClient } from 'mqtt';
 import type { Connection, Delivery, EventContext } from 'rhea';
 import { tokenUserName } from '../../../../src/model/subjects.ts';
 import { dial } from '../aging/absent-reader.ts';
+import { amqpConnector } from '../aging/front-readers.ts';
 import { loadLibrary } from '../common/library.ts';
 import { topicOf, type Login, type Protocol } from './protocol.ts';
 
@@ -33,25 +34,10 @@ export async function mqttProtocol(name: string, protocolVersion: 4 | 5): Promis
 }
 
 export async function amqpProtocol(name: string): Promise<Protocol> {
-  const { default: rhea } = await loadLibrary('rhea@3', import('rhea'));
+  const connect = await amqpConnector();
   const queue = { address: topicOf(name), capabilities: ['queue'] };
-  function open(login: Login): Connection {
-    const details = {
-      host: login.broker.name,
-      port: 0,
-      connect: (_port: number, _host: string, _options: unknown, onConnect: () => void) =>
-        dial(login, 'amqp').once('connect', onConnect),
-    };
-    const container = rhea.create_container();
-    container.on('error', () => undefined).on('disconnected', () => undefined);
-    const credentials = { username: tokenUserName, password: login.token };
-    return container.connect({
-      ...credentials,
-      port: 0,
-      reconnect: false,
-      connection_details: () => details,
-    });
-  }
+  const open = (login: Login): Connection =>
+    connect(login, { username: tokenUserName, password: login.token });
   return {
     name,
     sender(login) {
