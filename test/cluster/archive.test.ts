@@ -68,9 +68,9 @@ const hasProblem =
     text.test(problems.join());
 
 /** Fills `orders`, and waits until some of it has left every broker's disk. */
-async function fill(running: Running): Promise<void> {
+async function fill(running: Running, queues = 2): Promise<void> {
   const { cluster, client } = running;
-  await client.admin.createTopic({ name: 'orders', queues: 2, retentionMs: 86_400_000 });
+  await client.admin.createTopic({ name: 'orders', queues, retentionMs: 86_400_000 });
   await client.sendAll('orders', bodies);
   await leaderShows(running, 'messages are archived', ({ archive }) => (archive?.bytes ?? 0) > 2 << 20);
   const localFiles = (): number =>
@@ -224,3 +224,37 @@ test.serial('a broker whose disk was rolled back does not continue its history',
   await leaderShows(running, 'the difference is reported', hasProblem(/before its disks were rolled back/));
   t.is(histories.parse(JSON.parse((await flotilla(['backup', 'status', url, '--json'])).stdout)).length, 1);
 });
+
+test.serial(
+  'a reader gets every message before a missing object, and then an error that names it',
+  async (t) => {
+    t.timeout(600_000);
+    const root = tempDir(t);
+    const running = await start(t, `file://${root}`);
+    const { cluster, client } = running;
+    await fill(running, 1);
+    await client.sendAll('orders', bodies);
+    await leaderShows(
+      running,
+      'a second object is archived',
+      ({ archive }) => (archive?.bytes ?? 0) > 6 << 20,
+    );
+    await cluster.kill('broker-0');
+    const [history = ''] = readdirSync(join(root, 'local', 'g0'));
+    const folder = join(root, 'local', 'g0', history, 'queues', 'orders', '0');
+    const [, second = 'no second object'] = readdirSync(folder).sort();
+    rmSync(join(folder, second));
+    cluster.restart('broker-0');
+    await cluster.waitReady();
+    const found: string[] = [];
+    const error = await t.throwsAsync(
+      async () => {
+        for await (const { body } of client.reader('orders', { timeoutMs: 12_000 }))
+          found.push(body.toString());
+      },
+      { code: 'DATA_CORRUPT' },
+    );
+    t.regex(error.message, new RegExp(`queues/orders/0/ is missing, so the offsets ${found.length} to`));
+    t.deepEqual(found, bodies.slice(0, Math.max(1, found.length)));
+  },
+);

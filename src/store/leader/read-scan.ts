@@ -65,14 +65,16 @@ export class ReadScan {
     return this.#allowance.isSpent;
   }
 
-  /** Scans until the response is full, or to the end of every queue. Rejects with DATA_CORRUPT if the data is damaged. */
+  /** Scans until the response is full, or to the end of every queue. Rejects with DATA_CORRUPT if the first message is damaged. */
   async run(): Promise<void> {
     const { topic, next } = this.#target;
     const unread = [...next.keys()].filter(
       (queueId) => this.#skipDeleted(queueId) < topic.maxOffset(queueId),
     );
     for (let at = 0; at < unread.length && !this.isSpent; at += mergedMax)
-      await this.#merge(unread.slice(at, at + mergedMax));
+      await this.#merge(unread.slice(at, at + mergedMax)).catch((error: unknown) =>
+        this.#allowance.endBeforeUnreadable(error),
+      );
   }
 
   async #merge(queueIds: readonly number[]): Promise<void> {

@@ -1,3 +1,4 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ReceiveRequest } from '../api.ts';
 
 /** The maximum number of messages in one receive response, unless the request enables large batches by setting `runBytes`. */
@@ -60,6 +61,15 @@ export class Allowance {
     if (this.fits(bytes)) return true;
     this.#bytes = 0;
     return false;
+  }
+
+  /**
+   * Ends the response before a message that cannot be read, so that the intact messages before it are delivered. Throws the
+   * error if the response is empty, as it is when the next request starts at that message (S30).
+   */
+  endBeforeUnreadable(error: unknown): void {
+    if (this.#isEmpty || !FlotillaError.is(error) || error.code === 'INTERNAL') throw error;
+    this.#bytes = 0;
   }
 
   /**

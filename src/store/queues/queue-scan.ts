@@ -35,22 +35,26 @@ export class QueueScan {
     this.#next = request.offset;
   }
 
-  /** Scans from the request's offset, and stops before the offset `end`. Rejects with DATA_CORRUPT if the data is damaged. */
+  /** Scans from the request's offset, and stops before the offset `end`. Rejects with DATA_CORRUPT if the first message is damaged. */
   async run(end: number): Promise<PullResult> {
     const { queues } = this.#sources;
     const [topic, queueId, allowance] = [this.#topic, this.#queueId, this.#allowance];
     let units = takeReadAhead(queues, { topic, queueId, offset: this.#next });
-    while (this.#next < end && !allowance.isSpent) {
-      if (units === undefined || this.#next >= units.from + units.count)
-        units = await queues.read(
-          topic.config.name,
-          queueId,
-          this.#next,
-          Math.min(readAheadUnits, end - this.#next),
-        );
-      if (units.count === 0 || !(await this.#take(units, Math.min(end - units.from, units.count)))) break;
+    try {
+      while (this.#next < end && !allowance.isSpent) {
+        if (units === undefined || this.#next >= units.from + units.count)
+          units = await queues.read(
+            topic.config.name,
+            queueId,
+            this.#next,
+            Math.min(readAheadUnits, end - this.#next),
+          );
+        if (units.count === 0 || !(await this.#take(units, Math.min(end - units.from, units.count)))) break;
+      }
+      if (units !== undefined) keepReadAhead(queues, { topic, queueId, offset: this.#next }, units);
+    } catch (error) {
+      allowance.endBeforeUnreadable(error);
     }
-    if (units !== undefined) keepReadAhead(queues, { topic, queueId, offset: this.#next }, units);
     return {
       status: this.#records.length > 0 ? 'found' : 'filtered',
       records: this.#records,

@@ -83,7 +83,11 @@ export class Picker {
     }
     // A new message must not overtake an earlier message of its group that did not fit in the response.
     const remaining = picked.picks.length < (inOrder?.length ?? 0) ? 0 : this.#freshRoom(source, progress);
-    if (remaining > 0) await this.#pickFresh(poll, { ...source, remaining }, picked);
+    try {
+      if (remaining > 0) await this.#pickFresh(poll, { ...source, remaining }, picked);
+    } catch (error) {
+      allowance.endBeforeUnreadable(error);
+    }
     groups?.finish(picked);
     return picked;
   }
