@@ -196,7 +196,7 @@ export const errorCodes = {
     retry: 'elsewhere',
     meaning:
       'Stored data is damaged. The broker keeps it, does not serve it, and fetches it again from the other replicas.',
-    next: 'run `flotilla cluster status` to see whether the broker has repaired the data; inspect it with `flotilla log verify DIR`',
+    next: 'run `flotilla cluster health` to see whether the damage remains; inspect a disk with `flotilla log verify DIR`, or an archive with `flotilla backup verify URL`',
   },
   STORAGE_FAILED: {
     retry: 'elsewhere',

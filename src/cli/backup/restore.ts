@@ -116,7 +116,9 @@ function noteNextSteps(
   note(
     "to run it on another machine, put these values and that machine's addresses in the configuration file",
   );
-  note('if the backup contains users, auth.secretsKeyFile must contain the key of the original cluster');
+  note(
+    'that command enables neither authentication nor TLS; if you enable authentication, auth.secretsKeyFile must contain the key of the original cluster',
+  );
   if (url !== undefined)
     note('the broker reads older messages from the archive, so it needs the same access to it');
 }

@@ -19,7 +19,8 @@ interface GroupState {
   readonly members: GroupMembers | undefined;
 }
 
-const useSwitch = 'to move a working cluster, run `flotilla site switch`';
+const useSwitch =
+  'to move a working cluster, run `flotilla site switch`; to fail over only another broker group, pass --group';
 
 export function decide({ survivors, members }: GroupState, site: string): Decision {
   if (members !== undefined) return decideWithLeader(members, site);
