@@ -35,7 +35,7 @@ export async function measureLoss(context: ArchiveContext): Promise<Measurement>
   };
 }
 
-/** Measures from the start of the command until the restored broker, which must rebuild its indexes, finds the last message by id. */
+/** Measures from the start of the command until the restored broker, which must rebuild its ConsumeQueues, finds the last message by id. */
 export async function measureRestore(context: ArchiveContext): Promise<Measurement> {
   await using rig = await ArchiveRig.start(context, { keepsLog: true });
   let messages: number;
