@@ -137,8 +137,9 @@ for (const [part, at] of [
     const position = (await queues.read('orders', 0, 10, 1)).recordOffset(0);
     const flip = (): void => machine.platter.names.get(paths.segment(dir, 0))?.rot(position + at, 1);
     flip();
-    await t.throwsAsync(machine.wait(scan(machine)), { code: 'DATA_CORRUPT' });
+    t.deepEqual(bodiesOf(await machine.wait(scan(machine))), sent(0, 10));
     t.deepEqual(suspects, [position - batchHeader.bytes]);
+    await t.throwsAsync(machine.wait(scan(machine, { from: 10 })), { code: 'DATA_CORRUPT' });
     flip();
     t.deepEqual(bodiesOf(await machine.wait(scan(machine))), sent(0, 20));
   });
