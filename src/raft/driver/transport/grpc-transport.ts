@@ -2,7 +2,6 @@ import { type ChannelCredentials, credentials, status } from '@grpc/grpc-js';
 import { allocateSlab, unpin } from '../../../bytes/slabs.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { ConnectionObserver } from '../../../net/connection-log.ts';
-import { GrowingWindow } from '../../../net/growing-window.ts';
 import type { LaneService } from '../../../net/lane/lane-server.ts';
 import { receiveInSlabs } from '../../../net/slab-decoder.ts';
 import type { ServerStream } from '../../../net/streams.ts';
@@ -15,6 +14,7 @@ import { dataFormats } from '../../../model/data-formats.ts';
 import { advertisedFormats, type AdvertisedFormats } from '../../../proto/format-headers.ts';
 import { FetchClient } from './fetch-client.ts';
 import { fetchService } from './fetch-service.ts';
+import { GrowingWindow } from './growing-window.ts';
 import {
   acceptLink,
   responseMetadata,

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import test from 'ava';
-import { GrowingWindow } from '../../src/net/growing-window.ts';
-import { FakeClock } from '../support/fake-clock.ts';
+import { GrowingWindow } from '../../../src/raft/driver/transport/growing-window.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 
 const mebibyte = 1 << 20;
 

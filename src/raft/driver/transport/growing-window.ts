@@ -1,7 +1,7 @@
 import type { Http2Session } from 'node:http2';
-import type { Clock } from '../runtime/clock.ts';
-import { channelOptions } from './channel.ts';
-import { field, streamBelow } from './joined-messages.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { channelOptions } from '../../../net/channel.ts';
+import { field, streamBelow } from '../../../net/joined-messages.ts';
 
 /** HTTP/2 returns credit only after half of the window is used, so this is twice what a Raft leader keeps in flight. */
 const windowBytesMax = 16 * 1024 * 1024;
