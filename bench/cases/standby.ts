@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { waitFor } from '../../chaos/host/wait.ts';
 import { siteRows } from '../../src/cli/site/status.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { BrokerGroupClient } from '../../src/client/admin/broker-group.ts';
@@ -56,16 +55,7 @@ export const standby: BenchCase = {
     );
     await Promise.all(standbys.map((name) => cluster.kill(name)));
     const killedMs = performance.now();
-    const failOver = (): Promise<boolean> =>
-      flotilla('site', 'failover', 'main', '--yes', '--ignore-open-ports').then(
-        () => true,
-        (error: unknown) => {
-          // The command refuses until the survivors have noticed the loss of their leader. That wait counts.
-          if (String(error).includes('leads the broker group')) return false;
-          throw error;
-        },
-      );
-    await waitFor('the failover', failOver, { timeoutMs: 30_000, everyMs: 100 });
+    await flotilla('site', 'failover', 'main', '--yes', '--ignore-open-ports');
     await client.send('orders', 'after the failover');
     const failoverMs = performance.now() - killedMs;
 

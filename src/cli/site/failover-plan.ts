@@ -1,5 +1,6 @@
 import { dataFormats } from '../../model/data-formats.ts';
 import type { GroupMembers } from '../../model/members.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { planPromote, type Step } from '../cluster/plan.ts';
 import { respondingMajority, timeOf, type SurvivingBroker } from '../cluster/survivors.ts';
 import { several } from '../shared/table.ts';
@@ -10,7 +11,8 @@ export type Decision =
   | { readonly action: 'recover'; readonly survivor: SurvivingBroker }
   /** The leader is at the site already, for example because an earlier run was interrupted. */
   | { readonly action: 'complete' }
-  | { readonly action: 'refuse'; readonly why: string };
+  /** `mayBeStale` means that the reason comes from the survivor, which may not have noticed the loss yet. */
+  | { readonly action: 'refuse'; readonly why: string; readonly mayBeStale?: boolean };
 
 interface GroupState {
   /** The brokers that respond, ordered from the most to the least complete log. */
@@ -19,6 +21,9 @@ interface GroupState {
   readonly members: GroupMembers | undefined;
 }
 
+/** A broker closes its connection to a silent peer after at most 5 s. */
+const noticeMs = 8000;
+const pollMs = 250;
 const useSwitch =
   'to move a working cluster, run `flotilla site switch`; to fail over only another broker group, pass --group';
 
@@ -30,7 +35,24 @@ export function decide({ survivors, members }: GroupState, site: string): Decisi
     survivor.obstacle === undefined
       ? respondingMajority(survivor, survivors)
       : `"${survivor.broker}" has the site's most complete log, but ${survivor.obstacle}`;
-  return why === undefined ? { action: 'recover', survivor } : { action: 'refuse', why };
+  if (why === undefined) return { action: 'recover', survivor };
+  return { action: 'refuse', why, mayBeStale: survivor.obstacle !== undefined };
+}
+
+/** Repeats `plan` while its refusal may be stale, so that a failover directly after the loss of a site succeeds. */
+export async function planWhenNoticed<Plan extends { readonly decision: Decision }>(
+  plan: () => Promise<Plan>,
+  clock: Clock,
+  onWait: () => void,
+): Promise<Plan> {
+  const untilMs = clock.monotonicMs() + noticeMs;
+  for (let attempt = 1; ; attempt++) {
+    const isLast = clock.monotonicMs() >= untilMs;
+    const result = await plan();
+    if (isLast || result.decision.action !== 'refuse' || result.decision.mayBeStale !== true) return result;
+    if (attempt === 1) onWait();
+    await new Promise<void>((resolve) => clock.after(pollMs, resolve));
+  }
 }
 
 function decideWithLeader({ members, leader }: GroupMembers, site: string): Decision {

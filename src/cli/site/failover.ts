@@ -1,6 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupMembers } from '../../model/members.ts';
+import { systemClock } from '../../runtime/clock.ts';
 import { askerOf } from '../cluster/ask-broker.ts';
 import { brokerGroupClient } from '../cluster/broker-group.ts';
 import { execute } from '../cluster/execute.ts';
@@ -8,7 +9,7 @@ import { clientOf, survivorsOf, timeOf, type SurvivingBroker } from '../cluster/
 import { confirm } from '../shared/confirm.ts';
 import { note, printList } from '../shared/format.ts';
 import { count } from '../shared/table.ts';
-import { consequences, decide, planCompletion, type Decision } from './failover-plan.ts';
+import { consequences, decide, planCompletion, planWhenNoticed, type Decision } from './failover-plan.ts';
 import { forAllGroups, selectedGroups, type SiteChangeOptions } from './groups.ts';
 import { printSites } from './status.ts';
 
@@ -27,7 +28,15 @@ interface GroupPlan {
 /** Recovers every broker group on its most complete broker at a site (R61, R69). Changes nothing unless all groups can be recovered. */
 export async function failOver(site: string, options: FailoverOptions): Promise<void> {
   const groups = await selectedGroups(options);
-  const plans = await forAllGroups(groups.map((group) => planGroup(group, site, options)));
+  const plans = await forAllGroups(
+    groups.map((group) =>
+      planWhenNoticed(
+        () => planGroup(group, site, options),
+        systemClock,
+        () => note(`${group.name}: waiting for the standbys to notice the loss of the voters`),
+      ),
+    ),
+  );
   const refusals = plans.flatMap(({ group, decision }) =>
     decision.action === 'refuse' ? [`broker group "${group}": ${decision.why}`] : [],
   );

@@ -1,11 +1,17 @@
 import test from 'ava';
 import type { Step } from '../../../src/cli/cluster/plan.ts';
 import type { SurvivingBroker } from '../../../src/cli/cluster/survivors.ts';
-import { consequences, decide, planCompletion } from '../../../src/cli/site/failover-plan.ts';
+import {
+  consequences,
+  decide,
+  planCompletion,
+  planWhenNoticed,
+} from '../../../src/cli/site/failover-plan.ts';
 import { siteRows } from '../../../src/cli/site/status.ts';
 import { planSwitch } from '../../../src/cli/site/switch-plan.ts';
 import { findingsOf } from '../../../src/client/admin/findings.ts';
 import type { GroupMember, GroupMembers } from '../../../src/model/members.ts';
+import { systemClock, type Clock } from '../../../src/runtime/clock.ts';
 import { facts, group, member, voters } from './members.ts';
 
 const unforced = { force: false };
@@ -143,6 +149,30 @@ test('R69 a failover is refused while the old majority responds, or if the site 
     why([survivor('x', { obstacle: 'its log is damaged' }), survivor('y')]),
     /"x" has .* but its log is damaged/,
   );
+});
+
+test('a failover waits a limited time for the survivor to notice the loss, but not for other refusals', async (t) => {
+  const run = async (noticedMs: number, site = 'dr'): Promise<unknown> => {
+    let [nowMs, notes] = [0, 0];
+    const clock: Clock = {
+      ...systemClock,
+      monotonicMs: () => nowMs,
+      after(ms, then) {
+        nowMs += ms;
+        return systemClock.after(0, then);
+      },
+    };
+    const plan = async () => {
+      const obstacle = nowMs < noticedMs ? 'a majority of the voters is reachable' : undefined;
+      return { decision: decide({ survivors: [survivor('x', { obstacle })], members: undefined }, site) };
+    };
+    const { decision } = await planWhenNoticed(plan, clock, () => notes++);
+    return [decision.action, nowMs, notes];
+  };
+  t.deepEqual(await run(0), ['recover', 0, 0]);
+  t.deepEqual(await run(5000), ['recover', 5000, 1]);
+  t.deepEqual(await run(Infinity), ['refuse', 8000, 1]);
+  t.deepEqual(await run(Infinity, 'typo'), ['refuse', 0, 0]);
 });
 
 test('a failover that is run again promotes the running brokers and removes the lost voters', (t) => {
