@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { cpus, tmpdir, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -47,7 +46,6 @@ const program = new Command('bench')
   .action(main);
 
 const stop = new AbortController();
-setMaxListeners(0, stop.signal);
 
 async function main(flags: Flags): Promise<void> {
   const interrupt = (): void => stop.abort();

@@ -27,7 +27,7 @@ export const deepBacklog: BenchCase = {
     const dataDir = join(rig.cluster.dataDir, this.name);
     try {
       await using cluster = await LocalCluster.start({ brokers: 1, dataDir, logLevel: 'warn' });
-      killOnAbort(cluster, context.signal);
+      using _ = killOnAbort(cluster, context.signal);
       for (const name of [backlogTopic, liveTopic]) await cluster.createTopic({ name, queues: queueCount });
       return await measureBothSizes(new Backlog(cluster, context.log), rig, context);
     } finally {

@@ -31,7 +31,7 @@ export const standby: BenchCase = {
     const dataDir = join(shared.dataDir, this.name);
     const cluster = await LocalCluster.start({ brokers: 3, dataDir, sets: ['site=main'], env, signal });
     stack.defer(() => cluster.stop());
-    killOnAbort(cluster, signal);
+    stack.use(killOnAbort(cluster, signal));
     const addresses = cluster.namesrvAddresses;
     const flotilla = (...args: readonly string[]): Promise<unknown> =>
       promisify(execFile)(process.execPath, [program, ...args, '--namesrv', addresses.join()], { signal });

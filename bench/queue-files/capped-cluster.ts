@@ -30,19 +30,21 @@ export interface CappedOptions {
 /** A broker group with `commitLog.retention.maxBytes`, so that new traffic moves older backlogs into queue files. */
 export class CappedCluster extends Rig implements AsyncDisposable {
   readonly maxBytes: number;
+  readonly #abortListener: Disposable;
 
-  private constructor(cluster: LocalCluster, { maxBytes, measureMs }: CappedOptions) {
+  private constructor(cluster: LocalCluster, { maxBytes, measureMs, signal }: CappedOptions) {
     super(cluster, measureMs);
     this.maxBytes = maxBytes;
+    this.#abortListener = killOnAbort(cluster, signal);
   }
 
   static async start(options: CappedOptions): Promise<CappedCluster> {
     const { dataDir, brokers, maxBytes, env } = options;
     const sets = [`commitLog.retention.maxBytes=${maxBytes}B`, ...(options.sets ?? [])];
     const cluster = await LocalCluster.start({ dataDir, brokers, env, sets, logLevel: 'warn' });
-    killOnAbort(cluster, options.signal);
+    const capped = new CappedCluster(cluster, options);
     await cluster.createTopic({ name: busyTopic, queues: 8, unconsumed: 'drop' });
-    return new CappedCluster(cluster, options);
+    return capped;
   }
 
   get broker(): LocalBroker {
@@ -89,6 +91,7 @@ export class CappedCluster extends Rig implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this[Symbol.dispose]();
     await this.cluster[Symbol.asyncDispose]();
+    this.#abortListener[Symbol.dispose]();
     await systemDisk.removeTree(this.cluster.dataDir);
   }
 }

@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { HeldPorts } from '../../src/local-cluster/ports.ts';
 
@@ -11,8 +11,8 @@ export async function kill(child: ChildProcess): Promise<void> {
 }
 
 /** A running broker would recreate its folders while an interrupted benchmark deletes them. */
-export function killOnAbort(cluster: LocalCluster, signal: AbortSignal): void {
-  signal.addEventListener('abort', () => {
+export function killOnAbort(cluster: LocalCluster, signal: AbortSignal): Disposable {
+  return addAbortListener(signal, () => {
     for (const { name, running } of cluster.brokers) if (running) void cluster.kill(name, 'SIGKILL');
   });
 }
