@@ -257,17 +257,21 @@ test('histories are found among other objects', async (t) => {
 });
 
 test('a restore fails if a background sync fails, although the final sync would succeed', async (t) => {
-  const archive = await open(t, undefined, 100);
-  await archive.upload(0, entries);
+  const archive = await open(t, undefined, 200);
+  await archive.upload(0, entries / 2);
+  await archive.upload(entries / 2, entries);
   await archive.head(entries);
   t.like(await archive.restore(), { lastIndex: entries });
   const failure = new Error('EIO');
-  const disk: Disk = {
-    ...systemDisk,
-    openAsync: async (path, mode) =>
-      Object.assign(await systemDisk.openAsync(path, mode), { sync: () => Promise.reject(failure) }),
-  };
-  await t.throwsAsync(downloadArchive(archive.folder, { disk, dir: tempDir(t) }, { signal }), {
-    is: failure,
-  });
+  for (const failing of [1, 2]) {
+    let syncs = 0;
+    const sync = (): Promise<void> => (++syncs === failing ? Promise.reject(failure) : Promise.resolve());
+    const disk: Disk = {
+      ...systemDisk,
+      openAsync: async (path, mode) => Object.assign(await systemDisk.openAsync(path, mode), { sync }),
+    };
+    await t.throwsAsync(downloadArchive(archive.folder, { disk, dir: tempDir(t) }, { signal }), {
+      is: failure,
+    });
+  }
 });

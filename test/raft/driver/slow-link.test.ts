@@ -136,3 +136,18 @@ test.serial('a busy link carries several MiB without a response, as a distant st
   for (let i = 0; i < 3; i++) link.send(frame);
   await until(t, 'the frames arrive', () => route.received.length === 35);
 });
+
+test.serial('a fetch of the maximum size needs no second round trip', async (t) => {
+  const { proxy } = await wire(t);
+  const client = new FetchClient(peerAt(proxy));
+  t.teardown(() => client.close());
+  const fetch = (bytes: number): Promise<Buffer> =>
+    client.fetch({ kind: 'log', position: 0, bytes }, new AbortController().signal);
+  await fetch(1);
+  let responseBytes = 0;
+  proxy.alter = (chunk, to) => {
+    if (to === 'client') responseBytes += chunk.length;
+    return to === 'server' && responseBytes > 4096 ? Buffer.alloc(0) : chunk;
+  };
+  t.is((await fetch(1 << 20)).length, 1 << 20);
+});

@@ -9,7 +9,7 @@ const fillMsMax = 1000;
 
 /**
  * Doubles the flow control window of a server's connection whenever a whole window arrives within a second. The initial window
- * would limit a round trip of 80 ms to about 8 MiB/s. A slow link keeps it, because a ping reply waits behind a full window.
+ * would limit a round trip of 80 ms to 12.5 MiB/s. A slow link keeps it, because a ping reply waits behind a full window.
  */
 export class GrowingWindow {
   /** Undefined for a lane, which has only the flow control of TCP. */
