@@ -2,6 +2,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { z } from 'zod';
+import { LogSource } from '../../src/cli/backup/log-source.ts';
+import { AdminClient } from '../../src/client/admin/admin-client.ts';
+import { connect } from '../../src/client/index.ts';
+import { runBackup } from '../../src/commitlog/backup/run-backup.ts';
+import type { LogExtent, LogPart } from '../../src/model/log-copy.ts';
 import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { listSegments, paths } from '../../src/commitlog/format/paths.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
@@ -201,3 +206,49 @@ test.serial(
     await checkMqttState(t, restored.brokers[0]?.mqttAddress);
   },
 );
+
+test.serial('a new backup restarts if retention overtakes it, and an existing one is kept', async (t) => {
+  t.timeout(300_000);
+  const sets = ['commitLog.retention.maxBytes=3MiB', 'commitLog.retention.minSegments=1'];
+  const cluster = await LocalCluster.start({ brokers: 1, segmentBytes, sets });
+  t.teardown(() => cluster.stop());
+  await cluster.createTopic({ name: topic, queues: 1 });
+  const addresses = cluster.brokers.map(({ clientAddress }) => clientAddress);
+  await using client = await connect({ addresses });
+  using admin = new AdminClient({ addresses });
+  using brokers = await LogSource.open({ namesrv: addresses, timeout: 5000 }, 'g0');
+  const describe = (): Promise<LogExtent> => admin.logExtent('g0');
+  const grow = (count: number): Promise<number> =>
+    client.sendAll(
+      topic,
+      Array.from({ length: count }, () => Buffer.alloc(64 << 10)),
+    );
+  const home = { disk: systemDisk, dir: tempDir(t) };
+  let restarts = 0;
+  /** Retention replaces the whole log before each of the listed reads. Each `pass` lets one read of the log succeed. */
+  const run = (...script: ('pass' | LogPart['of'])[]): Promise<unknown> => {
+    const read = async (part: LogPart): Promise<Buffer> => {
+      if (script[0]?.replace('pass', 'log') === part.of && script.shift() !== 'pass') {
+        const { endIndex } = await describe();
+        await grow(128);
+        const isGone = (): Promise<boolean> =>
+          admin.readLog('g0', part).then(
+            () => false,
+            () => true,
+          );
+        await within(60_000, isGone, `the log up to entry ${endIndex} is deleted`);
+      }
+      return brokers.read(part);
+    };
+    const events = { onQueueFiles: () => undefined, onLog: () => undefined, onRestart: () => restarts++ };
+    return runBackup(home, { describe, read }, events);
+  };
+  const { must } = commandsFor(t, cluster);
+  await grow(24);
+  await run('pass', 'log', 'state');
+  t.true(restarts >= 2);
+  const verified = await must('backup', 'verify', home.dir);
+  await grow(1);
+  await t.throwsAsync(run('log'), { code: 'CHANGE_REFUSED', message: /not backed up yet/ });
+  t.deepEqual(await must('backup', 'verify', home.dir), verified);
+});

@@ -1,10 +1,9 @@
 import { resolve } from 'node:path';
-import { copyLog, checkContinuity, openBackup } from '../../commitlog/backup/copy-log.ts';
-import { copyQueueFiles } from '../../commitlog/backup/copy-queue-files.ts';
+import { runBackup } from '../../commitlog/backup/run-backup.ts';
 import { expandHome } from '../../config/home-path.ts';
 import { DirLock } from '../../commitlog/open/dir-lock.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { LogExtent, LogPart } from '../../model/log-copy.ts';
+import type { LogPart } from '../../model/log-copy.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { openBrokerGroup, type BrokerGroupOptions } from '../cluster/broker-group.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
@@ -34,31 +33,23 @@ async function copyInto(dir: string, options: BrokerGroupOptions & OutputOptions
   using group = await openBrokerGroup(options);
   using brokers = await LogSource.open(options, group.name);
   const read = (part: LogPart): Promise<Buffer> => brokers.read(part);
-  let queueBytes = 0;
-  let extent: LogExtent;
-  {
-    using progress = new Progress();
-    extent = await copyQueueFiles(home, { describe: () => group.logExtent(), read }, (done, total) => {
+  let [queueBytes, logBytes] = [0, 0];
+  const progress = new Progress();
+  const source = { describe: () => group.logExtent(), read };
+  const { extent, lastIndex } = await runBackup(home, source, {
+    onQueueFiles(done, total) {
       queueBytes = total;
       progress.show(() => `copied ${bytes(done)} of ${bytes(total)} of queue files`);
-    });
-  }
-  const source = { extent, read };
-  using backup = await openBackup(home, source);
-  let copiedBytes = queueBytes;
-  {
-    using progress = new Progress();
-    const onCopied = (done: number): void => {
-      copiedBytes = queueBytes + done;
-      progress.show(() => `copied ${bytes(done)}, entry ${backup.last.index} of ${extent.endIndex}`);
-    };
-    await copyLog(backup, source, onCopied).catch(async (error: unknown) => {
-      // The read may have failed because retention deleted log entries before they were copied. If so, report the missing entries
-      // instead of the read error.
-      checkContinuity(backup, await group.logExtent());
-      throw error;
-    });
-  }
+    },
+    onLog(done, index, endIndex) {
+      logBytes = done;
+      progress.show(() => `copied ${bytes(done)}, entry ${index} of ${endIndex}`);
+    },
+    onRestart: () =>
+      note(
+        'retention has deleted entries that were not copied yet; starting again at the oldest remaining entry',
+      ),
+  }).finally(() => progress[Symbol.dispose]());
   warnIfIncomplete(home);
   if (extent.hasArchive === true)
     note(
@@ -66,6 +57,6 @@ async function copyInto(dir: string, options: BrokerGroupOptions & OutputOptions
     );
   const seconds = Number(((performance.now() - startedAt) / 1000).toFixed(3));
   const { cluster, group: name } = extent;
-  const lastIndex = backup.last.index;
+  const copiedBytes = queueBytes + logBytes;
   printObject(options, { dir: home.dir, cluster, group: name, lastIndex, copiedBytes, seconds }, home.dir);
 }

@@ -14,7 +14,7 @@ import { manifestName, mayHaveQueueFiles, saveManifest } from './queue-manifest.
 /** Each round copies the files that the brokers wrote during the previous round. */
 const roundsMax = 100;
 
-interface QueueSource {
+export interface QueueSource {
   readonly describe: () => Promise<LogExtent>;
   readonly read: (part: LogPart) => Promise<Buffer>;
 }
