@@ -1,5 +1,4 @@
 import test from 'ava';
-import { NEVER, of, concat } from 'rxjs';
 import { EpochEntry } from '../../src/broker/members/epoch-entry.ts';
 import {
   decodeVerdict,
@@ -95,15 +94,13 @@ test('R65 a member drops the lost messages from its queue files before it enters
   const queueFiles = openFiles(t);
   await addFile(queueFiles, 0, 20);
   const entered: [Input, string][] = [];
-  const fake = Object.assign(new FakeNode([]), { last: 3, commit: 2 });
-  const soft = { ...fake.soft, removed: true };
-  const node = {
-    soft,
-    soft$: concat(of(soft), NEVER),
-    options: fake.options,
-    status: () => ({ ...fake.status(), laterLeader: { id: 'b', term: toTerm(1) } }),
+  const node = Object.assign(new FakeNode([]), {
+    last: 3,
+    commit: 2,
+    laterLeader: { id: 'b', term: toTerm(1) },
     notify: (input: Input) => void entered.push([input, rangesOf(queueFiles.list(orders.topic, 0))]),
-  };
+  });
+  node.remove();
   let fetches = 0;
   await using _entry = new EpochEntry(
     {

@@ -53,6 +53,7 @@ export class FakeNode implements Pick<
   leaderCommit = 0;
   faulty = false;
   outdated = false;
+  laterLeader: CoreStatus['laterLeader'];
   skippedEpochs = 0;
   /** The reason for refusing a forced recovery. */
   aloneRefusal: RecoveryRefusal | undefined = 'leaderHeard';
@@ -90,6 +91,9 @@ export class FakeNode implements Pick<
 
   become(role: Role, leader: NodeId | undefined): void {
     this.#soft.next({ role, term: toTerm(this.soft.term + 1), leader, removed: false });
+  }
+  remove(): void {
+    this.#soft.next({ ...this.soft, role: 'follower', leader: undefined, removed: true });
   }
   close(): void {
     this.#soft.complete();
@@ -137,6 +141,7 @@ export class FakeNode implements Pick<
       stalled: false,
       removed: false,
       outdated: this.outdated,
+      laterLeader: this.laterLeader,
       aloneRefusal: this.aloneRefusal,
       diskFull: 'none',
       seeding: undefined,
