@@ -178,7 +178,12 @@ test.serial('a follower finds and repairs damage in a sealed segment while it se
   await cluster.waitReady({ name: victim.name });
   await within(60_000, () => readFileSync(path).equals(whole), 'the bytes are as before');
   t.true(existsSync(join(victim.dataDir, 'quarantine')));
-  t.regex(readFileSync(victim.logFile, 'utf8'), /repaired damaged entries/);
+  // The broker reports a repair only after it has synced and verified the bytes.
+  await within(
+    60_000,
+    () => readFileSync(victim.logFile, 'utf8').includes('repaired damaged entries'),
+    'the repair is logged',
+  );
   await allEqual(t, cluster, { before, acked });
 });
 
