@@ -6,7 +6,7 @@ import { fileSystemSpace } from '../../src/runtime/file-system-space.ts';
 import { Backlog, backlogTopic, bodyBytes } from '../deep-backlog/backlog.ts';
 import { liveTopic, measureColdReads } from '../deep-backlog/cold-reads.ts';
 import { evict } from '../deep-backlog/page-cache.ts';
-import { backlogSizes, minMessages, requireSpace } from '../deep-backlog/plan.ts';
+import { backlogSizes, cleanupLimitPercent, minMessages, requireSpace } from '../deep-backlog/plan.ts';
 import type { BenchCase, CaseContext } from '../support/case.ts';
 import { killOnAbort } from '../support/child.ts';
 import { median } from '../support/median.ts';
@@ -25,8 +25,9 @@ export const deepBacklog: BenchCase = {
   async run(rig, context) {
     requireSpace(context.diskBytes, fileSystemSpace(rig.cluster.dataDir));
     const dataDir = join(rig.cluster.dataDir, this.name);
+    const sets = [`commitLog.disk.cleanupLimit=${cleanupLimitPercent}%`];
     try {
-      await using cluster = await LocalCluster.start({ brokers: 1, dataDir, logLevel: 'warn' });
+      await using cluster = await LocalCluster.start({ brokers: 1, dataDir, sets, logLevel: 'warn' });
       using _ = killOnAbort(cluster, context.signal);
       for (const name of [backlogTopic, liveTopic]) await cluster.createTopic({ name, queues: queueCount });
       return await measureBothSizes(new Backlog(cluster, context.log), rig, context);

@@ -5,19 +5,20 @@ import type { FileSystemSpace } from '../../src/runtime/file-system-space.ts';
 const gib = 2 ** 30;
 /** The default size of the ballast file, rounded up. */
 const ballastBytes = 0.1 * gib;
-/** By default, a broker refuses messages when less than this fraction of the disk is free. */
-const reservedShare = 0.1;
+/** No consumer group holds the backlog, so the broker deletes it above this disk usage. The default limit is lower. */
+export const cleanupLimitPercent = 89;
+const reservedPercent = 100 - cleanupLimitPercent;
 export const messagesPerKey = 10;
 /** The fewest messages in the smaller backlog. */
 export const minMessages = 100_000;
 
 /** Throws unless a broker can store `diskBytes` on a file system without reaching its disk limit. */
 export function requireSpace(diskBytes: number, { freeBytes, totalBytes }: FileSystemSpace): void {
-  const usableBytes = Math.max(0, freeBytes - reservedShare * totalBytes - ballastBytes);
+  const usableBytes = Math.max(0, freeBytes - (reservedPercent / 100) * totalBytes - ballastBytes);
   if (diskBytes <= usableBytes) return;
   throw new Error(
     `cannot fill ${inGib(diskBytes)}: the disk has ${inGib(freeBytes)} free, of which ${inGib(usableBytes)} remain after ` +
-      'the ballast file and the 10 % that a broker keeps free; lower --disk, or choose another disk with --data-dir',
+      `the ballast file and the ${reservedPercent} % that the broker keeps free; lower --disk, or choose another disk with --data-dir`,
   );
 }
 

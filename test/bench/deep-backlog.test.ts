@@ -15,9 +15,9 @@ test('a backlog that is too small is refused with a size that works', (t) => {
 
 test("the space check allows for the ballast file and the broker's disk limit", (t) => {
   const space = { freeBytes: 30 * gib, totalBytes: 100 * gib };
-  t.notThrows(() => requireSpace(19 * gib, space));
-  t.throws(() => requireSpace(20 * gib, space), {
-    message: /^cannot fill 20\.0 GiB: the disk has 30\.0 GiB free, of which 19\.9 GiB remain.*lower --disk/,
+  t.notThrows(() => requireSpace(18 * gib, space));
+  t.throws(() => requireSpace(19 * gib, space), {
+    message: /^cannot fill 19\.0 GiB: the disk has 30\.0 GiB free, of which 18\.9 GiB remain.*lower --disk/,
   });
   t.throws(() => requireSpace(gib, { ...space, freeBytes: 5 * gib }), {
     message: /of which 0\.0 GiB remain/,
