@@ -2,6 +2,7 @@ import { homeOf } from '../../client/admin/cluster-findings.ts';
 import { brokersOf } from '../../client/admin/findings.ts';
 import { factsOf } from '../../client/admin/facts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { didYouMean } from '../../errors/nearest.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { askerOf } from './ask-broker.ts';
@@ -16,7 +17,7 @@ interface Subject {
 /**
  * Determines whether a name on the command line refers to a broker or to a broker group. The prefix `broker:` or `group:` selects
  * the kind explicitly.
- * @throws FlotillaError USAGE if the name is ambiguous or the broker group has left the cluster
+ * @throws FlotillaError MEMBER_NOT_FOUND, or USAGE if the name is ambiguous or the broker group has left the cluster
  */
 export async function subjectOf(text: string, options: BrokerGroupOptions): Promise<Subject> {
   for (const kind of ['broker', 'group'] as const)
@@ -24,13 +25,19 @@ export async function subjectOf(text: string, options: BrokerGroupOptions): Prom
   // With --group, the name refers to a broker in that broker group.
   if (options.group !== undefined) return { kind: 'broker', name: text };
   const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
-  if (!groups.some(({ name }) => name === text)) {
-    if (hasLeft(groups, text))
-      throw new FlotillaError('USAGE', `broker group "${text}" has left the cluster`);
-    return { kind: 'broker', name: text };
-  }
+  const names = groups.map(({ name }) => name);
+  const isGroup = names.includes(text);
+  const isRegistered = groups.some(({ brokers }) => brokers.some(({ name }) => name === text));
+  if (!isGroup && isRegistered) return { kind: 'broker', name: text };
+  if (!isGroup && hasLeft(groups, text))
+    throw new FlotillaError('USAGE', `broker group "${text}" has left the cluster`);
   const facts = await Promise.all(groups.map((group) => factsOf(group, askerOf(options))));
-  if (!facts.flatMap(brokersOf).includes(text)) return { kind: 'group', name: text };
+  const members = facts.flatMap(brokersOf);
+  if (isGroup !== members.includes(text)) return { kind: isGroup ? 'group' : 'broker', name: text };
+  if (!isGroup) {
+    const hint = didYouMean(text, [...names, ...members]) || '; `flotilla cluster status` lists them';
+    throw new FlotillaError('MEMBER_NOT_FOUND', `no broker or broker group "${text}" is known${hint}`);
+  }
   const next = `specify group:${text} or broker:${text}`;
   throw new FlotillaError('USAGE', `"${text}" names both a broker group and a broker: ${next}`);
 }
@@ -67,7 +74,6 @@ export async function groupOf(
  * topics still list its name.
  */
 function hasLeft(groups: readonly BrokerGroupInfo[], name: string): boolean {
-  if (groups.some(({ brokers }) => brokers.some((broker) => broker.name === name))) return false;
   return groups.some(({ topics }) =>
     [...topics.values()].some(({ placement }) => placement?.groups.includes(name) === true),
   );

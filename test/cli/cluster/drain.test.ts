@@ -18,3 +18,14 @@ test('a name that matches both a broker group and a broker must be disambiguated
   t.regex((await run('drain', 'group:g9')).stderr, /there is no broker group "g9"/);
   t.regex((await run('drain', 'group:g0')).stderr, /does not use data format 4 yet/);
 });
+
+test('a mistyped name is compared with both brokers and broker groups', async (t) => {
+  const backend = new FakeBackend([]);
+  await using gateway = await startGateway({}, undefined, { backend });
+  const { address } = gateway;
+  backend.brokers = [{ name: 'broker-0', live: true, address }];
+  const errorOf = async (...args: readonly string[]): Promise<string> =>
+    (await flotilla(['cluster', ...args, '--timeout', '5s'], { FLOTILLA_NAMESRV: address })).stderr;
+  t.regex(await errorOf('decommission', 'g9', '--lost'), /no broker or broker group "g9".*did you mean "g0"/);
+  t.regex(await errorOf('drain', 'borker-0'), /did you mean "broker-0"[^]*MEMBER_NOT_FOUND/);
+});
