@@ -94,4 +94,5 @@ test('a standby is still identified after its leader is lost', (t) => {
   const brokers = [{ ...broker('dr-0'), isStandby: true, status: status('dr-0', { ready: false }) }];
   const { main } = clusterPage({ ...nothing, groups: [{ ...group, leader: undefined, brokers }] }, history);
   t.regex(wordsOf(`<main>${main.text}</main>`), /dr-0 standby, not ready/);
+  t.regex(main.text, /The lag of g0 is unknown/);
 });

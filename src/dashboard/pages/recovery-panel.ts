@@ -20,15 +20,16 @@ const columns: readonly Column<Copy>[] = [
   { header: 'Details', value: ({ details }) => details },
 ];
 
-/** Renders the lag of each broker group's archive and standbys, or nothing if the leaders report neither. */
+/** Renders the lag of each broker group's archive and standbys, or nothing if neither is known to exist. */
 export function recoveryPanel(groups: readonly BrokerGroupPicture[]): Content {
   const copies = groups.flatMap(copiesOf);
-  if (copies.length === 0) return undefined;
+  const hasStandby = groups.some(({ brokers }) => brokers.some(({ isStandby }) => isStandby === true));
+  if (copies.length === 0 && !hasStandby) return undefined;
   const unknown = groups.filter(
     ({ brokers }) => !brokers.some(({ leads, status }) => leads && status !== undefined),
   );
   return markup`<section id="recovery"><h2>Archive and standbys <small>a restore or a failover would lose the writes within the lag</small></h2>
-${table(copies, { id: ({ id }) => id, columns })}${
+${copies.length > 0 && table(copies, { id: ({ id }) => id, columns })}${
     unknown.length > 0 &&
     markup`<p class="fault">The lag of ${unknown.map(({ name }) => name).join(', ')} is unknown, because no leader has responded.</p>`
   }</section>`;
