@@ -33,13 +33,19 @@ export async function subjectOf(text: string, options: BrokerGroupOptions): Prom
     throw new FlotillaError('USAGE', `broker group "${text}" has left the cluster`);
   const facts = await Promise.all(groups.map((group) => factsOf(group, askerOf(options))));
   const members = facts.flatMap(brokersOf);
-  if (isGroup !== members.includes(text)) return { kind: isGroup ? 'group' : 'broker', name: text };
-  if (!isGroup) {
-    const hint = didYouMean(text, [...names, ...members]) || '; `flotilla cluster status` lists them';
-    throw new FlotillaError('MEMBER_NOT_FOUND', `no broker or broker group "${text}" is known${hint}`);
+  const isBroker = members.includes(text);
+  if (isGroup && isBroker) {
+    const next = `specify group:${text} or broker:${text}`;
+    throw new FlotillaError('USAGE', `"${text}" names both a broker group and a broker: ${next}`);
   }
-  const next = `specify group:${text} or broker:${text}`;
-  throw new FlotillaError('USAGE', `"${text}" names both a broker group and a broker: ${next}`);
+  if (isGroup) return { kind: 'group', name: text };
+  if (isBroker) return { kind: 'broker', name: text };
+  throw unknownName(text, [...names, ...members]);
+}
+
+function unknownName(name: string, known: readonly string[]): FlotillaError {
+  const hint = didYouMean(name, known) || '; `flotilla cluster status` lists them';
+  return new FlotillaError('MEMBER_NOT_FOUND', `no broker or broker group "${name}" is known${hint}`);
 }
 
 /**
