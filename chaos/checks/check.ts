@@ -7,7 +7,7 @@ export interface Violation {
 }
 
 export interface HistoryCheckResult {
-  /** The id listed in docs/chaos-checks.md. */
+  /** The id listed in docs/internals/chaos-checks.md. */
   readonly id: string;
   readonly title: string;
   /** How many violations were found. */

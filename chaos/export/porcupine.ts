@@ -18,7 +18,7 @@ interface Operation {
 }
 
 /**
- * Converts a history to NDJSON for Porcupine (see docs/chaos-checks.md). Sends that certainly failed are omitted. If a response
+ * Converts a history to NDJSON for Porcupine (see docs/internals/chaos-checks.md). Sends that certainly failed are omitted. If a response
  * has no queue id, the queue is taken from the replicas. A value that is not stored has the queue "?".
  */
 export function* porcupineLines(events: readonly HistoryEvent[]): Generator<string> {

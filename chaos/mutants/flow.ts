@@ -2,7 +2,7 @@ import type { Mutant } from './mutant.ts';
 
 /**
  * Message groups keep their order when a FIFO topic gets more queues, and no client takes more than its fair share of a
- * shared limit. These mutants do not correspond to any bug in docs/rules.md.
+ * shared limit. These mutants do not correspond to any bug in docs/internals/rules.md.
  */
 const bug = '-';
 

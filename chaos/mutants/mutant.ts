@@ -1,6 +1,6 @@
 /** A deliberate bug in Flotilla's code, usually one that another system has shipped. The tests must detect it. */
 export interface Mutant {
-  /** The id of the reproduced bug in docs/rules.md, such as `B11`, or `-` if there is none. */
+  /** The id of the reproduced bug in docs/internals/rules.md, such as `B11`, or `-` if there is none. */
   readonly bug: string;
   /** A unique description of the bug. */
   readonly name: string;

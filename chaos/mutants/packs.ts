@@ -21,7 +21,7 @@ export const packMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'pack is stored before all members can read it',
-    rule: 'file-formats.md',
+    rule: 'internals/file-formats.md',
     file: 'src/store/leader/send/sends.ts',
     old: 'this.context.format() >= dataFormats.packs &&',
     new: 'this.context.format() >= Math.min(1, dataFormats.packs) &&',
@@ -45,7 +45,7 @@ export const packMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'checksum of a pack is not checked',
-    rule: 'file-formats.md',
+    rule: 'internals/file-formats.md',
     file: 'src/gateway/validate/check-pack.ts',
     old: 'if (packCrc(pack) !== pack.readUInt32LE(packRecord.crc))',
     new: 'if (packCrc(pack) < 0)',

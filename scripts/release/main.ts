@@ -1,4 +1,4 @@
-// `npm run release` builds and verifies the files of a release. It publishes nothing. See docs/releasing.md.
+// `npm run release` builds and verifies the files of a release. It publishes nothing. See docs/internals/releasing.md.
 import { createHash } from 'node:crypto';
 import {
   cpSync,

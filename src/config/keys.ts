@@ -203,7 +203,7 @@ export const brokerKeys = {
   'raft.transport': key(z.enum(['grpc', 'lane']), {
     type: 'grpc|lane',
     about:
-      'Transport for Raft messages. lane needs less CPU time, and is used between two brokers that both have this setting (docs/lanes.md).',
+      'Transport for Raft messages. lane needs less CPU time, and is used between two brokers that both have this setting (docs/internals/lanes.md).',
     fallback: 'grpc',
   }),
   'raft.preferredLeader': key(NAME.optional(), {

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 /** The number of leading bytes that the client port reads to identify a connection's protocol. */
 export const headBytes = 4;
 
-/** Serves one wire protocol. A front decodes requests, calls the gateway and encodes the results. See docs/adding-a-front.md. */
+/** Serves one wire protocol. A front decodes requests, calls the gateway and encodes the results. See docs/internals/adding-a-front.md. */
 export interface Front {
   /** Whether a connection speaks this front's protocol, judging by `head`, the connection's first `headBytes` bytes. */
   recognizes(head: Buffer): boolean;

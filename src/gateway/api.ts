@@ -1,6 +1,6 @@
 /**
  * Everything that a front may import from the gateway and the layers below it. Classes that reach the cluster are exported only as
- * types, so a front can obtain their instances only from its `Gateway`. See docs/adding-a-front.md.
+ * types, so a front can obtain their instances only from its `Gateway`. See docs/internals/adding-a-front.md.
  */
 export type { AckEntry, AckRequest, AckResult, Delivery, Resolution, SendResult } from '../store/api.ts';
 export { passwordCredentials, type Credentials } from './access/authenticator.ts';

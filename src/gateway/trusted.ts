@@ -8,7 +8,7 @@ import { TopicSessions } from './sessions/topic-sessions.ts';
 
 /**
  * The requests that have no user, because they serve many clients at once or outlive a client. The gateway cannot authorize them,
- * so the front must make the checks that docs/adding-a-front.md lists. Any other request belongs in `Caller`.
+ * so the front must make the checks that docs/internals/adding-a-front.md lists. Any other request belongs in `Caller`.
  */
 export class TrustedAccess {
   /** MQTT sessions, messages and retained messages. */

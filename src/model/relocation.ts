@@ -1,5 +1,5 @@
 // A relocation moves whole topics, with their offsets and state, from a broker group that is being decommissioned (the source) to
-// another one (the target). See docs/multi-group-design.md.
+// another one (the target). See docs/internals/multi-group-design.md.
 import { refused, type Refusal } from '../errors/outcome.ts';
 import type { TopicConfig } from './topics.ts';
 

@@ -92,7 +92,7 @@ test('the flow control page describes every refusal reason', (t) => {
 });
 
 test('the wire format page lists the settings that follow a topic', (t) => {
-  const page = readFileSync(join(root, 'docs', 'reference', 'wire.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs', 'internals', 'wire.md'), 'utf8');
   t.regex(page, /^\| `topic tail` .* index .*placement/m);
   for (const operation of ['createTopic', 'describeTopic', 'updateTopic'])
     t.regex(page, new RegExp(`\\| ${operation} .*, topic tail +\\|$`, 'm'));

@@ -1,4 +1,4 @@
-/** What each folder may import besides itself; the arrows of docs/architecture.md. Longest matching folder wins. */
+/** What each folder may import besides itself; the arrows of docs/internals/architecture.md. Longest matching folder wins. */
 const shared = ['src/errors', 'src/bytes', 'src/model', 'src/net', 'src/proto'];
 const base = [...shared, 'src/config', 'src/metrics', 'src/lifecycle', 'src/runtime', 'src/marks'];
 const raft = [...base, 'src/raft/core', 'src/raft/driver'];

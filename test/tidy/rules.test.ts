@@ -17,14 +17,14 @@ function readFiles(
   }));
 }
 
-const pages = ['.', 'docs', 'docs/operations', 'test/scenarios'].flatMap((folder) =>
+const pages = ['.', 'docs', 'docs/internals', 'docs/operations', 'test/scenarios'].flatMap((folder) =>
   readFiles(folder, '.md'),
 );
 const scenarios = readFiles('test/scenarios', '.txt');
 const sources = readSources('src', 'chaos', 'bench', 'scripts', 'test');
 
 const page = (path: string): string => pages.find((one) => one.path === path)?.text ?? '';
-const rules = page('docs/rules.md')
+const rules = page('docs/internals/rules.md')
   .split(/^(?=- \*\*|## )/m)
   .flatMap((text) => {
     const id = /^- \*\*(\w+)\*\*/.exec(text)?.[1];
@@ -32,7 +32,7 @@ const rules = page('docs/rules.md')
       ? []
       : [{ id, paths: [...text.matchAll(/`([^`]+\/[^`]+)`/g)].map(([, path = '']) => path) }];
   });
-const checks = [...page('docs/chaos-checks.md').matchAll(/^\| (C\d+) /gm)].map(([, id = '']) => id);
+const checks = [...page('docs/internals/chaos-checks.md').matchAll(/^\| (C\d+) /gm)].map(([, id = '']) => id);
 
 test('every rule has one entry, with the file that enforces it and the test that proves it', (t) => {
   t.true(rules.length > 100);
@@ -54,7 +54,9 @@ test('every id that is cited can be looked up', (t) => {
 });
 
 test('every rule is cited outside of its entry', (t) => {
-  const places = [...sources, ...scenarios, ...pages].filter(({ path }) => path !== 'docs/rules.md');
+  const places = [...sources, ...scenarios, ...pages].filter(
+    ({ path }) => path !== 'docs/internals/rules.md',
+  );
   const cited = new Set(places.flatMap(({ text }) => text.match(idPattern) ?? []));
   t.deepEqual(
     rules.map(({ id }) => id).filter((id) => !cited.has(id)),

@@ -13,7 +13,7 @@ import type { SimNode } from '../world/node.ts';
 
 /** The reason why a run failed. */
 export interface SimFailure {
-  /** The id of the violated rule, check or invariant (see docs/rules.md), or `INTERNAL` for any other error. */
+  /** The id of the violated rule, check or invariant (see docs/internals/rules.md), or `INTERNAL` for any other error. */
   readonly id: string;
   readonly text: string;
 }

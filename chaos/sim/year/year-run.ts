@@ -21,7 +21,7 @@ const awakeMs = 1200;
 const silenceSteps = 4;
 const workdaysPerSilence = 20;
 
-/** Simulates a year of careless operation on small disks (docs/testing.md). */
+/** Simulates a year of careless operation on small disks (docs/internals/testing.md). */
 export class YearRun {
   readonly #world: YearWorld;
   readonly #client: YearClient;

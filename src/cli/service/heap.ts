@@ -14,7 +14,7 @@ function growthPercent(heapBytes: number): number {
 /**
  * Makes full garbage collections less frequent. V8 counts Buffers as heap growth, and a broker's heap is small, so by default
  * every few MiB of traffic triggers a full collection. Those collections cost up to a third of a busy broker's CPU
- * (docs/architecture.md). V8 accepts only a percentage, so the setting follows the heap's size. Otherwise a broker with many
+ * (docs/internals/architecture.md). V8 accepts only a percentage, so the setting follows the heap's size. Otherwise a broker with many
  * clients would hold several times their memory in garbage.
  */
 export function relaxHeapGrowth(): void {

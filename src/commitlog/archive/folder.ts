@@ -30,7 +30,7 @@ export function damagedObject(key: string, reason: string): FlotillaError {
   });
 }
 
-/** The objects of one history (docs/file-formats.md). All methods pass on the store's errors. */
+/** The objects of one history (docs/internals/file-formats.md). All methods pass on the store's errors. */
 export class ArchiveFolder {
   readonly store: ObjectStore;
   readonly place: HistoryPlace;

@@ -2,7 +2,7 @@ import { delayedKind, halfKind, messageKind } from '../../model/message/message-
 import { packKind } from '../../model/message/pack/layout.ts';
 
 /**
- * The byte layout of the CommitLog, also documented in docs/file-formats.md. All numbers are little-endian. 64-bit numbers are
+ * The byte layout of the CommitLog, also documented in docs/internals/file-formats.md. All numbers are little-endian. 64-bit numbers are
  * stored as two u32 (low, high) and must be safe integers.
  */
 

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { isSafeU64, readU64, writeU64 } from '../../bytes/u64.ts';
 
-/** The byte layout of a message index block, also documented in docs/file-formats.md. All numbers are little-endian. */
+/** The byte layout of a message index block, also documented in docs/internals/file-formats.md. All numbers are little-endian. */
 export const blockLayout = {
   /** u32 "FLI2" */ magic: 0,
   /** u32: crc32 of the rest of the header */ crc: 4,

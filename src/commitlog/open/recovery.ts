@@ -17,7 +17,7 @@ import type { Steps } from '../steps.ts';
  * Recovery has to distinguish a torn write, which a crash interrupted before it was acknowledged, from damage to entries that
  * were acknowledged. Its main evidence is the flush mark, a small file that records how far the log was synced.
  *
- * Recovery relies on or maintains these invariants, which docs/rules.md lists by id:
+ * Recovery relies on or maintains these invariants, which docs/internals/rules.md lists by id:
  * - The flush mark is written only after the data that it covers is synced, so it can lag behind the log but never runs ahead
  *   of what was durable (S13). A mark that predates a truncation covers only the entries below that truncation (S12).
  * - The recovered log has consecutive indexes, terms that never decrease, and an unbroken hash chain (I4).

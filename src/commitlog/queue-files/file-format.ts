@@ -5,7 +5,7 @@ import { messageView } from '../../model/message/message-record.ts';
 import { packKind, packRecord } from '../../model/message/pack/layout.ts';
 import { queueFileName, queueFilePath, type QueueFile, type QueueName } from './queue-file.ts';
 
-/** The byte offsets in a queue file's header. One `entry` per block follows, and then the blocks. See docs/file-formats.md. */
+/** The byte offsets in a queue file's header. One `entry` per block follows, and then the blocks. See docs/internals/file-formats.md. */
 const header = {
   /** u32 "FLQ1", where 1 is the version */ magic: 0,
   /** u32: crc32 of `TOPIC/QUEUE/NAME`, the rest of the header and the block table */ crc: 4,

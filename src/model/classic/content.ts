@@ -44,7 +44,7 @@ export const systemNames = {
 
 const noFields: ClassicFields = { flag: 0, reconsumeTimes: 0, properties: new Map() };
 
-/** Encodes the value of a message's `classic` field (docs/file-formats.md, "Classic messages"). */
+/** Encodes the value of a message's `classic` field (docs/internals/file-formats.md, "Classic messages"). */
 export function encodeClassicFields({ flag, reconsumeTimes, origin, properties }: ClassicFields): Buffer {
   const writer = new Writer().u32(flag >>> 0).varint(reconsumeTimes);
   if (origin === undefined) writer.varint(0);

@@ -5,7 +5,7 @@ import { messageTag } from './fields.ts';
 export const envelopeBytesMax = 256 * 1024;
 const noBytes = Buffer.alloc(0);
 
-/** The part of a message that has no place in `apache.rocketmq.v2.Message` (docs/file-formats.md, "AMQP and STOMP messages"). */
+/** The part of a message that has no place in `apache.rocketmq.v2.Message` (docs/internals/file-formats.md, "AMQP and STOMP messages"). */
 export interface Envelope {
   /** The id of the connection that sent the message to a topic, or ''. */
   readonly sender: string;

@@ -3,7 +3,7 @@ import { messageTag } from '../message/fields.ts';
 import type { PublishedMessage, Qos } from './message.ts';
 import { textProperties } from './properties.ts';
 
-/** The part of an MQTT message that has no place in `apache.rocketmq.v2.Message` (docs/file-formats.md, "MQTT messages"). */
+/** The part of an MQTT message that has no place in `apache.rocketmq.v2.Message` (docs/internals/file-formats.md, "MQTT messages"). */
 export type Envelope = Omit<PublishedMessage, 'name' | 'payload'>;
 
 const flag = { qos: 0b11, retain: 0b100, expiry: 0b1000, all: 0b1111 } as const;

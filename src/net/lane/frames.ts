@@ -1,4 +1,4 @@
-// The wire format of a lane. See docs/lanes.md.
+// The wire format of a lane. See docs/internals/lanes.md.
 import { Metadata, type StatusObject } from '@grpc/grpc-js';
 import { DecodeError } from '../../bytes/bytes.ts';
 import { prefixOf } from '../joined-messages.ts';

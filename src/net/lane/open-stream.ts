@@ -36,7 +36,7 @@ const identity = (bytes: Buffer): Buffer => bytes;
 
 /**
  * Opens a bidirectional stream, on a lane if possible. It starts with a gRPC call that asks for a lane, which a server without lanes
- * serves as usual. See docs/lanes.md.
+ * serves as usual. See docs/internals/lanes.md.
  */
 export function openStream(request: StreamRequest, listener: StreamListener): void {
   const { address, dialer, wantsLane } = request;

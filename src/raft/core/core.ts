@@ -65,7 +65,7 @@ type FollowerResponse = AppendResponse | HeartbeatResponse | InstallFloorRespons
  * operations in order, sends the messages, and reports completed writes with the `written` input. All times come from one
  * monotonic clock.
  *
- * The core maintains these invariants, which docs/rules.md lists by id:
+ * The core maintains these invariants, which docs/internals/rules.md lists by id:
  * - A term has at most one leader. The term never decreases, and a node votes at most once per term (I1, I2).
  * - The indexes satisfy floor <= applied <= commit <= last, and only `last` can decrease (I3). The floor is the entry just before
  * the first one that retention has kept.

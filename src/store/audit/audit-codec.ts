@@ -1,7 +1,7 @@
 import { pick, type Reader, type Writer } from '../../bytes/bytes.ts';
 import { auditOutcomes, type AuditRecord } from '../../model/audit.ts';
 
-/** Encodes an audit record (docs/file-formats.md, "Commands"). Its subject becomes a detail, which older releases also store and show. */
+/** Encodes an audit record (docs/internals/file-formats.md, "Commands"). Its subject becomes a detail, which older releases also store and show. */
 export function writeAuditRecord(writer: Writer, record: AuditRecord): void {
   writer.string(record.id).varint(record.atMs);
   writer.string(record.user).string(record.protocol).string(record.address).string(record.forwardedFor);

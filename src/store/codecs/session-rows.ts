@@ -54,7 +54,7 @@ export interface SweepRow extends RowKey {
   readonly blockedBy: string;
 }
 
-/** The encoding of one kind of row (docs/file-formats.md). */
+/** The encoding of one kind of row (docs/internals/file-formats.md). */
 export interface RowFormat<Row> {
   write(writer: Writer, row: Row): void;
   read(reader: Reader): Row;

@@ -157,7 +157,7 @@ const commandVersion = 1;
 /** The byte offset of a command's fields in its record. */
 const bodyStart = 7;
 
-/** Encodes a whole command record (docs/file-formats.md, "Commands"). */
+/** Encodes a whole command record (docs/internals/file-formats.md, "Commands"). */
 export function encodeCommand(command: Command): Buffer {
   const writer = new Writer({ capacity: 128 });
   const { code, subject } = commandKinds[command.kind];

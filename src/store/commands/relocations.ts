@@ -16,7 +16,7 @@ export type SourceCommand = { readonly topic: string } & (
   | { readonly kind: 'freezeTopic'; readonly target: string; readonly attempt: string }
 );
 
-/** The commands that relocate topics (data format 7). docs/file-formats.md describes their effects. */
+/** The commands that relocate topics (data format 7). docs/internals/file-formats.md describes their effects. */
 export type RelocationCommand =
   | SourceCommand
   | PrepareTopicCommand

@@ -24,7 +24,7 @@ export type { Lease };
  * The replicated side of leases: what each consumer group has received and acknowledged. The leader's side is described in
  * `leader/leases/lease-work.ts`.
  *
- * `QueueProgress` maintains these invariants. The rule ids refer to docs/rules.md.
+ * `QueueProgress` maintains these invariants. The rule ids refer to docs/internals/rules.md.
  * - Only committed commands change the stored progress (I13), and applying them reads no clock. All replicas therefore hold the
  *   same leases. `nextExpiryMs` is only a cache for the leader and is not stored.
  * - Every offset below `next` either has a lease or is finished, which means acknowledged or filtered out. No offset at or above

@@ -66,7 +66,7 @@ export function formatOfChange(change: AccessChange): number {
 export const userVersion = 1;
 const changeKinds = ['setUser', 'deleteUser', 'setRule', 'deleteRule', 'adoptUser'] as const;
 
-/** Encodes a whole user, starting with the encoding version (docs/file-formats.md, "Users"). */
+/** Encodes a whole user, starting with the encoding version (docs/internals/file-formats.md, "Users"). */
 export function encodeUser(user: User): Buffer {
   const writer = new Writer();
   writer.u8(userVersion).string(user.name).bytes(user.sealedSecret).u8(flagsOf(user));

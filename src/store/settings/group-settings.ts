@@ -40,7 +40,7 @@ const policyKinds = ['list', 'exponential'] as const;
 
 /**
  * Writes consumer group settings. The log, the stored state and requests between brokers all use this encoding
- * (docs/file-formats.md, "Consumer groups").
+ * (docs/internals/file-formats.md, "Consumer groups").
  */
 export function writeSettings(writer: Writer, settings: GroupSettings): void {
   const { maxAttempts, retry, consumeFrom } = settings;

@@ -72,7 +72,7 @@ export function changeOf({ name: group, stamp, settings }: GroupRecord): GroupCh
 
 const deletedVersion = 0;
 
-/** Encodes a consumer group's name and settings, followed by the record's version if it has one (docs/file-formats.md). */
+/** Encodes a consumer group's name and settings, followed by the record's version if it has one (docs/internals/file-formats.md). */
 export function encodeGroup({ name, stamp, settings }: GroupRecord): Buffer {
   const writer = new Writer().string(name);
   if (settings === undefined) writer.u8(deletedVersion);

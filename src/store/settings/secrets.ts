@@ -23,7 +23,7 @@ export const absentSecret = Buffer.of(1);
  */
 const pairMarker = 0;
 
-/** Encodes the secrets as the one value that a change and a user record hold (docs/file-formats.md). */
+/** Encodes the secrets as the one value that a change and a user record hold (docs/internals/file-formats.md). */
 export function packSecrets({ sealedSecret, oldSecret }: Secrets): Buffer {
   if (oldSecret === undefined) return sealedSecret;
   const writer = new Writer().u8(pairMarker).bytes(sealedSecret);

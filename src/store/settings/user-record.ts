@@ -194,7 +194,7 @@ function ruleBytes({ rule, deleted }: RuleRecord): Buffer {
 }
 
 /**
- * Encodes a user record (docs/file-formats.md). A record without change versions uses encoding 1, which predates data format 3.
+ * Encodes a user record (docs/internals/file-formats.md). A record without change versions uses encoding 1, which predates data format 3.
  * All other records use encoding 2.
  */
 export function encodeUserRecord(record: UserRecord): Buffer {

@@ -1,4 +1,4 @@
-// Runs every front through the same cases. docs/adding-a-front.md explains how to add a row.
+// Runs every front through the same cases. docs/internals/adding-a-front.md explains how to add a row.
 import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

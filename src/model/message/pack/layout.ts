@@ -6,7 +6,7 @@ import { crc32 } from '../../../bytes/crc32.ts';
  *
  * The fixed-size header is followed by the topic name (UTF-8), the messages, and the columns (arrays with one value per message).
  * Each message is a protobuf `Message` that omits the topic, message id and born timestamp, because those are derived from the
- * header. Integers are little-endian. See docs/file-formats.md for the full format.
+ * header. Integers are little-endian. See docs/internals/file-formats.md for the full format.
  */
 export const packRecord = {
   /**

@@ -35,7 +35,7 @@ import { fixedWork } from '../command-work.ts';
  * broker group. Broker groups have separate Raft logs, so a move cannot be one atomic step. The topic's home commits the new
  * placement, and the home's leader then delivers it to the other broker groups (`src/broker/placement-reconciler.ts`).
  *
- * These invariants keep a move from losing, duplicating or reordering messages. The rule ids refer to docs/rules.md.
+ * These invariants keep a move from losing, duplicating or reordering messages. The rule ids refer to docs/internals/rules.md.
  * - Only the home changes a placement, and only if the version that the change is based on is still current. If the home is
  *   permanently gone, the surviving broker groups all choose the same successor.
  * - Every change raises the version, and a broker group never adopts an older version. Delivering a placement is therefore

@@ -17,7 +17,7 @@ import { isOrdered } from '../../../model/topics.ts';
  * expires. The leader picks the messages (`../waiting-receives`), this folder proposes the commands that grant, change and end
  * leases, and `QueueProgress` (`src/store/consumers/progress.ts`) applies those commands on every replica.
  *
- * The leader maintains these invariants. The rule ids refer to docs/rules.md.
+ * The leader maintains these invariants. The rule ids refer to docs/internals/rules.md.
  * - A consumer receives a message only after the lease is committed and applied (I13). A new leader therefore knows every lease
  *   that a consumer holds.
  * - The state can change between picking a message and applying the command. Each command therefore names the next offset and the

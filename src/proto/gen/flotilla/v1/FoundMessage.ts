@@ -4,7 +4,7 @@
 export interface FoundMessage {
   'brokerGroup'?: (string);
   /**
-   * The whole message record, as docs/file-formats.md describes it. This includes pending delayed and half messages.
+   * The whole message record, as docs/internals/file-formats.md describes it. This includes pending delayed and half messages.
    */
   'record'?: (Buffer | Uint8Array | string);
 }
@@ -12,7 +12,7 @@ export interface FoundMessage {
 export interface FoundMessage__Output {
   'brokerGroup': (string);
   /**
-   * The whole message record, as docs/file-formats.md describes it. This includes pending delayed and half messages.
+   * The whole message record, as docs/internals/file-formats.md describes it. This includes pending delayed and half messages.
    */
   'record': (Buffer);
 }

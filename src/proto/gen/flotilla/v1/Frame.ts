@@ -3,7 +3,7 @@
 
 /**
  * One message of an internal stream. The payload is a compact binary format, described per stream in
- * docs/reference/wire.md.
+ * docs/internals/wire.md.
  */
 export interface Frame {
   'payload'?: (Buffer | Uint8Array | string);
@@ -17,7 +17,7 @@ export interface Frame {
 
 /**
  * One message of an internal stream. The payload is a compact binary format, described per stream in
- * docs/reference/wire.md.
+ * docs/internals/wire.md.
  */
 export interface Frame__Output {
   'payload': (Buffer);

@@ -3,7 +3,7 @@
 
 export interface ReadDeadLettersResponse {
   /**
-   * Whole message records, as docs/file-formats.md describes them.
+   * Whole message records, as docs/internals/file-formats.md describes them.
    */
   'records'?: (Buffer | Uint8Array | string)[];
   /**
@@ -14,7 +14,7 @@ export interface ReadDeadLettersResponse {
 
 export interface ReadDeadLettersResponse__Output {
   /**
-   * Whole message records, as docs/file-formats.md describes them.
+   * Whole message records, as docs/internals/file-formats.md describes them.
    */
   'records': (Buffer)[];
   /**

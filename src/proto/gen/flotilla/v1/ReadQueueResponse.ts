@@ -3,14 +3,14 @@
 
 export interface ReadQueueResponse {
   /**
-   * Whole message records, as docs/file-formats.md describes them.
+   * Whole message records, as docs/internals/file-formats.md describes them.
    */
   'records'?: (Buffer | Uint8Array | string)[];
 }
 
 export interface ReadQueueResponse__Output {
   /**
-   * Whole message records, as docs/file-formats.md describes them.
+   * Whole message records, as docs/internals/file-formats.md describes them.
    */
   'records': (Buffer)[];
 }

@@ -7,7 +7,7 @@ export interface ReplyRequest {
    */
   'message'?: (Buffer | Uint8Array | string);
   /**
-   * The request's classic properties REPLY_TO_CLIENT and CORRELATION_ID; see "Classic messages" in docs/file-formats.md.
+   * The request's classic properties REPLY_TO_CLIENT and CORRELATION_ID; see "Classic messages" in docs/internals/file-formats.md.
    */
   'replyTo'?: (string);
   'correlationId'?: (string);
@@ -19,7 +19,7 @@ export interface ReplyRequest__Output {
    */
   'message': (Buffer);
   /**
-   * The request's classic properties REPLY_TO_CLIENT and CORRELATION_ID; see "Classic messages" in docs/file-formats.md.
+   * The request's classic properties REPLY_TO_CLIENT and CORRELATION_ID; see "Classic messages" in docs/internals/file-formats.md.
    */
   'replyTo': (string);
   'correlationId': (string);
