@@ -13,6 +13,7 @@ import { isOrdered, namesRetention, type TopicRetentionChange, type TopicType } 
  * 7. Queue files, a first offset for each queue, and segments that end early. Retention and backlog limits per topic, and
  * dead-letter retention, idle expiry and pausing per consumer group. Read-only broker groups. JMS message groups.
  * Acknowledgements of ranges. Sites. The archive. Users with an old secret key or with none, and rules about subjects.
+ * 8. The features below that name it.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -38,7 +39,7 @@ export const dataFormats = {
   sites: 7,
   archive: 7,
   identity: 7,
-  newest: 7,
+  newest: 8,
 } as const;
 
 /** Returns the data format that a broker group needs in order to share a topic of this type with other broker groups. */

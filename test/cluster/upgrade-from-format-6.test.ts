@@ -1,80 +1,25 @@
 import test from 'ava';
-import { connect, type Flotilla } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
-import { dataFormats } from '../../src/model/data-formats.ts';
-import { within } from '../support/wait.ts';
-import { buildRelease, hasRelease } from './first-release.ts';
-import { ProtocolLoad } from './protocol-load.ts';
+import { hasRelease } from './first-release.ts';
+import { rollingUpgrade } from './rolling-upgrade.ts';
 
 /** Release 0.3.0, which uses data format 6. */
 const release = '0fa02600';
-
-/** Waits until every consumer group has committed its current backlog, and returns the number of consumer groups. */
-async function committed({ admin }: Flotilla, phase: string): Promise<number> {
-  const groups = await Promise.all(
-    (await admin.groups()).map(async ({ group: name }) => ({ name, before: await admin.group(name) })),
-  );
-  for (const { name, before } of groups) {
-    const hasCommitted = async (): Promise<boolean> => {
-      const { queues } = await admin.group(name);
-      return before.queues.every(
-        ({ committedOffset, lag }, at) => (queues[at]?.committedOffset ?? -1) >= committedOffset + lag,
-      );
-    };
-    await within(90_000, hasCommitted, `${name} commits its backlog with ${phase}`);
-  }
-  return groups.length;
-}
 
 /** A shallow clone does not have the release. */
 (hasRelease(release) ? test.serial : test.skip)(
   'a cluster of data format 6 is upgraded broker by broker under load from every protocol, and loses no message',
   async (t) => {
-    t.timeout(600_000);
-    const program = buildRelease(release);
-    const fronts = { mqtt: true, amqp: true, stomp: true };
-    const cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 4 << 20, program, ...fronts });
-    t.teardown(async () => cluster.stop());
-    await using client = await connect({
-      addresses: cluster.brokers.map(({ clientAddress }) => clientAddress),
+    await rollingUpgrade(t, {
+      release,
+      async before(client) {
+        await t.throwsAsync(client.admin.createTopic({ name: 'early', retentionMs: Infinity }), {
+          code: 'UNSUPPORTED',
+        });
+      },
+      async after(client) {
+        const ledger = { name: 'ledger', retentionMs: Infinity };
+        t.like(await client.admin.createTopic(ledger, { timeoutMs: 60_000 }), ledger);
+      },
     });
-    await using load = await ProtocolLoad.start(t, cluster);
-    const { members } = client.admin;
-
-    const upgrade = async (name: string): Promise<void> => {
-      await cluster.kill(name, 'SIGTERM');
-      cluster.restart(name);
-      await cluster.waitReady({ name });
-    };
-    const verify = async (phase: string, leader: string): Promise<void> => {
-      const hasProgressedUnderLeader = async (): Promise<boolean> => {
-        if ((await cluster.leader()) !== leader)
-          await members.transferLeader({ to: leader, timeoutMs: 60_000 });
-        await load.progress(phase);
-        // Sessions and unacknowledged messages move between brokers of both releases.
-        load.rotate();
-        await load.progress(phase);
-        // After an unplanned election, the progress does not prove that this combination of releases works.
-        return (await cluster.leader()) === leader;
-      };
-      await within(120_000, hasProgressedUnderLeader, `${leader} remains the leader`);
-      t.log(`${phase}: all ${await load.delivered(phase)} acknowledged messages are delivered`);
-      t.is(await committed(client, phase), 6, 'every workload but the MQTT session has a consumer group');
-    };
-
-    await verify('only old brokers', 'broker-2');
-    await t.throwsAsync(client.admin.createTopic({ name: 'early', retentionMs: Infinity }), {
-      code: 'UNSUPPORTED',
-    });
-    for (const { name } of cluster.namesrvs) await upgrade(name);
-    await upgrade('broker-0');
-    await verify('a new leader behind old gateways', 'broker-0');
-    await upgrade('broker-1');
-    await verify('an old leader behind new gateways', 'broker-2');
-    await upgrade('broker-2');
-    await members.finalizeUpgrade(dataFormats.newest, { timeoutMs: 60_000 });
-    const ledger = { name: 'ledger', retentionMs: Infinity };
-    t.like(await client.admin.createTopic(ledger, { timeoutMs: 60_000 }), ledger);
-    await verify('only new brokers', 'broker-2');
   },
 );
