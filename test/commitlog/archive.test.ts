@@ -7,6 +7,7 @@ import { deleteObsolete } from '../../src/commitlog/archive/obsolete.ts';
 import { surveyHistory } from '../../src/commitlog/archive/survey.ts';
 import { verifyHistory } from '../../src/commitlog/archive/verify.ts';
 import { cutBackup } from '../../src/commitlog/backup/cut-backup.ts';
+import { RestoreJournal } from '../../src/commitlog/backup/restore-journal.ts';
 import { verifyLog } from '../../src/commitlog/offline/verify.ts';
 import { QueueFileBuilder } from '../../src/commitlog/queue-files/file-format.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
@@ -274,4 +275,36 @@ test('a restore fails if a background sync fails, although the final sync would 
       is: failure,
     });
   }
+});
+
+test('an interrupted download resumes, unless it has passed the requested time', async (t) => {
+  const archive = await open(t);
+  const { folder } = archive;
+  const first = await archive.upload(0, 20);
+  await archive.head(40);
+  const home = onDisk(tempDir(t));
+  const download = (atMs?: number) =>
+    downloadArchive(folder, home, { atMs, signal, journal: new RestoreJournal(home) });
+  await folder.store.put(await archive.upload(20, 40), Buffer.from('damaged'), signal);
+  await t.throwsAsync(download(), { code: 'DATA_CORRUPT' });
+
+  await archive.upload(20, 40);
+  await folder.store.delete(first, signal);
+  t.like(await download(), { lastIndex: 40, storedMs: 40_000 }, 'the first object is not read again');
+  t.like(await download(), { lastIndex: 40, storedMs: 40_000 });
+  t.like(verifyLog(home), { damaged: false, last: archive.end(40) });
+
+  await archive.upload(0, 20);
+  t.like(await download(10_000), { lastIndex: 10 });
+  t.like(verifyLog(home), { damaged: false, last: archive.end(10) });
+});
+
+test('an object is read again if a response was damaged', async (t) => {
+  const archive = await open(t);
+  const { store } = archive.folder;
+  const damaged = new Set([await archive.upload(0, 40)]);
+  const get = store.get.bind(store);
+  store.get = async (key) => (await get(key, signal))?.subarray(0, damaged.delete(key) ? 100 : undefined);
+  t.like(await archive.restore(), { lastIndex: 40 });
+  t.is(damaged.size, 0);
 });

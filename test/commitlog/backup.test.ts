@@ -2,7 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { BackupDir } from '../../src/commitlog/backup/backup-dir.ts';
 import { copyLog, openBackup } from '../../src/commitlog/backup/copy-log.ts';
-import { copyBackup, finishRestore, requireEmpty } from '../../src/commitlog/backup/restore.ts';
+import { copyBackup, finishRestore } from '../../src/commitlog/backup/restore.ts';
+import { RestoreJournal } from '../../src/commitlog/backup/restore-journal.ts';
 import { listSegments, paths } from '../../src/commitlog/format/paths.ts';
 import { verifyLog } from '../../src/commitlog/offline/verify.ts';
 import { DirLock } from '../../src/commitlog/open/dir-lock.ts';
@@ -136,7 +137,7 @@ test('a restored log has everything, one member with a new disk, and a higher te
     firstRecord: newHistoryRecord(systemRandom),
     lock: (path: string) => DirLock.take(path),
   };
-  requireEmpty(home);
+  await new RestoreJournal(home).restart();
   copyBackup(onDisk(dir), home, (bytes) => copied.push(bytes));
   await finishRestore(home, broker, deps);
   t.true((copied.at(-1) ?? 0) > 200_000);
@@ -152,7 +153,7 @@ test('a restored log has everything, one member with a new disk, and a higher te
     [['broker-7', 'voter', report.summary.identity.diskId]],
   );
   await log.log.close();
-  t.throws(() => requireEmpty(home), {
+  t.throws(() => new RestoreJournal(home), {
     code: 'USAGE',
     message: /not empty/,
   });
@@ -173,5 +174,5 @@ test('a broker and a second restore both explain the directory that an interrupt
       code: 'CONFIG_INVALID',
       message: /holds a backup or an unfinished restore.*flotilla backup restore/,
     });
-  t.throws(() => requireEmpty(home), { code: 'USAGE', message: /interrupted restore/ });
+  t.throws(() => new RestoreJournal(home), { code: 'USAGE', message: /interrupted restore/ });
 });

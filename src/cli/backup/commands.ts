@@ -59,7 +59,7 @@ function addRestore(backup: CliCommand): void {
     )
     .addHelpText(
       'after',
-      '\nAfter the restore, start the broker and add more brokers with `flotilla cluster add --promote`.',
+      '\nIf a restore is interrupted, run the command again to resume it.\nAfter the restore, start the broker and add more brokers with `flotilla cluster add --promote`.',
     )
     .examples(
       'flotilla backup restore /backup/g0 /var/lib/flotilla --cluster prod-2 --name broker-0',

@@ -4,6 +4,9 @@ import { archiveKeys, parseArchiveUrl } from '../../config/archive-config.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ArchivedHistory } from '../../model/archive.ts';
 import { objectStores } from '../../object-store/open.ts';
+import { RetryingStore } from '../../object-store/retrying-store.ts';
+import { systemClock } from '../../runtime/clock.ts';
+import { note } from '../shared/format.ts';
 
 export interface ArchiveOptions {
   readonly endpoint?: string | undefined;
@@ -37,9 +40,11 @@ export class OpenArchive implements AsyncDisposable {
     const { endpoint, region, pathStyle, archiveCredentials: credentialsFile, archiveCa: caFile } = options;
     const access = { endpoint, region, credentialsFile, caFile };
     this.url = url;
-    this.#archives = new Archives(
-      objectStores({ ...access, pathStyle: pathStyle === undefined ? undefined : pathStyle === 'true' }),
-    );
+    const open = objectStores({
+      ...access,
+      pathStyle: pathStyle === undefined ? undefined : pathStyle === 'true',
+    });
+    this.#archives = new Archives((at) => new RetryingStore(open(at), systemClock, note));
   }
 
   /** @throws FlotillaError USAGE if the URL or the endpoint is invalid, or if nothing has been archived there */

@@ -4,11 +4,13 @@ import { downloadArchive } from '../../commitlog/archive/download.ts';
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
 import { cutBackup } from '../../commitlog/backup/cut-backup.ts';
 import { copyBackup } from '../../commitlog/backup/restore.ts';
+import type { RestoreJournal } from '../../commitlog/backup/restore-journal.ts';
 import type { DataDir } from '../../commitlog/format/paths.ts';
 import { expandHome } from '../../config/home-path.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ArchivedHistory } from '../../model/archive.ts';
 import { systemDisk } from '../../runtime/disk.ts';
+import { note } from '../shared/format.ts';
 import type { Progress } from '../shared/progress.ts';
 import { bytes } from '../shared/table.ts';
 import { chooseHistory, type HistoryChoice } from './choose-history.ts';
@@ -30,8 +32,8 @@ export interface RestoreSource extends AsyncDisposable {
   readonly history?: string;
   /** The histories that the restored state should know about. See `RestoredArchive`. */
   readonly histories: readonly ArchivedHistory[];
-  /** Writes the log into an empty folder, in the layout of a backup. */
-  copyTo(home: DataDir, progress: Progress): Promise<Copied>;
+  /** Writes the log in the layout of a backup. It resumes or discards an interrupted restore. */
+  copyTo(home: DataDir, progress: Progress, journal: RestoreJournal): Promise<Copied>;
 }
 
 export interface SourceOptions extends ArchiveOptions, HistoryChoice {
@@ -51,15 +53,16 @@ export function directorySource(
     cluster: found.cluster,
     group: options.group ?? found.group,
     histories: [],
-    copyTo(home, progress) {
+    async copyTo(home, progress, journal) {
+      await journal.restart();
       const onCopied = (done: number): void =>
         progress.show(() => `copied ${bytes(done)} of ${bytes(found.bytes)}`);
       if (atMs === undefined) {
         copyBackup(backup, home, onCopied);
-        return Promise.resolve({ ...found, warnings: [] });
+        return { ...found, warnings: [] };
       }
       const { lastIndex, storedMs } = cutBackup(backup, home, atMs, onCopied);
-      return Promise.resolve({ lastIndex, storedUntil: new Date(storedMs).toISOString(), warnings: [] });
+      return { lastIndex, storedUntil: new Date(storedMs).toISOString(), warnings: [] };
     },
     [Symbol.asyncDispose]: () => Promise.resolve(),
   };
@@ -88,8 +91,8 @@ export async function archiveSource(
       histories: archive.folders
         .filter(({ place }) => place.group === group)
         .map(({ place }) => ({ ...place, url: archive.url, isOwned: isTaken(place.cluster) })),
-      async copyTo(home, progress) {
-        const copied = await download(archive, folder, home, { atMs, progress });
+      async copyTo(home, progress, journal) {
+        const copied = await download(archive, folder, home, { atMs, progress, journal });
         if (successor === undefined || atMs !== undefined) return copied;
         const warning = `the cluster "${successor}" has taken this history over, so it may have newer data`;
         return { ...copied, warnings: [...copied.warnings, warning] };
@@ -131,7 +134,11 @@ async function download(
   { signal, folderOf }: OpenArchive,
   folder: ArchiveFolder,
   home: DataDir,
-  { atMs, progress }: { readonly atMs: number | undefined; readonly progress: Progress },
+  {
+    atMs,
+    progress,
+    journal,
+  }: { readonly atMs: number | undefined; readonly progress: Progress; readonly journal: RestoreJournal },
 ): Promise<Copied> {
   const onProgress = (done: number, storedMs: number): void =>
     progress.show(() => `downloaded ${bytes(done)}, up to ${new Date(storedMs).toISOString()}`);
@@ -139,6 +146,8 @@ async function download(
     atMs,
     signal,
     onProgress,
+    journal,
+    onResume: (done) => note(`resuming the interrupted restore after ${bytes(done)}`),
   });
   const missing = await missingRanges(base.ranges, ({ history }) => folderOf(history), signal);
   return {

@@ -1,7 +1,8 @@
 import { join, resolve } from 'node:path';
 import { namesIn } from '../../commitlog/backup/backup-dir.ts';
-import { finishRestore, requireEmpty } from '../../commitlog/backup/restore.ts';
-import { paths, type DataDir } from '../../commitlog/format/paths.ts';
+import { finishRestore } from '../../commitlog/backup/restore.ts';
+import { RestoreJournal } from '../../commitlog/backup/restore-journal.ts';
+import type { DataDir } from '../../commitlog/format/paths.ts';
 import { DirLock } from '../../commitlog/open/dir-lock.ts';
 import { readIdentity } from '../../commitlog/open/identity.ts';
 import { expandHome } from '../../config/home-path.ts';
@@ -14,7 +15,7 @@ import { newHistoryRecord } from '../../store/begin-history.ts';
 import { relaxHeapGrowth } from '../service/heap.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
-import { Progress } from '../shared/progress.ts';
+import { LoggedProgress } from '../shared/progress.ts';
 import { timeOf } from '../shared/time.ts';
 import { isUrl } from './open-archive.ts';
 import { privateDisk } from './private-files.ts';
@@ -31,6 +32,8 @@ interface RestoreOptions extends OutputOptions, SourceOptions {
   readonly at?: string;
   readonly yes: boolean;
 }
+
+const alreadyLocked: AsyncDisposable = { [Symbol.asyncDispose]: () => Promise.resolve() };
 
 export async function restoreBackup(from: string, dataDir: string, options: RestoreOptions): Promise<void> {
   const { cluster, name } = options;
@@ -68,28 +71,33 @@ async function confirmRestore(source: RestoreSource, { cluster, takeOver }: Rest
   }
 }
 
-/** Leaves the folder empty if it fails, so that the command can be repeated. */
+/** If it fails, it leaves the folder empty or with a download that the next run resumes. */
 async function restoreInto(
   home: DataDir,
   source: RestoreSource,
   { cluster, name, takeOver }: RestoreOptions,
 ): Promise<Copied> {
-  requireEmpty(home);
+  const journal = new RestoreJournal(home);
+  await using _ = await DirLock.take(home.dir);
   relaxHeapGrowth();
-  using progress = new Progress();
+  using progress = new LoggedProgress();
   try {
-    const copied = await source.copyTo(home, progress);
+    const copied = await source.copyTo(home, progress, journal);
+    // The remaining steps append to the log, so a download can no longer continue it.
+    journal.save(undefined);
     const firstRecord = newHistoryRecord(systemRandom, { takesOver: takeOver, histories: source.histories });
     await finishRestore(
       home,
       { cluster, group: source.group, name },
-      { firstRecord, lock: (dir) => DirLock.take(dir) },
+      { firstRecord, lock: () => Promise.resolve(alreadyLocked) },
     );
+    await journal.remove();
     return copied;
   } catch (error) {
-    // A broker may have claimed the folder in the meantime.
-    if (!home.disk.exists(paths.lock(home.dir)))
-      for (const entry of namesIn(home)) await home.disk.removeTree(join(home.dir, entry));
+    const isMistake = FlotillaError.is(error, 'USAGE') && !journal.wasInterrupted;
+    if (journal.point !== undefined && !isMistake)
+      note(`${home.dir} keeps what was downloaded; run the command again to resume the restore`);
+    else for (const entry of namesIn(home)) await home.disk.removeTree(join(home.dir, entry));
     throw error;
   }
 }

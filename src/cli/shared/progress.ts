@@ -1,4 +1,5 @@
 const refreshIntervalMs = 500;
+const logIntervalMs = 10_000;
 
 /** A progress line that is updated in place and cleared at the end. Prints nothing if stderr is not a terminal. */
 export class Progress implements Disposable {
@@ -18,5 +19,17 @@ export class Progress implements Disposable {
 
   [Symbol.dispose](): void {
     if (this.#shownAtMs > 0) process.stderr.write('\r\u001B[K');
+  }
+}
+
+/** Also prints a line every ten seconds if stderr is not a terminal, so that the log of a long job shows its progress. */
+export class LoggedProgress extends Progress {
+  #loggedAtMs = performance.now();
+
+  override show(text: () => string): void {
+    super.show(text);
+    if (process.stderr.isTTY || performance.now() - this.#loggedAtMs < logIntervalMs) return;
+    this.#loggedAtMs = performance.now();
+    process.stderr.write(`${text()}\n`);
   }
 }

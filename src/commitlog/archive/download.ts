@@ -2,15 +2,18 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { BackupDir, beginBackup } from '../backup/backup-dir.ts';
 import { checkEmpty, saveFloorState } from '../backup/copy-log.ts';
+import type { DownloadPoint, RestoreJournal } from '../backup/restore-journal.ts';
 import type { DataDir } from '../format/paths.ts';
 import { missingLog } from './coverage.ts';
-import type { ArchiveFolder } from './folder.ts';
+import type { ArchiveFolder, BaseObject } from './folder.ts';
 import { LogChain } from './log-chain.ts';
 import type { Base } from './objects.ts';
 import { periodsText, surveyHistory } from './survey.ts';
 
 /** An entry that claims to be this much newer than its object was stored by a wrong clock. Stores refuse requests beyond this skew. */
 const clockSkewMaxMs = 15 * 60_000;
+/** Limits the work that a killed download loses. */
+const checkpointEvery = { objects: 256, bytes: 256 * 1024 * 1024 } as const;
 const wrongClock =
   "a clock was wrong when some entries were stored, so --at used the store's time of their upload";
 
@@ -19,6 +22,9 @@ interface DownloadOptions {
   readonly atMs?: number | undefined;
   readonly signal: AbortSignal;
   readonly onProgress?: (bytes: number, storedMs: number) => void;
+  /** Records the progress. The download resumes an earlier one if that leads to the same result, and otherwise discards it. */
+  readonly journal?: RestoreJournal;
+  readonly onResume?: (bytes: number) => void;
 }
 
 export interface Downloaded {
@@ -37,43 +43,79 @@ export interface Downloaded {
 export async function downloadArchive(
   folder: ArchiveFolder,
   home: DataDir,
-  { atMs = Infinity, signal, onProgress }: DownloadOptions,
+  { atMs = Infinity, signal, onProgress, journal, onResume }: DownloadOptions,
 ): Promise<Downloaded> {
   const head = await folder.readHead(signal);
-  const object = (await folder.bases(signal)).findLast(({ timeMs }) => timeMs <= atMs);
+  const bases = (await folder.bases(signal)).filter(({ timeMs }) => timeMs <= atMs);
+  const resumed = resumable(home, journal?.point, bases, atMs);
+  const object = resumed?.object ?? bases.at(-1);
   if (object === undefined) throw await notRestorable(folder, atMs, signal);
   const base = await folder.readBase(object, signal);
-  using backup = begin(folder, base, home);
-  const chain = new LogChain(folder, base.floor, signal);
+  if (resumed === undefined) {
+    await journal?.restart();
+    begin(folder, base, home);
+  } else onResume?.(resumed.point.bytes);
+  using backup = new BackupDir(home);
+  const point = resumed?.point ?? { base: object.key, storedMs: 0, bytes: 0, isClockWrong: false };
+  const chain = new LogChain(folder, backup.last, signal);
   // If the base shows that the store's clock is behind, the difference is no sign of a wrong clock on a broker.
   const storeBehindMs = Math.max(0, object.timeMs - object.modifiedMs);
-  let [bytes, storedMs] = [0, 0];
-  let isClockWrong = false;
-  const result = async (endWarnings: readonly string[] = []): Promise<Downloaded> => {
+  let unsaved = { objects: 0, bytes: 0 };
+  const checkpoint = async (): Promise<void> => {
     await backup.writtenBack;
+    // The journal is written first, so that the folder never holds an entry that is newer than the recorded time.
+    journal?.save(point);
     backup.checkpoint();
-    const warnings = [...(isClockWrong && atMs !== Infinity ? [wrongClock] : []), ...endWarnings];
-    return { base, lastIndex: backup.last.index, storedMs, warnings };
+    unsaved = { objects: 0, bytes: 0 };
   };
-  for await (const part of chain.entries()) {
-    const uploadedMs = part.object.modifiedMs + storeBehindMs;
-    for (const batch of part.batches) {
-      const isFuture = batch.storeTimestampMs > uploadedMs + clockSkewMaxMs;
-      const timeMs = isFuture ? uploadedMs : batch.storeTimestampMs;
-      if (batch.index > base.validIndex && timeMs > atMs) return await result();
-      isClockWrong ||= isFuture;
-      backup.append(batch);
-      bytes += batch.bytes;
-      storedMs = timeMs;
+  const result = (endWarnings: readonly string[] = []): Downloaded => {
+    const warnings = [...(point.isClockWrong && atMs !== Infinity ? [wrongClock] : []), ...endWarnings];
+    return { base, lastIndex: backup.last.index, storedMs: point.storedMs, warnings };
+  };
+  try {
+    for await (const part of chain.entries()) {
+      const uploadedMs = part.object.modifiedMs + storeBehindMs;
+      for (const batch of part.batches) {
+        const isFuture = batch.storeTimestampMs > uploadedMs + clockSkewMaxMs;
+        const timeMs = isFuture ? uploadedMs : batch.storeTimestampMs;
+        if (batch.index > base.validIndex && timeMs > atMs) {
+          await checkpoint();
+          return result();
+        }
+        backup.append(batch);
+        point.isClockWrong ||= isFuture;
+        point.bytes += batch.bytes;
+        point.storedMs = timeMs;
+      }
+      onProgress?.(point.bytes, point.storedMs);
+      unsaved = { objects: unsaved.objects + 1, bytes: unsaved.bytes + part.object.bytes };
+      const isDue = unsaved.objects >= checkpointEvery.objects || unsaved.bytes >= checkpointEvery.bytes;
+      await (isDue ? checkpoint() : backup.writeBack());
     }
-    onProgress?.(bytes, storedMs);
-    await backup.writeBack();
+  } catch (error) {
+    // Any other error comes from the disk, whose sync must not be retried.
+    if (FlotillaError.is(error)) await checkpoint();
+    throw error;
   }
+  await checkpoint();
   const isValid = backup.last.index >= base.validIndex;
-  if (isValid && atMs <= storedMs) return await result();
-  return await result(
+  if (isValid && atMs <= point.storedMs) return result();
+  return result(
     await checkEnd(folder, { head, end: backup.last.end, hole: chain.hole, isValid }, { atMs, signal }),
   );
+}
+
+/** Returns undefined if the earlier download is of another history, has passed the time, or ends before the newest base. */
+function resumable(
+  home: DataDir,
+  point: DownloadPoint | undefined,
+  bases: readonly BaseObject[],
+  atMs: number,
+): { readonly object: BaseObject; readonly point: DownloadPoint } | undefined {
+  const object = bases.find(({ key }) => key === point?.base);
+  if (point === undefined || object === undefined || point.storedMs > atMs) return undefined;
+  using backup = new BackupDir(home);
+  return bases.every(({ position }) => position <= backup.last.end) ? { object, point } : undefined;
 }
 
 interface LogState {
@@ -119,11 +161,7 @@ async function harmlessHole(
   return hole;
 }
 
-function begin(
-  { place }: ArchiveFolder,
-  { floor, state, segmentBytes, format }: Base,
-  home: DataDir,
-): BackupDir {
+function begin({ place }: ArchiveFolder, { floor, state, segmentBytes, format }: Base, home: DataDir): void {
   if (format > dataFormats.newest)
     throw new FlotillaError(
       'USAGE',
@@ -132,7 +170,6 @@ function begin(
   checkEmpty(home);
   if (floor.index > 0) saveFloorState(home, floor.end, state);
   beginBackup(home, { clusterId: place.cluster, groupId: place.group, segmentBytes, format }, floor);
-  return new BackupDir(home);
 }
 
 async function notRestorable(

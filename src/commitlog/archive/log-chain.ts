@@ -81,7 +81,12 @@ export class LogChain {
       ahead.length >= prefetchMax.objects ||
       ahead.reduce((sum, { object }) => sum + object.bytes, 0) >= prefetchMax.bytes;
     for await (const object of this.objects()) {
-      const reading = readEntries(this.#folder, object, this.#signal);
+      const read = (): Promise<BatchInfo[]> => readEntries(this.#folder, object, this.#signal);
+      // The damage may be in the response and not in the object.
+      const reading = read().catch((error: unknown) => {
+        if (FlotillaError.is(error, 'DATA_CORRUPT')) return read();
+        throw error;
+      });
       // The error is reported when the caller reaches this object, which it may never do.
       reading.catch(() => undefined);
       ahead.push({ object, reading });

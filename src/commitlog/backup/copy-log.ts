@@ -6,6 +6,7 @@ import { decodeSeedOffer } from '../floor/seed-payload.ts';
 import { listSegments, paths, type DataDir } from '../format/paths.ts';
 import { BackupDir, beginBackup, namesIn } from './backup-dir.ts';
 import { loadManifest, manifestName } from './queue-manifest.ts';
+import { journalName } from './restore-journal.ts';
 
 /** The maximum number of bytes that a backup requests from the broker at a time. */
 export const partBytesMax: number = 1 << 20;
@@ -22,6 +23,7 @@ const ownNames: ReadonlySet<string> = new Set([
   'flushmark',
   'queues',
   manifestName,
+  journalName,
 ]);
 
 interface CopySource {

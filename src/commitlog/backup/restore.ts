@@ -1,5 +1,4 @@
 import { dirname } from 'node:path';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { recoveredTerm, stepsToOne } from '../../raft/core/membership/recovery.ts';
 import { toIndex, toSeq, type GroupConfig, type Member } from '../../raft/core/types.ts';
@@ -14,7 +13,6 @@ import type { CommitLogOptions } from '../open/open-log.ts';
 import { listQueueFiles } from '../offline/queue-files.ts';
 import { queueFilePath, queueFolder } from '../queue-files/queue-file.ts';
 import { threadWriter } from '../write/log-writer.ts';
-import { namesIn } from './backup-dir.ts';
 
 /** The first broker of the restored cluster. */
 export interface NewBroker {
@@ -29,18 +27,6 @@ interface RestoreDeps extends Partial<Pick<CommitLogOptions, 'clock' | 'random' 
   /** The command record that begins the restored log's new history. */
   readonly firstRecord: Buffer;
   readonly lock: CommitLogOptions['lock'];
-}
-
-/** Creates the folder if it does not exist. @throws FlotillaError USAGE */
-export function requireEmpty(home: DataDir): void {
-  const { disk, dir } = home;
-  disk.makeDirectory(dir);
-  const hasSegments = disk.exists(paths.segments(dir)) && disk.list(paths.segments(dir)).length > 0;
-  if (hasSegments || namesIn(home).some((name) => name !== 'commitlog'))
-    throw new FlotillaError(
-      'USAGE',
-      `${dir} is not empty; restore into a new directory, or empty this one if an interrupted restore left it`,
-    );
 }
 
 /**

@@ -50,7 +50,7 @@ export function checkIdentity(dir: string, found: IdentityFile, expected: Expect
   if (found.nodeId === backupNode && expected.nodeId !== backupNode)
     throw new FlotillaError(
       'CONFIG_INVALID',
-      `${dir} holds a backup or an unfinished restore; run \`flotilla backup restore\` into an empty directory, and start the broker on that directory`,
+      `${dir} holds a backup or an unfinished restore; run \`flotilla backup restore\` again to finish a restore, or restore a backup into an empty directory and start the broker there`,
       { details: { key: 'nodeId', found: found.nodeId, expected: expected.nodeId } },
     );
   for (const key of ['clusterId', 'groupId', 'nodeId', 'segmentBytes'] as const)

@@ -41,8 +41,8 @@ metadata:
   name: {{ include "flotilla.fullname" $ }}-{{ $name }}-restore
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
 spec:
-  # A second attempt would fail, because the command refuses a volume that is not empty.
-  backoffLimit: 0
+  # Each attempt resumes the previous one.
+  backoffLimit: 3
   template:
     metadata:
       labels: {{- include "flotilla.podLabels" (list $ (include "flotilla.selector" (list $ "restore")) $.Values.jobs) | nindent 8 }}
