@@ -20,7 +20,7 @@ import { addMessageCommands } from './message/commands.ts';
 import { addMigrateCommands } from './migrate/commands.ts';
 import { addMqttCommands } from './mqtt/commands.ts';
 import { addNamesrvCommands } from './namesrv/commands.ts';
-import { exitCodeRows } from './shared/exit-codes.ts';
+import { addOverview } from './overview.ts';
 import { CliCommand, helpStyle } from './shared/command.ts';
 import { resolveDestinations } from './shared/destinations.ts';
 import { writeNow } from './shared/stdout.ts';
@@ -37,10 +37,6 @@ export function buildProgram(): CliCommand {
     .option('--debug', 'show stack traces of errors', false)
     .option('--no-color', 'disable coloured output')
     .showSuggestionAfterError(true)
-    .addHelpText(
-      'after',
-      `\nExit codes:\n${exitCodeRows.map(([code, text]) => `  ${String(code).padStart(3)}  ${text}`).join('\n')}\n`,
-    )
     .hook('preAction', (_, command) => resolveDestinations(command))
     .configureHelp(helpStyle)
     // Make Commander throw errors instead of printing them and exiting.
@@ -71,5 +67,6 @@ export function buildProgram(): CliCommand {
   addCompletionCommand(program);
   addErrorCommands(program);
   addVersionCommand(program);
+  addOverview(program);
   return program;
 }

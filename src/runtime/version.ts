@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 
 const manifest = z.object({ version: z.string() });
@@ -11,4 +12,9 @@ export function readVersion(): string {
     JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')),
   ).version;
   return known;
+}
+
+/** Returns the folder of the installed manual. */
+export function manualFolder(): string {
+  return fileURLToPath(new URL('../../../docs', import.meta.url));
 }

@@ -168,3 +168,23 @@ test.serial('the package has only runtime files: no source maps, and types for t
   const pages = ['dist/web/morph.js', 'dist/web/page.js', 'web/icon.svg', 'web/styles/base.css'];
   t.deepEqual(files.filter((file) => pages.includes(file)).toSorted(), pages, 'the dashboard loads them');
 });
+
+test.serial('the package contains every page that its messages, alerts and manual refer to', (t) => {
+  const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });
+  const references = files
+    .filter((file) => /\.(js|md|ya?ml|json|tpl|txt|service)$/.test(file))
+    .flatMap((file) => {
+      const text = readFileSync(join(installed, file), 'utf8');
+      const paths = file.endsWith('.md')
+        ? [...text.matchAll(/\]\(([\w./-]+)[)#]/g)].map(([, link = '']) => join(dirname(file), link))
+        : (text.match(/\bdocs\/[\w/-]+\.md\b/g) ?? []);
+      return paths.map((path) => ({ file, path }));
+    });
+  t.true(references.some(({ file, path }) => file.endsWith('alerts.yml') && path.includes('runbooks')));
+  t.deepEqual(
+    references.filter(({ path }) => !existsSync(join(installed, path))),
+    [],
+  );
+  const help = run(folder, process.execPath, [join(installed, 'dist/src/cli/main.js'), '--help']);
+  t.true(help.includes(join(installed, 'docs')));
+});
