@@ -9,7 +9,7 @@ import { certificateClaims } from '../dist/src/net/socket-security.js';
 
 /** The chart derives these keys from other values, so the `config` values must not set them. */
 const managed =
-  /^(cluster|group|name|site|archive\.(?!interval|restoreWindow).*|dataDir|listen|peerListen|adminListen|namesrv|members|raft\.join|(mqtt|amqp|stomp)\.listen|classic\.(address|vipPort)|auth\.(enabled|adminFile|secretsKeyFile|oidc|certificates\..*)|(tls|peerTls)\..*)$/;
+  /^(cluster|group|name|site|archive\.(?!interval|restoreWindow|maxLocalBytes).*|dataDir|listen|peerListen|adminListen|namesrv|members|raft\.join|(mqtt|amqp|stomp)\.listen|classic\.(address|vipPort)|auth\.(enabled|adminFile|secretsKeyFile|oidc|certificates\..*)|(tls|peerTls)\..*)$/;
 
 /** All fields are optional, because Helm merges the defaults in. Unknown fields are errors, which catches typing mistakes. */
 const section = (fields) => z.strictObject(fields).partial();

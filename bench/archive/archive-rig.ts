@@ -59,6 +59,7 @@ export class ArchiveRig implements AsyncDisposable {
       env: { ...env, AWS_EC2_METADATA_DISABLED: 'true' },
       sets: [
         `archive.url=${url}`,
+        'archive.maxLocalBytes=0B',
         `archive.endpoint=${this.#endpoint}`,
         `archive.credentialsFile=${this.#credentialsFile}`,
       ],

@@ -17,6 +17,7 @@ const periods = z.array(z.object({ atMs: number, forMs: number }));
 const archive = z.object({
   intervalMs: z.int(),
   restoreWindowMs: z.int(),
+  maxLocalBytes: z.array(z.int()).default([0]),
   store: z.object({ delayUs: z.int(), failure: number, lostResponse: number, late: number, lateMs: z.int() }),
   clockOffsetMs: z.int(),
   outages: periods,

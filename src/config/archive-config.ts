@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { flag, key, type Key } from './key.ts';
-import { duration } from './quantity.ts';
+import { bytesOrUnlimited, duration, formatByteLimit } from './quantity.ts';
 import { keyFileContents } from './security-keys.ts';
 import { formatDuration } from './units.ts';
 
@@ -10,6 +10,7 @@ export interface ArchiveSettings {
   readonly url: string | undefined;
   readonly intervalMs: number;
   readonly restoreWindowMs: number;
+  readonly maxLocalBytes: number;
   readonly access: {
     readonly endpoint: string | undefined;
     readonly region: string | undefined;
@@ -71,7 +72,7 @@ export const archiveKeys = {
     hidesRefused: true,
     scope: 'group',
     about:
-      'Where the leader continuously backs up the log and moves queue files: s3://BUCKET/PREFIX, or file:///PATH of an existing directory that all brokers share. Default: no archive.',
+      'Where the leader continuously backs up the log and the queue files: s3://BUCKET/PREFIX, or file:///PATH of an existing directory that all brokers share. Default: no archive.',
   }),
   'archive.endpoint': key(endpoint.optional(), {
     type: 'URL',
@@ -115,6 +116,14 @@ export const archiveKeys = {
     fallback: '7d',
     show: formatDuration,
   }),
+  'archive.maxLocalBytes': key(bytesOrUnlimited('0B'), {
+    type: 'size|unlimited',
+    scope: 'broker',
+    about:
+      "Maximum size of this broker's copies of archived queue files. The broker also evicts copies when it needs the disk space.",
+    fallback: 'unlimited',
+    show: formatByteLimit,
+  }),
 } as const;
 
 type ArchiveValues = {
@@ -126,6 +135,7 @@ export function readArchive(values: ArchiveValues): ArchiveSettings {
     url: values['archive.url'],
     intervalMs: values['archive.interval'],
     restoreWindowMs: values['archive.restoreWindow'],
+    maxLocalBytes: values['archive.maxLocalBytes'],
     access: {
       endpoint: values['archive.endpoint'],
       region: values['archive.region'],

@@ -11,9 +11,9 @@ import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
 import { consumerGroupKeys } from './consumer-group-keys.ts';
 import { memoryKeys } from './memory-keys.ts';
-import { bytes, duration, quantity } from './quantity.ts';
+import { bytes, bytesOrUnlimited, duration, formatByteLimit } from './quantity.ts';
 import { securityKeys } from './security-keys.ts';
-import { formatBytes, formatDuration, parseBytes } from './units.ts';
+import { formatBytes, formatDuration } from './units.ts';
 import { quotaKeys } from './quota-keys.ts';
 
 const NAME = z
@@ -57,10 +57,6 @@ const MEMBER: z.ZodType<MemberAddress> = z.preprocess(
 );
 const MEMBERS: z.ZodType<readonly MemberAddress[]> = z.preprocess(wordsOf(/[;\s]+/), z.array(MEMBER).min(1));
 
-const BYTES_OR_UNLIMITED: z.ZodType<number> = quantity(
-  (text) => (text === 'unlimited' ? Number.MAX_SAFE_INTEGER : parseBytes(text)),
-  ['1MiB', 'unlimited', '100GiB or unlimited'],
-);
 const PERCENT: z.ZodType<number> = z.coerce
   .string()
   .regex(/^\d{1,2}%$/, 'expected a percentage below 100%, for example 90%')
@@ -245,12 +241,12 @@ export const brokerKeys = {
     fallback: '72h',
     show: formatDuration,
   }),
-  'commitLog.retention.maxBytes': key(BYTES_OR_UNLIMITED, {
+  'commitLog.retention.maxBytes': key(bytesOrUnlimited('1MiB'), {
     type: 'size|unlimited',
     about:
       'Maximum size of the log. Above this size, the oldest segments are deleted. Messages that are still needed move to queue files, which do not count.',
     fallback: 'unlimited',
-    show: (limit) => (limit === Number.MAX_SAFE_INTEGER ? 'unlimited' : formatBytes(limit)),
+    show: formatByteLimit,
   }),
   'commitLog.retention.minSegments': key(z.coerce.number().int().min(1).max(1_000_000), {
     type: 'number',

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { parseBytes, parseDuration } from './units.ts';
+import { formatBytes, parseBytes, parseDuration } from './units.ts';
 
 type Range = readonly [least: string, most: string, example: string];
 
@@ -20,3 +20,12 @@ export function quantity(
 
 export const duration = (...range: Range): z.ZodType<number> => quantity(parseDuration, range);
 export const bytes = (...range: Range): z.ZodType<number> => quantity(parseBytes, range);
+
+export const bytesOrUnlimited = (least: string): z.ZodType<number> =>
+  quantity(
+    (text) => (text === 'unlimited' ? Number.MAX_SAFE_INTEGER : parseBytes(text)),
+    [least, 'unlimited', '100GiB or unlimited'],
+  );
+
+export const formatByteLimit = (limit: number): string =>
+  limit === Number.MAX_SAFE_INTEGER ? 'unlimited' : formatBytes(limit);

@@ -6,7 +6,7 @@ export const archiveMetrics = {
   },
   flotilla_archive_topic_bytes: {
     kind: 'gauge',
-    help: 'Estimated bytes of the retained messages that have moved to the archive. Only a leader with an archive reports it.',
+    help: 'Estimated bytes of the retained messages that are in the archive. Only a leader with an archive reports it.',
   },
   flotilla_archive_problems: {
     kind: 'gauge',
@@ -15,6 +15,10 @@ export const archiveMetrics = {
   flotilla_archive_uploaded_bytes_total: {
     kind: 'counter',
     help: 'Bytes of the log, queue files and bases that this broker has uploaded.',
+  },
+  flotilla_archive_evicted_bytes_total: {
+    kind: 'counter',
+    help: 'Bytes of archived queue files that this broker has deleted to free disk space.',
   },
   flotilla_archive_failures_total: {
     kind: 'counter',

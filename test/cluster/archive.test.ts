@@ -34,6 +34,7 @@ async function start(
     segmentBytes: 1 << 20,
     sets: [
       `archive.url=${url}`,
+      'archive.maxLocalBytes=0B',
       'archive.interval=100ms',
       'commitLog.retention.maxBytes=2MiB',
       'commitLog.retention.minSegments=1',

@@ -20,12 +20,14 @@ test('every archive key reaches the configuration and its listing', (t) => {
     'archive.credentialsFile=/etc/s3.key',
     'archive.interval=5s',
     'archive.restoreWindow=30d',
+    'archive.maxLocalBytes=10GiB',
   ];
   const { archive, settings = [] } = broker(...sets);
   t.deepEqual(archive, {
     url: 's3://acme/prod',
     intervalMs: 5000,
     restoreWindowMs: 30 * 86_400_000,
+    maxLocalBytes: 10 * 2 ** 30,
     access: {
       endpoint: 'https://s3.example.com:9000',
       region: 'eu-west-1',

@@ -36,7 +36,13 @@ helmTest('the archive values reach the brokers, and no other pod receives its Se
     brokerGroups: { g1: { config: { archive: { restoreWindow: '1d' } } } },
     backup: { enabled: true, claimName: 'backup' },
   });
-  const expected = { url, access, intervalMs: 5000, restoreWindowMs: 7 * 86_400_000 };
+  const expected = {
+    url,
+    access,
+    intervalMs: 5000,
+    restoreWindowMs: 7 * 86_400_000,
+    maxLocalBytes: Number.MAX_SAFE_INTEGER,
+  };
   t.deepEqual(brokerConfig(t, objects).archive, expected);
   t.deepEqual(brokerConfig(t, objects, 'flotilla-g1').archive, { ...expected, restoreWindowMs: 86_400_000 });
   const pod = JSON.stringify(podOf(objects, 'StatefulSet/flotilla-g0'));

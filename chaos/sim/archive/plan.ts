@@ -11,6 +11,8 @@ interface Period {
 export interface ArchivePlan {
   readonly intervalMs: number;
   readonly restoreWindowMs: number;
+  /** Each broker draws its `archive.maxLocalBytes` from these values. */
+  readonly maxLocalBytes: readonly number[];
   readonly store: StoreConditions;
   /** How far the store's clock is ahead of the true time. */
   readonly clockOffsetMs: number;
@@ -44,5 +46,6 @@ export function drawArchive(random: Stream, loadMs: number): ArchivePlan {
     outages: periods(random.geometric(0.4, 3), [300, 1500, 4000]),
     consumerPauses: periods(random.chance(0.7) ? 1 : 0, [2000, 4000, 7000]),
     drill: random.chance(0.4),
+    maxLocalBytes: random.pick([[0], [0, 32 * 1024, 2 ** 40], [2 ** 40]]),
   };
 }

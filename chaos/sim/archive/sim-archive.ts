@@ -89,11 +89,16 @@ export class SimArchive {
    * @param snapshot if set, the broker reads this bucket instead, and has no `archive.url`
    */
   attach(node: string, lineage: string, snapshot?: SimBucket): NodeArchive {
-    const { intervalMs, restoreWindowMs } = this.plan;
+    const { intervalMs, restoreWindowMs, maxLocalBytes } = this.plan;
     const random = this.#choices.stream(`store client ${node}`);
     const historyIn = (epoch: number): History => this.#history(lineage, epoch);
     return {
-      settings: { url: snapshot === undefined ? archiveUrl : undefined, intervalMs, restoreWindowMs },
+      settings: {
+        url: snapshot === undefined ? archiveUrl : undefined,
+        intervalMs,
+        restoreWindowMs,
+        maxLocalBytes: this.#choices.stream(`copies ${node}`).pick(maxLocalBytes),
+      },
       connect: (incarnation, term) =>
         new SimObjectStore(snapshot ?? this.bucket, {
           incarnation,

@@ -4,11 +4,13 @@ import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import type { ArchiveStatus } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { formatOf } from '../../raft/core/membership/config-stack.ts';
+import { unlessRefusedSync } from '../../runtime/disk-error.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { ArchiveReader } from './archive-reader.ts';
 import type { ArchiveDeps, LeaderContext } from './context.ts';
 import { ownUrl, relocate } from './histories.ts';
 import { LeaderArchive } from './leader-archive.ts';
+import { LocalCopies, type CopyHost } from './local-copies.ts';
 
 /** While the disk is filling up, the floor waits for an upload only this long. A longer wait would slow sends down. */
 const urgentWaitMs = 3000;
@@ -21,12 +23,22 @@ export class Archiver implements AsyncDisposable {
   #abort = new AbortController();
   #context: LeaderContext | undefined;
   #run: LeaderArchive | undefined;
+  #copies: LocalCopies | undefined;
   #ended: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   constructor(deps: ArchiveDeps, reader: ArchiveReader) {
     this.#deps = deps;
     this.#reader = reader;
+  }
+
+  /** Starts to manage the replica's copies of archived queue files. The caller disposes of the result. */
+  keepCopies(host: CopyHost): LocalCopies {
+    return (this.#copies = new LocalCopies(this.#deps, host));
+  }
+
+  get evictedBytes(): number {
+    return this.#copies?.evictedBytes ?? 0;
   }
 
   /** Called with the new session when the replica becomes the leader, and with undefined when it steps down. */
@@ -41,7 +53,10 @@ export class Archiver implements AsyncDisposable {
       this.#run = new LeaderArchive(this.#context);
       this.#ended = Promise.all([this.#ended, this.#run.ended]);
     }
-    session.sends.isolation.holdings.isArchiving = () => this.#run?.takesQueueFiles === true;
+    const { holdings } = session.sends.isolation;
+    holdings.isArchiving = () => this.#run?.takesQueueFiles === true;
+    holdings.copiesFrom = (topic, queueId) =>
+      unlessRefusedSync(() => this.#deps.queueFiles.list(topic, queueId), [])[0]?.start ?? Infinity;
   }
 
   get #url(): string | undefined {
@@ -55,7 +70,7 @@ export class Archiver implements AsyncDisposable {
   }
 
   get problems(): readonly string[] {
-    return [...(this.#run?.problems ?? []), ...this.#reader.problems];
+    return [this.#run, this.#copies, this.#reader].flatMap((part) => part?.problems ?? []);
   }
 
   /** Returns the highest index that retention may delete (S74). @param isUrgent whether the disk is filling up */

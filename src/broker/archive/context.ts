@@ -7,6 +7,7 @@ import type { Sabotage } from '../../config/types.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
+import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Random } from '../../runtime/random.ts';
 import type { ArchiveCommand } from '../../store/commands/archive.ts';
@@ -21,6 +22,7 @@ export interface ArchiveDeps {
   readonly log: CommitLog;
   readonly store: Store;
   readonly node: RaftNode;
+  readonly transport: Pick<Transport, 'fetch' | 'reachable'>;
   readonly queueFiles: QueueFiles;
   readonly boundaries: BoundaryStates;
   readonly archives: Archives;
@@ -34,6 +36,7 @@ export const noArchive: ArchiveDeps['settings'] = {
   url: undefined,
   intervalMs: 1000,
   restoreWindowMs: Infinity,
+  maxLocalBytes: Infinity,
 };
 
 /** What the archive's tasks share during one term of leadership. */

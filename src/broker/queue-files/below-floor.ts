@@ -14,7 +14,10 @@ export type ArchivedRead = (
   maxUnits: number,
 ) => ReturnType<QueueFileReader['read']> | undefined;
 
-/** Returns the function that serves reads below the local floor. It fails for a retained message that it cannot read (S30). */
+/**
+ * Returns the function that serves reads below the local floor, from a local file if there is one. It fails for a retained message
+ * that it cannot read (S30).
+ */
 export function readerBelowFloor(
   store: Pick<Store, 'state'>,
   files: QueueFiles,
@@ -29,14 +32,14 @@ export function readerBelowFloor(
     const { from } = indexed;
     if (maxUnits <= 0 || !isRetained(queue, from)) return indexed;
     try {
+      const isLocal = files.find(queue, from) !== undefined;
+      const archived = isLocal ? undefined : readArchived(queue, from, maxUnits);
       // A damaged ConsumeQueue entry can point below the floor. The reader of its record reports that damage.
-      const archived = readArchived(queue, from, maxUnits);
-      if (archived === undefined && indexed.count > 0 && files.find(queue, from) === undefined)
-        return indexed;
+      if (!isLocal && archived === undefined && indexed.count > 0) return indexed;
       const units = archived ?? reader.read(queue, from, maxUnits);
       if (!(units instanceof Promise)) return units;
       return units.catch((error: unknown) => {
-        // The file may have moved to the archive during the read.
+        // The file may be damaged, or may have been evicted during the read.
         const moved = archived === undefined ? readArchived(queue, from, maxUnits) : undefined;
         if (moved !== undefined) return moved;
         if (isRetained(queue, from)) throw error;

@@ -31,7 +31,7 @@ interface FileCleanerDeps extends OutputDeps {
   onFailed(error: Error): void;
 }
 
-/** The work that a sweep has found for one queue, whose offsets below `first` are deleted or archived. */
+/** The work that a sweep has found for one queue, whose offsets below `first` are deleted. */
 interface Work {
   readonly queue: QueueName;
   readonly first: number;
@@ -135,9 +135,8 @@ export class FileCleaner implements AsyncDisposable {
   }
 
   #firstOffset({ topic, queueId }: QueueName): number | undefined {
-    const { topics, archive } = this.#deps.store.state;
-    const state = topics.get(topic);
-    return state?.has(queueId) === true ? archive.localFrom(state, queueId) : undefined;
+    const state = this.#deps.store.state.topics.get(topic);
+    return state?.has(queueId) === true ? state.firstOffset(queueId) : undefined;
   }
 
   /**

@@ -24,23 +24,26 @@ const combined = { segments: 16, bytes: 1024 ** 3, freeShare: 1 / 4 };
 
 type Boundary = ReplicatedState['floor'];
 export type QueueRange = QueueName & OffsetRange;
+/** The offsets below `archivedTo` are also in the archive. */
+type RetainedRange = QueueRange & { readonly archivedTo: number };
 /** Ranges of queue offsets, by topic and queue id. */
-export type RetainedRanges = ReadonlyMap<string, ReadonlyMap<number, QueueRange>>;
+export type RetainedRanges = ReadonlyMap<string, ReadonlyMap<number, RetainedRange>>;
 
 interface SegmentCopierDeps extends OutputDeps {
   readonly clock: Clock;
   readonly log: Pick<CommitLog, 'floor' | 'bytesBetween' | 'entryNear' | 'read'>;
   readonly queues: Pick<QueueIndex, 'read' | 'minOffset'>;
   readonly boundaries: Pick<BoundaryStates, 'loadPaced'>;
+  readonly archive?: { isInStore(range: QueueRange): Promise<boolean> };
   readonly logger: LogSink;
 }
 
-/** Returns the retained offsets of every queue that are not archived. */
+/** Returns the retained offsets of every queue. */
 export async function retainedRanges(
   { topics, archive }: ReplicatedState,
   pacer: Pacer,
 ): Promise<RetainedRanges> {
-  const retained = new Map<string, Map<number, QueueRange>>();
+  const retained = new Map<string, Map<number, RetainedRange>>();
   for (const state of topics.all()) {
     if (pacer.isDue) await pacer.pause();
     if (state.deleted) continue;
@@ -49,7 +52,8 @@ export async function retainedRanges(
       .map((queueId) => ({
         topic,
         queueId,
-        from: archive.localFrom(state, queueId),
+        from: state.firstOffset(queueId),
+        archivedTo: archive.localFrom(state, queueId),
         to: state.maxOffset(queueId),
       }))
       .filter(({ from, to }) => from < to);
@@ -109,7 +113,8 @@ export class SegmentCopier {
     const scan = new SegmentScan(log, boundary);
     let gaps: QueueRange[] = [];
     try {
-      gaps = await this.#gapsIn(await this.#below(retained, boundary, pacer), pacer);
+      const below = await this.#below(retained, boundary, pacer);
+      gaps = await this.#gapsIn(await this.#withoutEvicted(below), pacer);
       for (const gap of gaps) await this.#locate(gap, scan, pacer);
       await this.#copy(gaps, scan, pacer);
       gaps = await this.#gapsIn(gaps, pacer);
@@ -127,8 +132,8 @@ export class SegmentCopier {
   }
 
   /** Cuts the ranges at the boundary. Without a readable snapshot they stay whole, which only makes the copy slower. */
-  async #below(retained: RetainedRanges, { position }: Boundary, pacer: Pacer): Promise<QueueRange[]> {
-    const ranges: QueueRange[] = [];
+  async #below(retained: RetainedRanges, { position }: Boundary, pacer: Pacer): Promise<RetainedRange[]> {
+    const ranges: RetainedRange[] = [];
     if (retained.size === 0) return ranges;
     try {
       for (const topic of topicsOfImage(await this.#deps.boundaries.loadPaced(position, pacer))) {
@@ -141,6 +146,24 @@ export class SegmentCopier {
       if (!isStorageFailure(error)) throw error;
       return [...retained.values()].flatMap((queues) => [...queues.values()]);
     }
+  }
+
+  /**
+   * Omits the archived offsets that have already left the log. After a failed copy, it also omits those that the store holds, because the
+   * disk may be full, or the segment damaged.
+   */
+  async #withoutEvicted(ranges: readonly RetainedRange[]): Promise<QueueRange[]> {
+    const { queues, archive } = this.#deps;
+    const wanted: QueueRange[] = [];
+    let isStoreUsable = this.#hasFailed;
+    for (const { archivedTo, ...range } of ranges) {
+      const to = Math.min(range.to, archivedTo);
+      const logFrom = range.from < to ? queues.minOffset(range.topic, range.queueId) : 0;
+      const from = Math.max(range.from, Math.min(to, logFrom));
+      if (from < to) isStoreUsable &&= (await archive?.isInStore({ ...range, from, to })) === true;
+      wanted.push({ ...range, from: isStoreUsable ? to : from });
+    }
+    return wanted;
   }
 
   async #gapsIn(ranges: readonly QueueRange[], pacer: Pacer): Promise<QueueRange[]> {

@@ -104,9 +104,14 @@ export class GroupSpace implements Disposable {
     return this.#disks.smallest.roomBytes;
   }
 
+  /** The size of the log and the queue files at which some replica needs a cleanup. */
+  get cleanupBytes(): number {
+    return this.#disks.smallest.cleanupBytes;
+  }
+
   /** Whether consumed messages must be deleted regardless of their age. */
   get needsCleanup(): boolean {
-    return this.level !== 'none' || this.#deps.dataBytes() >= this.#disks.smallest.cleanupBytes;
+    return this.level !== 'none' || this.#deps.dataBytes() >= this.cleanupBytes;
   }
 
   get load(): DiskLoad {

@@ -219,7 +219,12 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     );
     stack.use(seeder);
     const storage = { log, store, queues, queueFiles, queueRepair, boundaries };
-    const archiving = { archives, settings: config.archive ?? noArchive, sabotage: config.sabotage };
+    const archiving = {
+      archives,
+      transport,
+      settings: config.archive ?? noArchive,
+      sabotage: config.sabotage,
+    };
     const archiver: Archiver = stack.use(
       new Archiver({ ...storage, ...archiving, clock, random, node, logger, onFatal }, archiveReader),
     );

@@ -13,6 +13,7 @@ import type { Disk } from '../../runtime/disk.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import type { Archiver } from '../archive/archiver.ts';
+import type { DiskView } from '../archive/eviction-policy.ts';
 import { FileCleaner } from '../queue-files/file-cleaner.ts';
 import { SegmentCopier } from '../queue-files/segment-copier.ts';
 import type { QueueRepair } from '../queue-repair/queue-repair.ts';
@@ -100,14 +101,22 @@ export function startStorageServices(
   stack.use(new DiscardLog(store.discards, { clock, logger }));
   const persist = checkpointer.persist.bind(checkpointer);
   const files = { disk: platform.disk, dir: config.dataDir, queueFiles: replica.queueFiles, clock, logger };
-  const copier = new SegmentCopier({ log, queues, boundaries, ...files });
+  const isSeeding = (): boolean => node.status().seeding !== undefined || deps.seeder.progress !== undefined;
+  const disk = (): DiskView => ({
+    cleanupBytes: space.cleanupBytes,
+    dataBytes: dataBytes(),
+    retainedBytes:
+      replica.queueFiles.totalBytes + store.state.delays.bytes + store.state.transactions.messages.bytes,
+    isFull: local.level !== 'none',
+  });
+  const copies = stack.use(deps.archiver.keepCopies({ disk, persist, isSeeding }));
+  const copier = new SegmentCopier({ log, queues, boundaries, archive: copies, ...files });
   stack.use(
     clock.every(stallCheckMs, () => {
       replica.queueRepair.setUncopied(copier.stalled);
       bypass.check();
     }),
   );
-  const isSeeding = (): boolean => node.status().seeding !== undefined || deps.seeder.progress !== undefined;
   stack.use(new FileCleaner({ store, persist, isSeeding, onFailed: onFatal, ...files }));
   stack.use(
     new FloorApplier({

@@ -4,6 +4,7 @@ import type { HistoryPlace } from '../../model/archive.ts';
 import type { ByteRange, ObjectStore, StoredObject } from '../../runtime/object-store.ts';
 import { positionName } from '../format/bytes.ts';
 import { topicFolder } from '../format/paths.ts';
+import { checkedBlocks } from '../queue-files/file-format.ts';
 import { parseQueueFile, type QueueFile, type QueueName } from '../queue-files/queue-file.ts';
 import { decodeBase, decodeHead, encodeBase, encodeHead, type Base, type Head } from './objects.ts';
 
@@ -137,13 +138,14 @@ export class ArchiveFolder {
   /** Lists the objects of all queues, or those of one queue that end after an offset. A queue's objects are ordered by their ends. */
   async *queueObjects(
     signal: AbortSignal,
-    of?: QueueName & { readonly after: number },
+    of?: QueueName & { readonly after: number; readonly pageSize?: number },
   ): AsyncGenerator<QueueObject> {
     const all = `${this.prefix}queues/`;
     for await (const object of this.#objects(
       of === undefined ? all : this.queuePrefix(of),
       signal,
       of?.after,
+      of?.pageSize,
     )) {
       const [topic = '', queueId, name = ''] = object.key.slice(all.length).split('/');
       const file = parseQueueFile({ topic: unescape(topic), queueId: Number(queueId) }, name);
@@ -151,12 +153,28 @@ export class ArchiveFolder {
     }
   }
 
-  async *#objects(prefix: string, signal: AbortSignal, afterNumber?: number): AsyncGenerator<StoredObject> {
+  /** @throws FlotillaError DATA_CORRUPT if the object is missing or damaged */
+  async verifyQueueObject(object: QueueObject, signal: AbortSignal): Promise<void> {
+    const data = await this.read(object.key, signal);
+    try {
+      checkedBlocks(object, data);
+    } catch (error) {
+      if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
+      throw damagedObject(object.key, 'is damaged: it has a wrong checksum');
+    }
+  }
+
+  async *#objects(
+    prefix: string,
+    signal: AbortSignal,
+    afterNumber?: number,
+    limit = pageObjects,
+  ): AsyncGenerator<StoredObject> {
     let after = afterNumber === undefined ? undefined : prefix + positionName(afterNumber) + highest;
     for (;;) {
-      const page = await this.store.list({ prefix, after, limit: pageObjects }, signal);
+      const page = await this.store.list({ prefix, after, limit }, signal);
       yield* page;
-      if (page.length < pageObjects) return;
+      if (page.length < limit) return;
       after = page.at(-1)?.key;
     }
   }

@@ -36,6 +36,7 @@ const options: SimOptions = {
 const archive: ArchivePlan = {
   intervalMs: 100,
   restoreWindowMs: 2000,
+  maxLocalBytes: [0],
   store: { delayUs: 2000, failure: 0.05, lostResponse: 0.03, late: 0.03, lateMs: 2000 },
   clockOffsetMs: 3_600_000,
   outages: [],

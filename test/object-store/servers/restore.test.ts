@@ -58,6 +58,7 @@ async function restoresEverything(t: ExecutionContext): Promise<void> {
   const { endpoint, credentialsFile } = server.access;
   const sets = [
     `archive.url=${url}`,
+    'archive.maxLocalBytes=0B',
     `archive.endpoint=${endpoint}`,
     `archive.credentialsFile=${credentialsFile}`,
     'archive.interval=200ms',

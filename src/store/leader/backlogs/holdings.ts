@@ -33,6 +33,8 @@ interface Measured extends Holding {
 export class Holdings {
   /** Whether the archive takes the messages that leave the log. If so, cleanup can free them, and only queue files count as held. */
   isArchiving: () => boolean = () => false;
+  /** Returns where a queue's local copies of archived messages start. They count as held while the archive does not work. */
+  copiesFrom: (topic: string, queueId: number) => number = () => Infinity;
   readonly #context: SessionContext;
   readonly #topics = new Map<TopicState, Measured>();
   readonly #deadLetterTopics = new Set<TopicState>();
@@ -85,7 +87,7 @@ export class Holdings {
   measure(topic: TopicState): Measured {
     const { state, steadyClock } = this.#context;
     const [before, atMs, { appended }] = [this.#topics.get(topic), steadyClock(), topic.bytes];
-    const holding = holdingOf(this.#context, topic, this.isArchiving());
+    const holding = holdingOf(this.#context, topic, this);
     const releasedBytes =
       before === undefined
         ? 0
@@ -123,17 +125,27 @@ export function reuseMs({ state }: HolderSource, topic: TopicState): number {
   return Math.floor(state.sessions.of(topic.config.name).size / sessionsPerMs);
 }
 
-function holdingOf(store: SessionContext, topic: TopicState, isArchiving: boolean): Holding {
+function holdingOf(
+  store: SessionContext,
+  topic: TopicState,
+  archive: Pick<Holdings, 'isArchiving' | 'copiesFrom'>,
+): Holding {
+  const isArchiving = archive.isArchiving();
   const shares = new Map<string, number>();
   let [bytes, unreadBytes] = [pendingBytesOf(store, topic), 0];
   let largestBytes = bytes;
   let holder: DiskHolder | undefined = bytes > 0 ? { kind: 'pending', name: '' } : undefined;
   for (const queueId of topic.queueIds) {
     let [held, unread] = [0, 0];
-    const localFrom = store.state.archive.localFrom(topic, queueId);
+    const archivedTo = store.state.archive.localFrom(topic, queueId);
+    const keepsCopies = !isArchiving && archivedTo > topic.firstOffset(queueId);
+    const localFrom = Math.min(
+      archivedTo,
+      keepsCopies ? archive.copiesFrom(topic.config.name, queueId) : Infinity,
+    );
     const logFrom = isArchiving ? store.queues.minOffset(topic.config.name, queueId) : Infinity;
     for (const { kind, name, offset } of holdersOf(store, topic, queueId)) {
-      const from = Math.max(offset, localFrom);
+      const from = Math.max(offset, localFrom, topic.firstOffset(queueId));
       const size = topic.bytes.from(queueId, from) - topic.bytes.from(queueId, Math.max(from, logFrom));
       unread = Math.max(unread, size);
       if (kind === 'no-consumer') continue;

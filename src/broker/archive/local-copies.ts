@@ -1,0 +1,174 @@
+import { setMaxListeners } from 'node:events';
+import { queueFileBytesMax } from '../../commitlog/queue-files/file-format.ts';
+import type { QueueFile } from '../../commitlog/queue-files/queue-file.ts';
+import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
+import { FlotillaError, InvariantError, toError } from '../../errors/flotilla-error.ts';
+import { inParallel } from '../../lifecycle/in-parallel.ts';
+import { archiveProblem } from '../../model/archive.ts';
+import type { Index } from '../../raft/core/types.ts';
+import { delay } from '../../runtime/clock.ts';
+import { Pacer } from '../../runtime/pacer.ts';
+import { caughtUp } from '../queue-repair/repaired-replica.ts';
+import { Confirmation } from './confirmation.ts';
+import type { ArchiveDeps } from './context.ts';
+import { chooseEvictions, spareBytes, type DiskView, type LocalCopy } from './eviction-policy.ts';
+import { fetchCopies } from './peer-copies.ts';
+
+const tickMs = 250;
+/** A pass visits every copy, so the pause after it grows by 1 ms per this many copies. */
+const copiesPerMs = 10;
+const concurrentFiles = 4;
+/** A copy that could not be confirmed is passed over for this long, so that it does not block the eviction of the others. */
+const retryMs = 5000;
+/** How often a replica with room looks for copies that only its peers have. Startup, a seed and damage each start a search at once. */
+const refillMs = 600_000;
+
+export interface CopyHost {
+  disk(): DiskView;
+  /** Resolves when the local checkpoint includes the log entry `index`. */
+  persist(index: Index, signal: AbortSignal): Promise<void>;
+  isSeeding(): boolean;
+}
+
+/** Keeps a replica's copies of archived queue files, and evicts them when it needs their space (S75). */
+export class LocalCopies implements AsyncDisposable {
+  evictedBytes = 0;
+  readonly #deps: ArchiveDeps;
+  readonly #host: CopyHost;
+  readonly #abort = new AbortController();
+  readonly #running: Promise<unknown>;
+  /** The copies whose last confirmation failed. */
+  readonly #unconfirmed = new WeakMap<QueueFile, { readonly atMs: number; readonly why?: string }>();
+  readonly #failures = new Map<string, string>();
+  #refilled: { readonly state: object; readonly atMs: number } | undefined;
+
+  constructor(deps: ArchiveDeps, host: CopyHost) {
+    this.#deps = deps;
+    this.#host = host;
+    setMaxListeners(0, this.#abort.signal);
+    this.#running = Promise.all([
+      this.#repeat('cannot take the place of the local copies, so the broker keeps them', tickMs, () =>
+        this.#makeRoom(),
+      ),
+      this.#repeat('cannot take the place of a damaged local copy', retryMs, () => this.#refill()),
+    ]);
+  }
+
+  get problems(): readonly string[] {
+    return [...this.#failures].map(([what, why]) => `${archiveProblem} ${what}: ${why}`);
+  }
+
+  /** Whether the store is known to hold the range intact. */
+  isInStore(range: QueueRange): Promise<boolean> {
+    return new Confirmation(this.#deps, this.#abort.signal).confirm(range).catch(() => false);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#abort.abort();
+    await this.#running;
+  }
+
+  async #repeat(what: string, everyMs: number, step: () => Promise<void>): Promise<void> {
+    const { clock, store, logger, onFatal } = this.#deps;
+    const { signal } = this.#abort;
+    for (; !signal.aborted; await delay(clock, everyMs, signal)) {
+      try {
+        if (store.state.archive.queueRows.size > 0 && !this.#host.isSeeding()) await step();
+        this.#failures.delete(what);
+      } catch (error) {
+        if (error instanceof InvariantError) return onFatal(error);
+        const why = toError(error).message;
+        if (!this.#failures.has(what) && !signal.aborted) logger.warn({ why }, `the archive ${what}`);
+        this.#failures.set(what, why);
+      }
+    }
+  }
+
+  async #makeRoom(): Promise<void> {
+    const { clock, queueFiles, settings } = this.#deps;
+    if (spareBytes(this.#host.disk()) >= 0 && queueFiles.totalBytes <= settings.maxLocalBytes) return;
+    const copies = await this.#copies('list');
+    const keptBytes = copies.reduce((sum, { bytes }) => sum + bytes, 0);
+    const excessBytes = Math.max(-spareBytes(this.#host.disk()), keptBytes - settings.maxLocalBytes);
+    const dueMs = clock.monotonicMs() - retryMs;
+    const due = copies.filter(({ file }) => (this.#unconfirmed.get(file)?.atMs ?? dueMs) <= dueMs);
+    try {
+      await this.#evict(chooseEvictions(due, excessBytes));
+      if (excessBytes > 0) this.#requireConfirmed(copies);
+    } finally {
+      await delay(clock, Math.floor(copies.length / copiesPerMs), this.#abort.signal);
+    }
+  }
+
+  /** Fetches the copies that only peers have, and evicts the damaged ones that no peer can replace. */
+  async #refill(): Promise<void> {
+    const { clock, store, queueFiles, settings } = this.#deps;
+    const { signal } = this.#abort;
+    await caughtUp(this.#deps, signal);
+    const { state } = store;
+    const damaged = await this.#copies('damaged');
+    const isRecent = this.#refilled?.state === state && clock.monotonicMs() - this.#refilled.atMs < refillMs;
+    if (isRecent && damaged.length === 0) return;
+    const hasRoom = (): boolean => {
+      const disk = this.#host.disk();
+      // With this margin, a replica does not fetch what it has just evicted.
+      const roomBytes = Math.min(
+        spareBytes({ ...disk, cleanupBytes: disk.cleanupBytes / 2 }),
+        settings.maxLocalBytes - queueFiles.totalBytes,
+      );
+      return roomBytes >= queueFileBytesMax && !this.#host.isSeeding();
+    };
+    const belowLog = state.archive
+      .ranges()
+      .map((range) => ({
+        ...range,
+        to: Math.min(range.to, store.queues.minOffset(range.topic, range.queueId)),
+      }));
+    const isComplete = await fetchCopies(this.#deps, belowLog, hasRoom, signal);
+    this.#refilled = isComplete ? { state, atMs: clock.monotonicMs() } : undefined;
+    const left = damaged.filter(({ file }) => queueFiles.damaged(file.topic, file.queueId).includes(file));
+    await this.#evict(left);
+    this.#requireConfirmed(left);
+  }
+
+  async #copies(which: 'list' | 'damaged'): Promise<LocalCopy[]> {
+    const { clock, store, queueFiles } = this.#deps;
+    const { archive } = store.state;
+    const pacer = new Pacer(clock, this.#abort.signal);
+    const copies: LocalCopy[] = [];
+    for (const { topic, queueId, from, to, history } of archive.ranges()) {
+      for (const file of history.isOwned ? queueFiles[which](topic, queueId) : []) {
+        if (from < file.end && file.end <= to) copies.push({ file, bytes: queueFiles.sizeOf(file) });
+        if (pacer.isDue) await pacer.pause();
+      }
+      if (pacer.isDue) await pacer.pause();
+    }
+    return copies;
+  }
+
+  async #evict(copies: readonly LocalCopy[]): Promise<void> {
+    const { clock, store, queueFiles } = this.#deps;
+    const { signal } = this.#abort;
+    if (copies.length === 0) return;
+    // After a restart, the state must still record these offsets as archived (S31).
+    await this.#host.persist(store.state.appliedIndex, signal);
+    const confirmation = new Confirmation(this.#deps, signal);
+    await inParallel(copies, concurrentFiles, async ({ file, bytes }) => {
+      try {
+        if (await confirmation.confirm({ ...file, from: file.start, to: file.end })) {
+          queueFiles.remove(file);
+          this.#unconfirmed.delete(file);
+          this.evictedBytes += bytes;
+        } else this.#unconfirmed.set(file, { atMs: clock.monotonicMs() });
+      } catch (error) {
+        this.#unconfirmed.set(file, { atMs: clock.monotonicMs(), why: toError(error).message });
+        if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
+      }
+    });
+  }
+
+  #requireConfirmed(copies: readonly LocalCopy[]): void {
+    const [why] = copies.flatMap(({ file }) => this.#unconfirmed.get(file)?.why ?? []);
+    if (why !== undefined) throw new FlotillaError('STORAGE_FAILED', why);
+  }
+}
