@@ -53,7 +53,7 @@ export const forwardingMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'broker group counts as missing during an election',
-    rule: 'pipes.md',
+    rule: 'find-messages.md',
     file: 'src/gateway/forward/outages.ts',
     old: 'since + electionMaxMs',
     new: 'since + electionMaxMs / 1e9',

@@ -115,7 +115,7 @@ export const generalSections = [
         {
           maxUsers: 'Users',
           maxResumedBytes: 'Total size of the sessions that one request resumes',
-          maxDevices: '[MQTT devices](../mqtt-devices.md)',
+          maxDevices: '[MQTT devices](../mqtt.md#devices)',
           maxRulesPerUser: 'Access rules per user',
           maxConfiguredGroups: 'Consumer groups with their own settings',
           maxPendingDelays: 'Pending delayed messages per broker group',
@@ -163,7 +163,7 @@ export const generalSections = [
   },
   {
     title: 'Consumers',
-    note: '[Consumer groups](../consumer-groups.md) explains leases and retry policies.',
+    note: 'The [consumer reference](consumers.md) explains leases and retry policies.',
     parts: [
       [
         store,
@@ -199,7 +199,7 @@ export const generalSections = [
   },
   {
     title: 'Filters',
-    note: 'These limits apply to [filters and JMS selectors](../filters.md).',
+    note: 'These limits apply to [filters and JMS selectors](filters.md).',
     parts: [
       [
         limits,

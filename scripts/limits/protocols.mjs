@@ -85,7 +85,7 @@ export const protocolSections = [
   },
   {
     title: 'MQTT',
-    note: 'The [MQTT page](../mqtt.md) lists the reason codes and the [configurable limits](../mqtt.md#limits). A persistent session uses less than half of its Receive Maximum for QoS 2 deliveries, but at least 1.',
+    note: 'See also the [reason codes](mqtt.md#what-is-refused) and the [configurable limits](../mqtt.md#limits). A persistent session uses less than half of its Receive Maximum for QoS 2 deliveries, but at least 1.',
     parts: [
       [limits, { bodyBytes: 'Payload' }],
       [{ propertiesMax }, { propertiesMax: 'Properties per packet' }],

@@ -51,7 +51,7 @@ export interface DeadLetterPage {
   readonly hasMore: boolean;
 }
 
-/** The limits of reading dead letters. They are documented in docs/consumer-groups.md. */
+/** The limits of reading dead letters. They are documented in docs/reference/consumers.md. */
 export const deadLetterLimits = {
   defaultLetters: 100,
   pageLetters: 1000,

@@ -1,5 +1,5 @@
 // Maps the names of JMS destinations to topic names, which consist of ASCII letters, digits, `%`, `|`, `_` and `-`. The mapping
-// determines where messages are stored, so it must never change (docs/jms-names.md).
+// determines where messages are stored, so it must never change (docs/reference/protocols.md).
 import { hash } from 'node:crypto';
 import { queueGroup, queueOfDeadLetters } from './jms.ts';
 import { deadLetterKey, isPerBrokerGroup, splitKey } from './resource-key.ts';

@@ -43,7 +43,7 @@ function missingLines(shown: string, output: string): readonly string[] {
 
 test('the commands in the tutorial print the output that it shows', async (t) => {
   t.timeout(300_000);
-  const [, dataDir = ''] = /^npm run dev -- --data-dir (\S+)$/m.exec(page) ?? [];
+  const [, dataDir = ''] = /^flotilla dev --data-dir (\S+)$/m.exec(page) ?? [];
   const [, programName = ''] = /^node (\S+)$/m.exec(page) ?? [];
   if (dataDir === '' || programName === '')
     throw new Error('the tutorial names no data directory or program');
@@ -51,7 +51,7 @@ test('the commands in the tutorial print the output that it shows', async (t) =>
   // The directory is inside the package, so that the program's import of `flotilla` resolves to this build.
   const cwd = mkdtempSync(join(root, 'dist/tutorial-'));
   t.teardown(() => rmSync(cwd, { recursive: true, force: true }));
-  // This replaces `npm run dev`, which uses fixed ports.
+  // This replaces `flotilla dev`, which uses fixed ports.
   await using cluster = await LocalCluster.start({ brokers: 3, segmentBytes: smallSegmentBytes });
   const env = {
     PATH: process.env['PATH'],

@@ -67,7 +67,9 @@ async function run(
   return `${output}ended by ${child.signalCode ?? child.exitCode}`;
 }
 
-const examples = ['README.md', 'docs/sdk.md', 'docs/multi-group-topics.md'].flatMap(examplesOf);
+const examples = ['README.md', 'docs/sdk.md', 'docs/reference/sdk.md', 'docs/multi-group-topics.md'].flatMap(
+  examplesOf,
+);
 /** Excludes the examples that start their own cluster. */
 const haltingExamples = examples.filter(({ code }) => !code.includes('flotilla/testing')).map(halting);
 const topics: readonly (string | NewTopic)[] = [

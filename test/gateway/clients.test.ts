@@ -13,7 +13,7 @@ import { call, headers, messagesOf, openTelemetry, receive, startGateway } from 
 import { RawConnection, grpcFrame } from './edge/raw-call.ts';
 import { eventually } from './wait.ts';
 
-// One test for each client quirk that the server must accommodate. docs/clients.md lists the quirks.
+// One test for each client quirk that the server must accommodate. src/fronts/rocketmq5/clients/README.md lists them.
 
 const group = { name: 'billing' };
 const topic = { name: 'orders' };

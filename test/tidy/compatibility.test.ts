@@ -25,11 +25,11 @@ test('the page on compatibility lists the RPCs that are not served, and no other
   );
 });
 
-test('the page on clients names the version of the official client that the tests run', (t) => {
+test('the page on compatibility names the version of the official client that the tests run', (t) => {
   const manifest: unknown = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const { optionalDependencies } = z
     .object({ optionalDependencies: z.record(z.string(), z.string()) })
     .parse(manifest);
   const name = 'rocketmq-client-nodejs';
-  t.regex(readPage('clients.md'), new RegExp(`\`${name}\` +\\| ${optionalDependencies[name]} `));
+  t.regex(readPage('compatibility.md'), new RegExp(`\`${name}\` +\\| ${optionalDependencies[name]} `));
 });

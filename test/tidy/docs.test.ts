@@ -50,10 +50,20 @@ test('links between documents lead to files and headings that exist', (t) => {
   }
 });
 
-test('the index lists every page', (t) => {
-  const index = join('docs', 'README.md');
+/** Released messages name these paths, so each remains as a link to the page that replaced it. */
+const pointers = ['chaos-faults.md', 'lanes.md'].map((name) => join('docs', name));
+
+function entriesOf(index: string): readonly string[] {
   const entries = readFileSync(join(root, index), 'utf8').matchAll(/^- \[.+?\]\((.+?)\)/gm);
-  const listed = new Set([index, ...Array.from(entries, ([, file = '']) => join('docs', file))]);
+  return Array.from(entries, ([, file = '']) => join(dirname(index), file));
+}
+
+test('the index lists every page, and CONTRIBUTING.md lists the internals', (t) => {
+  const index = join('docs', 'README.md');
+  const internals = entriesOf('CONTRIBUTING.md').filter(
+    (page) => dirname(page) === join('docs', 'internals'),
+  );
+  const listed = new Set([index, ...pointers, ...entriesOf(index), ...internals]);
   t.deepEqual(
     markdown().filter((page) => dirname(page) !== '.' && !listed.has(page)),
     [],

@@ -480,14 +480,14 @@ export interface AdminClient extends grpc.Client {
   history(argument: _flotilla_v1_HistoryRequest, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
   
   /**
-   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt-devices.md.
+   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt.md.
    */
   ImportDevices(argument: _flotilla_v1_ImportDevicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
   ImportDevices(argument: _flotilla_v1_ImportDevicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
   ImportDevices(argument: _flotilla_v1_ImportDevicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
   ImportDevices(argument: _flotilla_v1_ImportDevicesRequest, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
   /**
-   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt-devices.md.
+   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt.md.
    */
   importDevices(argument: _flotilla_v1_ImportDevicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
   importDevices(argument: _flotilla_v1_ImportDevicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ImportDevicesResponse__Output>): grpc.ClientUnaryCall;
@@ -1196,7 +1196,7 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   History: grpc.handleUnaryCall<_flotilla_v1_HistoryRequest__Output, _flotilla_v1_HistoryResponse>;
   
   /**
-   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt-devices.md.
+   * Adds or replaces up to 1,000 MQTT devices of a user. See docs/mqtt.md.
    */
   ImportDevices: grpc.handleUnaryCall<_flotilla_v1_ImportDevicesRequest__Output, _flotilla_v1_ImportDevicesResponse>;
   
