@@ -77,7 +77,7 @@ const dataFaults = {
   'stale-copy': [],
 } as const;
 
-/** The requirements of every fault, by name. docs/chaos-faults.md describes how each is injected and measured. */
+/** The requirements of every fault, by name. docs/reference/faults.md describes how each is injected and measured. */
 export const faultNeeds = {
   ...networkFaults,
   ...processFaults,

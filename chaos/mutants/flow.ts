@@ -98,7 +98,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'one topic may fill the write queue',
-    rule: 'flow-control.md',
+    rule: 'reference/resources.md',
     file: 'src/store/share.ts',
     old: '(held === 0 || held + more <= left)',
     new: '(held === 0 || held > 0)',
@@ -106,7 +106,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'messages may use the capacity reserved for acknowledgements',
-    rule: 'flow-control.md',
+    rule: 'reference/resources.md',
     file: 'src/store/leader/work-queue.ts',
     old: 'const reservedPart = 1 / 8;',
     new: 'const reservedPart = 0;',
@@ -114,7 +114,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'unused quota accumulates',
-    rule: 'flow-control.md',
+    rule: 'reference/resources.md',
     file: 'src/store/leader/send/send-quota.ts',
     old: 'Math.min(this.perSecond, this.#level + gained)',
     new: 'this.#level + gained',
@@ -122,7 +122,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'changed quota waits for the next leader',
-    rule: 'flow-control.md',
+    rule: 'reference/resources.md',
     file: 'src/store/leader/send/sends.ts',
     old: 'tail.quota?.config !== config',
     new: 'tail.quota === undefined',
@@ -130,7 +130,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'messages pile up for a gateway that does not read',
-    rule: 'flow-control.md',
+    rule: 'reference/resources.md',
     file: 'src/gateway/forward/session.ts',
     old: 'this.#isFull && this.#isDroppable',
     new: 'this.#isFull && this.#ended && this.#isDroppable',

@@ -5,7 +5,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'take without cede',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/send/send-work.ts',
     old: '(placement < tail.placement && ',
     new: '(placement > tail.placement && ',
@@ -13,7 +13,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'former owner is not checked for duplicates',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/gateway/forward/slice-sends.ts',
     old: 'const asked = [former, fallback]',
     new: 'const asked = [fallback]',
@@ -21,7 +21,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'sends redirected to another broker group are forgotten',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/send/redirects.ts',
     old: "return this.#sends.redirected.has(request) ? 'repeated' : undefined;",
     new: "return this.#sends.redirected.has(request) && context.closed ? 'repeated' : undefined;",
@@ -29,7 +29,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'waiting send is stored although its retry was redirected',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/send/send-work.ts',
     old: 'return isRedirected && !isKnown(',
     new: 'return isRedirected && isKnown(',
@@ -37,7 +37,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'retries do not check the fallback group for duplicates',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/gateway/forward/slice-sends.ts',
     old: 'const hasFallback = outages.mayHaveFallback(writeTarget);',
     new: 'const hasFallback = outages.mayHaveFallback(writeTarget) && outages.isAway(writeTarget);',
@@ -45,7 +45,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'former owner reports no duplicate before it has ceded',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/send/duplicate-query.ts',
     old: 'return isBehind ? sliceMoved : ',
     new: 'return isBehind && !isBehind ? sliceMoved : ',
@@ -53,7 +53,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'ordering barrier is ignored',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/waiting-receives/passed-barriers.ts',
     old: 'return barrier.from;',
     new: 'return Math.max(barrier.from, end);',
@@ -61,7 +61,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'ordering barriers are not passed on',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/placements/barriers.ts',
     old: 'highestEnds(topic.barriers.of(queueId))',
     new: 'highestEnds(topic.barriers.of(-1))',
@@ -69,7 +69,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'queue resumes before its previous end is known',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/topics/topics.ts',
     old: '&& !this.barriers.arriving.has(queueId)',
     new: '&& !this.barriers.arriving.has(-1)',
@@ -77,7 +77,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'new queue does not wait for the one that had its message groups',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/topics/topics.ts',
     old: 'former !== this.#part || queue >= queuesBefore',
     new: 'former !== this.#part',
@@ -85,7 +85,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'topics stay at home in a drained broker group',
-    rule: 'membership.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/placements/dealing.ts',
     old: 'isHomeClosed ? inOrderFor(name, wanted) : []',
     new: 'isHomeClosed ? [home] : []',
@@ -93,7 +93,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'slices move while their owner has no leader',
-    rule: 'membership.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/placements/dealing.ts',
     old: '.some((group) => situation.isAway(group))',
     new: '.every((group) => situation.isAway(group))',
@@ -101,7 +101,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'the last open broker group is drained',
-    rule: 'membership.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/broker-groups.ts',
     old: 'name !== without && ',
     new: '(name !== without || true) && ',
@@ -133,7 +133,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'broker group never retires',
-    rule: 'operations/decommission.md',
+    rule: 'reference/placement.md',
     file: 'src/broker/migrator.ts',
     old: '!(isRetired || session.remains.isOver)',
     new: '!(isRetired && session.remains.isOver)',

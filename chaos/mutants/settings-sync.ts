@@ -13,7 +13,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'older change counts',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/settings/version.ts',
     old: 'return order > 0 ? a : b;',
     new: 'return order > 0 ? b : a;',
@@ -21,7 +21,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'new leader serves settings that it has not compared',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/settings-sync.ts',
     old: 'if (this.#waiting === undefined) run();',
     new: 'if (this.#waiting?.length !== -1) run();',
@@ -29,7 +29,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'leader assigns a version below the one that it knows',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/settings-sync.ts',
     old: 'Math.max(storeMs, knownMs + 1, this.#lastVersionMs + 1)',
     new: 'Math.max(storeMs, Math.min(knownMs, 0), this.#lastVersionMs + 1)',
@@ -37,7 +37,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'missed deletion never reaches a group with clients',
-    rule: 'multi-group-topics.md',
+    rule: 'reference/placement.md',
     file: 'src/store/leader/consumer-groups.ts',
     old: "{ ...change, kind: 'unset' }",
     new: '{ ...change }',

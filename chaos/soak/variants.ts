@@ -75,6 +75,6 @@ function refusalOf(lacking: ReadonlyMap<Need, string>): string {
     'chaos runs would skip faults, because this machine does not meet their requirements:',
     ...[...lacking].map(([need, reason]) => `  ${need}: ${reason}`),
     ...(missing.length === 0 ? [] : [`Install the packages: apt-get install ${missing.join(' ')}`]),
-    'docs/chaos-faults.md lists all requirements. To run without these faults, add --allow-missing-faults.',
+    'docs/reference/faults.md lists all requirements. To run without these faults, add --allow-missing-faults.',
   ].join('\n');
 }

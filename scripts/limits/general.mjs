@@ -65,7 +65,7 @@ export const generalSections = [
   },
   {
     title: 'Memory',
-    note: 'These limits apply to all protocols, but only while the [memory budget](../operations/memory.md) is short.',
+    note: 'These limits apply to all protocols, but only while the [memory budget](../flow-control.md#memory) is short.',
     parts: [
       [
         deliveryMemoryLimits,
@@ -146,7 +146,7 @@ export const generalSections = [
   },
   {
     title: 'Quotas',
-    note: 'These are the defaults per broker group, of which one user may take 80 %. [Quotas](../operations/quotas.md) explains how to change them.',
+    note: 'These are the defaults per broker group, of which one user may take 80 %. [Quotas](../flow-control.md#table-quotas) explains how to change them.',
     parts: [
       [
         store.quotas,
@@ -254,7 +254,7 @@ export const generalSections = [
   },
   {
     title: 'Administration',
-    note: 'The [audit log](../audit-log.md#storage-and-retention), the [dashboard](../dashboard.md#limits) and the [list of clients](../operations/inspect.md#limits) also limit how much they keep.',
+    note: 'The [audit log](permissions.md#audit-retention), the [dashboard](dashboard.md) and the [list of clients](dashboard.md#connected-clients) also limit how much they keep.',
     parts: [
       [
         searchLimits,

@@ -4,7 +4,7 @@ import { bytesOrUnlimited, duration, formatByteLimit } from './quantity.ts';
 import { keyFileContents } from './security-keys.ts';
 import { formatDuration } from './units.ts';
 
-/** The settings of continuous backup (docs/operations/archive.md). */
+/** The settings of continuous backup (docs/operations/backup.md). */
 export interface ArchiveSettings {
   /** Undefined if the broker uploads nothing. It may still read messages that were archived earlier. */
   readonly url: string | undefined;

@@ -59,7 +59,7 @@ const issuerFields = entryOf({
   loginParameters: z.record(text, text).optional(),
 });
 
-/** One entry of `auth.oidc`. docs/single-sign-on.md describes the fields. */
+/** One entry of `auth.oidc`. docs/reference/authentication.md describes the fields. */
 export type IssuerSettings = Readonly<z.output<typeof issuerFields>>;
 
 function issuerFault(entry: IssuerSettings): string | undefined {

@@ -1,4 +1,4 @@
-/** The tables of a broker group that clients can grow (docs/operations/quotas.md). */
+/** The tables of a broker group that clients can grow (docs/flow-control.md). */
 export const quotaTables = ['topics', 'consumerGroups', 'sessions', 'claims', 'retained', 'locks'] as const;
 export type QuotaTable = (typeof quotaTables)[number];
 

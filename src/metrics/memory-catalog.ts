@@ -1,4 +1,4 @@
-/** The metrics of the memory budget (docs/operations/memory.md). */
+/** The metrics of the memory budget (docs/reference/resources.md). */
 export const memoryCatalog = {
   flotilla_memory_budget_bytes: { kind: 'gauge', help: 'Memory budget for the messages of all clients.' },
   flotilla_memory_used_bytes: {

@@ -1,6 +1,6 @@
 import type { Metrics, Sample } from './metrics.ts';
 
-/** The reasons for which a process temporarily refuses requests. docs/flow-control.md describes each one. */
+/** The reasons for which a process temporarily refuses requests. docs/reference/resources.md describes each one. */
 export const refusalReasons = [
   'send-rate',
   'send-bytes',

@@ -1,4 +1,4 @@
-/** Everything that the audit log records. docs/audit-log.md describes each action. */
+/** Everything that the audit log records. docs/reference/permissions.md describes each action. */
 export const auditActions = [
   'topic.create',
   'topic.update',

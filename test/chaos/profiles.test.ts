@@ -5,7 +5,7 @@ import { Deck } from '../../chaos/live/rounds/deck.ts';
 import { profiles } from '../../chaos/live/profiles.ts';
 
 test('the documentation lists every profile', (t) => {
-  const page = readFileSync(new URL('../../../docs/chaos.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/reference/faults.md', import.meta.url), 'utf8');
   const cells = [...page.matchAll(/^\| (`[^|]+`) +\|/gmu)].map(([, cell = '']) => cell);
   const named = cells.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/gu)].map(([, name]) => name));
   t.deepEqual(

@@ -29,7 +29,7 @@ const pauseMs = 2_000;
     load.pauseMs = 40;
     await load.more(100);
 
-    // The commands of docs/operations/upgrade.md and broker-groups.md, in their order.
+    // The commands of docs/operations/upgrade.md and docs/multi-group-topics.md, in their order.
     const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };
     const must = async (command: string): Promise<string> => {
       const { code, stdout, stderr } = await flotilla(command.split(' '), env);

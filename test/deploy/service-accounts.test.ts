@@ -77,7 +77,7 @@ async function acceptsServiceAccounts(t: ExecutionContext): Promise<void> {
     name: 'ready',
     actions: ['pub'],
   });
-  const page = readFileSync(join(root, 'docs/operations/kubernetes.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs/reference/kubernetes.md'), 'utf8');
   for (const name of ['billing', 'other']) kubectl(`-n shop create serviceaccount ${name}`);
   kubectl(
     'apply --validate=strict --warnings-as-errors -f -',

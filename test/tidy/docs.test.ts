@@ -91,8 +91,8 @@ test('every command, error code and configuration key is named in the tests', (t
   }
 });
 
-test('the flow control page describes every refusal reason', (t) => {
-  const page = readFileSync(join(root, 'docs', 'flow-control.md'), 'utf8');
+test('the resource reference describes every refusal reason', (t) => {
+  const page = readFileSync(join(root, 'docs', 'reference', 'resources.md'), 'utf8');
   for (const reason of refusalReasons)
     t.regex(
       page,

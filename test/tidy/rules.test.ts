@@ -17,8 +17,8 @@ function readFiles(
   }));
 }
 
-const pages = ['.', 'docs', 'docs/internals', 'docs/operations', 'test/scenarios'].flatMap((folder) =>
-  readFiles(folder, '.md'),
+const pages = ['.', 'docs', 'docs/internals', 'docs/operations', 'docs/reference', 'test/scenarios'].flatMap(
+  (folder) => readFiles(folder, '.md'),
 );
 const scenarios = readFiles('test/scenarios', '.txt');
 const sources = readSources('src', 'chaos', 'bench', 'scripts', 'test');

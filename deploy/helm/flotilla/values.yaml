@@ -1,4 +1,4 @@
-# docs/operations/kubernetes.md explains how to use these values.
+# docs/operations/kubernetes.md and docs/reference/kubernetes.md explain how to use these values.
 
 image:
   # Required. Build the image from deploy/Dockerfile and push it to your registry.

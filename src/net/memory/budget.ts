@@ -21,7 +21,7 @@ export const smallBytes: number = 16 * 1024;
 
 const zeros = (): Record<MemoryUse, number> => ({ uploads: 0, sends: 0, transactions: 0, deliveries: 0 });
 
-/** Accounts for the memory that the clients of all fronts occupy (S46). See docs/operations/memory.md. */
+/** Accounts for the memory that the clients of all fronts occupy (S46). See docs/reference/resources.md. */
 export class MemoryBudget {
   limitBytes: number;
   readonly used: Record<MemoryUse, number> = zeros();

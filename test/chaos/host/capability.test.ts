@@ -39,7 +39,8 @@ test('a missing tool is named', async (t) => {
 });
 
 test('the documentation lists every fault, and no other', (t) => {
-  const page = readFileSync(join(root, 'docs', 'chaos-faults.md'), 'utf8');
-  const named = [...page.matchAll(/^\| `([^|]+)` +\|/gmu)].flatMap(([, cell = '']) => cell.split('`, `'));
+  const page = readFileSync(join(root, 'docs', 'reference', 'faults.md'), 'utf8');
+  const [, section = ''] = /^## Faults$(.*?)^## /msu.exec(page) ?? [];
+  const named = [...section.matchAll(/^\| `([^|]+)` +\|/gmu)].flatMap(([, cell = '']) => cell.split('`, `'));
   t.deepEqual(named.sort(), Object.keys(faultNeeds).sort());
 });

@@ -75,7 +75,10 @@ test('placeholders are filled in, and variables of the shell stay', (t) => {
 
 test('the target files in the documentation are valid', (t) => {
   const page = readFileSync(join(repoRoot, 'docs', 'chaos.md'), 'utf8');
-  const files = [...page.matchAll(/```yaml\n([^]*?)```/gu)].map(([, text = '']) => parseTargetFile(text, ''));
+  const sections = page.slice(page.indexOf('## Against your own cluster'));
+  const files = [...sections.matchAll(/```yaml\n([^]*?)```/gu)].map(([, text = '']) =>
+    parseTargetFile(text, ''),
+  );
   t.deepEqual(
     files.map(({ faults }) => Object.keys(faults)),
     [['kill', 'pause', 'isolate', 'slow-network'], ['pause']],

@@ -13,7 +13,7 @@ fail() {
 # Usage: need PROGRAM...
 need() {
   for program; do
-    command -v "$program" >/dev/null || fail "$program is not installed; see docs/operations/kubernetes.md#what-is-tested"
+    command -v "$program" >/dev/null || fail "$program is not installed; see test/deploy/README.md"
   done
 }
 

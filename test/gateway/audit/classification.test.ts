@@ -126,7 +126,7 @@ test('the RocketMQ 5 API has no administrative method', (t) => {
 });
 
 test('every action is documented', (t) => {
-  const manual = readFileSync('docs/audit-log.md', 'utf8');
+  const manual = readFileSync('docs/reference/permissions.md', 'utf8');
   t.deepEqual(
     auditActions.filter((action) => !manual.includes(`\`${action}\``)),
     [],

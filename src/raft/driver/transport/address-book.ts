@@ -31,7 +31,11 @@ export interface Found {
  * removal.
  *
  * A peer is identified by its disk id. An address is only a hint, so a peer may have several. A wrong address costs a connection
- * attempt but never affects a vote. docs/membership.md explains the order in which the addresses are tried.
+ * attempt but never affects a vote.
+ *
+ * The broker tries the address that the peer advertises, the one in its own `members` key, the one from a NameServer, the last
+ * working one, and finally the one in the log. Until the log records a peer's disk id, the broker uses only the address from
+ * `cluster add`, or in a new broker group tries the advertised address last.
  */
 export class AddressBook {
   readonly #self: NodeId;

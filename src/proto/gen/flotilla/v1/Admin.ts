@@ -512,14 +512,14 @@ export interface AdminClient extends grpc.Client {
   importMessages(argument: _flotilla_v1_ImportMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ImportMessagesResponse__Output>): grpc.ClientUnaryCall;
   
   /**
-   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/audit-log.md.
+   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/reference/permissions.md.
    */
   ListAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
   ListAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
   ListAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
   ListAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
   /**
-   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/audit-log.md.
+   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/reference/permissions.md.
    */
   listAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
   listAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
@@ -1207,7 +1207,7 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   ImportMessages: grpc.handleUnaryCall<_flotilla_v1_ImportMessagesRequest__Output, _flotilla_v1_ImportMessagesResponse>;
   
   /**
-   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/audit-log.md.
+   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/reference/permissions.md.
    */
   ListAuditRecords: grpc.handleUnaryCall<_flotilla_v1_ListAuditRecordsRequest__Output, _flotilla_v1_ListAuditRecordsResponse>;
   

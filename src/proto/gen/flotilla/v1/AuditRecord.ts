@@ -4,7 +4,7 @@ import type { AuditDetail as _flotilla_v1_AuditDetail, AuditDetail__Output as _f
 import type { Long } from '@grpc/proto-loader';
 
 /**
- * docs/audit-log.md describes the fields.
+ * docs/reference/permissions.md describes the fields.
  */
 export interface AuditRecord {
   'id'?: (string);
@@ -25,7 +25,7 @@ export interface AuditRecord {
 }
 
 /**
- * docs/audit-log.md describes the fields.
+ * docs/reference/permissions.md describes the fields.
  */
 export interface AuditRecord__Output {
   'id': (string);
