@@ -244,7 +244,7 @@ export class Broker {
       local: {
         secrets: security.secrets,
         diagnostics: () => security.diagnostics(authenticator),
-        replica: localReplica(config, replica, { readiness, recentSends, busyClients }),
+        replica: localReplica(config, replica, { readiness, recentSends, busyClients, directory }),
         history: stack.use(
           recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger }),
         ),

@@ -13,11 +13,14 @@ import type { Replica } from './replica/replica.ts';
 import type { BrokerStatus } from '../model/brokers.ts';
 import { diskFullProblem } from '../model/disk-usage.ts';
 import type { LogExtent, LogPart } from '../model/log-copy.ts';
+import { frontProblems } from './front-topics.ts';
+import type { ClusterView } from '../model/cluster.ts';
 
 interface LocalReplicaParts {
   readonly readiness: Readiness;
   readonly recentSends: RecentSends;
   readonly busyClients: BusyClientTable;
+  readonly directory: { readonly view: ClusterView };
 }
 
 /**
@@ -27,11 +30,11 @@ interface LocalReplicaParts {
 export function localReplica(
   config: BrokerConfig,
   replica: Replica,
-  { readiness, recentSends, busyClients }: LocalReplicaParts,
+  { readiness, recentSends, busyClients, directory }: LocalReplicaParts,
 ): LocalReplica {
   return {
     status: () => ({
-      ...statusOf(config, replica, readiness),
+      ...statusOf(config, replica, readiness, directory.view),
       sendLatency: recentSends.latency,
       clients: busyClients.now,
     }),
@@ -78,7 +81,12 @@ async function readLog(replica: Replica, part: LogPart): Promise<Buffer> {
   );
 }
 
-function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness): BrokerStatus {
+function statusOf(
+  config: BrokerConfig,
+  replica: Replica,
+  readiness: Readiness,
+  view: ClusterView,
+): BrokerStatus {
   const { name, group, commitLog } = config;
   const { node, log, seeding, membership } = replica;
   const status = node.status();
@@ -104,6 +112,7 @@ function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness):
       ...problemsOf(status),
       ...replica.queueRepair.problems,
       ...replica.time.problems,
+      ...frontProblems(config, view),
       ...replica.archiver.problems,
     ],
     clockMs: Date.now(),

@@ -10,6 +10,7 @@ import type { Situation } from '../store/leader/placements/dealing.ts';
 import type { PlacedTopic } from '../store/leader/placements/placements.ts';
 import type { LeaderSession } from '../store/leader/session.ts';
 import { BarrierPoller } from './barrier-poller.ts';
+import { repairFrontTopic } from './front-topics.ts';
 
 interface PlacementReconcilerDeps {
   readonly clock: Clock;
@@ -87,6 +88,9 @@ export class PlacementReconciler implements Disposable {
   async #round(session: LeaderSession): Promise<void> {
     await forEach(session.placements.moving(), (topic) => this.#follow(session, topic));
     session.barriers.openGone();
+    await forEach(session.placements.spreadFrontTopics(), (config) =>
+      repairFrontTopic(this.#deps, session, config),
+    );
     await this.#fetch(session);
     await this.#deliverMissed(session);
     const situation = this.#situation(session);

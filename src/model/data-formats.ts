@@ -39,6 +39,8 @@ export const dataFormats = {
   sites: 7,
   archive: 7,
   identity: 7,
+  inheritedQueues: 8,
+  unbinding: 8,
   newest: 8,
 } as const;
 

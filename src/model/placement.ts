@@ -51,6 +51,10 @@ export interface Placement {
   readonly goal: readonly string[];
 }
 
+/** `balance` does not move the topics that transactions may use, and `force` spreads even those that they have used. */
+export const spreadModes = ['balance', 'force'] as const;
+export type SpreadMode = (typeof spreadModes)[number];
+
 /** Returns a topic's initial placement, which divides the slices as evenly as possible among the broker groups. */
 export function placed(groups: readonly string[], version: number, slices = sliceCount): Placement {
   const owners = groups.flatMap((_group, part) => [part, firstSlice(part + 1) - firstSlice(part)]);

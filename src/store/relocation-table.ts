@@ -5,15 +5,20 @@ import { RowTable } from './sessions/row-table.ts';
 
 const phases = ['bound', 'arriving', 'frozen', 'moved'] as const;
 
+/** Marks a row without `isBound` in the byte of its phase (data format 8). */
+const unboundFlag = 0x80;
+
 /** A topic that is or would be relocated. The row's name is the topic, and its `topic` is '', so that it outlives the topic. */
 export interface Relocation extends RowKey {
   /**
-   * - `bound`: this broker group serves the topic, and a decommission would relocate it.
+   * - `bound`: this broker group serves the topic.
    * - `arriving`: the topic is a hidden copy, and `source` still serves it.
    * - `frozen`: this broker group must not serve the topic, because `target` may have activated it.
    * - `moved`: `target` serves the topic.
    */
   readonly phase: (typeof phases)[number];
+  /** Whether the topic must stay in one broker group, because atomic commits use it. */
+  readonly isBound: boolean;
   /** The broker group from which the topic came, or '', and the id of that broker group's history. */
   readonly source: string;
   readonly history: number;
@@ -33,13 +38,14 @@ interface Transfer extends RowKey {
 
 const relocationFormat: RowFormat<Relocation> = {
   write(writer, row) {
-    writer.string(row.name).u8(phases.indexOf(row.phase)).string(row.source).varint(row.history);
+    writer.string(row.name).u8(phases.indexOf(row.phase) + (row.isBound ? 0 : unboundFlag));
+    writer.string(row.source).varint(row.history);
     writer.string(row.target).string(row.attempt).varint(row.movedMs);
   },
   read: (reader) => ({
     topic: '',
     name: reader.string(),
-    phase: pick(phases, reader.u8()),
+    ...phaseOf(reader.u8()),
     source: reader.string(),
     history: reader.varint(),
     target: reader.string(),
@@ -48,6 +54,10 @@ const relocationFormat: RowFormat<Relocation> = {
   }),
   sizeOf: ({ name }) => name.length,
 };
+
+function phaseOf(byte: number): Pick<Relocation, 'phase' | 'isBound'> {
+  return { phase: pick(phases, byte % unboundFlag), isBound: byte < unboundFlag };
+}
 
 const transferFormat: RowFormat<Transfer> = {
   write: (writer, row) => void writer.string(row.name).string(row.activated).bytes(row.partial),
@@ -63,6 +73,7 @@ const transferFormat: RowFormat<Transfer> = {
 const bound = {
   topic: '',
   phase: 'bound',
+  isBound: true,
   source: '',
   history: 0,
   target: '',
@@ -82,6 +93,10 @@ export class RelocationTable extends RowTable<Relocation> {
 
   rowOf(topic: string): Relocation | undefined {
     return this.get('', topic);
+  }
+
+  isBound(topic: string): boolean {
+    return this.rowOf(topic)?.isBound === true;
   }
 
   update(topic: string, change: Partial<Relocation>): void {

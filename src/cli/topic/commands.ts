@@ -147,6 +147,7 @@ export function addTopicCommands(program: CliCommand): void {
         .preset('all')
         .argParser(groupNames),
     )
+    .option('--force', 'with --spread: spread the topic even if transactions have used it', false)
     .option('--yes', 'do not ask for confirmation if the change may delete stored messages', false)
     .option('--dry-run', 'only show what would change', false)
     .examples(

@@ -10,6 +10,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 interface SpreadOptions extends ClusterOptions, OutputOptions {
   readonly spread: readonly string[];
   readonly dryRun: boolean;
+  readonly force?: boolean;
 }
 
 const pollMs = 200;
@@ -20,7 +21,8 @@ const pollMs = 200;
  */
 export async function spreadTopic(name: string, options: SpreadOptions): Promise<void> {
   const { spread, dryRun, timeout } = options;
-  const config = await withAdmin(options, (admin) => admin.spreadTopic(name, spread, dryRun));
+  const mode = options.force === true ? 'force' : undefined;
+  const config = await withAdmin(options, (admin) => admin.spreadTopic(name, spread, dryRun, mode));
   const { placement } = config;
   if (placement === undefined || placement.formerOwners.length === 0)
     note(`topic "${name}" is already spread across these broker groups`);

@@ -47,6 +47,7 @@ import {
   membersFrom,
 } from '../../proto/admin-wire.ts';
 import { checkPeriods, checkRetention } from './retention-support.ts';
+import type { SpreadMode } from '../../model/placement.ts';
 
 export type { AdminClientOptions } from './admin-calls.ts';
 /** Runs `use` with a client that applies the given abort signal and timeout. */
@@ -90,8 +91,13 @@ export class AdminClient implements Disposable {
    * Spreads a topic across broker groups. Returns the topic's resulting settings, even in a dry run.
    * @param brokerGroups a list of broker group names, `['all']`, or a count such as `['2']`
    */
-  async spreadTopic(name: string, brokerGroups: readonly string[], dryRun: boolean): Promise<TopicConfig> {
-    const request = { name, brokerGroups, dryRun };
+  async spreadTopic(
+    name: string,
+    brokerGroups: readonly string[],
+    dryRun: boolean,
+    mode?: SpreadMode,
+  ): Promise<TopicConfig> {
+    const request = { name, brokerGroups, dryRun, ...(mode && { [mode]: true }) };
     const response = await this.call('SpreadTopic', request, change);
     return topicFrom(response.topic);
   }

@@ -92,6 +92,7 @@ export const topicSpread = options<SpreadTopic>('spreadTopic', {
   name: named('a topic'),
   brokerGroups,
   dryRun: optional(flag),
+  force: optional(flag),
 });
 export const dryRunOptions = shape<DryRunOptions>({ ...callRules, dryRun: optional(flag) });
 export const newTopic = options<NewTopic>('createTopic', {

@@ -9,6 +9,7 @@ import { expect } from '../arguments/expect.ts';
 import type { BalancedTopic, BalanceOptions } from './types/topics.ts';
 import type { AdminClient, CallAdmin } from './admin-client.ts';
 import { dryRunOptions } from './arguments.ts';
+import { isFrontTopic } from '../../model/sessions/front-topics.ts';
 
 type Step = Omit<BalancedTopic, 'refusal'>;
 /** The planned move of one topic to other broker groups. `wanted` is the value to pass to `spreadTopic` as `brokerGroups`. */
@@ -28,7 +29,7 @@ export function planBalance({ groups }: Pick<ClusterView, 'groups'>): readonly P
   const steps = groups.flatMap(({ name, topics }) =>
     [...topics.values()].flatMap((topic): readonly Plan[] => {
       // Retry, dead-letter and expired-transaction topics never move, because each broker group creates them when it needs them.
-      if (isAlone || isPerBrokerGroup(topic.name)) return [];
+      if (isAlone || isPerBrokerGroup(topic.name) || isFrontTopic(topic)) return [];
       if (topic.placement !== undefined) return evenedOut(topic, name, open);
       return [{ topic: topic.name, before: [name], after: open, wanted: ['all'] }];
     }),
@@ -68,7 +69,7 @@ export async function balance(
   const work = async (): Promise<void> => {
     for (const plan of remaining) {
       const { wanted, ...step } = plan;
-      const refusal = await refusalOf(client.spreadTopic(step.topic, wanted, dryRun));
+      const refusal = await refusalOf(client.spreadTopic(step.topic, wanted, dryRun, 'balance'));
       const topic = refusal === undefined ? step : { ...step, after: step.before, refusal };
       topics.set(plan, topic);
       onTopic?.(topic);

@@ -80,9 +80,9 @@ export class ClusterAdmin implements Admin, Disposable {
 
   async spreadTopic(spread: SpreadTopic, options?: CallOptions): Promise<TopicConfig> {
     expect('spread', spread, rules.topicSpread);
-    const { name, brokerGroups, dryRun = false } = spread;
+    const { name, brokerGroups, dryRun = false, force = false } = spread;
     return this.#call(options, (client) =>
-      client.spreadTopic(this.key(name), rules.groupsOf(brokerGroups), dryRun),
+      client.spreadTopic(this.key(name), rules.groupsOf(brokerGroups), dryRun, force ? 'force' : undefined),
     );
   }
 

@@ -17,8 +17,11 @@ import { onceReady } from '../view/once-ready.ts';
 import { readyForSettings, wantedPlacement, wantedSpread } from './wanted-groups.ts';
 import { describeQueues } from '../operations/classic-queues.ts';
 import { byUser } from '../../model/quotas.ts';
+import { spreadModes, type SpreadMode } from '../../model/placement.ts';
+import { isFrontTopic } from '../../model/sessions/front-topics.ts';
+import { pinnedTopic } from '../../store/leader/refusals.ts';
 
-interface Spread {
+interface Spread extends Partial<Record<SpreadMode, boolean>> {
   readonly name: string;
   readonly brokerGroups: readonly string[];
   readonly dryRun: boolean;
@@ -58,6 +61,8 @@ export class TopicAdmin {
       limits,
     );
     if (placement.kind !== 'done') return placement;
+    if (isFrontTopic(topic) && (placement.value?.groups.length ?? 1) > 1)
+      return pinnedTopic(topic.name, 'be spread');
     return this.#backend.call(
       createTopic,
       byUser(this.#rights, { ...topic, ...(placement.value && { placement: placement.value }) }),
@@ -72,14 +77,18 @@ export class TopicAdmin {
     return ready.kind === 'done' ? changeTopic(this.#backend, update, limits) : ready;
   }
 
-  async spread({ name, brokerGroups, dryRun }: Spread, limits: CallLimits): Promise<Outcome<TopicConfig>> {
+  async spread(
+    { name, brokerGroups, dryRun, ...flags }: Spread,
+    limits: CallLimits,
+  ): Promise<Outcome<TopicConfig>> {
     const found = this.#authorize(name) ?? (await this.#backend.lookupTopic(name, limits));
     if (found.kind !== 'done') return found;
     const topic = found.value;
     if (topic === undefined) return refused('TOPIC_NOT_FOUND', `topic ${name} does not exist`);
     const wanted = await onceReady(() => wantedSpread(topic, brokerGroups, this.#backend.view), limits);
     if (wanted.kind !== 'done') return wanted;
-    return this.#backend.call(spreadTopic, { topic: name, ...wanted.value, dryRun }, limits);
+    const mode = spreadModes.find((flag) => flags[flag] === true);
+    return this.#backend.call(spreadTopic, { topic: name, ...wanted.value, dryRun, mode }, limits);
   }
 
   /** @param brokerGroup limits the deletion of a retry or dead-letter topic to one broker group, each of which has its own */

@@ -18,7 +18,7 @@ import {
 import { dataFormats, formatToShare } from '../../model/data-formats.ts';
 import type { BrokerGroupRecord } from '../../store/settings/broker-groups.ts';
 import { unversioned } from '../../store/settings/version.ts';
-import type { SpreadRequest } from '../../store/leader/placements/placements.ts';
+import type { SpreadRequest } from '../../store/leader/placements/spreading.ts';
 import { hasLeader } from '../forward/every-group.ts';
 import { formatGap } from '../view/formats.ts';
 import { topicInView } from '../view/topics.ts';

@@ -1,12 +1,25 @@
 import { dataFormats, formatForRetention } from '../../model/data-formats.ts';
 import type { TopicConfig } from '../../model/topics.ts';
-import type { PlacedTopic, SpreadRequest, TopicGrowth } from '../../store/leader/placements/placements.ts';
+import type { PlacedTopic, TopicGrowth } from '../../store/leader/placements/placements.ts';
 import { readLastTopic, writeLastTopic } from '../../store/codecs/topics.ts';
-import { asLogged, leaderGroup, nothing, struct, text, texts, varint } from './codecs.ts';
+import {
+  asLogged,
+  enumOf,
+  leaderGroup,
+  nothing,
+  optionalTail,
+  struct,
+  text,
+  texts,
+  varint,
+} from './codecs.ts';
 import type { Codec, Operation, Placed } from './operation.ts';
+import type { SpreadRequest } from '../../store/leader/placements/spreading.ts';
+import { spreadModes } from '../../model/placement.ts';
 
 const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastTopic };
 const nestedTopic = asLogged(writeLastTopic, readLastTopic);
+const spreadMode = optionalTail(enumOf(spreadModes), undefined, dataFormats.unbinding);
 
 /** Asks a topic's home to redistribute the topic's slices among broker groups. */
 export const spreadTopic: Operation<SpreadRequest, TopicConfig> = {
@@ -17,10 +30,11 @@ export const spreadTopic: Operation<SpreadRequest, TopicConfig> = {
   changes: true,
   request: {
     /** `goal` (the user's choice of broker groups) is optional and comes last, because older versions neither send nor expect it. */
-    write(writer, { topic, candidates, count, dryRun, goal }, format = dataFormats.first) {
+    write(writer, { topic, candidates, count, dryRun, goal, mode }, format = dataFormats.first) {
       texts.write(writer.string(topic), candidates);
       writer.varint(count).u8(dryRun ? 1 : 0);
       if (format >= dataFormats.moves) texts.write(writer, goal);
+      spreadMode.write(writer, mode, format);
     },
     read: (reader, brokerGroup) => ({
       topic: reader.string(),
@@ -28,6 +42,7 @@ export const spreadTopic: Operation<SpreadRequest, TopicConfig> = {
       count: reader.varint(),
       dryRun: reader.u8() === 1,
       goal: reader.remaining > 0 ? texts.read(reader, brokerGroup) : [],
+      mode: spreadMode.read(reader, brokerGroup),
     }),
   },
   result: topicConfig,

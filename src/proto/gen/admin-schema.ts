@@ -250,6 +250,8 @@ export const adminMessages = {
     { name: 'name', number: 1, type: 'string', label: 'single' },
     { name: 'brokerGroups', number: 2, type: 'string', label: 'repeated' },
     { name: 'dryRun', number: 3, type: 'bool', label: 'single' },
+    { name: 'force', number: 4, type: 'bool', label: 'single' },
+    { name: 'balance', number: 5, type: 'bool', label: 'single' },
   ],
   SpreadTopicResponse: [
     { name: 'topic', number: 1, type: 'TopicSettings', label: 'single' },

@@ -107,6 +107,7 @@ export const commandKinds: KindTable = {
   clearStaged: { code: 82, subject: 'relocations' },
   stageState: { code: 83, subject: 'relocations' },
   activateTopics: { code: 84, subject: 'relocations' },
+  unbindTopic: { code: 110, subject: 'relocations' },
   ackRanges: { code: 85, subject: 'leases' },
   setArchive: { code: 86, subject: 'archive' },
   markArchived: { code: 87, subject: 'archive' },

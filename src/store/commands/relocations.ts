@@ -12,11 +12,11 @@ export interface PrepareTopicCommand {
 }
 
 export type SourceCommand = { readonly topic: string } & (
-  | { readonly kind: 'bindTopic' | 'leaveTopic' | 'endRelocation' }
+  | { readonly kind: 'bindTopic' | 'unbindTopic' | 'leaveTopic' | 'endRelocation' }
   | { readonly kind: 'freezeTopic'; readonly target: string; readonly attempt: string }
 );
 
-/** The commands that relocate topics (data format 7). docs/internals/file-formats.md describes their effects. */
+/** The commands that relocate topics (data formats 7 and 8). docs/internals/file-formats.md describes their effects. */
 export type RelocationCommand =
   | SourceCommand
   | PrepareTopicCommand

@@ -60,7 +60,7 @@ export function noTopic(name: string): Outcome<never> {
 export function pinnedTopic(name: string, change: string): Outcome<never> {
   return refused(
     'CHANGE_REFUSED',
-    `topic ${name} cannot ${change}, because MQTT sessions and retained messages need a single queue in one broker group; delete the topic if MQTT no longer uses it`,
+    `topic ${name} cannot ${change}, because MQTT sessions and the state of AMQP and STOMP clients need a single queue in one broker group; delete the topic if these clients no longer use it`,
   );
 }
 

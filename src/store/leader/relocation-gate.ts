@@ -1,7 +1,7 @@
 import { refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { isJmsGroup } from '../../model/jms.ts';
-import { inOrderFor } from '../../model/placement.ts';
+import { inOrderFor, ownersOf } from '../../model/placement.ts';
 import { servedBy } from '../../model/relocation.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
@@ -9,6 +9,7 @@ import type { TopicConfig } from '../../model/topics.ts';
 import type { Reply } from '../api.ts';
 import type { ReceiptHandle } from '../consumers/handle.ts';
 import type { ReplicatedState } from '../state.ts';
+import { isFrontTopic } from '../../model/sessions/front-topics.ts';
 
 /** The part of a request type that identifies the topic of a request. */
 export interface Routed<Req> {
@@ -57,19 +58,25 @@ export class RelocationGate {
     return ranked.find((name) => !this.avoided.has(name)) ?? ranked[0];
   }
 
-  /** Whether sessions, JMS destinations or atomic commits use a topic that only this broker group hosts. */
+  /** Whether the topic holds sessions or client ids, or is meant to. It can then move only whole. */
+  isPinned(name: string): boolean {
+    const { topics, sessions } = this.#state;
+    const config = topics.live.get(name);
+    return sessions.isPinned(name) || (config !== undefined && isFrontTopic(config) && isInOneGroup(config));
+  }
+
+  /** Whether sessions, JMS destinations or atomic commits use a topic whose new messages all go to one broker group. */
   isBound(name: string): boolean {
-    const { topics, sessions, relocations } = this.#state;
+    const { topics, relocations } = this.#state;
     const topic = topics.get(name);
-    if (topic === undefined || !isInOneGroup(topic.config)) return false;
-    const row = relocations.rowOf(name);
-    if (row !== undefined) return row.phase !== 'arriving';
+    if (topic === undefined || !hasOneOwner(topic.config)) return false;
     // A destination that was created on first use has these settings, and may have no consumer group.
     const isDestination =
       topics.live.has(claimsTopic) && topic.config.type === 'MIXED' && topic.config.queues === 1;
     return (
       isDestination ||
-      sessions.isPinned(name) ||
+      relocations.isBound(name) ||
+      this.isPinned(name) ||
       [...topic.groups.keys()].some((group) => isJmsGroup(name, group))
     );
   }
@@ -77,14 +84,18 @@ export class RelocationGate {
   /** Whether a commit must record its use of the topic. */
   needsBinding(name: string): boolean {
     const { topics, relocations } = this.#state;
-    if (relocations.rowOf(name) !== undefined || this.#format() < dataFormats.retention) return false;
+    if (relocations.isBound(name) || this.#format() < dataFormats.retention) return false;
     const config = topics.live.get(name);
-    return config !== undefined && isInOneGroup(config);
+    return config !== undefined && hasOneOwner(config);
   }
 
   /** Whether a decommission would relocate the topic. */
   relocates(name: string): boolean {
-    return this.#format() >= dataFormats.retention && !this.declined.has(name) && this.isBound(name);
+    const { topics, relocations } = this.#state;
+    const config = topics.live.get(name);
+    if (config === undefined || !isInOneGroup(config) || this.#format() < dataFormats.retention) return false;
+    if (this.declined.has(name) || relocations.active.get(name)?.phase === 'arriving') return false;
+    return this.isBound(name);
   }
 
   /** Whether the handle was issued here, or by the broker group from which the topic came. */
@@ -126,4 +137,8 @@ export class RelocationGate {
 
 function isInOneGroup({ name, placement }: TopicConfig): boolean {
   return !isPerBrokerGroup(name) && (placement?.groups.length ?? 1) === 1;
+}
+
+function hasOneOwner({ name, placement }: TopicConfig): boolean {
+  return !isPerBrokerGroup(name) && (placement === undefined || ownersOf(placement).length === 1);
 }

@@ -19,6 +19,7 @@ import {
   type TopicConfig,
   type TopicUpdate,
 } from '../../model/topics.ts';
+import { isFrontTopic } from '../../model/sessions/front-topics.ts';
 
 const updateBytes = 512;
 
@@ -133,7 +134,8 @@ function queuesProblem(topic: TopicState, tail: Tail, wanted: number): Outcome<n
       'INVALID_ARGUMENT',
       `topic ${name} has ${now} queues, and the number of queues cannot be reduced`,
     );
-  if (wanted > now && tail.isPinned) return pinnedTopic(name, 'have more queues');
+  if (wanted > now && (tail.isPinned || isFrontTopic(topic.config)))
+    return pinnedTopic(name, 'have more queues');
   if (wanted === now || !isOrdered(type)) return undefined;
   // Only gateways of older releases send this update for a FIFO topic that spans broker groups. Newer gateways request a
   // placement with more queues instead.

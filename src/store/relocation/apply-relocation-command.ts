@@ -40,7 +40,8 @@ function applyAtSource(state: State, command: SourceCommand, nowMs: number): voi
   if (topics.get(topic) === undefined) return;
   if (command.kind === 'freezeTopic')
     relocations.update(topic, { phase: 'frozen', target: command.target, attempt: command.attempt });
-  else if (command.kind === 'bindTopic') relocations.update(topic, {});
+  else if (command.kind === 'bindTopic' || command.kind === 'unbindTopic')
+    relocations.update(topic, { isBound: command.kind === 'bindTopic' });
   else if (row?.phase === 'frozen') {
     const hasMoved = command.kind === 'leaveTopic';
     if (hasMoved) state.deleteTopic(topic);

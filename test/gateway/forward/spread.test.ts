@@ -10,7 +10,7 @@ import { deleteTopic, describeTopic, updateTopic } from '../../../src/gateway/op
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
 import { askFormerMs, versionOf, type Placement } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
-import type { SpreadRequest } from '../../../src/store/leader/placements/placements.ts';
+import type { SpreadRequest } from '../../../src/store/leader/placements/spreading.ts';
 import { bodyOf, plain, receiveRequest, sendGroup } from '../../store/support.ts';
 import { names, partsOf, sendAll, specs, TopicGroups } from './topic-groups.ts';
 

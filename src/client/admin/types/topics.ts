@@ -21,6 +21,8 @@ export interface SpreadTopic {
   readonly brokerGroups: 'all' | number | readonly string[];
   /** If true, the call returns the settings that would result, but does not change the topic. @default false */
   readonly dryRun?: boolean | undefined;
+  /** Spreads the topic even if `ackAndSend` or JMS or STOMP transactions have used it. They then fail. @default false */
+  readonly force?: boolean | undefined;
 }
 
 export interface BalanceOptions extends DryRunOptions {}

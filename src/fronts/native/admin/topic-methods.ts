@@ -43,10 +43,15 @@ export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
       ),
     ),
     SpreadTopic: unaryMethod(gateway, async ({ change }, request: SpreadTopicRequest__Output, limits) => {
-      const { name, brokerGroups, dryRun } = request;
+      const { name, brokerGroups, dryRun, force } = request;
       return topicResponse(
         await change.topic(
-          { action: 'topic.spread', name, details: { brokerGroups }, isExempt: dryRun },
+          {
+            action: 'topic.spread',
+            name,
+            details: { brokerGroups, ...(force && { force }) },
+            isExempt: dryRun,
+          },
           limits,
           (topics) => topics.spread(request, limits),
         ),

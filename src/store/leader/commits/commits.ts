@@ -94,7 +94,7 @@ export class CommitProcessor {
     return done(null);
   }
 
-  /** Records that a commit has used the topic, so that a decommission relocates it. If the write fails, the next commit retries. */
+  /** Records that a commit has used the topic, so that it stays in one broker group. If the write fails, the next commit retries. */
   #bind(topic: string): void {
     const { relocation, workQueue } = this.#deps.context;
     if (relocation.needsBinding(topic))
@@ -140,7 +140,9 @@ export class CommitProcessor {
     if (sends.tail(topic).placement !== versionOf(topic.config)) return moving(name);
     if (placement === undefined) return undefined;
     // Without leases, nothing ties a retry to the broker group that knows the key, which may be the topic's former owner.
-    if (!hasLeases && placement.formerOwners.length > 0) return moving(name);
+    // A topic that had several owners has had no commits.
+    if (!hasLeases && ownersOf({ ...placement, owners: placement.formerOwners }).length === 1)
+      return moving(name);
     return ownersOf(placement).includes(context.groupName) ? undefined : inOtherGroup(name);
   }
 }

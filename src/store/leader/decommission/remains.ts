@@ -141,7 +141,7 @@ export class RemainsProcessor {
       const left = several(source.uncopied(topic), 'message');
       return `it moves whole to ${relocation.target ?? 'an open broker group'}, with ${left} left to copy`;
     }
-    if (!state.sessions.isPinned(name)) return undefined;
+    if (!relocation.isPinned(name)) return undefined;
     return isDrained
       ? 'it holds sessions or client ids, which only a decommission moves'
       : 'its sessions or client ids can move only in data format 7; finish the upgrade';

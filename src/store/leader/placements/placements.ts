@@ -4,7 +4,6 @@ import {
   firstQueueOf,
   homeOf,
   isNewPart,
-  movesNothing,
   ownersOf,
   placed,
   settled,
@@ -12,13 +11,7 @@ import {
   versionOf,
   type Placement,
 } from '../../../model/placement.ts';
-import {
-  growthProblem,
-  isOrdered,
-  isSharedInOrder,
-  slicesOf,
-  type TopicConfig,
-} from '../../../model/topics.ts';
+import { growthProblem, isSharedInOrder, slicesOf, type TopicConfig } from '../../../model/topics.ts';
 import { dataFormats, formatForRetention, formatToShare } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionContext } from '../context.ts';
@@ -29,6 +22,8 @@ import { hasMissed, nextPlacement, type Situation } from './dealing.ts';
 import { PlaceWork } from './place-work.ts';
 import { topicProblem, type TopicProcessor } from '../topics.ts';
 import { fixedWork } from '../command-work.ts';
+import { bindingRefusal, changed, confined, unfinished, type SpreadRequest } from './spreading.ts';
+import { isFrontTopic } from '../../../model/sessions/front-topics.ts';
 
 /*
  * Placement. A topic that spans broker groups is divided into slices (hash slots), and its placement assigns each slice to one
@@ -50,19 +45,6 @@ import { fixedWork } from '../command-work.ts';
  *   queue's end offset. An ordering barrier holds the new messages back until the earlier ones are consumed (`barriers.ts`).
  * - In a broker group that is new to the topic, existing consumer groups start at the first message, so they miss nothing.
  */
-
-/** A request to a topic's home to redistribute the topic's slices. */
-export interface SpreadRequest {
-  readonly topic: string;
-  /** The broker groups that may receive slices. */
-  readonly candidates: readonly string[];
-  /** How many of the candidates should own slices. Current owners are chosen first, then the other candidates in list order. */
-  readonly count: number;
-  /** Which broker groups the operator wants the topic to use from now on (see `Placement.goal`). */
-  readonly goal: readonly string[];
-  /** Whether to return the resulting placement without applying it. */
-  readonly dryRun: boolean;
-}
 
 /** A request to a FIFO topic's home to add queues. */
 export interface TopicGrowth {
@@ -103,7 +85,7 @@ export class PlacementProcessor {
 
   /** Redistributes the topic's slices as requested, and replies with the resulting topic configuration. */
   spread(request: SpreadRequest, reply: Reply<TopicConfig>): void {
-    const { state, reads, time } = this.#context;
+    const { state, reads, time, workQueue } = this.#context;
     const config = state.topics.get(request.topic)?.config;
     if (this.#context.closed) return reply(notLeader);
     if (config === undefined) return reads.read(reply, () => noTopic(request.topic));
@@ -111,10 +93,15 @@ export class PlacementProcessor {
     const slices = slicesOf(config);
     const next = changed(now, request, { slices, nowMs: time.storeMs() });
     if (next === undefined) return reads.read(reply, () => done(config));
-    const problem = this.#problem(config) ?? unfinished(config, next, time.storeMs());
+    const problem =
+      this.#problem(config) ??
+      bindingRefusal(this.#context, request, next) ??
+      unfinished(config, next, time.storeMs());
     if (problem !== undefined) return reply(problem);
     const wanted = { ...config, placement: next };
     if (request.dryRun) return reads.read(reply, () => done(wanted));
+    if (state.relocations.isBound(config.name) && ownersOf(next).length > 1)
+      workQueue.submit(fixedWork([{ kind: 'unbindTopic', topic: config.name }], () => undefined));
     return this.#decide(wanted, now.version, reply);
   }
 
@@ -159,8 +146,8 @@ export class PlacementProcessor {
     if (format() < dataFormats.moves) return;
     for (const config of state.topics.live.values())
       if (
-        nextPlacement(config, groupName, situation, time.storeMs()) !== undefined &&
-        !state.sessions.isPinned(config.name) &&
+        nextPlacement(confined(this.#context, config), groupName, situation, time.storeMs()) !== undefined &&
+        !relocation.isPinned(config.name) &&
         !state.relocations.isFenced(config.name) &&
         !(relocation.isLeaving && relocation.relocates(config.name))
       )
@@ -176,7 +163,7 @@ export class PlacementProcessor {
     // Bound topics must all move to one broker group, because a commit cannot span several.
     const ready = situation.ready.filter((name) => name === relocation.target);
     const choices = ready.length > 0 && relocation.isBound(config.name) ? { ...situation, ready } : situation;
-    const placement = nextPlacement(config, groupName, choices, time.storeMs());
+    const placement = nextPlacement(confined(this.#context, config), groupName, choices, time.storeMs());
     if (closed || placement === undefined) return reply(closed ? notLeader : done(undefined));
     const replaces = versionOf(config);
     return this.#log({ ...config, placement }, { replaces }, (outcome) =>
@@ -185,8 +172,8 @@ export class PlacementProcessor {
   }
 
   #problem({ name, type, placement }: TopicConfig): Outcome<never> | undefined {
-    const { groupName, format, state } = this.#context;
-    if (state.sessions.isPinned(name)) return pinnedTopic(name, 'be spread or moved');
+    const { groupName, format, relocation } = this.#context;
+    if (relocation.isPinned(name)) return pinnedTopic(name, 'be spread or moved');
     if (isPerBrokerGroup(name))
       return refused(
         'INVALID_ARGUMENT',
@@ -356,42 +343,29 @@ export class PlacementProcessor {
     return this.#log({ ...config, placement: settled(config.placement) }, {}, reply);
   }
 
+  /** Returns the front topics whose home is this broker group, but that an older release has spread or moved. */
+  spreadFrontTopics(): readonly TopicConfig[] {
+    const { state, groupName } = this.#context;
+    return [...state.topics.live.values()].filter((config) => {
+      const { placement } = config;
+      return (
+        placement !== undefined &&
+        placement.groups.length > 1 &&
+        homeOf(placement) === groupName &&
+        isFrontTopic(config)
+      );
+    });
+  }
+
+  /** Replaces the placement of `config` without waiting for a cooldown. The caller must ensure that no retry depends on it. */
+  replace(config: TopicConfig, placement: Placement, reply: Reply<TopicConfig>): void {
+    this.#log({ ...config, placement }, { replaces: versionOf(config) }, reply);
+  }
+
   #log(config: TopicConfig, when: { readonly replaces?: number }, reply: Reply<TopicConfig>): void {
     const work = new PlaceWork(this.#sends, { config, ...when }, reply);
     this.#context.workQueue.submit(work);
   }
-}
-
-/** Returns the placement that the request asks for, or undefined if the current placement already satisfies it. */
-function changed(
-  now: Placement,
-  request: SpreadRequest,
-  { slices, nowMs }: { readonly slices: number; readonly nowMs: number },
-): Placement | undefined {
-  const goal = request.goal.length > 0 ? request.goal : now.goal;
-  const wanted = chosen(now, request).slice(0, slices);
-  const next = { ...spread(now, wanted, Math.max(nowMs, now.version + 1), slices), goal };
-  if (!movesNothing(next)) return next;
-  if (goal.toSorted().join() === now.goal.toSorted().join()) return undefined;
-  // No slice moves and only `goal` changes. Keep the former owners, so that the cooldown of an earlier move continues.
-  return now.formerOwners.length > 0 ? { ...next, formerOwners: now.formerOwners } : next;
-}
-
-/**
- * Returns a refusal if the topic is still in the cooldown after its previous slice move. A change that moves no slices is allowed
- * during the cooldown, unless the topic is FIFO. In a FIFO topic, any new placement would restart the handover of the moved
- * queues.
- */
-function unfinished(config: TopicConfig, next: Placement, nowMs: number): Outcome<never> | undefined {
-  const isSame = !isOrdered(config.type) && config.placement?.owners.join() === next.owners.join();
-  return isSame ? undefined : cooldownRefusal(config, nowMs);
-}
-
-function chosen({ groups, owners }: Placement, { candidates, count }: SpreadRequest): readonly string[] {
-  const owned = groups.filter((_group, part) => owners.some((owner, at) => at % 2 === 0 && owner === part));
-  const known = owned.filter((group) => candidates.includes(group));
-  const others = candidates.filter((group) => !known.includes(group));
-  return [...known, ...others].slice(0, count);
 }
 
 const arriving = refused(

@@ -63,10 +63,10 @@ export class RelocationSource {
 
   /** Adopts the target's plan. Returns the offered topics that the target has declined, but that cannot move by placement. */
   follow(target: string, offer: RelocationOffer, plan: RelocationPlan): readonly string[] {
-    const { state, relocation } = this.#context;
+    const { relocation } = this.#context;
     this.#copied = new Map(plan.topics.map(({ name, ends }) => [name, new Map(ends.entries())]));
     const declined = offer.topics.map(({ config }) => config.name).filter((name) => !this.#copied.has(name));
-    const pinned = declined.filter((name) => state.sessions.isPinned(name));
+    const pinned = declined.filter((name) => relocation.isPinned(name));
     if (pinned.length > 0) relocation.avoided.add(target);
     else for (const name of declined) relocation.declined.add(name);
     return pinned;

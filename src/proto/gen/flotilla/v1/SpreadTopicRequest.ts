@@ -12,6 +12,14 @@ export interface SpreadTopicRequest {
    * Reports what would change, without changing it.
    */
   'dryRun'?: (boolean);
+  /**
+   * Spreads the topic even if atomic commits have used it. They are refused afterwards.
+   */
+  'force'?: (boolean);
+  /**
+   * Marks a step of a rebalance, which is also refused for any JMS or STOMP destination.
+   */
+  'balance'?: (boolean);
 }
 
 export interface SpreadTopicRequest__Output {
@@ -25,4 +33,12 @@ export interface SpreadTopicRequest__Output {
    * Reports what would change, without changing it.
    */
   'dryRun': (boolean);
+  /**
+   * Spreads the topic even if atomic commits have used it. They are refused afterwards.
+   */
+  'force': (boolean);
+  /**
+   * Marks a step of a rebalance, which is also refused for any JMS or STOMP destination.
+   */
+  'balance': (boolean);
 }

@@ -1,0 +1,108 @@
+import type { BrokerConfig } from '../config/types.ts';
+import type { Outcome } from '../errors/outcome.ts';
+import type { ClusterBackend } from '../gateway/backend.ts';
+import { isMissing } from '../gateway/forward/topic-places.ts';
+import type { Operation } from '../gateway/operations/operation.ts';
+import { takePlacement } from '../gateway/operations/placements.ts';
+import { deleteTopic, describeTopic } from '../gateway/operations/topics.ts';
+import { topicInView } from '../gateway/view/topics.ts';
+import type { ClusterView } from '../model/cluster.ts';
+import { ownersOf, placed, spread, type Placement } from '../model/placement.ts';
+import { claimsTopic } from '../model/sessions/claims.ts';
+import { frontProblem } from '../model/sessions/front-topics.ts';
+import type { TopicConfig, TopicStatus } from '../model/topics.ts';
+import type { Clock } from '../runtime/clock.ts';
+import type { LeaderSession } from '../store/leader/session.ts';
+import { sessionTopicProblem } from '../store/leader/sessions/topic-check.ts';
+
+interface RepairDeps {
+  readonly clock: Clock;
+  /** The name of the local broker group. */
+  readonly group: string;
+  readonly backend: Pick<ClusterBackend, 'call'>;
+}
+
+const responseMs = 1000;
+const never = new AbortController().signal;
+
+/** Returns a problem for each enabled front whose topic has settings with which it cannot serve clients. */
+export function frontProblems(
+  { mqtt, amqpListen, stompListen }: Pick<BrokerConfig, 'mqtt' | 'amqpListen' | 'stompListen'>,
+  view: ClusterView,
+): readonly string[] {
+  const topics = { MQTT: mqtt?.topic, AMQP: amqpListen && claimsTopic, STOMP: stompListen && claimsTopic };
+  return Object.entries(topics).flatMap(([protocol, name]) => {
+    const config = name === undefined ? undefined : topicInView(view, name);
+    const refusal = config && sessionTopicProblem(config);
+    return refusal === undefined ? [] : `${frontProblem} ${protocol} clients: ${refusal.message}`;
+  });
+}
+
+/**
+ * Takes the next step in returning a spread front topic to its home. Such a topic cannot have sessions. Other producers may have
+ * used it, so the repair first routes their sends to the home, and never deletes a part that has messages.
+ */
+export async function repairFrontTopic(
+  deps: RepairDeps,
+  session: LeaderSession,
+  config: TopicConfig,
+): Promise<void> {
+  const { name, placement } = config;
+  if (placement === undefined) return;
+  const others = session.placements.othersOf(config);
+  const [home, version] = [[deps.group], placement.version + 1];
+  const replace = (next: Placement): Promise<void> =>
+    new Promise((resolve) => session.placements.replace(config, { ...next, goal: home }, () => resolve()));
+  // Sessions need the queue id 0, so a home with other queue ids must recreate the topic.
+  const dropped = placement.home === 0 ? others : [...others, ...home];
+  const fenced = await callEach(deps, others, takePlacement, (brokerGroup) => ({
+    brokerGroup,
+    config,
+    consumers: [],
+  }));
+  const parts = await callEach(deps, dropped, describeTopic, () => name);
+  if (fenced === undefined || parts?.every(isEmpty) !== true) return;
+  if (ownersOf(placement).join() !== deps.group) return replace(spread(placement, home, version));
+  if ((await callEach(deps, others, deleteTopic, () => name)) === undefined) return;
+  await (placement.home === 0 ? replace(placed(home, version)) : recreate(session, config, parts.at(-1)));
+}
+
+/** Recreates the local part as a single-group topic, unless a message has arrived since `seen`. */
+async function recreate(
+  { topics, sends }: LeaderSession,
+  { placement: _placement, ...config }: TopicConfig,
+  seen: TopicStatus | undefined,
+): Promise<void> {
+  const isDeleted = await new Promise<boolean>((resolve) => {
+    const isUnchanged = (): boolean => {
+      const topic = sends.topic(config.name);
+      if (topic !== undefined && sends.tail(topic).next[0] === seen?.queues[0]?.maxOffset) return true;
+      resolve(false);
+      return false;
+    };
+    topics.delete(config.name, ({ kind }) => resolve(kind === 'done'), isUnchanged);
+  });
+  if (isDeleted) await new Promise<Outcome<TopicConfig>>((resolve) => topics.create(config, resolve));
+}
+
+function isEmpty({ pending, queues }: TopicStatus): boolean {
+  return pending === 0 && queues.every(({ minOffset, maxOffset }) => minOffset === maxOffset);
+}
+
+/** Returns the results of the broker groups that still have the topic, or undefined if a request failed. */
+async function callEach<Req, Res>(
+  { backend, clock }: RepairDeps,
+  groups: readonly string[],
+  operation: Operation<Req, Res>,
+  requestFor: (group: string) => Req,
+): Promise<readonly Res[] | undefined> {
+  const results: Res[] = [];
+  for (const group of groups) {
+    const route = { to: 'broker group', brokerGroup: () => group } as const;
+    const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
+    const outcome = await backend.call({ ...operation, route }, requestFor(group), limits);
+    if (outcome.kind === 'done') results.push(outcome.value);
+    else if (!isMissing(outcome)) return undefined;
+  }
+  return results;
+}
