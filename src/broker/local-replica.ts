@@ -70,9 +70,10 @@ async function describeLog(
 
 async function readLog(replica: Replica, part: LogPart): Promise<Buffer> {
   if (part.of === 'state') return replica.fetch({ ...part, kind: 'state', base: part.position });
-  if (part.of === 'queues') return replica.fetch({ ...part, kind: 'queues' });
-  const { commit } = replica.node.status();
   const bytes = Math.min(part.bytes, fetchBytesMax);
+  if (part.of === 'queues')
+    return replica.queueRepair.serve({ query: part.query, bytes }, replica.archiver.evicted);
+  const { commit } = replica.node.status();
   const entries = part.index > commit ? [] : await replica.log.read(toIndex(part.index), commit, bytes);
   if (entries.length > 0) return Buffer.concat(entries.map(({ data }) => data));
   throw new FlotillaError(

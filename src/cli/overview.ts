@@ -56,8 +56,8 @@ const commandsByTask: Readonly<Record<string, Readonly<Record<string, string>>>>
 
 const examples = `Examples:
   $ flotilla dev
-  $ flotilla produce orders hello
-  $ flotilla consume orders --group billing`;
+  $ flotilla topic create orders
+  $ flotilla produce orders hello`;
 
 /** Formats the top-level help. Call it after adding the commands, which would otherwise inherit the format. */
 export function addOverview(program: Command): void {

@@ -41,6 +41,7 @@ export const dataFormats = {
   identity: 7,
   inheritedQueues: 8,
   unbinding: 8,
+  standaloneBackups: 8,
   newest: 8,
 } as const;
 

@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { ArchivedFiles } from '../../src/commitlog/archive/archived-files.ts';
 import { downloadArchive } from '../../src/commitlog/archive/download.ts';
+import { EvictedFiles } from '../../src/commitlog/archive/evicted-files.ts';
 import { ArchiveFolder, listHistories } from '../../src/commitlog/archive/folder.ts';
 import { endOf } from '../../src/commitlog/archive/log-chain.ts';
 import { deleteObsolete } from '../../src/commitlog/archive/obsolete.ts';
@@ -10,6 +11,8 @@ import { cutBackup } from '../../src/commitlog/backup/cut-backup.ts';
 import { RestoreJournal } from '../../src/commitlog/backup/restore-journal.ts';
 import { verifyLog } from '../../src/commitlog/offline/verify.ts';
 import { QueueFileBuilder } from '../../src/commitlog/queue-files/file-format.ts';
+import { RemoteFiles } from '../../src/commitlog/queue-transfer/remote-files.ts';
+import { serveQueueFiles } from '../../src/commitlog/queue-transfer/serve.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import type { ArchivedRange } from '../../src/model/archive.ts';
 import { messageView } from '../../src/model/message/message-record.ts';
@@ -19,6 +22,7 @@ import type { BatchInfo } from '../../src/raft/driver/raft-log.ts';
 import { systemDisk, type Disk } from '../../src/runtime/disk.ts';
 import { message } from '../store/support.ts';
 import { draft, LogDriver, logOptions, onDisk, tempDir } from './helpers.ts';
+import { openFiles } from './queue-transfer.ts';
 
 const { signal } = new AbortController();
 const history = { cluster: 'prod', group: 'g0', id: 'first', url: '', isOwned: true };
@@ -307,4 +311,35 @@ test('an object is read again if a response was damaged', async (t) => {
   store.get = async (key) => (await get(key, signal))?.subarray(0, damaged.delete(key) ? 100 : undefined);
   t.like(await archive.restore(), { lastIndex: 40 });
   t.is(damaged.size, 0);
+});
+
+test('a backup receives evicted files between local ones, up to the end of the archived range', async (t) => {
+  const { folder } = await open(t);
+  const range: ArchivedRange = { history, ...queue, from: 0, to: 499 };
+  const [files, backup] = [openFiles(t), openFiles(t)];
+  const keys = await Promise.all(
+    Array.from({ length: 250 }, (_, at) => uploadMessages(folder, 2 * at, 2 * at + 2)),
+  );
+  // The gaps between the local files exceed a page, and so do the files in the last gap.
+  for await (const file of folder.queueObjects(signal)) {
+    if (file.start >= 80 || file.start % 4 === 0) continue;
+    await files.write({ file, parts: [await folder.read(file.key, signal)] });
+    await folder.store.delete(file.key, signal);
+  }
+  await files.sync();
+  const further = new EvictedFiles({
+    signal,
+    ranges: () => [range],
+    rangeAt: () => range,
+    folderOf: () => folder,
+  });
+  const remote = new RemoteFiles((query) =>
+    serveQueueFiles({ files, further, floor: 0, isComplete: true }, { query, bytes: 200 }),
+  );
+  t.like(await remote.download(backup, { list: () => remote.listAll(), onProgress: () => undefined }), {
+    isComplete: true,
+  });
+  t.deepEqual(backup.missing(queue.topic, 0, 0, 500), [{ from: 499, to: 500 }]);
+  await folder.store.delete(keys[100] ?? '', signal);
+  t.like(await remote.listAll(), { isComplete: false });
 });

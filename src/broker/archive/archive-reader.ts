@@ -1,4 +1,5 @@
 import { ArchivedFiles } from '../../commitlog/archive/archived-files.ts';
+import { EvictedFiles } from '../../commitlog/archive/evicted-files.ts';
 import { ArchiveFolder } from '../../commitlog/archive/folder.ts';
 import type { BlockUnits } from '../../commitlog/queue-files/block-units.ts';
 import type { QueueName } from '../../commitlog/queue-files/queue-file.ts';
@@ -64,6 +65,7 @@ class GuardedStore implements ObjectStore {
 
 /** Serves reads of the messages that have moved to the archive. */
 export class ArchiveReader implements Disposable {
+  readonly evicted: EvictedFiles;
   readonly #store: Pick<Store, 'state'>;
   readonly #clock: Clock;
   readonly #abort = new AbortController();
@@ -73,6 +75,12 @@ export class ArchiveReader implements Disposable {
   constructor(store: Pick<Store, 'state'>, archives: Archives, clock: Clock) {
     this.#store = store;
     this.#clock = clock;
+    this.evicted = new EvictedFiles({
+      signal: this.#abort.signal,
+      ranges: () => store.state.archive.ranges(),
+      rangeAt: ({ topic, queueId }, offset) => store.state.archive.rangeAt(topic, queueId, offset),
+      folderOf: archives.folderOf,
+    });
     const guarded = new Map<string, GuardedStore>();
     this.#files = new ArchivedFiles({
       signal: this.#abort.signal,

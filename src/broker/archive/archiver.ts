@@ -37,6 +37,10 @@ export class Archiver implements AsyncDisposable {
     return (this.#copies = new LocalCopies(this.#deps, host));
   }
 
+  get evicted(): ArchiveReader['evicted'] {
+    return this.#reader.evicted;
+  }
+
   get evictedBytes(): number {
     return this.#copies?.evictedBytes ?? 0;
   }

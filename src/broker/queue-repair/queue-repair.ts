@@ -1,7 +1,7 @@
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
-import { serveQueueFiles } from '../../commitlog/queue-transfer/serve.ts';
+import { serveQueueFiles, type FurtherFiles } from '../../commitlog/queue-transfer/serve.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import type { DiskFullLevel, NodeId } from '../../raft/core/types.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
@@ -94,10 +94,16 @@ export class QueueRepair implements AsyncDisposable {
   }
 
   /** Responds to a request from a peer or a backup. @throws FlotillaError */
-  serve(request: { readonly query: Buffer; readonly bytes: number }): Promise<Buffer> {
+  serve(
+    request: { readonly query: Buffer; readonly bytes: number },
+    further?: FurtherFiles,
+  ): Promise<Buffer> {
     const { files, replica } = this.#deps;
     const floor = this.#isChecked && !this.#isIncomplete ? replica.floor() : 0;
-    return serveQueueFiles({ files, floor, isComplete: this.#isChecked && this.#gaps.length === 0 }, request);
+    return serveQueueFiles(
+      { files, further, floor, isComplete: this.#isChecked && this.#gaps.length === 0 },
+      request,
+    );
   }
 
   /** Downloads the leader's files for a seed. Files that the leader lacks, or that do not fit, are fetched after the seed. */

@@ -2,7 +2,9 @@ import { resolve } from 'node:path';
 import { runBackup } from '../../commitlog/backup/run-backup.ts';
 import { expandHome } from '../../config/home-path.ts';
 import { DirLock } from '../../commitlog/open/dir-lock.ts';
+import { readIdentity } from '../../commitlog/open/identity.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import type { LogPart } from '../../model/log-copy.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { openBrokerGroup, type BrokerGroupOptions } from '../cluster/broker-group.ts';
@@ -51,9 +53,9 @@ async function copyInto(dir: string, options: BrokerGroupOptions & OutputOptions
       ),
   }).finally(() => progress[Symbol.dispose]());
   warnIfIncomplete(home);
-  if (extent.hasArchive === true)
+  if (extent.hasArchive === true && readIdentity(home).format < dataFormats.standaloneBackups)
     note(
-      'warning: this backup lacks the messages that have moved to the archive; a restored cluster reads them from there, for as long as the archive keeps them',
+      'warning: this backup began before data format 8, so it may lack messages that only the archive holds; to include them, finalize the upgrade and back up into a new folder',
     );
   const seconds = Number(((performance.now() - startedAt) / 1000).toFixed(3));
   const { cluster, group: name } = extent;

@@ -68,6 +68,6 @@ function verified(home: DataDir): Verified {
 export function warnIfIncomplete(home: DataDir): void {
   if (!loadManifest(home).isComplete)
     note(
-      'warning: this backup lacks messages whose queue files were missing on every reachable broker; back up into a new folder once `flotilla cluster health` reports no missing queue files',
+      'warning: this backup lacks messages whose queue files were missing on every reachable broker and in the archive, if there is one; back up into a new folder once `flotilla cluster health` reports no missing queue files',
     );
 }
