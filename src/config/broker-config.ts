@@ -139,6 +139,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
       cacheBytes: values['commitLog.cacheBytes'],
       durability: values['commitLog.durability'],
       scrubBytesPerSecond: values['commitLog.scrubBytesPerSecond'],
+      skipRecords: values['commitLog.skipRecords'],
       retention: {
         maxAgeMs: values['commitLog.retention.maxAge'],
         maxBytes: values['commitLog.retention.maxBytes'],

@@ -15,6 +15,7 @@ import { bytes, bytesOrUnlimited, duration, formatByteLimit } from './quantity.t
 import { securityKeys } from './security-keys.ts';
 import { formatBytes, formatDuration } from './units.ts';
 import { quotaKeys } from './quota-keys.ts';
+import { parseRangeId } from '../model/record-ranges.ts';
 
 const NAME = z
   .string()
@@ -70,6 +71,7 @@ const clusterName = key(NAME, {
   about: 'Name of the cluster.',
   required: true,
 });
+const RECORD_RANGE = z.string().refine(parseRangeId, 'expected an id that `flotilla log replay` prints');
 const adminListen = key(ADDRESS.optional(), {
   type: 'host:port',
   scope: 'broker',
@@ -233,6 +235,14 @@ export const brokerKeys = {
       'Bytes per second that the background scrubber reads from sealed segments, and again from queue files, to find and repair damaged data. 0B disables scrubbing.',
     fallback: '2MiB',
     show: formatBytes,
+  }),
+  'commitLog.skipRecords': key(z.preprocess(wordsOf(/[\s,]+/), z.array(RECORD_RANGE)), {
+    type: 'list of record ids',
+    scope: 'group',
+    about:
+      'Committed records that the broker does not apply, because they crash every replica. `flotilla log replay` prints the value. Must be the same on all brokers in the group.',
+    fallback: '',
+    show: (list) => list.join(','),
   }),
   'commitLog.retention.maxAge': key(duration('1s', '36500d', '72h'), {
     type: 'duration',

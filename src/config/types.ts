@@ -58,6 +58,8 @@ interface CommitLogSettings {
    * @default 2 MiB
    */
   readonly scrubBytesPerSecond: number;
+  /** The ids of the committed records that the broker does not apply. @default none */
+  readonly skipRecords?: readonly string[];
   readonly retention: RetentionSettings;
   readonly disk: DiskSettings;
 }

@@ -100,7 +100,7 @@ export class ReplicatedState {
   apply(batch: BatchInfo): void {
     assert(batch.index === this.appliedIndex + 1, `apply of ${batch.index} after ${this.appliedIndex}`);
     const { history } = this.topics;
-    if (batch.kind === 'data') this.#applyRecords(batch);
+    if (batch.kind === 'data') this.applyRecords(batch);
     // A term's or history's first entry precedes the leader's correction, so it must not close the gap that reveals a reversal.
     const gapMs = batch.storeTimestampMs - this.lastTimestampMs;
     const isFromSession = batch.kind === 'data' && history === this.topics.history;
@@ -108,20 +108,25 @@ export class ReplicatedState {
     this.appliedIndex = batch.index;
   }
 
-  #applyRecords(batch: BatchInfo): void {
+  protected applyRecords(batch: BatchInfo): void {
     const { data, recordCount } = batch;
     let at: number = batchHeader.bytes;
     for (let i = 0; i < recordCount; i++) {
       const bytes = data.readUInt32LE(at + recordPrefix.bytes);
-      const kind = data.readUInt8(at + recordPrefix.kind);
-      if (kind === recordKind.message) this.#applyMessage(batch, at);
-      else if (kind === recordKind.pack) this.#applyPack(batch, at);
-      else if (kind === recordKind.delayed) this.#applyDelayed(batch, at, bytes);
-      else if (kind === recordKind.half) this.#applyHalf(batch, at, bytes);
-      else if (kind === recordKind.command) this.#applyCommand(decodeCopy(data, at, bytes), batch, at);
-      else assert(false, `batch ${batch.index} holds a record of kind ${kind}`);
+      this.applyRecord(batch, at, bytes);
       at += bytes;
     }
+  }
+
+  protected applyRecord(batch: BatchInfo, at: number, bytes: number): void {
+    const { data } = batch;
+    const kind = data.readUInt8(at + recordPrefix.kind);
+    if (kind === recordKind.message) this.#applyMessage(batch, at);
+    else if (kind === recordKind.pack) this.#applyPack(batch, at);
+    else if (kind === recordKind.delayed) this.#applyDelayed(batch, at, bytes);
+    else if (kind === recordKind.half) this.#applyHalf(batch, at, bytes);
+    else if (kind === recordKind.command) this.#applyCommand(decodeCopy(data, at, bytes), batch, at);
+    else assert(false, `batch ${batch.index} holds a record of kind ${kind}`);
   }
 
   #applyMessage(batch: BatchInfo, at: number): void {

@@ -16,6 +16,7 @@ import type { OpenStateDb } from './checkpoint/state-db.ts';
 import { decodeImage, encodeImage } from './checkpoint/state-image.ts';
 import { ReplicatedState } from './state.ts';
 import type { TopicConfig } from '../model/topics.ts';
+import type { SkippedRecords } from './replay/skipped-records.ts';
 
 export interface StoreOptions extends Partial<StoreLimits> {
   /** The directory of the stored state, which is created if it does not exist. */
@@ -24,6 +25,7 @@ export interface StoreOptions extends Partial<StoreLimits> {
   /** The name of the broker group, which is part of every receipt handle. */
   readonly groupName: string;
   readonly log: RecordReader & EntryReader;
+  readonly skipped?: SkippedRecords;
   readonly queues: QueueIndex;
   readonly boundaries: BoundaryStates;
   readonly segmentBytes: number;
@@ -58,6 +60,7 @@ export class Store implements AsyncDisposable {
   /** The traffic counters, which accumulate over all terms in which this broker is the leader. */
   readonly traffic: Traffic = new Traffic();
   readonly discards: Discards = new Discards();
+  readonly #skipped: SkippedRecords | undefined;
   readonly #file: StateFile;
   readonly #boundaries: BoundaryStates;
   readonly #segmentBytes: number;
@@ -83,7 +86,8 @@ export class Store implements AsyncDisposable {
   private constructor(options: StoreOptions, { state, file }: { state: ReplicatedState; file: StateFile }) {
     this.groupName = options.groupName;
     this.limits = { ...defaultLimits, ...options };
-    this.log = options.log;
+    this.#skipped = options.skipped;
+    this.log = options.skipped?.masking(options.log) ?? options.log;
     this.queues = options.queues;
     this.refusals = options.refusals ?? new Refusals();
     this.#state = state;
@@ -169,7 +173,7 @@ export class Store implements AsyncDisposable {
       this.#boundaries.save(offset, encodeImage(this.#state));
       this.#idsAtBoundary = this.#state.ids.end;
     }
-    this.#state.apply(batch);
+    this.#state.apply(this.#skipped?.skip(batch) ?? batch);
     this.#unsavedBytes += batch.bytes;
   }
 

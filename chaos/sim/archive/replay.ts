@@ -1,7 +1,7 @@
 import { recordKind } from '../../../src/commitlog/format/layout.ts';
 import { forEachRecord } from '../../../src/commitlog/format/record.ts';
 import { encodeImage } from '../../../src/store/checkpoint/state-image.ts';
-import type { QueueIndex } from '../../../src/store/sources.ts';
+import { noQueues } from '../../../src/store/replay/no-queues.ts';
 import { ReplicatedState } from '../../../src/store/state.ts';
 import { decodePack, decodeRecord, type LoggedMessage } from '../../live/drain/stored-message.ts';
 import type { Entry } from './ledger.ts';
@@ -19,25 +19,6 @@ export interface Replayed {
   readonly image: Buffer;
   readonly queues: readonly RetainedQueue[];
 }
-
-const ignore = (): void => undefined;
-
-function refuse(): never {
-  throw new Error('applying a log must not read the ConsumeQueues');
-}
-
-const noQueues: QueueIndex = {
-  append: ignore,
-  skipTo: ignore,
-  advanceFloor: ignore,
-  drop: ignore,
-  read: refuse,
-  minOffset: refuse,
-  lacks: refuse,
-  distrust: refuse,
-  flush: refuse,
-  abandon: refuse,
-};
 
 /** Applies a log from its first entry, without any snapshot, checkpoint or queue file. */
 export function replay(log: readonly Entry[], dedupWindow: number): Replayed {

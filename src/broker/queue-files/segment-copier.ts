@@ -12,7 +12,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import { unlessRefusedSync } from '../../runtime/disk-error.ts';
 import type { Pacer } from '../../runtime/pacer.ts';
 import { topicsOfImage } from '../../store/checkpoint/state-image.ts';
-import type { QueueIndex } from '../../store/sources.ts';
+import type { EntryReader, QueueIndex } from '../../store/sources.ts';
 import type { ReplicatedState } from '../../store/state.ts';
 import { FileOutput, type OutputDeps } from './file-output.ts';
 import { SegmentScan } from './segment-scan.ts';
@@ -32,6 +32,8 @@ export type RetainedRanges = ReadonlyMap<string, ReadonlyMap<number, RetainedRan
 interface SegmentCopierDeps extends OutputDeps {
   readonly clock: Clock;
   readonly log: Pick<CommitLog, 'floor' | 'bytesBetween' | 'entryNear' | 'read'>;
+  /** The log without its skipped records, whose offsets later messages reuse. @default log */
+  readonly entries?: EntryReader;
   readonly queues: Pick<QueueIndex, 'read' | 'minOffset'>;
   readonly boundaries: Pick<BoundaryStates, 'loadPaced'>;
   readonly archive?: { isInStore(range: QueueRange): Promise<boolean> };
@@ -110,7 +112,7 @@ export class SegmentCopier {
   /** Resolves to true if the log below `boundary` may be deleted, and to false if the caller must retry later. */
   async copy(retained: RetainedRanges, boundary: Boundary, pacer: Pacer): Promise<boolean> {
     const { log, queueFiles } = this.#deps;
-    const scan = new SegmentScan(log, boundary);
+    const scan = new SegmentScan(log, boundary, this.#deps.entries);
     let gaps: QueueRange[] = [];
     try {
       const below = await this.#below(retained, boundary, pacer);

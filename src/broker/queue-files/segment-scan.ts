@@ -20,7 +20,7 @@ type ScannedLog = Pick<CommitLog, 'floor' | 'entryNear' | 'read'>;
 
 /** Reads selected parts of the log between its floor and a segment boundary, in order and without using the log's caches. */
 export class SegmentScan {
-  readonly #log: ScannedLog;
+  readonly #log: Omit<ScannedLog, 'floor'>;
   readonly #start: number;
   readonly #end: EntryPlace;
   /** The selected steps of `stepBytes`, numbered from the floor. */
@@ -28,8 +28,12 @@ export class SegmentScan {
   #selectsAll = false;
 
   /** @param boundary the start of a later segment, and the index of the last entry before it */
-  constructor(log: ScannedLog, boundary: { readonly index: Index; readonly position: number }) {
-    this.#log = log;
+  constructor(
+    log: ScannedLog,
+    boundary: { readonly index: Index; readonly position: number },
+    entries: Omit<ScannedLog, 'floor'> = log,
+  ) {
+    this.#log = entries;
     this.#start = log.floor.end;
     this.#end = { index: toIndex(boundary.index + 1), position: boundary.position };
   }

@@ -20,6 +20,8 @@ import type { StoreLimits } from '../../store/limits.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import { Store } from '../../store/store.ts';
 import { readerBelowFloor, type ArchivedRead } from '../queue-files/below-floor.ts';
+import { SkippedRecords } from '../../store/replay/skipped-records.ts';
+import { toIndex } from '../../raft/core/types.ts';
 
 export interface OpenStoreOptions {
   readonly disk: Disk;
@@ -30,6 +32,7 @@ export interface OpenStoreOptions {
   readonly segmentBytes: number;
   readonly log: CommitLog;
   readonly logger: LogSink;
+  readonly skipRecords?: readonly string[] | undefined;
   /** Injects a fault for tests. */
   readonly skipQueueFileSync?: boolean;
   readonly readArchived?: ArchivedRead;
@@ -92,12 +95,16 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
   queues.writesChecksums = () => log.identity.format >= dataFormats.retention;
   const queueFiles = stack.use(new QueueFiles({ disk, dir, skipFsync: options.skipQueueFileSync ?? false }));
   const boundaries = new BoundaryStates({ disk, dir });
+  const skipped = new SkippedRecords({ disk, dir }, options.skipRecords);
+  skipped.onSkipped = (records) =>
+    options.logger.warn({ records }, 'skipped committed records that commitLog.skipRecords lists');
   const store = stack.use(
     await Store.open({
       dir: join(dir, 'state'),
       openDb,
       groupName,
       log,
+      skipped,
       queues,
       boundaries,
       floor,
@@ -106,8 +113,26 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
       maxEntryBytes: log.recordBytesMax,
     }),
   );
+  await requireSkipped(skipped, log, store);
   queues.readBelowFloor = readerBelowFloor(store, queueFiles, options.readArchived);
   return { queues, queueFiles, boundaries, store, resources: stack.move() };
+}
+
+/**
+ * A broker of another release may have applied the records that its peers skip. It must rebuild its state to match theirs.
+ * @throws FlotillaError DATA_CORRUPT
+ */
+async function requireSkipped(skipped: SkippedRecords, log: CommitLog, store: Store): Promise<void> {
+  for (const index of skipped.newIndexes.filter(
+    (one) => one > log.floor.index && one <= store.appliedIndex,
+  )) {
+    const entries = await log.read(toIndex(index), toIndex(index), 1);
+    if (entries.some((entry) => skipped.newIn(entry).length > 0))
+      throw new FlotillaError(
+        'DATA_CORRUPT',
+        `the stored state includes records of entry ${index} that commitLog.skipRecords lists`,
+      );
+  }
 }
 
 /** Opens the search index for messages. The index is updated with each log entry that the store applies. */
@@ -117,7 +142,7 @@ export async function openMessageIndex(
 ): Promise<MessageIndex> {
   const { segmentBytes } = log.identity;
   const files = new IndexFiles(home, segmentBytes);
-  const history = new LogHistory(log, () => store.appliedIndex);
+  const history = new LogHistory(store.log, () => store.appliedIndex);
   const settings = (): IndexSettings => store.state.topics.indexSettings;
   const certainTo = await endOfStored(log, store);
   return new MessageIndex({ clock, files, history, segmentBytes, settings, logger, certainTo });

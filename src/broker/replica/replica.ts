@@ -141,6 +141,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       segmentBytes: config.commitLog.segmentBytes,
       log,
       logger,
+      skipRecords: config.commitLog.skipRecords,
       skipQueueFileSync: config.sabotage.includes('drop-before-sync'),
       readArchived: (...read) => archiveReader.read(...read),
       limits: {

@@ -11,6 +11,8 @@ import type { ConfirmLeadership } from '../../store/leader/reads.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import { InvariantError, toError } from '../../errors/flotilla-error.ts';
+import { isDiskError } from '../../runtime/disk-error.ts';
 
 const refusalCodes: Readonly<Record<ProposalRefusal, ErrorCode>> = {
   notLeader: 'NOT_LEADER',
@@ -95,12 +97,24 @@ export class StoreStateMachine implements StateMachine {
       // End the leader session before applying another leader's entry, so that the entry is not mistaken for one that this
       // session proposed (I12).
       if (this.#session !== undefined && batch.term !== this.#sessionTerm) this.#resign();
-      this.#store.apply(batch);
+      this.#applyEntry(batch);
       if (batch.kind === 'termStart') this.#lead(batch);
       else this.#newest = { madeMs: batch.storeTimestampMs + this.#store.state.timeline.offsetMs, appliedMs };
       this.#session?.applied(batch.index);
     }
     this.#noteCommits(appliedMs);
+  }
+
+  #applyEntry(entry: BatchInfo): void {
+    try {
+      this.#store.apply(entry);
+    } catch (cause) {
+      if (isDiskError(cause)) throw cause;
+      throw new InvariantError(
+        `cannot apply committed entry ${entry.index}: ${toError(cause).message}; if a restart fails at the same entry, run \`flotilla log replay DATA_DIR --from ${entry.index} --save FILE\` (see docs/runbooks/entry-fails.md)`,
+        { cause },
+      );
+    }
   }
 
   #noteCommits(nowMs: number): void {

@@ -1,5 +1,4 @@
-import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, resolve, sep } from 'node:path';
+import { resolve, sep } from 'node:path';
 import { decodeSeedOffer } from '../../commitlog/floor/seed-payload.ts';
 import { chainAt, parseBatches } from '../../commitlog/format/batch.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
@@ -16,12 +15,13 @@ import { systemDisk } from '../../runtime/disk.ts';
 import { systemRandom } from '../../runtime/random.ts';
 import { LogSource } from '../backup/log-source.ts';
 import { openBrokerGroup } from '../cluster/broker-group.ts';
-import { contentOf, plain } from '../log/dump-format.ts';
+import { contentOf } from '../log/dump-format.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { Progress } from '../shared/progress.ts';
 import { several } from '../shared/table.ts';
+import { requireNewFile, saveDump } from '../log/save-dump.ts';
 
 interface RejoinOptions extends ClusterOptions, OutputOptions {
   readonly save: string;
@@ -55,12 +55,7 @@ async function saveLost(home: DataDir, options: RejoinOptions): Promise<void> {
       'USAGE',
       `${options.save} is inside the data directory; save the messages elsewhere`,
     );
-  if (!existsSync(dirname(file)))
-    throw new FlotillaError(
-      'USAGE',
-      `the directory ${dirname(file)} does not exist; create it, or pass another file to --save`,
-    );
-  if (existsSync(file)) throw new FlotillaError('USAGE', `${options.save} exists; pass a new file to --save`);
+  requireNewFile(options.save);
   const summary = inspectLog(home);
   const { nodeId: broker, groupId: group } = summary.identity;
   const fork = await forkOf(summary, options);
@@ -125,21 +120,8 @@ async function isPrefix(
   return mark.index > remoteFloor && chainAt((await entryAt(mark.index)).data).equals(mark.chain);
 }
 
-/** The file gets its name only when it is complete and durable. It is private, because it contains message bodies. */
 function writeLost(home: DataDir, fork: Fork | undefined, file: string): number {
   using progress = new Progress();
   const onProgress = (done: number, of: number): void => progress.show(() => `segment ${done + 1} of ${of}`);
-  const draft = `${file}.partial`;
-  const fd = openSync(draft, 'w', 0o600);
-  try {
-    const write = (part: object): void => writeFileSync(fd, `${JSON.stringify(plain(part))}\n`);
-    const messages = dumpLost(home, { fork, contentOf, onProgress }, write);
-    fsyncSync(fd);
-    renameSync(draft, file);
-    systemDisk.syncDirectory(dirname(file));
-    return messages;
-  } finally {
-    closeSync(fd);
-    rmSync(draft, { force: true });
-  }
+  return saveDump(file, (write) => dumpLost(home, { fork, contentOf, onProgress }, write));
 }

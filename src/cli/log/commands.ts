@@ -16,6 +16,15 @@ export function addLogCommands(program: CliCommand): void {
     .examples('flotilla log verify /var/lib/flotilla', 'flotilla log verify ./data/broker-0 --json')
     .runs(async () => (await import('./run.ts')).verify);
   const index = wholeNumber(0, Number.MAX_SAFE_INTEGER);
+  withOutput(log.command('replay <dir>'))
+    .description('find the committed records that crash the brokers, and print the setting that skips them')
+    .requiredOption('--save <file>', 'new file for those records, including message bodies')
+    .option('--from <index>', 'start at the last state snapshot before this log entry', index)
+    .examples(
+      'flotilla log replay /var/lib/flotilla --from 5120 --save skipped.ndjson',
+      'flotilla log replay /backups/g0 --save skipped.ndjson --json',
+    )
+    .runs(async () => (await import('./replay.ts')).replay);
   log
     .command('dump <dir>')
     .description('print one JSON object per batch, oldest first, including message bodies')

@@ -18,6 +18,7 @@ import { Progress } from '../shared/progress.ts';
 import { writeNow } from '../shared/stdout.ts';
 import { count, several } from '../shared/table.ts';
 import { contentOf, plain } from './dump-format.ts';
+import { SkippedRecords } from '../../store/replay/skipped-records.ts';
 
 interface DumpFlags {
   readonly from?: number;
@@ -30,7 +31,7 @@ interface DumpFlags {
  * Calls `read` on a broker's data directory. Reports an I/O error as a storage failure, so that it is not mistaken for damaged
  * data.
  */
-function reading<T>(dir: string, read: (home: DataDir) => T): T {
+export function reading<T>(dir: string, read: (home: DataDir) => T): T {
   try {
     return read(dataDir(dir));
   } catch (error) {
@@ -110,7 +111,8 @@ function report(dir: string): ReturnType<typeof verifyLog> & {
       const index = new IndexCheck(home, inspectLog(home).identity.segmentBytes);
       const onProgress = (done: number, of: number): void =>
         progress.show(() => `segment ${done + 1} of ${of}`);
-      const found = verifyLog(home, onProgress, (entry) => index.add(entry));
+      const skipped = new SkippedRecords(home);
+      const found = verifyLog(home, onProgress, (entry) => index.add(skipped.mask(entry)));
       const queueFiles = verifyQueueFiles(home, (done, of) =>
         progress.show(() => `queue file ${done + 1} of ${of}`),
       );

@@ -32,6 +32,8 @@ export const paths = {
   kernelLock: (dir: string): string => join(dir, 'kernellock'),
   /** The folder that keeps copies of damaged log data, which are made before a repair overwrites the data. */
   quarantine: (dir: string): string => join(dir, 'quarantine'),
+  /** The folder that has an empty file for each range of records that the broker has skipped. */
+  skipped: (dir: string): string => join(dir, 'skipped'),
 } as const;
 
 /** The maximum length of a file name in bytes. */

@@ -83,7 +83,12 @@ export function dumpBatch(batch: BatchInfo, { topic, contentOf = () => ({}) }: D
   return { index, term, kind, position: offset, bytes, storeTimestampMs, records };
 }
 
-function dumpRecord(record: Buffer, position: number, kind: number, contentOf: ContentOf): DumpedRecord {
+export function dumpRecord(
+  record: Buffer,
+  position: number,
+  kind: number,
+  contentOf: ContentOf,
+): DumpedRecord {
   const bytes = record.length;
   switch (kind) {
     case recordKind.message:

@@ -36,14 +36,16 @@ type OnProgress = (done: number, of: number) => void;
 
 /**
  * Reads the entire log and verifies checksums, hash chain, positions, order and footers. Does not modify the directory.
+ * @param from the position of the first segment to read, whose predecessor must have a footer
  * @throws FlotillaError DATA_CORRUPT if the identity or the floor is unreadable
  */
 export function verifyLog(
   home: DataDir,
   onProgress?: OnProgress,
   visit: (batch: BatchInfo) => void = () => undefined,
+  from = 0,
 ): VerifyReport {
-  const walk = walkLog(home, visit, onProgress);
+  const walk = walkLog(home, visit, onProgress, from);
   const { summary, last, commitSeen } = walk;
   const mark =
     summary.flushMark === undefined || summary.hardState === undefined
@@ -74,19 +76,21 @@ export function walkLog(
   home: DataDir,
   visit: (batch: BatchInfo) => void,
   onProgress: OnProgress = () => undefined,
+  from = 0,
 ): Walked {
   const summary = inspectLog(home);
   const { segmentBytes } = summary.identity;
   if (summary.floor === undefined)
     throw new FlotillaError('DATA_CORRUPT', `both copies of the floor in ${home.dir} are damaged`);
   const problems: Problem[] = stateProblems(summary);
-  let { last } = new LogFacts(summary.floor, segmentBytes);
+  const segments = summary.segments.filter(({ base }) => base >= from);
+  let last = endBefore(summary, from) ?? new LogFacts(summary.floor, segmentBytes).last;
   let position = last.end;
   let [batches, records, commitSeen] = [0, 0, 0];
   let damaged = false;
-  for (const [i, { base, footer }] of summary.segments.entries()) {
-    onProgress(i, summary.segments.length);
-    const hasNext = i + 1 < summary.segments.length;
+  for (const [i, { base, footer }] of segments.entries()) {
+    onProgress(i, segments.length);
+    const hasNext = i + 1 < segments.length;
     if (base > segmentBase(position, segmentBytes) + segmentBytes) {
       problems.push({ position: base, what: 'the preceding segment is missing' });
       damaged = true;
@@ -112,6 +116,11 @@ export function walkLog(
       });
   }
   return { summary, batches, records, last, position, problems, commitSeen, endsDamaged: damaged };
+}
+
+function endBefore({ segments }: LogSummary, position: number): LogEnd | undefined {
+  const footer = segments.findLast(({ base }) => base < position)?.footer;
+  return footer && { index: footer.lastIndex, term: footer.lastTerm, end: footer.end, chain: footer.chain };
 }
 
 function junkAfter(

@@ -5,7 +5,7 @@ import { openIdentity, readIdentity } from './identity.ts';
 
 /** The files and folders of a replica, except for its log, its identity and its locks. */
 const replicaFiles =
-  /^(?:state|consumequeue|messageindex|queues|quarantine|hardstate|flushmark|floor|seed-.*)$/;
+  /^(?:state|consumequeue|messageindex|queues|quarantine|skipped|hardstate|flushmark|floor|seed-.*)$/;
 
 /** The folder that holds the old identity file while a reset is in progress. */
 function markerOf({ disk, dir }: DataDir): DataDir {

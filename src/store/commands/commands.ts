@@ -181,3 +181,9 @@ export function decodeCommand(data: Buffer, at: number): Command {
   const reader = new Reader(data, at + bodyStart, at + bytes);
   return codecOf(commandKinds[kind].subject).read(kind, reader);
 }
+
+/** Returns the subject of a command record without decoding its fields, or undefined if its kind is unknown. */
+export function subjectOf(record: Buffer): Subject | undefined {
+  const kind = kindsByCode.get(record.readUInt8(6));
+  return kind === undefined ? undefined : commandKinds[kind].subject;
+}
