@@ -89,18 +89,17 @@ function observeStorage(metrics: Metrics, { replica }: BrokerParts): void {
   metrics.observe('flotilla_log_fsync_duration_seconds', () => log.stats.syncTimes);
   metrics.observe('flotilla_log_floor_index', () => log.floor.index);
   metrics.observe('flotilla_log_faulty', () => (node.status().faulty ? 1 : 0));
-  const { counters } = replica.queueRepair;
+  const total = (name: 'found' | 'repaired' | 'scrubbedBytes') => (): number =>
+    log.repair.stats[name] + replica.queueRepair.counters[name] + (replica.scrubber?.counters[name] ?? 0);
   metrics.observe(
     'flotilla_log_damaged_ranges',
-    () => log.repair.stats.damaged + replica.queueRepair.gaps.length,
+    () =>
+      log.repair.stats.damaged + replica.queueRepair.gaps.length + (replica.scrubber?.problems.length ?? 0),
   );
   metrics.observe('flotilla_log_unreadable_ranges', () => log.repair.stats.unreadable);
-  metrics.observe('flotilla_log_damaged_ranges_found_total', () => log.repair.stats.found + counters.found);
-  metrics.observe('flotilla_log_repaired_ranges_total', () => log.repair.stats.repaired + counters.repaired);
-  metrics.observe(
-    'flotilla_log_scrubbed_bytes_total',
-    () => log.repair.stats.scrubbedBytes + counters.scrubbedBytes,
-  );
+  metrics.observe('flotilla_log_damaged_ranges_found_total', total('found'));
+  metrics.observe('flotilla_log_repaired_ranges_total', total('repaired'));
+  metrics.observe('flotilla_log_scrubbed_bytes_total', total('scrubbedBytes'));
   metrics.observe('flotilla_store_persisted_index', () => store.persistedIndex);
   metrics.observe('flotilla_disk_used_percent', () => replica.diskUsedPercent);
   metrics.observe('flotilla_disk_full', () => ['none', 'soft', 'hard'].indexOf(node.status().diskFull));

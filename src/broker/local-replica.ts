@@ -112,6 +112,7 @@ function statusOf(
     problems: [
       ...problemsOf(status),
       ...replica.queueRepair.problems,
+      ...(replica.scrubber?.problems ?? []),
       ...replica.time.problems,
       ...frontProblems(config, view),
       ...replica.archiver.problems,

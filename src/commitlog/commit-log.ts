@@ -219,6 +219,11 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return this.#floor.move(floor);
   }
 
+  /** Queues a rewrite of the hard state, flush mark and floor files. The floor must not be moving. */
+  rewriteSlotFiles(): void {
+    this.#writer.push({ ...emptyOp, kind: opKind.rewriteSlots, data: encodeFloor(this.floor) });
+  }
+
   installFloor(seq: Seq, { index, term }: Floor, payload: Buffer): void {
     const { facts } = this.#opened;
     const { floor } = decodeSeedOffer(payload);

@@ -232,7 +232,7 @@ export const brokerKeys = {
   'commitLog.scrubBytesPerSecond': key(bytes('0B', '1GiB', '2MiB'), {
     type: 'size',
     about:
-      'Bytes per second that the background scrubber reads from sealed segments, and again from queue files, to find and repair damaged data. 0B disables scrubbing.',
+      'Bytes per second that each of the three background scrubbers reads to find and repair damaged data. They check sealed segments, queue files and all other files. 0B disables scrubbing.',
     fallback: '2MiB',
     show: formatBytes,
   }),

@@ -149,11 +149,11 @@ export const storageMetrics = {
   flotilla_log_damaged_ranges_found_total: { kind: 'counter', help: 'Damaged ranges detected.' },
   flotilla_log_repaired_ranges_total: {
     kind: 'counter',
-    help: 'Damaged ranges repaired from other replicas.',
+    help: 'Damaged ranges and files that were repaired from other replicas or rebuilt.',
   },
   flotilla_log_scrubbed_bytes_total: {
     kind: 'counter',
-    help: 'Bytes of sealed segments and queue files scrubbed to detect bit rot.',
+    help: 'Bytes of the data directory scrubbed to detect bit rot.',
   },
   flotilla_store_persisted_index: { kind: 'gauge', help: 'Index of the last entry covered by a checkpoint.' },
   flotilla_disk_used_percent: {

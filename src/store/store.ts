@@ -2,7 +2,7 @@ import type { BoundaryStates } from '../commitlog/floor/boundary-states.ts';
 import { assert, FlotillaError } from '../errors/flotilla-error.ts';
 import { Refusals } from '../metrics/refusals.ts';
 import { Traffic } from '../metrics/traffic.ts';
-import type { Index } from '../raft/core/types.ts';
+import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { StateFile, type StateSnapshot } from './checkpoint/checkpoint.ts';
 import { incompleteQueue } from './checkpoint/completeness.ts';
@@ -61,7 +61,8 @@ export class Store implements AsyncDisposable {
   readonly traffic: Traffic = new Traffic();
   readonly discards: Discards = new Discards();
   readonly #skipped: SkippedRecords | undefined;
-  readonly #file: StateFile;
+  #file: StateFile;
+  readonly #openFile: () => Promise<StateFile>;
   readonly #boundaries: BoundaryStates;
   readonly #segmentBytes: number;
   /** The number of message ids that had been stored when this process last applied the first entry of a segment. */
@@ -94,6 +95,7 @@ export class Store implements AsyncDisposable {
     this.#boundaries = options.boundaries;
     this.#segmentBytes = options.segmentBytes;
     this.#file = file;
+    this.#openFile = () => StateFile.open(options.dir, options.openDb);
     this.#persisted = state.appliedIndex;
   }
 
@@ -126,11 +128,17 @@ export class Store implements AsyncDisposable {
     }
   }
 
-  #stateAt(floor: StoreOptions['floor']): ReplicatedState | undefined {
+  #stateAt(floor: StoreOptions['floor']): ReplicatedState | 'damaged' | undefined {
     if (floor.index === 0) return undefined;
     const state = new ReplicatedState(this.queues, this.limits.dedupWindow);
-    decodeImage(this.#boundaries.load(floor.position), state);
-    return state;
+    try {
+      decodeImage(this.#boundaries.load(floor.position), state);
+      return state;
+    } catch (error) {
+      // The broker can start from its checkpoint, and the scrubber repairs the snapshot.
+      if (this.#state.keepsBelowFloor && FlotillaError.is(error, 'DATA_CORRUPT')) return 'damaged';
+      throw error;
+    }
   }
 
   get state(): ReplicatedState {
@@ -241,6 +249,28 @@ export class Store implements AsyncDisposable {
     // The topic deletions are now durable, so remove their ConsumeQueues. Skip any topic that has been recreated since.
     const deleted = new Set(next.deletedTopics.filter((topic) => !state.topics.live.has(topic)));
     if (deleted.size > 0) this.queues.drop((topic) => deleted.has(topic));
+  }
+
+  /** Whether the stored checkpoint is intact. `pace` receives the size of each read. */
+  verifyCheckpoint(pace: (bytes: number) => Promise<void>): Promise<boolean> {
+    return this.#file.verify(pace);
+  }
+
+  /**
+   * Replaces a damaged checkpoint with an empty database, to which the next checkpoint writes the whole state.
+   * @param remove removes the directory of the closed database
+   */
+  async discardCheckpoint(remove: () => void): Promise<void> {
+    while (this.#running !== undefined) await this.#running;
+    this.#persisted = toIndex(0);
+    this.#waiting = undefined;
+    this.#replaced = true;
+    this.#running = this.#file[Symbol.asyncDispose]().then(async () => {
+      remove();
+      this.#file = await this.#openFile();
+      this.#running = undefined;
+    });
+    await this.#running;
   }
 
   #encode(): StateSnapshot {

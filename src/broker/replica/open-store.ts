@@ -6,7 +6,7 @@ import { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
 import { IndexFiles } from '../../commitlog/message-index/index-files.ts';
-import { freeName } from '../../commitlog/repair/set-aside.ts';
+import { moveAside } from '../../commitlog/repair/set-aside.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -22,6 +22,8 @@ import { Store } from '../../store/store.ts';
 import { readerBelowFloor, type ArchivedRead } from '../queue-files/below-floor.ts';
 import { SkippedRecords } from '../../store/replay/skipped-records.ts';
 import { toIndex } from '../../raft/core/types.ts';
+import type { Transport } from '../../raft/driver/transport/transport.ts';
+import { fetchFloorSnapshot } from '../scrub/peer-snapshot.ts';
 
 export interface OpenStoreOptions {
   readonly disk: Disk;
@@ -33,6 +35,8 @@ export interface OpenStoreOptions {
   readonly log: CommitLog;
   readonly logger: LogSink;
   readonly skipRecords?: readonly string[] | undefined;
+  /** Creates a transport with which to fetch the snapshot at the floor, if the local one is needed and damaged. */
+  readonly openTransport?: (() => Transport) | undefined;
   /** Injects a fault for tests. */
   readonly skipQueueFileSync?: boolean;
   readonly readArchived?: ArchivedRead;
@@ -60,31 +64,42 @@ export async function openStore(options: OpenStoreOptions): Promise<OpenedStore>
     return await open(options);
   } catch (error) {
     if (!(error instanceof FlotillaError && error.code === 'DATA_CORRUPT')) throw error;
-    checkFloorState(options);
+    if (await repairFloorState(options)) return openStore({ ...options, openTransport: undefined });
     options.logger.error(
       { err: error },
       'the stored state or a ConsumeQueue is damaged; both are moved to the quarantine and rebuilt from the log',
     );
   }
-  keepAside(options);
+  moveAside(options, derived);
   return open(options);
 }
 
 /**
- * Verifies the state snapshot at the log's floor, from which a rebuild of the store starts. If the snapshot is damaged, no
- * rebuild is possible, so the caller must not quarantine the existing store files.
+ * Verifies the state snapshot at the log's floor, from which a rebuild of the store starts. Returns true if it has replaced a
+ * damaged snapshot with a peer's. If no peer has one, no rebuild is possible, so the caller must not quarantine the store files.
  * @throws FlotillaError DATA_CORRUPT
  */
-function checkFloorState({ disk, dir, log }: OpenStoreOptions): void {
-  if (log.floor.index > 0) new BoundaryStates({ disk, dir }).load(log.floor.end);
-}
-
-function keepAside({ disk, dir }: OpenStoreOptions): void {
-  disk.makeDirectory(paths.quarantine(dir));
-  for (const name of derived)
-    if (disk.exists(join(dir, name))) disk.rename(join(dir, name), freeName({ disk, dir }, name));
-  disk.syncDirectory(paths.quarantine(dir));
-  disk.syncDirectory(dir);
+async function repairFloorState({
+  disk,
+  dir,
+  log,
+  logger,
+  openTransport,
+}: OpenStoreOptions): Promise<boolean> {
+  try {
+    if (log.floor.index > 0) new BoundaryStates({ disk, dir }).load(log.floor.end);
+    return false;
+  } catch (cause) {
+    if (!FlotillaError.is(cause, 'DATA_CORRUPT') || openTransport === undefined) throw cause;
+    if (!(await fetchFloorSnapshot({ disk, dir }, log, openTransport())))
+      throw new FlotillaError(
+        'DATA_CORRUPT',
+        `${cause.message}, and no other broker supplied a copy; start the other members first, copy the file from a backup, or replace this broker (see docs/runbooks/log-damaged.md)`,
+        { cause },
+      );
+    logger.warn({ path: paths.boundaryState(dir, log.floor.end) }, 'repaired a damaged file');
+    return true;
+  }
 }
 
 async function open(options: OpenStoreOptions): Promise<OpenedStore> {

@@ -43,6 +43,7 @@ import { startStorageServices, type StorageServices } from './storage-services.t
 import { Seeder, type SeedProgress } from './seeder.ts';
 import type { OnPhase } from '../startup.ts';
 import { SuccessorCheck } from '../members/successor-check.ts';
+import type { MessageIndex } from '../../store/history/message-index.ts';
 
 const handOverMs = 2000;
 
@@ -57,7 +58,7 @@ export interface ReplicaPlatform<T extends Transport> {
   readonly writer: CommitLogOptions['writer'];
   readonly openDb: OpenStateDb;
   readonly openObjectStore?: OpenObjectStore;
-  /** Creates the Raft transport. The replica calls this once, after reading its identity from disk, and later closes the transport. */
+  /** Creates a Raft transport. The replica calls this after reading its identity from disk, and later closes the transport. */
   openTransport(self: LogIdentity): T;
 }
 
@@ -85,6 +86,7 @@ interface ReplicaParts {
   readonly state: StoreStateMachine;
   readonly queues: ConsumeQueues;
   readonly boundaries: BoundaryStates;
+  readonly messageIndex: MessageIndex;
   readonly seeder: Seeder;
   readonly queueRepair: QueueRepair;
   readonly archiver: Archiver;
@@ -141,6 +143,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       segmentBytes: config.commitLog.segmentBytes,
       log,
       logger,
+      openTransport: () => platform.openTransport(log.identity),
       skipRecords: config.commitLog.skipRecords,
       skipQueueFileSync: config.sabotage.includes('drop-before-sync'),
       readArchived: (...read) => archiveReader.read(...read),
@@ -219,7 +222,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       new QueueRepair({ clock, files: queueFiles, transport, replica, logger, onFatal }),
     );
     stack.use(seeder);
-    const storage = { log, store, queues, queueFiles, queueRepair, boundaries };
+    const storage = { log, store, queues, queueFiles, queueRepair, boundaries, messageIndex };
     const archiving = {
       archives,
       transport,
@@ -281,6 +284,10 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   /** Reports what uses the disk. Undefined before `start()`. */
   get usage(): StorageServices['usage'] | undefined {
     return this.#storage?.usage;
+  }
+
+  get scrubber(): StorageServices['scrubber'] | undefined {
+    return this.#storage?.scrubber;
   }
 
   /** Usage of the data disk in percent, or 0 before `start()`. */

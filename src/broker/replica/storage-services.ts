@@ -27,6 +27,9 @@ import { DiskSpace } from './disk-space.ts';
 import { GroupSpace } from './group-space.ts';
 import { DiscardLog } from '../usage/discard-log.ts';
 import { UsageMonitor } from '../usage/usage-monitor.ts';
+import type { MessageIndex } from '../../store/history/message-index.ts';
+import { repairPeers } from '../queue-repair/repaired-replica.ts';
+import { Scrubber } from '../scrub/scrubber.ts';
 
 const stallCheckMs = 1000;
 
@@ -47,6 +50,7 @@ interface StorageDeps {
   };
   readonly queues: ConsumeQueues;
   readonly boundaries: BoundaryStates;
+  readonly messageIndex: MessageIndex;
   readonly seeder: Seeder;
   readonly archiver: Archiver;
   readonly platform: { readonly disk: Disk };
@@ -58,6 +62,7 @@ export interface StorageServices {
   readonly space: GroupSpace;
   readonly usage: UsageMonitor;
   readonly retention: Retention;
+  readonly scrubber: Scrubber;
 }
 
 /** Starts the background services that maintain a replica's disk. Disposing `stack` stops them. */
@@ -162,5 +167,20 @@ export function startStorageServices(
       neededFrom: () => node.status().seedFloor,
     }),
   );
-  return { space, usage, retention };
+  const scrubber = stack.use(startScrubber(replica, deps));
+  return { space, usage, retention, scrubber };
+}
+
+function startScrubber({ time, log, store, node, transport }: ServedReplica, deps: StorageDeps): Scrubber {
+  return new Scrubber({
+    ...deps,
+    disk: deps.platform.disk,
+    dir: deps.config.dataDir,
+    clock: time.clock,
+    log,
+    store,
+    transport,
+    peers: () => repairPeers(node).filter((peer) => transport.reachable(peer)),
+    bytesPerSecond: deps.config.commitLog.scrubBytesPerSecond,
+  });
 }

@@ -11,7 +11,7 @@ export function addLogCommands(program: CliCommand): void {
     .runs(async () => (await import('./run.ts')).inspect);
   withOutput(log.command('verify <dir>'))
     .description(
-      'verify every byte of the log and the queue files, and check the message index; exit code 4 if data is damaged',
+      'verify every byte of the log, the state snapshots and the queue files, and check the message index; exit code 4 if data is damaged',
     )
     .examples('flotilla log verify /var/lib/flotilla', 'flotilla log verify ./data/broker-0 --json')
     .runs(async () => (await import('./run.ts')).verify);

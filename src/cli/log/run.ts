@@ -19,6 +19,7 @@ import { writeNow } from '../shared/stdout.ts';
 import { count, several } from '../shared/table.ts';
 import { contentOf, plain } from './dump-format.ts';
 import { SkippedRecords } from '../../store/replay/skipped-records.ts';
+import { damagedSnapshots } from '../../commitlog/offline/snapshots.ts';
 
 interface DumpFlags {
   readonly from?: number;
@@ -104,6 +105,7 @@ const verdicts = {
 function report(dir: string): ReturnType<typeof verifyLog> & {
   readonly messageIndex: IndexReport;
   readonly queueFiles: QueueFilesReport;
+  readonly damagedSnapshots: readonly string[];
 } {
   using progress = new Progress();
   try {
@@ -116,7 +118,12 @@ function report(dir: string): ReturnType<typeof verifyLog> & {
       const queueFiles = verifyQueueFiles(home, (done, of) =>
         progress.show(() => `queue file ${done + 1} of ${of}`),
       );
-      return { ...found, queueFiles, messageIndex: index.report(found.last.end) };
+      return {
+        ...found,
+        queueFiles,
+        damagedSnapshots: damagedSnapshots(home, found.summary),
+        messageIndex: index.report(found.last.end),
+      };
     });
   } catch (error) {
     if (!(error instanceof FlotillaError && error.code === 'DATA_CORRUPT')) throw error;
@@ -140,12 +147,13 @@ export function verify(dir: string, options: OutputOptions): void {
     print(`${found.verdict}: ${verdicts[found.verdict]}`);
     printIndex(found.messageIndex);
     printQueueFiles(found.queueFiles);
+    for (const problem of found.damagedSnapshots) print(`  ${problem}`);
   } else printObject(options, object, found.verdict);
   if (found.damaged) {
     const [first] = found.problems;
     throw new FlotillaError('CHECK_FAILED', `${dir}: ${first?.what ?? verdicts[found.verdict]}`);
   }
-  const [damage] = found.queueFiles.problems;
+  const [damage] = [...found.queueFiles.problems, ...found.damagedSnapshots];
   if (damage !== undefined)
     throw new FlotillaError(
       'CHECK_FAILED',

@@ -32,6 +32,8 @@ export interface StateDescriptor {
  * to the segment files.
  */
 export class BoundaryStates {
+  /** Called when a snapshot fails to load, and when its download begins, because `read` cannot verify a part of a file. */
+  onSuspect: (base: number) => void = () => undefined;
   readonly #home: DataDir;
   #writing: Promise<void> = Promise.resolve();
   #pendingBytes = 0;
@@ -73,6 +75,19 @@ export class BoundaryStates {
       });
   }
 
+  /** Atomically replaces a damaged snapshot. Unlike in `save`, a failure affects only the caller. */
+  replace(base: number, parts: readonly Buffer[]): Promise<void> {
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    const written = this.#writing.then(() => this.#write(base, parts, bytes));
+    this.#writing = written.catch(() => undefined);
+    this.#rememberSize(base, layout.header + bytes);
+    return written;
+  }
+
+  isPending(base: number): boolean {
+    return this.#pending.has(base);
+  }
+
   /** Whether the state snapshot for the segment that starts at `base` is durable. Returns false if a disk error prevents the check. */
   has(base: number): boolean {
     const { disk, dir } = this.#home;
@@ -105,6 +120,7 @@ export class BoundaryStates {
    * @throws FlotillaError INVALID_ARGUMENT if the snapshot does not exist
    */
   async read(base: number, offset: number, bytes: number): Promise<Buffer> {
+    if (offset === 0) this.onSuspect(base);
     if (!this.has(base))
       throw new FlotillaError('INVALID_ARGUMENT', `this broker has no state snapshot for position ${base}`);
     const { disk, dir } = this.#home;
@@ -123,6 +139,15 @@ export class BoundaryStates {
 
   /** Like `loadPaced`, but includes the file's header. */
   async loadFile(base: number, pacer: Pacer): Promise<Buffer> {
+    try {
+      return await this.#loadFile(base, pacer);
+    } catch (error) {
+      this.onSuspect(base);
+      throw error;
+    }
+  }
+
+  async #loadFile(base: number, pacer: Pacer): Promise<Buffer> {
     const { disk, dir } = this.#home;
     const path = paths.boundaryState(dir, base);
     const file = await withAsyncFile(disk, path, 'read', (opened) => opened.read(0, disk.size(path)));
@@ -204,6 +229,11 @@ export function decodeStateHeader(header: Buffer): StateDescriptor | undefined {
 export function loadState({ disk }: DataDir, path: string, base: number): Buffer {
   if (!disk.exists(path)) throw new FlotillaError('DATA_CORRUPT', `${path} is missing`);
   const file = withFile(disk, path, 'read', (opened) => opened.read(0, opened.size));
+  return verifiedState(file, path, base);
+}
+
+/** Returns the state in the content of a snapshot file. @throws FlotillaError DATA_CORRUPT */
+export function verifiedState(file: Buffer, path: string, base: number): Buffer {
   return checkedState(file, { path, base, crc: crc32(file.subarray(layout.header)) });
 }
 

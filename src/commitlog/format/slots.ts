@@ -1,9 +1,10 @@
+import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { assert } from '../../errors/flotilla-error.ts';
 import { mark } from '../../marks/marks.ts';
 import type { Disk, DiskFile } from '../../runtime/disk.ts';
 import { isSafeU64, readU64, writeU64 } from '../../bytes/u64.ts';
-import { withFile } from '../../runtime/disk.ts';
+import { withFile, writeWholeDurably } from '../../runtime/disk.ts';
 
 /**
  * The byte offsets of the fields in a slot. A slot file stores one small value, such as the Raft term and vote, in two fixed-size
@@ -78,7 +79,7 @@ export function readSlots(
  * the last durable value intact in the other slot.
  */
 export class SlotWriter {
-  readonly #file: DiskFile;
+  #file: DiskFile;
   readonly #format: SlotFormat;
   #seq: number;
   #newest: Buffer | undefined;
@@ -108,6 +109,14 @@ export class SlotWriter {
   copy(): void {
     const newest = this.#newest;
     if (newest !== undefined) this.#file.write(newest, ((this.#seq + 1) % 2) * this.#format.slotBytes);
+  }
+
+  /** Replaces the file, which may be damaged or deleted, and continues with the new one. */
+  replace(disk: Disk, path: string, payload: Buffer): void {
+    replaceSlots(disk, path, this.#format, { seq: this.#seq, payload });
+    const old = this.#file;
+    this.#file = disk.open(path, 'write');
+    old.close();
   }
 
   close(): void {
@@ -151,6 +160,25 @@ export function settleSlot(disk: Disk, path: string, format: SlotFormat): SlotCo
   } finally {
     slots.close();
   }
+}
+
+/** Atomically and durably replaces a slot file with one that has the same content in both slots. */
+export function replaceSlots(
+  disk: Disk,
+  path: string,
+  format: SlotFormat,
+  { seq, payload }: SlotContent,
+): void {
+  const slot = encodeSlot(format, seq, payload);
+  writeWholeDurably(disk, `${path}.tmp`, Buffer.concat([slot, slot]));
+  disk.rename(`${path}.tmp`, path);
+  disk.syncDirectory(dirname(path));
+}
+
+/** Writes a payload to one slot and then to the other, so that damage to a slot cannot bring the previous value back. */
+export function writeBothSlots(disk: Disk, path: string, format: SlotFormat, payload: Buffer): void {
+  writeSlot(disk, path, format, payload);
+  writeSlot(disk, path, format, payload);
 }
 
 /** Returns the content of a new slot file, with the payload in one slot and the other slot empty. */

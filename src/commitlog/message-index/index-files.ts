@@ -5,7 +5,7 @@ import { positionName } from '../format/bytes.ts';
 import { segmentBase } from '../format/geometry.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 import { FilePool } from '../read/file-pool.ts';
-import { BlockHead, blockLayout, placesIn, type IndexBlock } from './index-block.ts';
+import { BlockHead, blockLayout, bucketHashes, placesIn, type IndexBlock } from './index-block.ts';
 import { planMerges, writeMerges, type PlacedBlock } from './merge-blocks.ts';
 
 /** The message index may use this fraction of the process's limit on open files. */
@@ -15,6 +15,7 @@ const openFilesShare = 1 / 32;
 const enoughPositions = 10_000;
 /** A lookup ends within a merged block if it finds more records than this, and returns the first half of them. */
 const positionsMax = 64 * 1024;
+const verifyStepBytes = 256 * 1024;
 
 /** Describes how much of one segment's message index is on disk. */
 interface Written {
@@ -116,13 +117,51 @@ export class IndexFiles {
     this.#lookups.add(lookup);
     try {
       const listed = await this.#search(base, hashes, from);
-      if (!lookup.isOutdated) return listed ?? this.#discard(base);
+      if (!lookup.isOutdated) return listed ?? this.discard(base);
     } catch (error) {
       if (!lookup.isOutdated) throw error;
     } finally {
       this.#lookups.delete(lookup);
     }
     return this.find(hashes, from);
+  }
+
+  /**
+   * Whether a segment's index file has correct checksums and reaches the CommitLog position `to`. A file that a merge replaces
+   * in the meantime counts as intact.
+   */
+  async verify(base: number, to: number, pace: (bytes: number) => Promise<void>): Promise<boolean> {
+    const lookup = { base, isOutdated: false };
+    this.#lookups.add(lookup);
+    try {
+      let reached = base;
+      for await (const block of this.#blocks(base)) {
+        if (!(await this.#isIntact(base, block, pace))) break;
+        reached = block.head.to;
+      }
+      return reached >= to || lookup.isOutdated;
+    } finally {
+      this.#lookups.delete(lookup);
+    }
+  }
+
+  async #isIntact(
+    base: number,
+    { start, head }: PlacedBlock,
+    pace: (bytes: number) => Promise<void>,
+  ): Promise<boolean> {
+    let chunk: { at: number; data: Buffer } = { at: 0, data: noBytes };
+    for (const hash of bucketHashes) {
+      const { at, bytes, crc } = head.partOf(hash);
+      if (bytes === 0) continue;
+      if (at + bytes > chunk.at + chunk.data.length) {
+        const wanted = Math.max(bytes, Math.min(verifyStepBytes, head.bytes - at));
+        chunk = { at, data: await this.#read(base, start + at, wanted) };
+        await pace(wanted);
+      }
+      if (crc32(chunk.data.subarray(at - chunk.at, at - chunk.at + bytes)) !== crc) return false;
+    }
+    return true;
   }
 
   /** Returns undefined if a checksum is wrong. */
@@ -198,7 +237,7 @@ export class IndexFiles {
     return this.#files.read(this.#path(base), position, bytes);
   }
 
-  #discard(base: number): undefined {
+  discard(base: number): undefined {
     this.#remove(base);
   }
 

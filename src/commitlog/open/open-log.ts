@@ -16,6 +16,7 @@ import {
   hardStateSlots,
   type SlotContent,
   settleSlot,
+  writeBothSlots,
   writeSlot,
 } from '../format/slots.ts';
 import { inTurns } from '../steps.ts';
@@ -169,7 +170,7 @@ function settleFloor(home: DataDir, hard: HardState): LogFloor {
   const { truncEpoch } = hard;
   const mark = { truncEpoch, index, term, end, chain, commit: index };
   writeSlot(disk, paths.flushMark(dir), flushMarkSlots, encodeFlushMark(mark));
-  writeSlot(disk, paths.floor(dir), floorSlots, encodeFloorState({ floor, replacing: false }));
+  writeBothSlots(disk, paths.floor(dir), floorSlots, encodeFloorState({ floor, replacing: false }));
   return floor;
 }
 

@@ -6,10 +6,10 @@ import { readU64, writeU64 } from '../../bytes/u64.ts';
 import { positionName } from '../format/bytes.ts';
 import { withFile } from '../../runtime/disk.ts';
 import { consumeQueueUnit as U } from '../format/layout.ts';
-import { packColumn, packParts, packRecord } from '../../model/message/pack/layout.ts';
+import { packRecord } from '../../model/message/pack/layout.ts';
 import { writeUnits, type UnitWrite } from './unit-file.ts';
-import { addTagChecksums, Units } from './units.ts';
-import { messageRecord, messageView } from '../../model/message/message-record.ts';
+import { addTagChecksums, Units, writeMessageUnit, writePackUnits } from './units.ts';
+import { messageView } from '../../model/message/message-record.ts';
 
 const firstTailUnits = 16;
 /** How many of a queue's newest index entries (units) stay in memory after a flush, so that caught-up consumers need no disk read. */
@@ -70,27 +70,15 @@ export class ConsumeQueue {
   append(recordOffset: number, data: Buffer, at: number): void {
     const unit = this.#reserve(messageView.queueOffset(data, at), 1);
     writeU64(this.#tail, unit + U.offset, recordOffset);
-    this.#tail.writeUInt32LE(messageView.bytes(data, at), unit + U.size);
-    // For 8 bytes, a loop is faster than `copy`.
-    for (let i = 0; i < 8; i += 1)
-      this.#tail[unit + U.tagHash + i] = data[at + messageRecord.tagHash + i] ?? 0;
+    writeMessageUnit(this.#tail, unit, data, at);
   }
 
   /** Adds a unit (index entry) for each message of a pack. All of these units point to the one record that stores the pack. */
   appendPack(recordOffset: number, pack: Buffer): void {
     const count = pack.readUInt32LE(packRecord.count);
-    const { tagHashes } = packParts(pack, 0);
     const first = this.#reserve(messageView.queueOffset(pack, 0), count);
-    const end = first + count * U.bytes;
     writeU64(this.#tail, first + U.offset, recordOffset);
-    this.#tail.writeUInt32LE(pack.length, first + U.size);
-    this.#tail.fill(0, first + U.tagHash, first + U.bytes);
-    // Each copy doubles the filled range, which takes far fewer calls than one copy per message.
-    for (let at = first + U.bytes; at < end; at += at - first)
-      this.#tail.copy(this.#tail, at, first, Math.min(at, first + end - at));
-    if (tagHashes === pack.length) return;
-    for (let i = 0, at = first + U.tagHash; i < count; i++, at += U.bytes)
-      pack.copy(this.#tail, at, tagHashes + i * packColumn.tagHash, tagHashes + (i + 1) * packColumn.tagHash);
+    writePackUnits(this.#tail, first, pack);
   }
 
   /** Reserves space in `#tail` for `count` units (index entries) starting at `queueOffset`, and returns the space's byte offset. */

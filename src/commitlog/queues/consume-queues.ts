@@ -5,13 +5,16 @@ import { isMissingFile, storageError, unlessRefused } from '../../runtime/disk-e
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
 import { ConsumeQueue } from './consume-queue.ts';
-import { Units } from './units.ts';
+import { addTagChecksums, Units } from './units.ts';
 import type { BlockUnits } from '../queue-files/block-units.ts';
 import type { QueueName } from '../queue-files/queue-file.ts';
 import { FilePool } from '../read/file-pool.ts';
 import { consumeQueueUnit, recordKind, recordPrefix } from '../format/layout.ts';
 import { topicFolder } from '../format/paths.ts';
 import { messageView } from '../../model/message/message-record.ts';
+import { positionName } from '../format/bytes.ts';
+import { readUnits, writeUnits } from './unit-file.ts';
+import { firstDifference, type UnitDamage, type UnitRun } from './unit-run.ts';
 
 /** ConsumeQueue reads may use this fraction of the process's limit on open files. `syncFilesShare` is the fraction for syncs. */
 const openFilesShare = 1 / 8;
@@ -138,6 +141,35 @@ export class ConsumeQueues implements AsyncDisposable {
   /** Marks a queue as damaged because it contains a wrong index entry. The broker rebuilds the queue at its next start. */
   distrust(topic: string, queueId: number): void {
     if (this.#queue(topic, queueId).distrust()) this.onDistrust(topic, queueId);
+  }
+
+  /** Compares the files with a run's units from the offset `first` on. The units must have been flushed. */
+  async *compare(run: UnitRun, first: number): AsyncGenerator<UnitDamage> {
+    const { bytes: unitBytes } = consumeQueueUnit;
+    const dir = join(this.#root, topicFolder(run.topic), String(run.queueId));
+    const units = run.encode();
+    for (let from = first, to = first; from < run.to; from = to) {
+      const fileStart = from - (from % this.#unitsPerFile);
+      to = Math.min(run.to, fileStart + this.#unitsPerFile);
+      const plain = units.subarray((from - run.from) * unitBytes, (to - run.from) * unitBytes);
+      const checked = Buffer.from(plain);
+      addTagChecksums(checked, from);
+      const [path, position] = [
+        join(dir, positionName(fileStart * unitBytes)),
+        (from - fileStart) * unitBytes,
+      ];
+      const found = await readUnits(this.#disk, path, position, plain.length);
+      const stored = firstDifference(found, [checked, plain], from);
+      const bytes = this.writesChecksums() ? checked : plain;
+      if (stored !== undefined) yield { path, stored, repair: () => this.#rewrite(path, position, bytes) };
+    }
+  }
+
+  async #rewrite(path: string, position: number, bytes: Buffer): Promise<void> {
+    const folders = new Set<string>();
+    await writeUnits(this.#disk, { path, position, bytes, sync: true, folders }, false);
+    this.#files.drop((known) => known === path);
+    for (const folder of folders) await this.#disk.syncDirectoryAsync(folder);
   }
 
   minOffset(topic: string, queueId: number): number {

@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { withAsyncFile, type Disk } from '../../runtime/disk.ts';
+import { isMissingFile } from '../../runtime/disk-error.ts';
 
 /** A write to a ConsumeQueue file. The file and its folders are created if they are missing. */
 export interface UnitWrite {
@@ -28,4 +29,15 @@ export async function writeUnits(disk: Disk, write: UnitWrite, isFirst: boolean)
   });
   // A new file is durable only after its parent folders are synced: the queue's, the topic's and the root.
   if (made || isFirst) for (const up of ['.', '..', '../..']) write.folders.add(join(dir, up));
+}
+
+/** Reads a range of a ConsumeQueue file. Missing bytes are returned as zeros. */
+export async function readUnits(disk: Disk, path: string, position: number, bytes: number): Promise<Buffer> {
+  const units = Buffer.alloc(bytes);
+  try {
+    (await withAsyncFile(disk, path, 'read', (file) => file.read(position, bytes))).copy(units);
+  } catch (error) {
+    if (!isMissingFile(error)) throw error;
+  }
+  return units;
 }

@@ -1,5 +1,7 @@
 import { isSafeU64, readU64 } from '../../bytes/u64.ts';
 import { consumeQueueUnit as U } from '../format/layout.ts';
+import { messageRecord, messageView } from '../../model/message/message-record.ts';
+import { packColumn, packParts, packRecord } from '../../model/message/pack/layout.ts';
 
 /** The largest prime below 2^16. */
 const modulus = 65_521;
@@ -71,6 +73,28 @@ export class Units {
       this.#bytes.readUInt16LE(at + U.tagChecksum) === tagChecksum(this.#bytes, at, this.from + i);
     return isIntact ? this.#bytes.subarray(at + U.tagHash, at + U.tagChecksum) : undefined;
   }
+}
+
+/** Completes the unit at byte `unit`, whose position is already set, for the message record at `data[at]`. */
+export function writeMessageUnit(units: Buffer, unit: number, data: Buffer, at: number): void {
+  units.writeUInt32LE(messageView.bytes(data, at), unit + U.size);
+  // For 8 bytes, a loop is faster than `copy`.
+  for (let i = 0; i < 8; i += 1) units[unit + U.tagHash + i] = data[at + messageRecord.tagHash + i] ?? 0;
+}
+
+/** Writes a pack's units from byte `first` on. The first unit's position must already be set. */
+export function writePackUnits(units: Buffer, first: number, pack: Buffer): void {
+  const count = pack.readUInt32LE(packRecord.count);
+  const { tagHashes } = packParts(pack, 0);
+  const end = first + count * U.bytes;
+  units.writeUInt32LE(pack.length, first + U.size);
+  units.fill(0, first + U.tagHash, first + U.bytes);
+  // Each copy doubles the filled range, which takes far fewer calls than one copy per message.
+  for (let at = first + U.bytes; at < end; at += at - first)
+    units.copy(units, at, first, Math.min(at, first + end - at));
+  if (tagHashes === pack.length) return;
+  for (let i = 0, at = first + U.tagHash; i < count; i++, at += U.bytes)
+    pack.copy(units, at, tagHashes + i * packColumn.tagHash, tagHashes + (i + 1) * packColumn.tagHash);
 }
 
 /** Writes the checksums of consecutive units, the first of which has the queue offset `from`. */

@@ -87,6 +87,11 @@ export function loadSegmentIndex(home: DataDir, base: number, footer: Footer, fa
   return true;
 }
 
+export function hasIntactIndex({ disk, dir }: DataDir, base: number): boolean {
+  const path = paths.segmentIndex(dir, base);
+  return disk.exists(path) && isWhole(readWhole(disk, path));
+}
+
 function isWhole(file: Buffer): boolean {
   if (file.length < layout.pairs || file.readUInt32LE(layout.magic) !== magic) return false;
   return crc32(file.subarray(layout.chain)) === file.readUInt32LE(layout.crc);

@@ -1,7 +1,7 @@
 import { toError } from '../../errors/flotilla-error.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
 import { withAsyncFile } from '../../runtime/disk.ts';
-import { unlessRefused } from '../../runtime/disk-error.ts';
+import { unlessRefused, unlessRefusedSync } from '../../runtime/disk-error.ts';
 import { chainAt } from '../format/batch.ts';
 import { encodeFooter } from '../format/footer.ts';
 import { footerPosition, sealPosition, segmentBase } from '../format/geometry.ts';
@@ -10,6 +10,8 @@ import { rangeAt, type LogRange } from '../read/log-range.ts';
 import type { LogReads } from '../read/log-reads.ts';
 import type { LogSink } from '../log-sink.ts';
 import { paths, type DataDir } from '../format/paths.ts';
+import { SegmentFile } from '../read/scan.ts';
+import { hasIntactIndex, saveSegmentIndex } from '../read/segment-index.ts';
 
 /** Sets the size of the scrubber's read bursts. The scrubber pauses after it has read `bytesPerSecond * turnMs / 1000` bytes. */
 const turnMs = 1000;
@@ -85,7 +87,22 @@ export class LogScrub {
       await this.#pace(range.limit - place.position);
       if (this.#abort.signal.aborted) return;
     }
-    if (whole) await this.#seal(base);
+    if (!whole) return;
+    await this.#seal(base);
+    unlessRefusedSync(() => this.#repairIndex(base), undefined);
+  }
+
+  /** Rewrites a sealed segment's index file from memory if the file is damaged or missing. */
+  #repairIndex(base: number): void {
+    const { facts, logger } = this.#deps;
+    const range = rangeAt(facts, footerPosition(base, facts.segmentBytes));
+    if (base < facts.floorEnd.end || range === undefined || !this.#isFinal(range)) return;
+    if (hasIntactIndex(this.#deps, base)) return;
+    using segment = new SegmentFile(this.#deps, base);
+    const footer = segment.footer(facts.segmentBytes);
+    if (footer === undefined) return;
+    saveSegmentIndex(this.#deps, base, footer, facts);
+    logger.warn({ base }, 'rewrote the damaged or missing index file of a segment');
   }
 
   async #pace(bytes: number): Promise<void> {

@@ -41,3 +41,12 @@ export function freeName({ disk, dir }: DataDir, name: string): string {
   for (let copy = 1; disk.exists(free); copy++) free = `${path}.${copy}`;
   return free;
 }
+
+/** Durably moves files or folders of the data directory to the quarantine folder. */
+export function moveAside({ disk, dir }: DataDir, names: readonly string[]): void {
+  disk.makeDirectory(paths.quarantine(dir));
+  for (const name of names)
+    if (disk.exists(join(dir, name))) disk.rename(join(dir, name), freeName({ disk, dir }, name));
+  disk.syncDirectory(paths.quarantine(dir));
+  disk.syncDirectory(dir);
+}

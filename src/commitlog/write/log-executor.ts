@@ -3,14 +3,13 @@ import { toIndex, toTerm } from '../../raft/core/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import { paths } from '../format/paths.ts';
+import { replaceFloor, writeFloor } from './floor-file.ts';
 import { SegmentWriter } from './segment-writer.ts';
 import { setAside } from '../repair/set-aside.ts';
-import { floorSlots, flushMarkSlots, hardStateSlots, SlotWriter, writeSlot } from '../format/slots.ts';
+import { flushMarkSlots, hardStateSlots, SlotWriter } from '../format/slots.ts';
 import {
-  decodeFloor,
   decodeFlushMark,
   decodeHardState,
-  encodeFloorState,
   encodeFlushMark,
   encodeHardState,
   type FlushMark,
@@ -150,6 +149,9 @@ export class LogExecutor {
       case opKind.replace:
         this.writeRun();
         this.#replace(op, start, bytes);
+        break;
+      case opKind.rewriteSlots:
+        this.#rewriteSlots(op.data.subarray(start, start + bytes));
         break;
       case opKind.idle:
         this.writeRun();
@@ -330,8 +332,18 @@ export class LogExecutor {
   }
 
   #writeFloor(payload: Buffer, replacing: boolean): void {
-    const state = encodeFloorState({ floor: decodeFloor(payload), replacing });
-    writeSlot(this.#disk, paths.floor(this.#start.dir), floorSlots, state);
+    writeFloor({ disk: this.#disk, dir: this.#start.dir }, payload, replacing);
+  }
+
+  #rewriteSlots(floor: Buffer): void {
+    const [disk, { dir }] = [this.#disk, this.#start];
+    this.writeRun();
+    this.idle();
+    replaceFloor({ disk, dir }, floor);
+    this.#hardSlots.replace(disk, paths.hardState(dir), encodeHardState(this.#hard));
+    // While the log lacks acknowledged entries, only the file has the record of them (S14).
+    if (this.#damaged === undefined && this.#mark.index >= this.#markIndexMin)
+      this.#markSlots.replace(disk, paths.flushMark(dir), encodeFlushMark(this.#mark));
   }
 
   /**

@@ -13,6 +13,7 @@ export const opKind = {
   claim: 8,
   idle: 9,
   seal: 10,
+  rewriteSlots: 11,
 } as const;
 
 /** A storage operation that the main thread queues for the log writer, such as an append or a truncation. */
@@ -26,7 +27,7 @@ export interface WriterOp {
   readonly seq: number;
   /**
    * The payload, which depends on the kind of operation: the bytes to write for `data` and `seal`, the vote for `hardState`, and the result
-   * of encodeFloor for `floor` and `replace`.
+   * of encodeFloor for `floor`, `replace` and `rewriteSlots`.
    */
   readonly data: Buffer;
   /**

@@ -134,6 +134,18 @@ export class StateFile implements AsyncDisposable {
     this.#storedIds = Math.floor(state.ids.end / blockIds) * blockIds;
   }
 
+  /** Reads all stored values, and returns whether their checksums are correct. */
+  async verify(pace: (bytes: number) => Promise<void>): Promise<boolean> {
+    try {
+      for await (const [key, value] of this.#db.entries({ gte: '', lt: '~' }))
+        await pace(key.length + value.length);
+      return true;
+    } catch (error) {
+      if (FlotillaError.is(error, 'DATA_CORRUPT')) return false;
+      throw error;
+    }
+  }
+
   /** Encodes the changes since the last snapshot. The method is synchronous, so that the snapshot reflects exactly one log index. */
   encode(state: ReplicatedState): StateSnapshot {
     const writes: StateWrite[] = [];

@@ -9,9 +9,9 @@ import type { QueueIndex } from '../sources.ts';
 export function incompleteQueue(
   state: ReplicatedState,
   queues: QueueIndex,
-  floorState: () => ReplicatedState | undefined,
+  floorState: () => ReplicatedState | 'damaged' | undefined,
 ): string | undefined {
-  let atFloor: ReplicatedState | undefined;
+  let atFloor: ReturnType<typeof floorState>;
   for (const topic of state.topics.all()) {
     if (topic.deleted) continue;
     const { name } = topic.config;
@@ -20,9 +20,20 @@ export function incompleteQueue(
       const begin = topic.baseOffset(queueId);
       if (!queues.lacks(name, queueId, begin, end)) continue;
       atFloor ??= floorState();
-      const belowFloor = atFloor?.topics.get(name)?.maxOffset(queueId) ?? 0;
+      // Without the snapshot, the repair of queue files reports any messages that are missing before the first entry.
+      const belowFloor =
+        atFloor === 'damaged' ? firstIndexed(queues, name, queueId, end) : endIn(atFloor, name, queueId);
       if (queues.lacks(name, queueId, Math.max(begin, belowFloor), end)) return `${name}/${queueId}`;
     }
   }
   return undefined;
+}
+
+function endIn(state: ReplicatedState | undefined, topic: string, queueId: number): number {
+  return state?.topics.get(topic)?.maxOffset(queueId) ?? 0;
+}
+
+/** The last entry always counts, so that a deleted ConsumeQueue is not taken for an empty one. */
+function firstIndexed(queues: QueueIndex, topic: string, queueId: number, end: number): number {
+  return Math.min(queues.minOffset(topic, queueId), end - 1);
 }

@@ -55,6 +55,8 @@ export class MessageIndex implements AsyncDisposable {
   #older: Open | undefined;
   /** The start positions of the older segments whose index may be incomplete. The last element is processed first. */
   #unchecked: number[] = [];
+  /** Whether any older segment is unchecked or is being indexed. */
+  #isBackfilling = true;
   #floor = 0;
   #pausedUntilMs = 0;
   #running: Promise<void> | undefined;
@@ -86,6 +88,28 @@ export class MessageIndex implements AsyncDisposable {
     if (open === undefined || open.block.from > listed.to) return listed;
     const positions = ascending([...listed.positions, ...open.block.find(hashes)], from);
     return { positions, to: Math.max(listed.to, open.block.to) };
+  }
+
+  /** Whether the part of a segment's index that has been written is intact. */
+  async verify(base: number, pace: (bytes: number) => Promise<void>): Promise<boolean> {
+    const { files } = this.#deps;
+    const to = this.#completeTo(base) ?? (await files.written(base)).to;
+    return (await files.verify(base, to, pace)) || base < this.#floor;
+  }
+
+  /** Deletes a segment's index file, and indexes the segment again in the background. */
+  async rebuild(base: number): Promise<void> {
+    await this.#running;
+    this.#deps.files.discard(base);
+    this.#forget(base);
+  }
+
+  /** Returns the position that a segment's index file must reach, or undefined while indexing is in progress. */
+  #completeTo(base: number): number | undefined {
+    const newest = this.#newest;
+    if (newest === undefined || base > newest.block.base) return undefined;
+    if (base === newest.block.base) return newest.written.to;
+    return this.#isBackfilling ? undefined : base + this.#deps.segmentBytes;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -140,6 +164,7 @@ export class MessageIndex implements AsyncDisposable {
     let base = segmentBase(history.newest, segmentBytes);
     // Skip the segments that have no applied entries yet.
     while (base > this.#floor && (await history.entriesAt(base, 1)).length === 0) base -= segmentBytes;
+    this.#isBackfilling = true;
     this.#unchecked = [];
     for (let older = this.#floor; older < base; older += segmentBytes) this.#unchecked.push(older);
     return this.#open(base);
@@ -157,6 +182,7 @@ export class MessageIndex implements AsyncDisposable {
   async #openOlder(): Promise<Open | undefined> {
     for (;;) {
       const base = this.#unchecked.pop();
+      this.#isBackfilling = base !== undefined;
       if (base === undefined) return undefined;
       const open = await this.#open(base);
       if (base < this.#floor) continue;
@@ -226,6 +252,7 @@ export class MessageIndex implements AsyncDisposable {
   /** Schedules a segment with a damaged index file to be indexed again from its start. */
   #forget(base: number): void {
     this.#deps.logger.warn({ segment: base }, 'a message index file is damaged; rebuilding it');
+    this.#isBackfilling = true;
     if (this.#newest?.block.base === base) this.#newest = undefined;
     else this.#unchecked.push(base);
   }
