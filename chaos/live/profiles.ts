@@ -27,6 +27,7 @@ import { together } from './rounds/together.ts';
 import { providerOutage, providerOutageAndKill, rotateKey } from './rounds/token-rounds.ts';
 import { whileCopying } from './rounds/while-copying.ts';
 import { agingCluster } from './workloads/aging/aging.ts';
+import { fileDamageRounds } from './rounds/damage-files.ts';
 
 const optionsOf: Readonly<Record<string, FaultRoundOptions>> = {
   // A leader that loses synced data may lose acknowledged messages (see docs/guarantees.md).
@@ -318,6 +319,14 @@ export const profiles: readonly Profile[] = [
     faultRound('truncation'),
     faultRound('torn-pages'),
   ]),
+  profile('file-damage', 'bit rot in snapshots, queue files, indexes and state files', fileDamageRounds, {
+    workload: 'lagging',
+    hasFixedSetup: true,
+    cluster: {
+      sets: ['commitLog.retention.maxBytes=4MiB', 'commitLog.retention.minSegments=2'],
+      segmentBytes: 1 << 20,
+    },
+  }),
   profile('clocks', 'clocks jump by an hour, a day, ten years, and back', [faultRound('clock-jump')], {
     cluster: { sets: ['commitLog.retention.maxAge=1h'] },
   }),

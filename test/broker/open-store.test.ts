@@ -348,3 +348,23 @@ test('the files of a deleted topic are removed once a checkpoint covers the dele
     await close(follower);
   }
 });
+
+test('a running store detects a damaged checkpoint, and rewrites it from memory', async (t) => {
+  const { dir, snapshot } = await filled(t);
+  const opened = await open(dir);
+  const { store, log } = opened;
+  const isIntact = (): Promise<boolean> => store.verifyCheckpoint(() => Promise.resolve());
+  t.true(await isIntact());
+  const state = join(dir, 'state');
+  for (const table of readdirSync(state).filter((name) => name.endsWith('.ldb'))) flip(join(state, table), 2000);
+  t.false(await isIntact());
+  await store.discardCheckpoint(() => rmSync(state, { recursive: true }));
+  await store.checkpoint(toIndex(log.last));
+  t.true(await isIntact());
+  await close(opened);
+  const again = await open(dir);
+  t.is(again.store.persistedIndex, toIndex(log.last));
+  t.is(await snapshotOf(again), snapshot);
+  t.deepEqual(again.errors, []);
+  await close(again);
+});

@@ -115,7 +115,14 @@ export function startStorageServices(
     isFull: local.level !== 'none',
   });
   const copies = stack.use(deps.archiver.keepCopies({ disk, persist, isSeeding }));
-  const copier = new SegmentCopier({ log, entries: store.log, queues, boundaries, archive: copies, ...files });
+  const copier = new SegmentCopier({
+    log,
+    entries: store.log,
+    queues,
+    boundaries,
+    archive: copies,
+    ...files,
+  });
   stack.use(
     clock.every(stallCheckMs, () => {
       replica.queueRepair.setUncopied(copier.stalled);

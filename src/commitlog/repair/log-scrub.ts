@@ -94,10 +94,9 @@ export class LogScrub {
 
   /** Rewrites a sealed segment's index file from memory if the file is damaged or missing. */
   #repairIndex(base: number): void {
-    const { facts, logger } = this.#deps;
-    const range = rangeAt(facts, footerPosition(base, facts.segmentBytes));
-    if (base < facts.floorEnd.end || range === undefined || !this.#isFinal(range)) return;
-    if (hasIntactIndex(this.#deps, base)) return;
+    const { facts, reads, logger } = this.#deps;
+    const isSealed = base >= facts.floorEnd.end && base + facts.segmentBytes < reads.onDisk;
+    if (!isSealed || hasIntactIndex(this.#deps, base)) return;
     using segment = new SegmentFile(this.#deps, base);
     const footer = segment.footer(facts.segmentBytes);
     if (footer === undefined) return;
