@@ -60,7 +60,7 @@ export class Store implements AsyncDisposable {
   /** The traffic counters, which accumulate over all terms in which this broker is the leader. */
   readonly traffic: Traffic = new Traffic();
   readonly discards: Discards = new Discards();
-  readonly #skipped: SkippedRecords | undefined;
+  readonly skipped: SkippedRecords | undefined;
   #file: StateFile;
   readonly #openFile: () => Promise<StateFile>;
   readonly #boundaries: BoundaryStates;
@@ -87,7 +87,7 @@ export class Store implements AsyncDisposable {
   private constructor(options: StoreOptions, { state, file }: { state: ReplicatedState; file: StateFile }) {
     this.groupName = options.groupName;
     this.limits = { ...defaultLimits, ...options };
-    this.#skipped = options.skipped;
+    this.skipped = options.skipped;
     this.log = options.skipped?.masking(options.log) ?? options.log;
     this.queues = options.queues;
     this.refusals = options.refusals ?? new Refusals();
@@ -181,7 +181,7 @@ export class Store implements AsyncDisposable {
       this.#boundaries.save(offset, encodeImage(this.#state));
       this.#idsAtBoundary = this.#state.ids.end;
     }
-    this.#state.apply(this.#skipped?.skip(batch) ?? batch);
+    this.#state.apply(this.skipped?.skip(batch) ?? batch);
     this.#unsavedBytes += batch.bytes;
   }
 

@@ -356,7 +356,8 @@ test('a running store detects a damaged checkpoint, and rewrites it from memory'
   const isIntact = (): Promise<boolean> => store.verifyCheckpoint(() => Promise.resolve());
   t.true(await isIntact());
   const state = join(dir, 'state');
-  for (const table of readdirSync(state).filter((name) => name.endsWith('.ldb'))) flip(join(state, table), 2000);
+  for (const table of readdirSync(state).filter((name) => name.endsWith('.ldb')))
+    flip(join(state, table), 2000);
   t.false(await isIntact());
   await store.discardCheckpoint(() => rmSync(state, { recursive: true }));
   await store.checkpoint(toIndex(log.last));

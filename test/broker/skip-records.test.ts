@@ -109,7 +109,8 @@ test('a broker that has applied a listed record rebuilds its state without it', 
   const dir = await logWith(t, [stored('a', 0), stored('b', 1)]);
   t.deepEqual(await start(dir), [['a', 'b'], undefined]);
   const log = await openLogIn(dir);
-  const entries = await log.read(toIndex(2), toIndex(2), 1).finally(() => log.close());
+  const entries = await log.read(toIndex(2), toIndex(2), 1);
+  await log.close();
   const skipRecords = entries.map((entry) => rangeId(entry, { first: 1, last: 1 }));
   t.deepEqual(await start(dir, skipRecords), [['a'], undefined]);
 });

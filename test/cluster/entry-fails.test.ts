@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
@@ -73,7 +73,9 @@ test('the runbook recovers a broker group, its backup and its archive from an en
   const ids = ['a', 'b', (await client.send('orders', 'gap')).messageId];
   await settled(cluster, isArchived);
   await run('backup', 'create', backup, '--namesrv', cluster.namesrvAddresses.join());
-  const copies = [backup, url].map((source) => ({ source, dir: tempDir(t) }));
+  const archive = tempDir(t);
+  cpSync(new URL(url), archive, { recursive: true });
+  const copies = [backup, `file://${archive}`].map((source) => ({ source, dir: tempDir(t) }));
   for (const { source, dir } of copies)
     await run(
       'backup',
@@ -85,6 +87,7 @@ test('the runbook recovers a broker group, its backup and its archive from an en
       '--name',
       'broker-0',
       '--yes',
+      ...(source === backup ? [] : ['--take-over']),
     );
 
   // The queue files must hold the resent message, and not the skipped one that had its offset.

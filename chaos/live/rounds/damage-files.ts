@@ -32,7 +32,8 @@ function damageRound(
       await waitFor(`a queue file on ${victim}`, hasQueueFile, { timeoutMs: recoveryMs, everyMs: 500 });
       const nemesis = beginFault(context, { name, family, hits: [victim] });
       const down = await faultOn(context, 'stop', victim).inject();
-      const damaged = await damageFiles(dataDir, whileDown, random).finally(() => down.heal());
+      const damaged = await damageFiles(dataDir, whileDown, random);
+      await down.heal();
       const recovery = await awaitRecovery(context);
       damaged.push(...(await damageFiles(dataDir, whileUp, random)));
       for (const file of damaged)

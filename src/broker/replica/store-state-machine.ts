@@ -111,7 +111,7 @@ export class StoreStateMachine implements StateMachine {
     } catch (cause) {
       if (isDiskError(cause)) throw cause;
       throw new InvariantError(
-        `cannot apply committed entry ${entry.index}: ${toError(cause).message}; if a restart fails at the same entry, run \`flotilla log replay DATA_DIR --from ${entry.index} --save FILE\` (see docs/runbooks/entry-fails.md)`,
+        `cannot apply committed entry ${entry.index}: ${toError(cause).message}; if a restart fails at the same entry, run \`flotilla log replay DATA_DIR --from ${entry.index} --save FILE\` (see docs/runbooks/process-down.md)`,
         { cause },
       );
     }

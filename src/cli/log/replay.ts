@@ -34,7 +34,7 @@ export function replay(dir: string, options: ReplayFlags): void {
     );
   note(`saved the records, which contain ${several(messages, 'message')}, to ${options.save}`);
   note(
-    'next, add this setting to every member of the broker group, including standbys, and restart them; then resend the saved messages and repeat the saved commands (see docs/runbooks/entry-fails.md)',
+    'next, add this setting to every member of the broker group, including standbys, and restart them; then resend the saved messages and repeat the saved commands (see docs/runbooks/process-down.md)',
   );
 }
 
