@@ -38,7 +38,7 @@ export const packMutants: readonly Mutant[] = [
     bug: '-',
     name: 'last message of a pack has no unit',
     rule: 'C14',
-    file: 'src/commitlog/queues/consume-queue.ts',
+    file: 'src/commitlog/queues/units.ts',
     old: 'const end = first + count * U.bytes;',
     new: 'const end = first + (count - 1) * U.bytes;',
   },
