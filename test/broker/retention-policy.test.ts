@@ -76,6 +76,8 @@ test('consumer groups, checkpoints and seeds retain segments, and deletion is ra
   t.is(floorOf({ oldTo: 500, segmentsMax: 0 }), undefined);
 });
 
+const space = { roomBytes: 1600, unusedBytes: 450, freeBytes: 700 };
+
 test('with queue files, the floor moves by the real sizes of segments', (t) => {
   const moved = (change: Partial<MoveView>, maxBytes = unlimited): number | undefined => {
     const sizes = {
@@ -84,7 +86,7 @@ test('with queue files, the floor moves by the real sizes of segments', (t) => {
     };
     return nextMove(
       { ...settings, maxBytes },
-      { ...view, ...sizes, start: 0, oldBytesMax: 0, wantedBytes: 0, ...change },
+      { ...view, ...sizes, space, start: 0, oldBytesMax: 0, wantedBytes: 0, ...change },
     )?.position;
   };
   t.is(moved({}, 95), undefined);
@@ -96,6 +98,41 @@ test('with queue files, the floor moves by the real sizes of segments', (t) => {
   t.is(moved({ wantedBytes: 1000 }), 900);
   t.is(moved({ wantedBytes: 1000, indexMax: 39 }), 300);
   t.is(moved({ wantedBytes: 25, pendingBytes: 90 }), undefined);
+});
+
+/** Returns the next floor of a log of 950 bytes that starts with `pendingBytes` of pending messages. */
+function movedBehind(pendingBytes: number, change: Partial<MoveView> = {}): number | undefined {
+  return nextMove(settings, {
+    ...view,
+    start: 0,
+    oldBytesMax: 1000,
+    wantedBytes: 500,
+    space,
+    pendingBytes,
+    bytesBetween: (from, to) => to - from,
+    pendingBytesBelow: (position) => Math.min(position, pendingBytes),
+    ...change,
+  })?.position;
+}
+
+test('cleanup rewrites pending messages to reach the data behind them, once that frees enough', (t) => {
+  t.is(movedBehind(800), 100);
+  t.is(movedBehind(801), undefined);
+  t.is(movedBehind(800, { wantedBytes: 0 }), undefined);
+  t.is(movedBehind(930, { space: { ...space, unusedBytes: 0 } }), 100);
+  t.is(movedBehind(945, { space: { ...space, unusedBytes: 0 } }), undefined, 'a rewrite would never end');
+  t.is(
+    movedBehind(800, { space: { ...space, freeBytes: 150 } }),
+    undefined,
+    'the copies could fill the volume',
+  );
+});
+
+test('one move of the floor rewrites only a small part of the room', (t) => {
+  t.is(movedBehind(50), 500);
+  t.is(movedBehind(400), 100);
+  t.is(movedBehind(800, { wantedBytes: 0, oldTo: 900 }), 100);
+  t.is(movedBehind(800, { space: { ...space, roomBytes: 32 * 300 } }), 300);
 });
 
 const began = { wallMs: 1_000_000, monotonicMs: 500, storedMs: 999_000 };

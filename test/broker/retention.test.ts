@@ -70,7 +70,13 @@ function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past =
       },
       storePendingAgain: (_below, reply) => reply(true),
     }),
-    space: { needsCleanup: false, roomBytes: 100 * segmentBytes, volumeBytes: 200 * segmentBytes },
+    space: {
+      needsCleanup: false,
+      roomBytes: 100 * segmentBytes,
+      unusedBytes: 50 * segmentBytes,
+      freeBytes: 150 * segmentBytes,
+      volumeBytes: 200 * segmentBytes,
+    },
     spaceShort: () => false,
     neededFrom: () => undefined,
   });

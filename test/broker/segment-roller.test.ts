@@ -138,6 +138,7 @@ test('snapshots count toward maxBytes', (t) => {
     oldTo: 0,
     oldBytesMax: 0,
     wantedBytes: 0,
+    space: { roomBytes: 1000, unusedBytes: 400, freeBytes: 500 },
     indexMax: 5,
     pendingBytes: 0,
     bytesBetween: (from: number, to: number) => to - from,

@@ -95,6 +95,11 @@ export class GroupSpace implements Disposable {
     return this.#deps.local.volumeBytes;
   }
 
+  /** The free space of the local disk. */
+  get freeBytes(): number {
+    return this.volumeBytes * (1 - this.usedPercent / 100);
+  }
+
   get level(): DiskFullLevel {
     return this.#disks.required.level;
   }
@@ -107,6 +112,10 @@ export class GroupSpace implements Disposable {
   /** The size of the log and the queue files at which some replica needs a cleanup. */
   get cleanupBytes(): number {
     return this.#disks.smallest.cleanupBytes;
+  }
+
+  get unusedBytes(): number {
+    return Math.max(0, this.roomBytes - this.#deps.dataBytes());
   }
 
   /** Whether consumed messages must be deleted regardless of their age. */

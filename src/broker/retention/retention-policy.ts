@@ -1,6 +1,21 @@
 import type { Boundary } from '../../commitlog/read/log-facts.ts';
 import type { RetentionSettings } from '../../config/types.ts';
 
+/** One move of the floor rewrites pending messages up to this fraction of the room, or else those of one segment. */
+const rewriteShare = 1 / 32;
+/** Cleanup rewrites at most this many bytes of pending messages for each byte that it frees, so it ends on an idle broker. */
+const amplificationMax = 64;
+
+/** The disk space of the log and the queue files. */
+export interface DiskRoom {
+  /** The size that they can reach before a replica is at the soft limit. */
+  readonly roomBytes: number;
+  /** The part of `roomBytes` that they do not use. */
+  readonly unusedBytes: number;
+  /** The free space of the local volume, including the space above its limits. */
+  readonly freeBytes: number;
+}
+
 /** The facts from which the leader decides which log segments to delete. All positions are byte positions in the CommitLog. */
 export interface RetentionView {
   /**
@@ -70,6 +85,7 @@ export interface MoveView extends Pick<
   readonly oldBytesMax: number;
   /** How many bytes should be freed because the disk is filling up. */
   readonly wantedBytes: number;
+  readonly space: DiskRoom;
 }
 
 /** Returns the segment boundary to which the floor should move, if any. `minSegments` limits only the deletion by `maxBytes`. */
@@ -77,15 +93,40 @@ export function nextMove({ maxBytes, minSegments }: RetentionSettings, view: Mov
   const { boundaries, start, end } = view;
   const gains = 2 * view.pendingBytes <= view.bytesBetween(start, end);
   const oversizeTo = firstWithin(maxBytes, view);
-  return boundaries.findLast(({ index, position }, i) => {
+  const cleansUp = view.wantedBytes > 0 && (gains || isWorthRewriting(view));
+  const due = boundaries.findLastIndex(({ index, position }, i) => {
     if (index > view.indexMax) return false;
     const base = boundaries[i - 1]?.position ?? start;
     const bytes = view.bytesBetween(start, position);
     if (position <= view.oldTo && bytes <= view.oldBytesMax) return true;
     if (gains && i < boundaries.length - minSegments && base < oversizeTo) return true;
-    const isWanted = view.bytesBetween(start, base) < view.wantedBytes;
-    return isWanted && (gains || (i === 0 && 2 * view.pendingBytesBelow(position) <= bytes));
+    return cleansUp && view.bytesBetween(start, base) < view.wantedBytes;
   });
+  return withinRewriteLimit(view, due);
+}
+
+/**
+ * Whether to clean up a log that consists mostly of pending messages. If they fill the oldest segment, cleanup may have to rewrite
+ * all of them before it frees anything. It therefore lets other data accumulate first, but leaves most of the remaining room for the
+ * sends that arrive during the rewrite.
+ */
+function isWorthRewriting(view: MoveView): boolean {
+  const { boundaries, start, end, pendingBytes, space } = view;
+  const oldestEnd = boundaries[0]?.position ?? start;
+  const oldestPendingBytes = view.pendingBytesBelow(oldestEnd);
+  if (2 * oldestPendingBytes <= view.bytesBetween(start, oldestEnd)) return true;
+  if (2 * oldestPendingBytes > space.freeBytes) return false;
+  const otherBytes = view.bytesBetween(start, end) - pendingBytes;
+  return otherBytes >= Math.max(space.unusedBytes / 3, pendingBytes / amplificationMax);
+}
+
+/** Returns the i-th boundary or an earlier one, because rewritten messages take twice their space until the floor has moved. */
+function withinRewriteLimit(view: MoveView, i: number): Boundary | undefined {
+  const boundary = view.boundaries[i];
+  const bytesMax = view.space.roomBytes * rewriteShare;
+  if (boundary === undefined || i === 0 || view.pendingBytes <= bytesMax) return boundary;
+  const fits = view.pendingBytesBelow(boundary.position) <= bytesMax;
+  return fits ? boundary : withinRewriteLimit(view, Math.floor(i / 2));
 }
 
 /** Returns the start of the oldest segment from which the log and its snapshots fit into `maxBytes`, or else the log's end. */

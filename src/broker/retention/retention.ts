@@ -9,7 +9,13 @@ import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import { oldestUnconsumed } from '../../store/queues/unconsumed.ts';
 import { ClockFence, type Moment } from './clock-fence.ts';
-import { nextFloor, nextMove, noConsumerBudget, type RetentionView } from './retention-policy.ts';
+import {
+  nextFloor,
+  nextMove,
+  noConsumerBudget,
+  type DiskRoom,
+  type RetentionView,
+} from './retention-policy.ts';
 import { Trimmer, type Trims } from './trimmer.ts';
 import type { Timeline } from '../../store/timeline.ts';
 
@@ -17,6 +23,8 @@ const tickMs = 1000;
 const segmentsPerMinute = 10;
 /** The maximum time for which retention keeps old segments for a follower that is downloading a snapshot (seed). */
 const seedHoldMs = 600_000;
+/** How long the floor waits for a sweep of MQTT sessions that may be reading from an unresponsive archive. */
+const sweepWaitMs = 1000;
 const minuteMs = 60_000;
 /**
  * Retention logs a warning once it has distrusted the wall clock for this long. A shorter period of distrust is normal when a
@@ -46,11 +54,7 @@ interface RetentionDeps {
   hasLeader(): boolean;
   /** Whether the disk has reached its soft limit. */
   spaceShort(): boolean;
-  readonly space: {
-    readonly needsCleanup: boolean;
-    readonly roomBytes: number;
-    readonly volumeBytes: number;
-  };
+  readonly space: DiskRoom & { readonly needsCleanup: boolean; readonly volumeBytes: number };
   /**
    * Returns the highest log index that retention may delete while a follower is receiving a snapshot (seed) or catching up after
    * one. Returns undefined if no follower is doing so.
@@ -222,7 +226,12 @@ export class Retention implements Disposable {
   async #sweepSessions({ sessions }: FloorSession, floor: Boundary | undefined): Promise<void> {
     if (sessions === undefined) return;
     sessions.backlogs.roomBytes = this.#deps.space.roomBytes;
-    if (floor !== undefined) await sessions.backlogs.sweep();
+    if (floor === undefined) return;
+    const { clock, store } = this.#deps;
+    const waits = [sessions.backlogs.sweep()];
+    if (store.state.archive.queueRows.size > 0)
+      waits.push(new Promise((end) => clock.after(sweepWaitMs, end)));
+    await Promise.race(waits);
   }
 
   async #nextMove(now: Moment, oldBeforeMs: number): Promise<Boundary | undefined> {
@@ -245,6 +254,7 @@ export class Retention implements Disposable {
       oldTo: await this.#oldTo(boundaries, oldBeforeMs),
       oldBytesMax: this.#refillAllowance(now.monotonicMs) * segmentBytes,
       wantedBytes: needsCleanup ? stepBytes + writtenBytes : 0,
+      space,
       indexMax: Math.min(
         store.persistedIndex,
         isUrgent ? Infinity : this.#needed(boundaries, now),
