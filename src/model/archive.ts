@@ -1,4 +1,6 @@
 import type { Reader, Writer } from '../bytes/bytes.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Outcome } from '../errors/outcome.ts';
 
 /** The folder of one history in an archive. */
 export interface HistoryPlace {
@@ -34,6 +36,23 @@ export interface ArchiveStatus {
 
 /** Every entry about the archive in `BrokerStatus.problems` starts with this text. Clients select their advice by it. */
 export const archiveProblem = 'its archive';
+
+/** Brokers recognize each other's refusals by this text. */
+const unavailableText = 'the archive is unavailable';
+
+/** Every front retries OVERLOADED while its client waits. */
+export function archiveUnavailable(reason: string): FlotillaError {
+  return new FlotillaError('OVERLOADED', `${unavailableText}: ${reason}`);
+}
+
+/** Whether the leader refused a request because it cannot read a message. That may last for hours, and affects no other message. */
+export function isUnreadable(outcome: Outcome<unknown>): boolean {
+  if (outcome.kind !== 'refused') return false;
+  return (
+    outcome.code === 'DATA_CORRUPT' ||
+    (outcome.code === 'OVERLOADED' && outcome.message.includes(unavailableText))
+  );
+}
 
 export function writeHistory(writer: Writer, { id, url, cluster, group, isOwned }: ArchivedHistory): Writer {
   return writer.string(id).string(url).string(cluster).string(group).u8(Number(isOwned));

@@ -11,6 +11,7 @@ export const auditActions = [
   'group.redrive',
   'group.consume-directly',
   'session.delete',
+  'session.skip-missing',
   'retained.delete',
   'user.set',
   'user.evict',

@@ -42,6 +42,7 @@ export const dataFormats = {
   inheritedQueues: 8,
   unbinding: 8,
   standaloneBackups: 8,
+  sessionSkips: 8,
   newest: 8,
 } as const;
 

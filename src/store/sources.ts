@@ -37,6 +37,8 @@ export interface QueueIndex {
   skipTo(topic: string, queueId: number, offset: number): void;
   /** Reads entries starting at the offset `from`. Returns a promise only if they are not in memory. May reject with DATA_CORRUPT. */
   read(topic: string, queueId: number, from: number, maxUnits: number): QueueUnits | Promise<QueueUnits>;
+  /** Returns the end of the offsets from `from` on that only the archive holds. It is `from` if this broker has that message. */
+  evictedTo(topic: string, queueId: number, from: number): number;
   /**
    * Returns the offset of a queue's first retained entry. For an empty queue the result is arbitrary, so the caller must clamp it
    * to the queue's start and end offsets.

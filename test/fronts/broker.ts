@@ -29,6 +29,7 @@ export interface TestBrokerOptions extends Partial<Record<OptionalProtocol, bool
 /** The address of a protocol that is off is ''. */
 export interface TestBroker extends OptionalAddresses<string> {
   readonly clientAddress: string;
+  readonly dataDir: string;
   /** An SDK client with all rights. */
   readonly flotilla: Flotilla;
   /** Stops the broker gracefully, and starts it again with the same data and ports. */
@@ -75,6 +76,7 @@ export async function startBroker(
   return {
     ...optionalAddresses((protocol) => others[protocols.indexOf(protocol)] ?? ''),
     clientAddress,
+    dataDir: config.dataDir,
     flotilla,
     async restart() {
       await broker.close();

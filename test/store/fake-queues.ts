@@ -39,6 +39,9 @@ export class FakeQueues implements QueueIndex {
       units[queueOffset + i] = unit;
     }
   }
+  evictedTo(_topic: string, _queueId: number, from: number): number {
+    return from;
+  }
   read(topic: string, queueId: number, from: number, maxUnits: number): Units | Promise<Units> {
     if (from < this.minOffset(topic, queueId)) return new Units(from, Buffer.alloc(0));
     const released = this.#released.get(`${topic}/${queueId}`) ?? 0;

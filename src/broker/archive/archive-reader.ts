@@ -4,7 +4,7 @@ import { ArchiveFolder } from '../../commitlog/archive/folder.ts';
 import type { BlockUnits } from '../../commitlog/queue-files/block-units.ts';
 import type { QueueName } from '../../commitlog/queue-files/queue-file.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
-import { archiveProblem } from '../../model/archive.ts';
+import { archiveProblem, archiveUnavailable } from '../../model/archive.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { ObjectStore } from '../../runtime/object-store.ts';
 import type { Store } from '../../store/store.ts';
@@ -13,6 +13,7 @@ import type { Archives } from './archives.ts';
 const probeIntervalMs = 200;
 /** A failed read is reported in the broker's status for this long. */
 const reportedMs = 60_000;
+const reportedMax = 4;
 
 type Reads = Pick<ObjectStore, 'get' | 'list'>;
 
@@ -30,7 +31,11 @@ class GuardedStore implements ObjectStore {
     this.#clock = clock;
   }
 
-  readonly get: Reads['get'] = (...request) => this.#guard(() => this.#store.get(...request));
+  readonly get: Reads['get'] = (key, signal, range) =>
+    this.#guard(
+      () => this.#store.get(key, signal, range),
+      () => this.#store.list({ prefix: key.slice(0, key.lastIndexOf('/') + 1), limit: 1 }, signal),
+    );
   readonly list: Reads['list'] = (...request) => this.#guard(() => this.#store.list(...request));
   readonly put: ObjectStore['put'] = (...request) => this.#store.put(...request);
   readonly delete: ObjectStore['delete'] = (...request) => this.#store.delete(...request);
@@ -39,25 +44,26 @@ class GuardedStore implements ObjectStore {
     // `Archives` closes the store.
   }
 
-  async #guard<T>(request: () => Promise<T>): Promise<T> {
+  /** @param check shows after a failure whether the store works, so that one inaccessible object does not block the others */
+  async #guard<T>(request: () => Promise<T>, check?: () => Promise<unknown>): Promise<T> {
     const failure = this.#failure;
-    if (failure === undefined) return this.#attempt(request);
+    if (failure === undefined) return this.#attempt(request, check);
     if (this.#clock.monotonicMs() - failure.probedMs >= probeIntervalMs) {
       failure.probedMs = Infinity;
-      this.#attempt(request).catch(() => undefined);
+      this.#attempt(check ?? request).catch(() => undefined);
     }
     throw failure.error;
   }
 
-  async #attempt<T>(request: () => Promise<T>): Promise<T> {
+  async #attempt<T>(request: () => Promise<T>, check?: () => Promise<unknown>): Promise<T> {
     try {
       const result = await request();
       this.#failure = undefined;
       return result;
     } catch (cause) {
-      // Every front retries OVERLOADED while its client waits.
-      const error = new FlotillaError('OVERLOADED', `the archive is unavailable: ${toError(cause).message}`);
+      const error = archiveUnavailable(toError(cause).message);
       this.#failure = { error, probedMs: this.#clock.monotonicMs() };
+      if (check !== undefined) this.#attempt(check).catch(() => undefined);
       throw error;
     }
   }
@@ -70,7 +76,8 @@ export class ArchiveReader implements Disposable {
   readonly #clock: Clock;
   readonly #abort = new AbortController();
   readonly #files: ArchivedFiles;
-  #failed: { readonly message: string; readonly atMs: number } | undefined;
+  /** The latest failures, by the advice for them, and oldest first. */
+  readonly #failures = new Map<string, { readonly message: string; readonly atMs: number }>();
 
   constructor(store: Pick<Store, 'state'>, archives: Archives, clock: Clock) {
     this.#store = store;
@@ -94,9 +101,11 @@ export class ArchiveReader implements Disposable {
   }
 
   get problems(): readonly string[] {
-    const failed = this.#failed;
-    const isRecent = failed !== undefined && this.#clock.monotonicMs() - failed.atMs < reportedMs;
-    return isRecent ? [`${archiveProblem} failed a read in the last minute: ${failed.message}`] : [];
+    return [...this.#failures]
+      .filter(([, { atMs }]) => this.#clock.monotonicMs() - atMs < reportedMs)
+      .map(
+        ([advice, { message }]) => `${archiveProblem} failed a read in the last minute: ${message}${advice}`,
+      );
   }
 
   /** Returns undefined if the offset is not archived. */
@@ -109,10 +118,23 @@ export class ArchiveReader implements Disposable {
     const units = range && this.#files.read(range, from, maxUnits);
     if (!(units instanceof Promise)) return units;
     return units.catch((error: unknown) => {
-      if (this.#store.state.archive.rangeAt(topic, queueId, from) !== undefined)
-        this.#failed = { message: toError(error).message, atMs: this.#clock.monotonicMs() };
+      if (this.#store.state.archive.rangeAt(topic, queueId, from) !== undefined) this.#report(topic, error);
       throw error;
     });
+  }
+
+  #report(topic: string, error: unknown): void {
+    const advice = this.#adviceFor(topic, error);
+    this.#failures.delete(advice);
+    this.#failures.set(advice, { message: toError(error).message, atMs: this.#clock.monotonicMs() });
+    const [oldest = ''] = this.#failures.keys();
+    if (this.#failures.size > reportedMax) this.#failures.delete(oldest);
+  }
+
+  #adviceFor(topic: string, error: unknown): string {
+    const to = FlotillaError.is(error, 'DATA_CORRUPT') ? error.details?.unreadableTo : undefined;
+    if (to === undefined || !this.#store.state.sessions.isPinned(topic)) return '';
+    return `; MQTT sessions wait there until you restore the object, or let them continue without its messages with \`flotilla session skip-missing --topic ${topic} --below ${to}\``;
   }
 
   [Symbol.dispose](): void {

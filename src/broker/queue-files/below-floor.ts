@@ -52,3 +52,18 @@ export function readerBelowFloor(
     }
   };
 }
+
+/** Returns the function that finds the runs of offsets that only the archive holds. */
+export function evictedRuns(store: Pick<Store, 'state'>, files: QueueFiles): ConsumeQueues['evictedTo'] {
+  return (topic, queueId, from) => {
+    const archived = store.state.archive.rangeAt(topic, queueId, from);
+    if (archived === undefined) return from;
+    try {
+      const local = files.list(topic, queueId).find(({ end }) => end > from);
+      return Math.max(from, Math.min(archived.to, local?.start ?? Infinity));
+    } catch {
+      // The read reports that the files cannot be listed.
+      return from;
+    }
+  };
+}

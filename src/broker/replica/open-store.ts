@@ -19,11 +19,11 @@ import { MessageIndex } from '../../store/history/message-index.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import { Store } from '../../store/store.ts';
-import { readerBelowFloor, type ArchivedRead } from '../queue-files/below-floor.ts';
 import { SkippedRecords } from '../../store/replay/skipped-records.ts';
 import { toIndex } from '../../raft/core/types.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import { fetchFloorSnapshot } from '../scrub/peer-snapshot.ts';
+import { evictedRuns, readerBelowFloor, type ArchivedRead } from '../queue-files/below-floor.ts';
 
 export interface OpenStoreOptions {
   readonly disk: Disk;
@@ -130,6 +130,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
   );
   await requireSkipped(skipped, log, store);
   queues.readBelowFloor = readerBelowFloor(store, queueFiles, options.readArchived);
+  queues.evictedTo = evictedRuns(store, queueFiles);
   return { queues, queueFiles, boundaries, store, resources: stack.move() };
 }
 

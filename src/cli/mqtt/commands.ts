@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { defaultMqttTopic, sessionStates } from '../../model/mqtt/inspection.ts';
 import type { CliCommand } from '../shared/command.ts';
-import { positiveNumber, withCluster, withOutput } from '../shared/options.ts';
+import { positiveNumber, wholeNumber, withCluster, withOutput } from '../shared/options.ts';
 
 function onTopic(command: CliCommand): CliCommand {
   return withCluster(command).option('--topic <name>', "the brokers' mqtt.topic", defaultMqttTopic);
@@ -24,6 +24,19 @@ export function addMqttCommands(program: CliCommand): void {
     .option('--yes', 'do not ask for confirmation', false)
     .examples('flotilla session delete sensor-7', 'flotilla session delete sensor-7 --yes')
     .runs(async () => (await import('./run.ts')).deleteSession);
+  onTopic(session.command('skip-missing'))
+    .description('let MQTT sessions continue behind messages that the archive has lost (modifies state)')
+    .requiredOption(
+      '--below <offset>',
+      'the offset that `flotilla cluster health` reports',
+      wholeNumber(1, Number.MAX_SAFE_INTEGER),
+    )
+    .option('--yes', 'do not ask for confirmation', false)
+    .examples(
+      'flotilla session skip-missing --below 52000',
+      'flotilla session skip-missing --below 52000 --yes',
+    )
+    .runs(async () => (await import('./run.ts')).skipMissing);
   onTopic(session.command('prune [prefix]'))
     .description(
       'delete all disconnected MQTT sessions, or those whose client id starts with a prefix (modifies state)',

@@ -128,6 +128,15 @@ export async function deleteSession(clientId: string, options: DeleteOptions): P
   else note(`session "${clientId}" does not exist, or was already deleted`);
 }
 
+export async function skipMissing(options: DeleteOptions & { readonly below: number }): Promise<void> {
+  const { topic, below } = options;
+  if (!options.yes) await confirm('skip the missing messages of the topic', topic);
+  await withMqtt(options, (mqtt) => mqtt.skipMissing(below, { topic }));
+  note(
+    `until the leader changes, sessions skip the missing messages below offset ${below}; they receive all others`,
+  );
+}
+
 export async function listRetained(filter: string | undefined, options: ListOptions): Promise<void> {
   const rows = await readRows(options, async (mqtt, page) => {
     const { messages, next } = await mqtt.retained({ ...page, filter });

@@ -51,6 +51,12 @@ export function mqttOf(call: CallAdmin): MqttAdmin {
       const request = nameOf('clientId', clientId, inTopic);
       return (await supported(limits, (client) => client.call('DeleteSession', request, change))).existed;
     },
+    skipMissing: async (below, { topic: inTopic, ...limits } = {}) => {
+      expect('below', below, whole(1, Number.MAX_SAFE_INTEGER));
+      expect('options.topic', inTopic, topic);
+      const request = { below, topic: inTopic ?? defaultMqttTopic };
+      await call(limits, (client) => client.call('SkipMissingMessages', request, change));
+    },
     retained: async (filter = {}, limits) => {
       expect('filter', filter, retainedFilter);
       const list = await supported(limits, (client) => client.call('ListRetained', pageOf(filter)));

@@ -49,7 +49,8 @@ export class ArchivedFiles {
 
   /**
    * Returns at least one message, and a promise only if it is not cached. The read stops at the end of the range, because the rest of an
-   * earlier history's object may hold lost messages. It rejects with DATA_CORRUPT, or with the store's error.
+   * earlier history's object may hold lost messages. It rejects with DATA_CORRUPT, or with the store's error. If the failure
+   * may affect only some messages, the error's detail `unreadableTo` is the offset at which they end.
    */
   read(range: ArchivedRange, from: number, maxUnits: number): BlockUnits | Promise<BlockUnits> {
     const read = (): BlockUnits | Promise<BlockUnits> =>
@@ -87,6 +88,7 @@ export class ArchivedFiles {
       throw new FlotillaError(
         'DATA_CORRUPT',
         missingMessages(folder, { topic, queueId, from: offset, to: next }),
+        { details: { unreadableTo: next } },
       );
     const queue = folder.queuePrefix(range);
     // Earlier objects stay listed, because retention and a slow consumer may read the queue at different offsets.
@@ -97,15 +99,28 @@ export class ArchivedFiles {
     if (oldest !== undefined && this.#listed.size > listedMax.queues) this.#listed.delete(oldest);
   }
 
-  async #get<T>(file: ArchivedFile, { at, bytes }: ByteRange, decode: (data: Buffer) => T): Promise<T> {
-    const data = await file.folder.read(file.key, this.#deps.signal, { at, bytes });
+  async #get<T>(
+    file: ArchivedFile,
+    place: ByteRange & { readonly end?: number },
+    decode: (data: Buffer) => T,
+  ): Promise<T> {
+    const { at, bytes, end = file.end } = place;
+    const data = await file.folder
+      .read(file.key, this.#deps.signal, { at, bytes })
+      .catch((error: unknown) => {
+        throw FlotillaError.is(error) ? endingAt(file.end, error) : error;
+      });
     try {
       return decode(data);
     } catch (error) {
       if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
-      throw damagedObject(file.key, 'is damaged: it has a wrong checksum');
+      throw endingAt(end, damagedObject(file.key, 'is damaged: it has a wrong checksum'));
     }
   }
+}
+
+function endingAt(unreadableTo: number, { code, message, next }: FlotillaError): FlotillaError {
+  return new FlotillaError(code, message, { next, details: { unreadableTo } });
 }
 
 function holds({ start, end }: QueueFile, offset: number): boolean {

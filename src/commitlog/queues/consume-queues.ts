@@ -47,6 +47,8 @@ export class ConsumeQueues implements AsyncDisposable {
     _queue,
     indexed,
   ) => indexed;
+  /** Returns the end of the offsets from `from` on that `readBelowFloor` must fetch from the archive. */
+  evictedTo = (_topic: string, _queueId: number, from: number): number => from;
   /** Whether flushes add checksums to the tag hashes. Older releases would take a checksum for a part of the hash. */
   writesChecksums: () => boolean = () => true;
   readonly #disk: Disk;

@@ -1,6 +1,6 @@
 import type { Outcome, Refusal } from '../../errors/outcome.ts';
 import type { AuditAction } from '../../model/audit.ts';
-import type { DeleteResult, RowName } from '../../model/sessions/listing.ts';
+import type { DeleteResult, RowName, SkipMissingRequest } from '../../model/sessions/listing.ts';
 import { authorize, authorizeAdministrator, type Rights } from '../access/rights.ts';
 import { ClusterAdmin } from './cluster-admin.ts';
 import { GroupAdmin } from './group-admin.ts';
@@ -73,6 +73,16 @@ export class Changes {
       refusal,
       limits,
       () => run(new MqttAdmin(this.#state.backend, this.#rights)),
+    );
+  }
+
+  /** Requires `admin` on the topic. */
+  skipMissing({ topic, below }: SkipMissingRequest, limits: CallLimits): Promise<Outcome<null>> {
+    return this.#record(
+      { action: 'session.skip-missing', kind: 'topic', name: topic, details: { below } },
+      authorize(this.#rights, 'admin', 'topic', topic),
+      limits,
+      () => new MqttAdmin(this.#state.backend, this.#rights).skipMissing({ topic, below }, limits),
     );
   }
 

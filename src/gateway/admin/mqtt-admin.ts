@@ -19,6 +19,7 @@ import type {
   RowName,
   SessionDescription,
   SessionSummary,
+  SkipMissingRequest,
 } from '../../model/sessions/listing.ts';
 import type { MqttLastEvents } from '../../model/sessions/client-events.ts';
 import { authorize, type Rights } from '../access/rights.ts';
@@ -89,6 +90,11 @@ export class MqttAdmin {
 
   deleteSession(request: RowName, limits: CallLimits): Promise<Outcome<DeleteResult>> {
     return this.#backend.call(rows.deleteSession, request, limits);
+  }
+
+  async skipMissing(request: SkipMissingRequest, limits: CallLimits): Promise<Outcome<null>> {
+    if (Number.isSafeInteger(request.below)) return this.#backend.call(rows.skipMissing, request, limits);
+    return refused('INVALID_ARGUMENT', `the offset ${request.below} is too large`);
   }
 
   async deleteRetained(request: RowName, limits: CallLimits): Promise<Outcome<DeleteResult>> {

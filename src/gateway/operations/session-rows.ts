@@ -9,6 +9,7 @@ import type {
   SessionDescription,
   SessionList,
   SessionSummary,
+  SkipMissingRequest,
 } from '../../model/sessions/listing.ts';
 import type { ReadRetainedRequest, ReadRetainedResult } from '../../model/sessions/requests.ts';
 import {
@@ -18,6 +19,7 @@ import {
   flag,
   listOf,
   maybeNumber,
+  nothing,
   optional,
   optionalTail,
   struct,
@@ -149,4 +151,15 @@ export const deleteSession: Operation<RowName, DeleteResult> = {
   result: deleteResult,
   run: ({ sessions }, { topic, name }, reply) =>
     sessions.delete(topic, [name], (outcome) => reply(mapDone(outcome, (count) => ({ existed: count > 0 })))),
+};
+
+export const skipMissing: Operation<SkipMissingRequest, null> = {
+  ...onTopic,
+  since: dataFormats.sessionSkips,
+  name: 'skipMissing',
+  code: 126,
+  changes: true,
+  request: struct({ topic: text, below: varint }),
+  result: nothing,
+  run: ({ sessions }, request, reply) => sessions.missing.allowSkips(request, reply),
 };

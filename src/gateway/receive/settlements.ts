@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { done, refused, type Failure, type Outcome } from '../../errors/outcome.ts';
+import { isUnreadable } from '../../model/archive.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
 import { errorCharsMax } from '../../proto/consume/requests.ts';
 import type { AckEntry, AckRequest } from '../../store/api.ts';
@@ -179,8 +180,9 @@ export class Settlements {
   async #giveBack(run: Run, limits: CallLimits): Promise<Outcome<unknown>> {
     const { handle, count } = entryOf(run);
     let outcome = await this.#request({ handle, count }, run.settlement, limits);
-    // A full disk has no room for a dead letter, but the consumer must continue, because only consuming frees space.
-    if (outcome.kind === 'refused' && outcome.code === 'DISK_FULL' && run.settlement !== 'released')
+    // A dead letter needs disk space and a readable message. Without them, the consumer must still continue with other messages.
+    const isFull = outcome.kind === 'refused' && outcome.code === 'DISK_FULL';
+    if ((isFull || isUnreadable(outcome)) && run.settlement !== 'released')
       outcome = await this.#subscription.giveBack(
         { handle, count, invisibleMs: 0, isByPolicy: true },
         limits,

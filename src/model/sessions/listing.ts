@@ -93,3 +93,9 @@ export interface DeleteResult {
   /** Whether the row existed. A retry of a deletion whose response was lost reports false. */
   readonly existed: boolean;
 }
+
+/** Lets a topic's sessions skip the messages below an offset that the archive has lost. */
+export interface SkipMissingRequest {
+  readonly topic: string;
+  readonly below: number;
+}

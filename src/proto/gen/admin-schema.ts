@@ -64,6 +64,7 @@ export const adminMethods = {
   ListSessions: ['ListSessionsRequest', 'ListSessionsResponse'],
   DescribeSession: ['MqttName', 'DescribeSessionResponse'],
   DeleteSession: ['MqttName', 'MqttDeletion'],
+  SkipMissingMessages: ['SkipMissingMessagesRequest', 'SkipMissingMessagesResponse'],
   ListRetained: ['ListRetainedRequest', 'ListRetainedResponse'],
   DeleteRetained: ['MqttName', 'MqttDeletion'],
 } as const;
@@ -969,6 +970,11 @@ export const adminMessages = {
   MqttDeletion: [
     { name: 'existed', number: 1, type: 'bool', label: 'single' },
   ],
+  SkipMissingMessagesRequest: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'below', number: 2, type: 'uint64', label: 'single' },
+  ],
+  SkipMissingMessagesResponse: [],
   MqttSession: [
     { name: 'clientId', number: 1, type: 'string', label: 'single' },
     { name: 'user', number: 2, type: 'string', label: 'single' },

@@ -23,6 +23,7 @@ import type { WallTime } from './leader-time.ts';
 import type { StoreTime } from './store-time.ts';
 import type { Quotas } from './quotas.ts';
 import type { RelocationGate } from './relocation-gate.ts';
+import type { UnreadableRanges } from './unreadable-ranges.ts';
 
 /** A transaction that was rolled back because no producer reported its outcome. */
 export interface ExpiredTransaction {
@@ -74,6 +75,7 @@ export interface SessionContext extends StoreParts {
   readonly quotas: Quotas;
   readonly firstEnds: FirstEnds;
   readonly avoidance: Avoidance;
+  readonly unreadable: UnreadableRanges;
   readonly barriers: PassedBarriers;
   /** Returns the data format that the broker group uses. Every broker in the broker group can read this format. */
   readonly format: () => number;

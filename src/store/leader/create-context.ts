@@ -13,6 +13,7 @@ import type { SessionClocks } from './leader-time.ts';
 import { StoreTime } from './store-time.ts';
 import { Quotas } from './quotas.ts';
 import { RelocationGate } from './relocation-gate.ts';
+import { UnreadableRanges } from './unreadable-ranges.ts';
 
 /** Creates the state that the processors of a new leader session share. */
 export function createContext(
@@ -47,6 +48,7 @@ export function createContext(
     quotas: new Quotas(state, limits.quotas),
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, steadyClock),
+    unreadable: new UnreadableRanges(queues, steadyClock),
     barriers: new PassedBarriers(state, clock),
     format,
     clock,

@@ -1,4 +1,5 @@
 import { done, mapDone } from '../../errors/outcome.ts';
+import { isUnreadable } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { GiveBackRequest, Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
@@ -93,8 +94,11 @@ export class GiveBackProcessor {
       generation,
       mayProceed: (now: Lease) => isLive(now, handle, clock()),
     };
+    // An unreadable message is dead-lettered later, as an expired lease without attempts.
     return this.#deadLetters.move(message, { attempts, reason: 'exhausted', error }, (outcome) =>
-      reply(mapDone(outcome, () => [])),
+      isUnreadable(outcome)
+        ? this.#log(run, { invisibleMs, refund }, reply)
+        : reply(mapDone(outcome, () => [])),
     );
   }
 

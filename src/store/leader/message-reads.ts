@@ -149,7 +149,7 @@ export class MessageReads {
       this.#spareCache = undefined;
     }
     const reader = cache === undefined ? this.#reader : new QueueReader({ log: cache, queues });
-    const scan = new ReadScan({ queues, reader }, read);
+    const scan = new ReadScan({ queues, reader, unreadable: this.#context.unreadable }, read);
     await scan.run();
     this.#spareCache = cache ?? this.#spareCache;
     return scan;

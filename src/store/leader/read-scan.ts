@@ -7,6 +7,8 @@ import type { ReadAhead } from '../queues/read-ahead.ts';
 import { minOffset, type QueueIndex, type QueueUnits } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { Allowance } from '../queues/allowance.ts';
+import { isOrdered } from '../../model/topics.ts';
+import { UnreadableError, type UnreadableRanges } from './unreadable-ranges.ts';
 
 /** The maximum number of ConsumeQueue entries fetched at once, unless the scan takes whole packs. */
 const stepMax = 1024;
@@ -25,6 +27,8 @@ export interface ReadTarget {
 interface Sources {
   readonly queues: QueueIndex;
   readonly reader: QueueReader;
+  /** If set, a queue with an unreadable archived message does not delay the other queues. */
+  readonly unreadable?: UnreadableRanges;
 }
 
 /**
@@ -52,6 +56,8 @@ export class ReadScan {
   readonly #sources: Sources;
   readonly #target: ReadTarget;
   readonly #allowance: Allowance;
+  #failure: UnreadableError | undefined;
+  #hasAdvanced = false;
 
   constructor(sources: Sources, target: ReadTarget) {
     this.#sources = sources;
@@ -75,6 +81,7 @@ export class ReadScan {
       await this.#merge(unread.slice(at, at + mergedMax)).catch((error: unknown) =>
         this.#allowance.endBeforeUnreadable(error),
       );
+    if (this.#failure !== undefined && !this.#hasAdvanced) throw this.#failure;
   }
 
   async #merge(queueIds: readonly number[]): Promise<void> {
@@ -131,10 +138,25 @@ export class ReadScan {
     const step = this.#takesWholePacks && messages > stepMax ? unitsToCover(topic, bytes / merged) : stepMax;
     const most = Math.min(step, topic.maxOffset(queueId) - offset);
     if (most <= 0) return undefined;
-    const units = await this.#sources.queues.read(topic.config.name, queueId, offset, most);
+    const units = await this.#units(queueId, offset, most);
+    if (units === undefined) return undefined;
     if (units.count > 0) return { queueId, units, i: 0, position: units.recordOffset(0) };
     // Retention may have deleted the entries during the read.
     return this.#skipDeleted(queueId) > offset ? this.#open(queueId, merged) : undefined;
+  }
+
+  /** Resolves to undefined if the scan continues without this queue. */
+  async #units(queueId: number, offset: number, most: number): Promise<QueueUnits | undefined> {
+    const { name, type } = this.#target.topic.config;
+    const source = this.#sources.unreadable ?? this.#sources.queues;
+    try {
+      return await source.read(name, queueId, offset, most);
+    } catch (error) {
+      // A message group continues in another queue after its topic has grown.
+      if (!(error instanceof UnreadableError) || isOrdered(type)) throw error;
+      this.#failure = error;
+      return undefined;
+    }
   }
 
   /** Reads the message or pack at the cursor. The result is undefined if the message is deleted or omitted, or its tag cannot match. */
@@ -163,6 +185,7 @@ export class ReadScan {
       this.records.push(run.record);
       allowance.take(run.record.length, run.count);
     }
+    this.#hasAdvanced = true;
     allowance.units -= 1;
     cursor.i += run?.count ?? 1;
     next.set(cursor.queueId, cursor.units.from + cursor.i);

@@ -216,6 +216,7 @@ export class LeaderSession implements BrokerGroupLeader {
       this.checks,
       expiries,
       this.idleExpiry,
+      this.#context.unreadable,
       this.receives,
       this.messageReads,
       ...this.classic.processors,

@@ -147,17 +147,13 @@ export class QueueReader {
     { topic, queueId }: Pick<Place, 'topic' | 'queueId'>,
     offsets: readonly number[],
     visit: (offset: number, record: Buffer) => boolean,
+    source: Pick<QueueIndex, 'read'> = this.#queues,
   ): Promise<void> {
     const end = (offsets.at(-1) ?? 0) + 1;
     let units: QueueUnits | undefined;
     for (const offset of offsets) {
       if (units === undefined || offset >= units.from + units.count)
-        units = await this.#queues.read(
-          topic.config.name,
-          queueId,
-          offset,
-          Math.min(unitsStep, end - offset),
-        );
+        units = await source.read(topic.config.name, queueId, offset, Math.min(unitsStep, end - offset));
       if (units.count === 0) continue;
       const stored = this.record(topic, queueId, units, offset - units.from);
       const record = stored instanceof Promise ? await stored : stored;

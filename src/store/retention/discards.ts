@@ -8,6 +8,7 @@ export const discardReasons = [
   'session-expired',
   'idle-expiry',
   'deleted',
+  'missing',
 ] as const;
 export type DiscardReason = (typeof discardReasons)[number];
 

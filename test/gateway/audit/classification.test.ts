@@ -40,6 +40,7 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['RecoverGroup', 'cluster.recover'],
   ['RelocateArchive', 'backup.relocate'],
   ['DeleteSession', 'session.delete'],
+  ['SkipMissingMessages', 'session.skip-missing'],
   ['DeleteRetained', 'retained.delete'],
   ['SetUser', 'user.set'],
   ['ImportDevices', 'device.import'],

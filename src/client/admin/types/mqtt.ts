@@ -40,6 +40,11 @@ export interface MqttAdmin {
    * if the call had to be retried after the deletion.
    */
   deleteSession(clientId: string, options?: MqttTarget & CallOptions): Promise<boolean>;
+  /**
+   * Lets sessions skip the messages below an offset that the archive has lost, until the leader changes. They keep their connections,
+   * subscriptions and readable messages. Fails with INVALID_ARGUMENT if no connected session waits for such messages.
+   */
+  skipMissing(below: number, options?: MqttTarget & CallOptions): Promise<void>;
   retained(filter?: RetainedFilter, options?: CallOptions): Promise<RetainedMessages>;
   /** Deletes the retained message of one MQTT topic name, without notifying subscribers. The result is like that of `deleteSession`. */
   deleteRetained(name: string, options?: MqttTarget & CallOptions): Promise<boolean>;

@@ -1,4 +1,5 @@
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
+import { delay, systemClock } from '../../../runtime/clock.ts';
 import { type Cursor, dispatch, type Route } from './cursor.ts';
 import { FilterTrie } from '../../../model/mqtt/filter-trie.ts';
 import { deliveryLimits } from './limits.ts';
@@ -6,6 +7,8 @@ import { indexAt, type Page, type ReadPage, type DeliverySource } from './source
 
 const pageBytes = 256 * 1024;
 const maxCachedPages = 64;
+/** The pauses between two rounds of reads for the blocked cursors, and after each read that fails again. */
+const blockedPauseMs = { round: 1000, read: 10 } as const;
 
 /**
  * Serves the cursors that are behind. All cursors that need the same page share one scan of it. The page is the tail, a cached
@@ -18,6 +21,9 @@ export class CatchUp {
   readonly #maxCachedBytes: number;
   readonly #signal: AbortSignal;
   readonly #waiting = new Set<Cursor>();
+  /** The cursors whose next message the leader cannot read. Their reads are separate, so that they delay no other cursor. */
+  readonly #blocked = new Set<Cursor>();
+  #isRetrying = false;
   /** Newest first. A window holds much less than a page, so a cursor returns to the same page many times. */
   #cache: ReadPage[] = [];
   #reads = 0;
@@ -38,7 +44,7 @@ export class CatchUp {
 
   /** Makes a cursor live if it has reached the end of the tail, and otherwise schedules it. */
   add(cursor: Cursor): void {
-    this.#waiting.delete(cursor);
+    this.delete(cursor);
     if (!cursor.hasResends && (cursor.routes.size === 0 || cursor.next >= this.#tail.next)) {
       cursor.state = cursor.routes.size === 0 ? 'stopped' : 'live';
       return;
@@ -50,6 +56,7 @@ export class CatchUp {
 
   delete(cursor: Cursor): void {
     this.#waiting.delete(cursor);
+    this.#blocked.delete(cursor);
   }
 
   clearCache(): void {
@@ -102,17 +109,43 @@ export class CatchUp {
     const from = cursors.reduce((lowest, { needs }) => Math.min(lowest, needs), Infinity);
     this.#reads += 1;
     const request = { from, ...filtersOf(cursors), maxBytes: pageBytes, pollMs: 0 };
-    const page = await this.#source.page(request, this.#signal);
+    const page = await this.#source.backlogPage(request, this.#signal);
     this.#reads -= 1;
     if (this.#signal.aborted) return;
-    if (page !== undefined) this.#remember(page);
+    if (typeof page === 'object') this.#remember(page);
     for (const cursor of cursors) {
       if (!isBehind(cursor)) continue;
       if (page === undefined) cursor.owner.fail('unreadable');
+      else if (page === 'blocked') this.#blockAt(from, cursor);
       else if (cursor.needs < page.from) cursor.owner.fail('gap');
       else this.add(cursor);
     }
     this.#schedule();
+  }
+
+  #blockAt(offset: number, cursor: Cursor): void {
+    if (cursor.needs !== offset) return this.add(cursor);
+    this.#blocked.add(cursor);
+    if (!this.#isRetrying) void this.#retryBlocked();
+  }
+
+  async #retryBlocked(): Promise<void> {
+    this.#isRetrying = true;
+    while (this.#blocked.size > 0 && !this.#signal.aborted) {
+      await delay(systemClock, blockedPauseMs.round, this.#signal);
+      for (const offset of new Set(Array.from(this.#blocked, ({ needs }) => needs)))
+        await this.#retryAt(offset);
+    }
+    this.#isRetrying = false;
+  }
+
+  async #retryAt(offset: number): Promise<void> {
+    const cursors = [...this.#blocked].filter(({ needs }) => needs === offset);
+    if (cursors.length === 0) return;
+    for (const cursor of cursors) this.#blocked.delete(cursor);
+    await this.#read(cursors);
+    if (cursors.some((cursor) => this.#blocked.has(cursor)))
+      await delay(systemClock, blockedPauseMs.read, this.#signal);
   }
 
   /** Always keeps as many pages as can arrive in one turn, so that each of them is used before it is evicted. */

@@ -70,7 +70,7 @@ export interface SubscribersOptions {
   /** Called for each PUBLISH packet that is sent. */
   readonly onDelivered?: (qos: Qos) => void;
   readonly onDropped?: (cause: DropCause) => void;
-  /** Called when clients are disconnected because reads keep failing, or because retention has deleted their messages. */
+  /** Called when clients wait or are disconnected because reads keep failing, or because retention has deleted their messages. */
   readonly onWarning?: (text: string) => void;
   /** How much of the end of the topic stays in memory. As much again is cached for clients that are further behind. @default 16 MiB */
   readonly tailBytes?: number;

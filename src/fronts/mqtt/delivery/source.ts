@@ -1,8 +1,13 @@
-import { refused, type Outcome } from '../../../errors/outcome.ts';
+import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { CallLimits, SessionRead, SessionStore } from '../../../gateway/api.ts';
+import { isUnreadable } from '../../../model/archive.ts';
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { readMqttMessages } from '../../../model/mqtt/records.ts';
-import type { ReadRetainedRequest, ReadRetainedResult } from '../../../model/sessions/requests.ts';
+import type {
+  ReadRetainedRequest,
+  ReadRetainedResult,
+  SessionMessages,
+} from '../../../model/sessions/requests.ts';
 import { sessionTimes } from '../../../model/sessions/session.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import { retry } from '../../retry.ts';
@@ -33,6 +38,7 @@ export const unreadable: Problem = {
 
 const aborted = refused('CLOSED', 'the read was aborted');
 const attemptMs = 5000;
+const warningIntervalMs = 60_000;
 const emptyPagePauseMs = 100;
 export const messageOverheadBytes = 400;
 
@@ -40,6 +46,7 @@ export const messageOverheadBytes = 400;
 export class DeliverySource {
   readonly #store: DeliveryStore;
   readonly #warn: ((text: string) => void) | undefined;
+  #warnedMs = -Infinity;
 
   constructor(store: DeliveryStore, warn: ((text: string) => void) | undefined) {
     this.#store = store;
@@ -49,7 +56,30 @@ export class DeliverySource {
   /** The page starts above the requested offset if retention has deleted messages, unless it is a page of saved messages. */
   async page(request: SessionRead, signal: AbortSignal): Promise<ReadPage | undefined> {
     const read = await this.#retry((limits) => this.#store.read(request, limits), request.pollMs, signal);
-    if (read === undefined) return undefined;
+    return read && this.#pageOf(request, read, signal);
+  }
+
+  /** Like `page`, but returns 'blocked' at once if the leader cannot read the first message, because reconnecting would not help. */
+  async backlogPage(request: SessionRead, signal: AbortSignal): Promise<ReadPage | 'blocked' | undefined> {
+    const attempt = async (limits: CallLimits): Promise<Outcome<SessionMessages | 'blocked'>> => {
+      const outcome = await this.#store.read(request, limits);
+      if (outcome.kind === 'done' || !isUnreadable(outcome)) return outcome;
+      this.#warnBlocked(outcome.message);
+      return done('blocked');
+    };
+    const read = await this.#retry(attempt, request.pollMs, signal);
+    return typeof read === 'object' ? this.#pageOf(request, read, signal) : read;
+  }
+
+  #warnBlocked(cause: string): void {
+    if (performance.now() - this.#warnedMs < warningIntervalMs) return;
+    this.#warnedMs = performance.now();
+    this.#warn?.(
+      `MQTT sessions are waiting for unreadable messages: ${cause}; run \`flotilla cluster health\``,
+    );
+  }
+
+  async #pageOf(request: SessionRead, read: SessionMessages, signal: AbortSignal): Promise<ReadPage> {
     const isSaved = read.isSaved === true;
     const from = isSaved ? request.from : Math.max(request.from, read.first);
     // A pack may start below the requested offset.

@@ -1,7 +1,7 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/api.ts';
-import type { RowName } from '../../../model/sessions/listing.ts';
+import type { RowName, SkipMissingRequest } from '../../../model/sessions/listing.ts';
 import type { ListRetainedRequest__Output } from '../../../proto/gen/flotilla/v1/ListRetainedRequest.ts';
 import type { ListSessionsRequest__Output } from '../../../proto/gen/flotilla/v1/ListSessionsRequest.ts';
 import { unaryMethod } from '../unary-method.ts';
@@ -22,6 +22,9 @@ export function mqttMethods(gateway: Gateway): UntypedServiceImplementation {
     }),
     DeleteSession: unaryMethod(gateway, ({ change }, request: RowName, limits) =>
       change.mqtt('session', request, limits, (admin) => admin.deleteSession(request, limits)),
+    ),
+    SkipMissingMessages: unaryMethod(gateway, async ({ change }, request: SkipMissingRequest, limits) =>
+      mapDone(await change.skipMissing(request, limits), () => ({})),
     ),
     ListRetained: unaryMethod(gateway, ({ mqtt }, request: ListRetainedRequest__Output, limits) =>
       mqtt.stored.retained(request, limits),

@@ -128,7 +128,7 @@ export class DeadLetterProcessor {
   async #copy(message: DeadMessage, facts: DeadLetterFacts, reply: Reply<null>): Promise<void> {
     const { topic, progress, offset } = message;
     const { queueId } = progress.ref;
-    const units = await this.#context.queues.read(topic.config.name, queueId, offset, 1);
+    const units = await this.#context.unreadable.read(topic.config.name, queueId, offset, 1);
     const record = units.count === 0 ? undefined : await this.#reader.record(topic, queueId, units, 0);
     if (this.#context.closed) return reply(notLeader);
     const into = deadLetterTopicOf(facts.group);

@@ -43,7 +43,7 @@ export class ExhaustedLeases {
     const offsets = this.#inFlight.get(progress) ?? new Set();
     const isBusy =
       this.#count >= inFlightMax || this.#context.clock() < (this.#pausedUntilMs.get(progress) ?? 0);
-    if (isBusy || offsets.has(offset)) return;
+    if (isBusy || offsets.has(offset) || this.#context.unreadable.has(progress.ref, offset)) return;
     this.#inFlight.set(progress, offsets.add(offset));
     this.#count += 1;
     this.#take(topic, progress, offset, (isDone) => {

@@ -13,7 +13,7 @@ interface Search {
 
 /**
  * Returns the offsets of expired leases, whose messages may be redelivered. Messages that have used all their attempts are
- * reported to `onExhausted` instead.
+ * reported to `onExhausted` instead, and unreadable messages are omitted.
  */
 export function findExpiredLeases(context: SessionContext, { topic, progress, max }: Search): number[] {
   const nowMs = context.clock();
@@ -21,16 +21,18 @@ export function findExpiredLeases(context: SessionContext, { topic, progress, ma
   const { clients } = context;
   const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
   const exhausted = (offset: number): void => context.onExhausted(topic, progress, offset);
+  const isUnreadable = (offset: number): boolean => context.unreadable.has(progress.ref, offset);
   if (isOrdered(topic.config.type))
-    return expiredInOrder(progress, { max, nowMs, clients, maxAttempts, exhausted });
+    return expiredInOrder(progress, { max, nowMs, clients, maxAttempts, exhausted, isUnreadable });
   const offsets: number[] = [];
   let earliest = Number.POSITIVE_INFINITY;
   for (const [offset, lease] of progress.leases) {
     const end = clients.leaseEnd(lease);
     const isExhausted = end <= nowMs && lease.attempt >= maxAttempts;
-    earliest = Math.min(earliest, isExhausted ? nowMs + recheckMs : end);
+    const mustWait = isExhausted || (end <= nowMs && isUnreadable(offset));
+    earliest = Math.min(earliest, mustWait ? nowMs + recheckMs : end);
     if (isExhausted) exhausted(offset);
-    if (end > nowMs || isExhausted) continue;
+    if (end > nowMs || mustWait) continue;
     offsets.push(offset);
     if (offsets.length === max) return offsets;
   }

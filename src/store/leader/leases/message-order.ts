@@ -1,14 +1,14 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { ClientLiveness } from './clients.ts';
 
-/** How long to wait before rechecking a message that has used all its attempts but has not been dead-lettered yet. */
+/** How long to wait before rechecking a message that is unreadable, or that has used all its attempts but is not dead-lettered yet. */
 export const recheckMs = 1000;
 
 /**
  * Returns the offsets of the messages in a FIFO queue that may be redelivered, in ascending order. A message group is skipped if
  * any of its messages has an unexpired lease, because a consumer may still be processing the leased message. A message that has
  * used all its attempts is passed to the `exhausted` callback instead of being returned. Such a message blocks the rest of its
- * message group until it is dead-lettered.
+ * message group until it is dead-lettered, and so does an unreadable message until it can be read.
  */
 export function expiredInOrder(
   progress: QueueProgress,
@@ -18,6 +18,7 @@ export function expiredInOrder(
     readonly clients: ClientLiveness;
     readonly maxAttempts: number;
     readonly exhausted: (offset: number) => void;
+    readonly isUnreadable: (offset: number) => boolean;
   },
 ): number[] {
   const { max, nowMs, clients, maxAttempts } = options;
@@ -33,7 +34,7 @@ export function expiredInOrder(
     if (attempt >= maxAttempts) {
       options.exhausted(offset);
       blocked.add(messageGroup);
-    }
+    } else if (options.isUnreadable(offset)) blocked.add(messageGroup);
     if (blocked.has(messageGroup)) continue;
     offsets.push(offset);
     if (offsets.length === max) return offsets;

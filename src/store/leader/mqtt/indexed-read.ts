@@ -61,7 +61,7 @@ export class IndexedRead {
     const { firstQueue, config } = topic;
     const from = this.#next;
     const isDeleted = (): boolean => topic.deleted || minOffset(topic, queues, firstQueue) > from;
-    if (isDeleted()) return false;
+    if (isDeleted() || queues.evictedTo(config.name, firstQueue, from) > from) return false;
     const units = await queues.read(config.name, firstQueue, from, 1);
     // The message index ends at the floor, which may also move during the lookup.
     const isIndexed = (): boolean => units.count > 0 && units.recordOffset(0) >= state.floor.position;

@@ -1,4 +1,5 @@
 import { done, mapDone, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { isUnreadable } from '../../../model/archive.ts';
 import { leaderCauses } from '../../../model/sessions/client-events.ts';
 import type {
   OpenSessionsRequest,
@@ -23,6 +24,7 @@ import { SessionExpiry } from './expiry.ts';
 import { Holders } from './holders.ts';
 import { disconnect, endBytes, isExpired, settle } from './lifecycle.ts';
 import { SessionListing } from './listing.ts';
+import { MissingMessages } from './missing-messages.ts';
 import { OpenProcessor } from './opens.ts';
 import { Projection } from '../commits/projection.ts';
 import { RetainedProcessor } from './retained.ts';
@@ -46,6 +48,7 @@ export class SessionProcessors {
   readonly retained: RetainedProcessor;
   readonly events: ClientEventProcessor;
   readonly listing: SessionListing;
+  readonly missing: MissingMessages;
   readonly commits: CommitProcessor;
   readonly backlogs: SessionBacklogs;
   /** The processors that have hooks, for `LeaderSession.processors`. */
@@ -68,6 +71,7 @@ export class SessionProcessors {
     this.retained = new RetainedProcessor(this.#deps);
     this.events = new ClientEventProcessor(context);
     this.listing = new SessionListing(context);
+    this.missing = new MissingMessages(context);
     this.commits = new CommitProcessor(this.#deps);
     this.backlogs = new SessionBacklogs(this.#deps, pause);
     this.#opens = new OpenProcessor(this.#deps, this.holders);
@@ -103,8 +107,10 @@ export class SessionProcessors {
       topic !== undefined && from < first() && from >= resumableFrom(topic, queues);
     // A read of no queues only validates the request.
     const scope = isTrimmed() ? { positions: [], pollMs: 0 } : { positions };
-    return reads.read({ maxMessages: readMessagesMax, ...request, ...scope }, (outcome) =>
-      reply(
+    return reads.read({ maxMessages: readMessagesMax, ...request, ...scope }, (outcome) => {
+      const next = topic !== undefined && isUnreadable(outcome) ? this.missing.skip(topic, from) : undefined;
+      if (next !== undefined) return reply(done({ records: [], next, first: first() }));
+      return reply(
         mapDone(outcome, ({ records, positions: [position] }) =>
           isTrimmed()
             ? readSaved(state.sessions.saved, request, { from, first: first() })
@@ -114,8 +120,8 @@ export class SessionProcessors {
                 first: first(),
               },
         ),
-      ),
-    );
+      );
+    });
   }
 
   /** Deletes sessions, revokes their connections and publishes their wills. Replies with the number of sessions that existed. */

@@ -151,7 +151,7 @@ export class ArrivalLeases {
     const progress = queue.topic.progress(queue.group, queueId);
     if (progress === undefined || progress.owners !== undefined || queue.isTaken(queueId)) return undefined;
     const ahead = queue.ahead.of(queueId);
-    if (hasSkipped(progress, ahead)) return undefined;
+    if (hasSkipped(progress, ahead, this.#context.unreadable)) return undefined;
     const { next = progress.next, messages } = ahead;
     const room = this.#context.limits.maxLeasesPerQueue - progress.leased - messages;
     return { picked: { queueId, picks: [], fresh: [], again: [], progress, fromNext: next, next }, room };

@@ -1,9 +1,11 @@
-import { refused, type Outcome } from '../../../errors/outcome.ts';
+import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import { buggify } from '../../../marks/buggify.ts';
-import type { PeekResult, ReceiveRequest } from '../../api.ts';
+import type { Delivery, PeekResult, ReceiveRequest } from '../../api.ts';
 import type { Growth } from '../../topics/growth.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
+import { unreadable } from '../refusals.ts';
+import type { UnreadableRange } from '../unreadable-ranges.ts';
 import { maxBatch } from '../../queues/allowance.ts';
 import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
@@ -94,7 +96,10 @@ export class Availability {
     const { barriers, limits } = this.#context;
     const progress = topic.progress(group, queueId);
     const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, leased: 0 };
-    const hasNew = barriers.openEnd(queue, queueId, growth) > at.next && at.waiting < limits.selectorWindow;
+    const hasNew =
+      barriers.openEnd(queue, queueId, growth) > at.next &&
+      at.waiting < limits.selectorWindow &&
+      unreadableAt(this.#context, topic, queueId, at.next) === undefined;
     if (hasNew && at.leased < limits.maxLeasesPerQueue) return 'open';
     const hasOld =
       progress !== undefined &&
@@ -114,17 +119,49 @@ export class Availability {
     const progress = topic.progress(group, queueId);
     const inFlight = queue.ahead.of(queueId);
     const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, leased: 0 };
+    const next = inFlight.next ?? at.next;
     const isWorth =
-      this.#context.barriers.openEnd(queue, queueId, growth) - (inFlight.next ?? at.next) >=
-      leastBehind(inFlight);
+      this.#context.barriers.openEnd(queue, queueId, growth) - next >= leastBehind(inFlight) &&
+      unreadableAt(this.#context, topic, queueId, next) === undefined;
     const hasNew =
-      isWorth && !hasSkipped(progress, inFlight) && at.waiting < this.#context.limits.maxWaitingPerQueue;
+      isWorth &&
+      !hasSkipped(progress, inFlight, this.#context.unreadable) &&
+      at.waiting < this.#context.limits.maxWaitingPerQueue;
     const isFull = at.leased + inFlight.messages >= this.#context.limits.maxLeasesPerQueue;
     if (hasNew && !isFull) return 'open';
     if (!inFlight.hasAgain && progress !== undefined && this.#picker.hasExpiredLease(topic, progress))
       return 'open';
     return hasNew ? 'full' : 'nothing';
   }
+}
+
+/** Returns the range that holds a queue's first retained message from the offset `next` on, if that message is unreadable. */
+function unreadableAt(
+  context: SessionContext,
+  topic: TopicState,
+  queueId: number,
+  next: number,
+): UnreadableRange | undefined {
+  return context.unreadable.at(
+    { topic: topic.config.name, queueId },
+    Math.max(next, topic.firstOffset(queueId)),
+  );
+}
+
+/** Returns the response to a receive that has timed out. A queue whose next message is unreadable must not appear empty (S30). */
+export function withoutMessages(
+  context: SessionContext,
+  { topic, group }: PollQueue,
+  { request }: Poll,
+): Outcome<readonly Delivery[]> {
+  // A front repeats a refused drain, so its client would wait until the message can be read.
+  if (context.unreadable.isEmpty || request.isDrain === true || isWithheld(context, topic, group))
+    return done([]);
+  for (const queueId of topic.queueIds) {
+    const range = unreadableAt(context, topic, queueId, topic.progress(group, queueId)?.next ?? 0);
+    if (range !== undefined) return unreadable(topic.config.name, range.error);
+  }
+  return done([]);
 }
 
 /** Returns the i-th queue in serving order: highest priority first in a PRIORITY topic, and round-robin in other topics. */

@@ -1,5 +1,7 @@
 import { mark } from '../../../marks/marks.ts';
+import { noMessageGroup } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
+import type { UnreadableRanges } from '../unreadable-ranges.ts';
 import type { Pick, Picked } from './picked.ts';
 
 /** The maximum number of lease commands that one consumer group may have in flight for one queue. */
@@ -86,9 +88,19 @@ export class LeasesAhead {
   }
 }
 
-/** Whether selective receives have skipped messages, which an ordinary receive must deliver before any new message. */
-export function hasSkipped(progress: QueueProgress | undefined, ahead: QueueAhead): boolean {
-  return ahead.hasSkipped || (progress !== undefined && progress.skipped > 0);
+/** Whether selective receives have skipped readable messages, which an ordinary receive must deliver before any new message. */
+export function hasSkipped(
+  progress: QueueProgress | undefined,
+  ahead: QueueAhead,
+  unreadable: UnreadableRanges,
+): boolean {
+  if (ahead.hasSkipped) return true;
+  if (progress === undefined || progress.skipped === 0) return false;
+  if (unreadable.of(progress.ref).length === 0) return true;
+  for (const [offset, { attempt, messageGroup }] of progress.leases)
+    if (attempt === 0 && messageGroup === noMessageGroup && !unreadable.has(progress.ref, offset))
+      return true;
+  return false;
 }
 
 function summaryOf(leases: readonly Picked[]): QueueAhead {

@@ -53,7 +53,7 @@ export class Picker {
     this.#context = context;
     this.#groups = groups;
     this.#reader = new QueueReader(context);
-    this.#redeliveries = new Redeliveries(context.queues, this.#reader);
+    this.#redeliveries = new Redeliveries(context.unreadable, this.#reader);
   }
 
   /**
@@ -72,6 +72,16 @@ export class Picker {
   /** Picks messages with expired leases, and then new messages. Needs no I/O if the ConsumeQueue entries and records are in memory. */
   async pick(poll: Poll, source: Source): Promise<Picked> {
     const picked = nothingOf(poll, source);
+    try {
+      await this.#pickAvailable(poll, source, picked);
+    } catch (error) {
+      source.allowance.endBeforeUnreadable(error);
+    }
+    source.groups?.finish(picked);
+    return picked;
+  }
+
+  async #pickAvailable(poll: Poll, source: Source, picked: Picked): Promise<void> {
     const { progress } = picked;
     const { topic, allowance, ahead, groups } = source;
     const inOrder = groups?.available(allowance.messages);
@@ -83,19 +93,13 @@ export class Picker {
     }
     // A new message must not overtake an earlier message of its group that did not fit in the response.
     const remaining = picked.picks.length < (inOrder?.length ?? 0) ? 0 : this.#freshRoom(source, progress);
-    try {
-      if (remaining > 0) await this.#pickFresh(poll, { ...source, remaining }, picked);
-    } catch (error) {
-      allowance.endBeforeUnreadable(error);
-    }
-    groups?.finish(picked);
-    return picked;
+    if (remaining > 0) await this.#pickFresh(poll, { ...source, remaining }, picked);
   }
 
   /** Returns how many new messages the receive may take from the queue. */
   #freshRoom({ allowance, ahead }: Source, progress: QueueProgress | undefined): number {
     const room = this.#context.limits.maxLeasesPerQueue - (progress?.leased ?? 0) - ahead.messages;
-    return hasSkipped(progress, ahead) ? 0 : Math.min(allowance.messages, room);
+    return hasSkipped(progress, ahead, this.#context.unreadable) ? 0 : Math.min(allowance.messages, room);
   }
 
   /** Picks the messages that were selected for a selective receive. The other new messages before them are recorded as skipped. */
@@ -128,13 +132,14 @@ export class Picker {
 
   async #pickFreshAt(offsets: readonly number[], source: Source, picked: Picked): Promise<void> {
     const { allowance } = source;
-    await this.#reader.each(source, offsets, (offset, record) => {
+    const take = (offset: number, record: Buffer): boolean => {
       if (!allowance.fits(record.length)) return false;
       allowance.take(record.length);
       addNumber(picked.fresh, offset);
       picked.picks.push({ offset, count: 1, attempt: 1, replaced: 0, record });
       return true;
-    });
+    };
+    await this.#reader.each(source, offsets, take, this.#context.unreadable);
   }
 
   /** Returns the offsets of the messages that have an unexpired lease from the receive request with this attempt id. */
@@ -191,14 +196,19 @@ export class Picker {
     picked.next = start;
     const { group } = request;
     const open = this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));
-    const end = Math.min(open, start + allowance.units);
+    const { unreadable } = this.#context;
+    const end = Math.min(
+      open,
+      start + allowance.units,
+      unreadable.firstFrom({ topic: name, queueId }, start),
+    );
     const order = this.#orderOf(at, topic.progress(request.group, queueId), picked);
     const inRuns = request.runBytes !== undefined && filter === undefined && order === undefined;
     const bytes = inRuns ? runBytesOf(topic, request) : Infinity;
     const room = { remaining: at.remaining, end, bytes, allowance, order, groups, inRuns };
     for (let cursor = start; room.remaining > 0 && room.bytes > 0 && cursor < end; cursor = picked.next) {
       const step = Math.min(stepOf(topic, room, filter), end - cursor);
-      const read = this.#context.queues.read(name, queueId, cursor, step);
+      const read = unreadable.read(name, queueId, cursor, step);
       const units = read instanceof Promise ? await read : read;
       await this.#takeUnits({ topic, queueId, filter, units, room }, picked);
       if (picked.next === cursor || !allowance.mayRead) return;

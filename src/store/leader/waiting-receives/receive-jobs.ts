@@ -3,6 +3,8 @@ import type { Delivery, ReceiveRequest } from '../../api.ts';
 import { Allowance } from '../../queues/allowance.ts';
 import type { SessionContext } from '../context.ts';
 import { handleOf } from '../leases/acks.ts';
+import { UnreadableError } from '../unreadable-ranges.ts';
+import { withoutMessages } from './availability.ts';
 import { deliveriesOf } from './deliveries.ts';
 import { LeaseWork, type LeaseEnd } from './lease-work.ts';
 import type { Picked, Selected } from './picked.ts';
@@ -81,6 +83,11 @@ export class ReceiveJobs {
     );
   }
 
+  /** Ends a receive that has found no messages by its deadline. */
+  timeOut(queue: PollQueue, poll: Poll): void {
+    this.#parts.table.finish(queue, poll, withoutMessages(this.#context, queue, poll));
+  }
+
   #activate(job: Job): void {
     const { queue, poll } = job;
     poll.active = true;
@@ -99,9 +106,15 @@ export class ReceiveJobs {
   }
 
   #run(job: Job, picking: Promise<Picked[]>): void {
-    this.#serve(job, picking).catch((error: unknown) =>
-      this.#fail(job, unreadable(job.queue.topic.config.name, error)),
-    );
+    const { queue, poll } = job;
+    const { version } = this.#context.unreadable;
+    this.#serve(job, picking).catch((error: unknown) => {
+      // A retry must get its original batch. Any other receive picks again, and then avoids the unreadable messages.
+      if (!(error instanceof UnreadableError) || poll.retryQueues.length > 0)
+        return this.#fail(job, unreadable(queue.topic.config.name, error));
+      release(job);
+      return this.#continue(queue, poll, version === this.#context.unreadable.version);
+    });
   }
 
   /**
@@ -232,7 +245,7 @@ export class ReceiveJobs {
   #continue(queue: PollQueue, poll: Poll, idle: boolean): void {
     if (!idle) this.#parts.pump(queue);
     const late = poll.deadlineMs <= this.#context.clock();
-    if (late && !poll.active) this.#parts.table.finish(queue, poll, done([]));
+    if (late && !poll.active) this.timeOut(queue, poll);
   }
 
   #fail(job: Job, outcome: Outcome<never>): void {

@@ -95,7 +95,7 @@ export class ReceiveProcessor {
       this.#table.finish(queue, stale, done([]));
     this.pump(queue);
     if (request.pollMs <= 0 && !isDraining(request) && !poll.active && !queue.beginning)
-      this.#table.finish(queue, poll, done([]));
+      this.#jobs.timeOut(queue, poll);
     return () => {
       if (!poll.hasReplied) this.#table.finish(queue, poll, done([]));
     };
@@ -369,7 +369,7 @@ export class ReceiveProcessor {
     const nowMs = this.#context.clock();
     for (const poll of queue.polls)
       if (!poll.active && !poll.isRecovering && queue.hasWaitedEnough(poll, nowMs))
-        this.#table.finish(queue, poll, done([]));
+        this.#jobs.timeOut(queue, poll);
     for (const peek of queue.peeks)
       if (queue.hasWaitedEnough(peek, nowMs)) this.#table.endPeek(queue, peek, done(nothing));
   }

@@ -31,10 +31,10 @@ const unitsStep = 1024;
 
 /** Picks messages that already have a lease. */
 export class Redeliveries {
-  readonly #queues: QueueIndex;
+  readonly #queues: Pick<QueueIndex, 'read'>;
   readonly #reader: QueueReader;
 
-  constructor(queues: QueueIndex, reader: QueueReader) {
+  constructor(queues: Pick<QueueIndex, 'read'>, reader: QueueReader) {
     this.#queues = queues;
     this.#reader = reader;
   }

@@ -108,6 +108,8 @@ import type { SetRuleRequest as _flotilla_v1_SetRuleRequest, SetRuleRequest__Out
 import type { SetRuleResponse as _flotilla_v1_SetRuleResponse, SetRuleResponse__Output as _flotilla_v1_SetRuleResponse__Output } from '../../flotilla/v1/SetRuleResponse.ts';
 import type { SetUserRequest as _flotilla_v1_SetUserRequest, SetUserRequest__Output as _flotilla_v1_SetUserRequest__Output } from '../../flotilla/v1/SetUserRequest.ts';
 import type { SetUserResponse as _flotilla_v1_SetUserResponse, SetUserResponse__Output as _flotilla_v1_SetUserResponse__Output } from '../../flotilla/v1/SetUserResponse.ts';
+import type { SkipMissingMessagesRequest as _flotilla_v1_SkipMissingMessagesRequest, SkipMissingMessagesRequest__Output as _flotilla_v1_SkipMissingMessagesRequest__Output } from '../../flotilla/v1/SkipMissingMessagesRequest.ts';
+import type { SkipMissingMessagesResponse as _flotilla_v1_SkipMissingMessagesResponse, SkipMissingMessagesResponse__Output as _flotilla_v1_SkipMissingMessagesResponse__Output } from '../../flotilla/v1/SkipMissingMessagesResponse.ts';
 import type { SpreadTopicRequest as _flotilla_v1_SpreadTopicRequest, SpreadTopicRequest__Output as _flotilla_v1_SpreadTopicRequest__Output } from '../../flotilla/v1/SpreadTopicRequest.ts';
 import type { SpreadTopicResponse as _flotilla_v1_SpreadTopicResponse, SpreadTopicResponse__Output as _flotilla_v1_SpreadTopicResponse__Output } from '../../flotilla/v1/SpreadTopicResponse.ts';
 import type { TopicSizesRequest as _flotilla_v1_TopicSizesRequest, TopicSizesRequest__Output as _flotilla_v1_TopicSizesRequest__Output } from '../../flotilla/v1/TopicSizesRequest.ts';
@@ -971,6 +973,21 @@ export interface AdminClient extends grpc.Client {
   setUserSecrets(argument: _flotilla_v1_SetUserRequest, callback: grpc.requestCallback<_flotilla_v1_SetUserResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * Lets MQTT sessions continue behind messages that the archive has lost, until the leader changes.
+   */
+  SkipMissingMessages(argument: _flotilla_v1_SkipMissingMessagesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SkipMissingMessagesResponse__Output>): grpc.ClientUnaryCall;
+  SkipMissingMessages(argument: _flotilla_v1_SkipMissingMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_SkipMissingMessagesResponse__Output>): grpc.ClientUnaryCall;
+  SkipMissingMessages(argument: _flotilla_v1_SkipMissingMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SkipMissingMessagesResponse__Output>): grpc.ClientUnaryCall;
+  SkipMissingMessages(argument: _flotilla_v1_SkipMissingMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_SkipMissingMessagesResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Lets MQTT sessions continue behind messages that the archive has lost, until the leader changes.
+   */
+  skipMissingMessages(argument: _flotilla_v1_SkipMissingMessagesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SkipMissingMessagesResponse__Output>): grpc.ClientUnaryCall;
+  skipMissingMessages(argument: _flotilla_v1_SkipMissingMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_SkipMissingMessagesResponse__Output>): grpc.ClientUnaryCall;
+  skipMissingMessages(argument: _flotilla_v1_SkipMissingMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SkipMissingMessagesResponse__Output>): grpc.ClientUnaryCall;
+  skipMissingMessages(argument: _flotilla_v1_SkipMissingMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_SkipMissingMessagesResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Redistributes a topic's new messages across broker groups. Stored messages stay where they are. Fails with CHANGE_PENDING
    * if a broker group is not ready, or during the 60-second cooldown after the last move.
    */
@@ -1359,6 +1376,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   SetUserSecrets: grpc.handleUnaryCall<_flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse>;
   
   /**
+   * Lets MQTT sessions continue behind messages that the archive has lost, until the leader changes.
+   */
+  SkipMissingMessages: grpc.handleUnaryCall<_flotilla_v1_SkipMissingMessagesRequest__Output, _flotilla_v1_SkipMissingMessagesResponse>;
+  
+  /**
    * Redistributes a topic's new messages across broker groups. Stored messages stay where they are. Fails with CHANGE_PENDING
    * if a broker group is not ready, or during the 60-second cooldown after the last move.
    */
@@ -1453,6 +1475,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   SetRule: MethodDefinition<_flotilla_v1_SetRuleRequest, _flotilla_v1_SetRuleResponse, _flotilla_v1_SetRuleRequest__Output, _flotilla_v1_SetRuleResponse__Output>
   SetUser: MethodDefinition<_flotilla_v1_SetUserRequest, _flotilla_v1_SetUserResponse, _flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse__Output>
   SetUserSecrets: MethodDefinition<_flotilla_v1_SetUserRequest, _flotilla_v1_SetUserResponse, _flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse__Output>
+  SkipMissingMessages: MethodDefinition<_flotilla_v1_SkipMissingMessagesRequest, _flotilla_v1_SkipMissingMessagesResponse, _flotilla_v1_SkipMissingMessagesRequest__Output, _flotilla_v1_SkipMissingMessagesResponse__Output>
   SpreadTopic: MethodDefinition<_flotilla_v1_SpreadTopicRequest, _flotilla_v1_SpreadTopicResponse, _flotilla_v1_SpreadTopicRequest__Output, _flotilla_v1_SpreadTopicResponse__Output>
   TopicSizes: MethodDefinition<_flotilla_v1_TopicSizesRequest, _flotilla_v1_TopicSizesResponse, _flotilla_v1_TopicSizesRequest__Output, _flotilla_v1_TopicSizesResponse__Output>
   TopicTotals: MethodDefinition<_flotilla_v1_TopicTotalsRequest, _flotilla_v1_TopicTotalsResponse, _flotilla_v1_TopicTotalsRequest__Output, _flotilla_v1_TopicTotalsResponse__Output>

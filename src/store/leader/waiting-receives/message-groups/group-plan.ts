@@ -30,6 +30,7 @@ export class GroupPlan {
   /** The consumers that can receive an available message. Undefined stands for every consumer. */
   readonly #recipients = new Set<string | undefined>();
   readonly #changes: number;
+  readonly #unreadableVersion: number;
   readonly #nowMs: number;
   #validUntilMs: number;
 
@@ -37,11 +38,16 @@ export class GroupPlan {
     this.#context = context;
     this.#progress = progress;
     this.#changes = progress.leases.changes;
+    this.#unreadableVersion = context.unreadable.version;
     this.#nowMs = context.clock();
     this.#validUntilMs = this.#nowMs + recheckMs;
     const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
     let waiting: Lease | undefined;
     progress.leases.each((offset, lease) => {
+      if (context.unreadable.has(progress.ref, offset) && context.clients.leaseEnd(lease) <= this.#nowMs) {
+        this.#addUnreadable(offset, lease);
+        return;
+      }
       // The backlog of a busy group consists of runs that share a lease, and only a run's first message affects the group's state.
       if (lease === waiting) {
         this.available.push(offset);
@@ -64,6 +70,7 @@ export class GroupPlan {
   }
 
   get isCurrent(): boolean {
+    if (this.#unreadableVersion !== this.#context.unreadable.version) return false;
     return this.#changes === this.#progress.leases.changes && this.#context.clock() < this.#validUntilMs;
   }
 
@@ -97,11 +104,18 @@ export class GroupPlan {
     return group;
   }
 
+  #addUnreadable(offset: number, { messageGroup, autoRenew }: Lease): void {
+    const group = this.#stateOf(messageGroup);
+    if (group === undefined) return;
+    group.blockedFrom = Math.min(group.blockedFrom, offset);
+    if (autoRenew) this.abandoned.push(offset);
+  }
+
   #addAvailable(group: GroupState | undefined, offset: number, { autoRenew, leasedAtMs }: Lease): void {
     this.available.push(offset);
     if (group === undefined) this.#recipients.add(undefined);
     else {
-      group.hasAvailable = true;
+      group.hasAvailable ||= offset < group.blockedFrom;
       group.hasReturned ||= leasedAtMs > 0;
       if (autoRenew) this.abandoned.push(offset);
     }

@@ -96,6 +96,7 @@ export class QueueSelector {
 
   /** Whether an unfinished message may be delivered now. Reports a message that has used all its attempts to `onExhausted`. */
   #isAvailable(offset: number, nowMs: number, groups?: GroupPick): boolean {
+    if (!this.#window.isReadable(offset)) return false;
     if (groups?.admits(this.#index.groupOf(offset), offset) === false) return false;
     if (this.#window.isLeased(offset, nowMs) || this.#index.hasExpired(offset, nowMs)) return false;
     const { topic, progress } = this.#window;

@@ -7,6 +7,7 @@ import { groupOfDeadLetters } from '../../../../model/resource-key.ts';
 import { QueueReader } from '../../../queues/queue-reader.ts';
 import type { SessionContext } from '../../context.ts';
 import { unreadable } from '../../refusals.ts';
+import { UnreadableError, type UnreadableRange } from '../../unreadable-ranges.ts';
 import type { SelectorWindow } from './selector-window.ts';
 import { noMessageGroup } from '../../../consumers/lease.ts';
 import { groupOfRecord } from '../message-groups/group-pick.ts';
@@ -22,8 +23,10 @@ const recheckMs = 1000;
 /** One selector's search through a queue. */
 export interface Search {
   readonly selector: MessageFilter;
-  /** Every unfinished message below this offset has been tested. */
+  /** Every unfinished message below this offset has been tested, except those in `omitted`. */
   next: number;
+  /** The ranges that were unreadable during a scan. */
+  omitted: readonly UnreadableRange[];
   /** The offsets of the matching messages, in ascending order. */
   matches: number[];
   /** Why the latest scan failed, until a request has reported it. */
@@ -75,11 +78,26 @@ export class SelectorIndex {
 
   /** Returns a selector's search, without the matches that are finished. @param waiting the number of waiting requests */
   searchOf(selector: MessageFilter, waiting: number): Search {
-    const search = this.#searches.get(selector) ?? { selector, next: 0, matches: [], failure: undefined };
+    const known = this.#searches.get(selector);
+    const search =
+      known === undefined
+        ? { selector, next: 0, omitted: [], matches: [], failure: undefined }
+        : this.#rewound(known);
     if (!this.#searches.delete(selector)) this.#evict(waiting + idleSearchesMax);
     this.#searches.set(selector, search);
     if (search.matches.length > 0) search.matches = this.#window.unfinishedOf(search.matches);
     return search;
+  }
+
+  /** Returns to the omitted messages that can be read again. That takes a new search, because a scan may be advancing the old one. */
+  #rewound(search: Search): Search {
+    if (search.omitted.length === 0) return search;
+    const omitted = this.#window.unreadable;
+    const readable = search.omitted.filter((range) => !omitted.includes(range));
+    if (readable.length === 0) return search;
+    this.#pending.delete(search);
+    const next = Math.min(search.next, ...readable.map(({ from }) => from));
+    return { ...search, next, omitted, matches: search.matches.filter((offset) => offset < next) };
   }
 
   #evict(searchesMax: number): void {
@@ -124,7 +142,8 @@ export class SelectorIndex {
       try {
         await this.#advance(search);
       } catch (error) {
-        search.failure = unreadable(this.#window.topic.config.name, error);
+        if (!(error instanceof UnreadableError))
+          search.failure = unreadable(this.#window.topic.config.name, error);
       }
       this.#pending.delete(search);
       if (this.#remainingBytes <= 0) {
@@ -143,17 +162,22 @@ export class SelectorIndex {
     const { end, capacity } = this.#window;
     if (this.#summaries.size > 2 * capacity) this.#forgetFinished();
     let offsets = this.#window.unfinishedFrom(search.next);
+    if (this.#window.unreadable.length > 0) {
+      search.omitted = [...new Set([...search.omitted, ...this.#window.unreadable])];
+      offsets = offsets.filter((offset) => this.#window.isReadable(offset));
+    }
     if (selector.correlationId !== undefined) {
       const hash = hashOf(selector.correlationId);
       offsets = offsets.filter((offset) => (this.#summaries.get(offset)?.correlationHash ?? hash) === hash);
     }
-    await this.#reader.each(this.#window, offsets, (offset, record) => {
+    const test = (offset: number, record: Buffer): boolean => {
       if (!this.#summaries.has(offset)) this.#summarize(offset, record, selector);
       if (selector.matches(record)) search.matches.push(offset);
       search.next = offset + 1;
       this.#remainingBytes -= Math.max(messageBytesMin, record.length);
       return this.#remainingBytes > 0;
-    });
+    };
+    await this.#reader.each(this.#window, offsets, test, this.#context.unreadable);
     if (this.#remainingBytes > 0) search.next = Math.max(search.next, end);
   }
 

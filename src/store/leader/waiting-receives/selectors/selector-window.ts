@@ -2,6 +2,7 @@ import type { QueueProgress } from '../../../consumers/progress.ts';
 import { minOffset } from '../../../sources.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { SessionContext } from '../../context.ts';
+import type { UnreadableRange } from '../../unreadable-ranges.ts';
 import type { PollQueue } from '../waiting-receives.ts';
 
 /**
@@ -13,11 +14,13 @@ export class SelectorWindow {
   readonly queueId: number;
   readonly progress: QueueProgress | undefined;
   readonly #context: SessionContext;
+  readonly #name: { readonly topic: string; readonly queueId: number };
   readonly #group: string;
   readonly #rewinds: number | undefined;
 
   constructor(context: SessionContext, { topic, group }: PollQueue, queueId: number) {
     this.#context = context;
+    this.#name = { topic: topic.config.name, queueId };
     this.#group = group;
     this.topic = topic;
     this.queueId = queueId;
@@ -31,15 +34,26 @@ export class SelectorWindow {
     return progress !== this.progress || progress?.rewinds !== this.#rewinds;
   }
 
-  /** The offset of the first message after the window. */
+  /** The offset of the first message after the window. An unreadable new message ends the window, because its group is unknown. */
   get end(): number {
     const room = Math.max(0, this.#context.limits.selectorWindow - (this.progress?.waiting ?? 0));
-    return Math.min(this.topic.maxOffset(this.queueId), this.#firstNew + room);
+    const first = this.#firstNew;
+    const readableTo = this.#context.unreadable.firstFrom(this.#name, first);
+    return Math.min(this.topic.maxOffset(this.queueId), first + room, readableTo);
   }
 
-  /** Whether the queue has messages after the window. */
+  /** Whether the queue has readable messages after the window. */
   get isFull(): boolean {
-    return this.end < this.topic.maxOffset(this.queueId);
+    const { end } = this;
+    return end < this.topic.maxOffset(this.queueId) && this.isReadable(end);
+  }
+
+  get unreadable(): readonly UnreadableRange[] {
+    return this.#context.unreadable.of(this.#name);
+  }
+
+  isReadable(offset: number): boolean {
+    return !this.#context.unreadable.has(this.#name, offset);
   }
 
   /** An upper bound for the number of messages in the window. */
