@@ -7,8 +7,9 @@ const half = { width: 12 };
 export const recovery = {
   title: 'Archive and standbys',
   panels: [
-    lines('Archive lag', 's', [[`flotilla_archive_lag_seconds${at}`]], half),
-    lines('Uploads', 'Bps', [[rate('flotilla_archive_uploaded_bytes_total')]], half),
+    lines('Archive lag', 's', [[`flotilla_archive_lag_seconds${at}`]]),
+    lines('Uploads', 'Bps', [[rate('flotilla_archive_uploaded_bytes_total')]]),
+    lines('Evicted local copies', 'Bps', [[rate('flotilla_archive_evicted_bytes_total')]]),
     lines('Archive problems', 'none', [[`flotilla_archive_problems${at}`]]),
     lines('Failed archive operations', 'cps', [[rate('flotilla_archive_failures_total')]]),
     lines('Archived messages', 'bytes', [[`flotilla_archive_topic_bytes${at}`]]),

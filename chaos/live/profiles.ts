@@ -7,6 +7,7 @@ import {
   finalDrills,
   storeOutage,
   storeOutageAndKill,
+  storeVanishes,
 } from './rounds/archive-rounds.ts';
 import { decommissionHost } from './rounds/decommission-host.ts';
 import { drainAndKill, drainGroup } from './rounds/drain-group.ts';
@@ -81,6 +82,20 @@ function profile(
 }
 
 const plain = { workload: 'plain' } as const;
+const restoreWindowMs = 30_000;
+const agingRounds = [
+  ...['power-cut-all', 'power-cut', 'kill'].map(whileCopying),
+  ...['isolate', 'bit-rot', 'wipe'].map((name) => faultRound(name)),
+  transferLeader,
+];
+const aging = {
+  workload: 'aging',
+  cluster: agingCluster,
+  diskBytes: 256 << 20,
+  maxUnavailableMs: repairMs,
+  pauseMs: [2_000, 4_000],
+  skipsUnsupported: true,
+} as const;
 const twoSites = { sets: [], hasStandbys: true };
 
 /** All values of `--profile`. */
@@ -152,47 +167,44 @@ export const profiles: readonly Profile[] = [
     skipsUnsupported: true,
   }),
   profile(
-    'aging',
+    'aging-local',
     'absent readers of every protocol on a small disk, with power cuts while queue files are written',
-    [
-      ...['power-cut-all', 'power-cut', 'kill'].map(whileCopying),
-      ...['isolate', 'bit-rot', 'wipe'].map((name) => faultRound(name)),
-      transferLeader,
-    ],
+    agingRounds,
     {
-      workload: 'aging',
+      ...aging,
       proofs: [
         {
           sabotage: 'drop-before-sync',
           check: 'C41',
-          profile: 'aging',
+          profile: 'aging-local',
           options: { without: 'power-cut,kill,isolate,bit-rot,wipe' },
         },
         // The disks must fill, and no round may wait for a queue file.
         {
           sabotage: 'hold-floor',
           check: 'C47',
-          profile: 'aging',
+          profile: 'aging-local',
           options: { duration: '200', without: 'power-cut-all,power-cut,kill,bit-rot,wipe' },
         },
         {
           sabotage: 'keep-queue-files',
           check: 'C48',
-          profile: 'aging',
+          profile: 'aging-local',
           options: { duration: '60', without: 'bit-rot,wipe' },
         },
       ],
-      cluster: agingCluster,
-      diskBytes: 256 << 20,
-      maxUnavailableMs: repairMs,
-      pauseMs: [2_000, 4_000],
-      skipsUnsupported: true,
     },
+  ),
+  profile(
+    'aging',
+    'aging-local with an archive that takes the backlog, and vanishes at times',
+    [...agingRounds, { ...storeVanishes, weight: 2 }],
+    { ...aging, cluster: { ...agingCluster, restoreWindowMs } },
   ),
   profile(
     'archive',
     'outages of the archive and leader kills, with restores to times in the window beside production',
-    [storeOutage, storeOutageAndKill, drillBesideProduction, { ...killOneLeader, weight: 2 }],
+    [storeOutage, storeOutageAndKill, storeVanishes, drillBesideProduction, { ...killOneLeader, weight: 2 }],
     {
       workload: 'lagging',
       hasFixedSetup: true,
@@ -203,9 +215,13 @@ export const profiles: readonly Profile[] = [
         { sabotage: 'archive-id-is-epoch', check: 'C45', profile: 'archive' },
       ],
       cluster: {
-        sets: ['commitLog.retention.maxBytes=2MiB', 'commitLog.retention.minSegments=1'],
+        sets: [
+          'commitLog.retention.maxBytes=2MiB',
+          'commitLog.retention.minSegments=1',
+          'archive.maxLocalBytes=256KiB',
+        ],
         segmentBytes: 1 << 20,
-        restoreWindowMs: 30_000,
+        restoreWindowMs,
       },
     },
   ),
@@ -215,13 +231,18 @@ export const profiles: readonly Profile[] = [
     [siteSwitch, interruptedSwitch],
     { rate: 100, maxUnavailableMs: electionMs, cluster: twoSites },
   ),
-  profile('site-loss', 'a site is destroyed, fails over, rejoins, and becomes active again', siteLoss, {
-    ...plain,
-    rate: 200,
-    hasFixedSetup: true,
-    maxUnavailableMs: repairMs,
-    cluster: twoSites,
-  }),
+  profile(
+    'site-loss',
+    'a site is destroyed, fails over, rejoins, and becomes active again',
+    [...siteLoss, storeVanishes],
+    {
+      ...plain,
+      rate: 200,
+      hasFixedSetup: true,
+      maxUnavailableMs: repairMs,
+      cluster: { ...twoSites, restoreWindowMs },
+    },
+  ),
   profile(
     'tokens',
     'ten-second tokens, with key rotations, outages of the provider and leader kills',

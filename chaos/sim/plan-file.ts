@@ -21,6 +21,7 @@ const archive = z.object({
   store: z.object({ delayUs: z.int(), failure: number, lostResponse: number, late: number, lateMs: z.int() }),
   clockOffsetMs: z.int(),
   outages: periods,
+  vanishings: periods.default([]),
   consumerPauses: periods,
   drill: z.boolean(),
 });

@@ -43,6 +43,7 @@ export const dataFormats = {
   unbinding: 8,
   standaloneBackups: 8,
   sessionSkips: 8,
+  rearchive: 8,
   newest: 8,
 } as const;
 

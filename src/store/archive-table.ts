@@ -1,6 +1,6 @@
 import { readHistory, writeHistory, type ArchivedHistory, type ArchivedRange } from '../model/archive.ts';
 import type { RowFormat, RowKey } from './codecs/session-rows.ts';
-import type { ArchiveCommand, MarkArchivedCommand } from './commands/archive.ts';
+import type { ArchiveCommand, MarkArchivedCommand, RearchiveCommand } from './commands/archive.ts';
 import type { RestoredArchive } from './commands/recovery.ts';
 import { RowTable } from './sessions/row-table.ts';
 import type { TopicTable } from './topics/topic-table.ts';
@@ -54,7 +54,7 @@ function historyRow(history: ArchivedHistory, isCurrent: boolean): HistoryRow {
   return { topic: '', name: history.id, history, isCurrent };
 }
 
-/** The broker group's histories in archives, and the retained messages that have moved there (data format 7). */
+/** The broker group's histories in archives, and the retained messages that they hold (data format 7). */
 export class ArchiveTable {
   readonly historyRows = new RowTable(historyFormat);
   readonly queueRows = new RowTable(queueFormat);
@@ -110,6 +110,7 @@ export class ArchiveTable {
 
   apply(command: ArchiveCommand): void {
     if (command.kind === 'markArchived') return this.#mark(command);
+    if (command.kind === 'rearchive') return this.#rearchive(command);
     for (const history of [...this.histories, ...command.histories])
       this.historyRows.set(historyRow(history, history.id === command.current));
   }
@@ -131,7 +132,7 @@ export class ArchiveTable {
     if (this.queueRows.of(name).size === 0) return;
     for (const queueId of topic.queueIds) {
       const [spans, first] = [this.#spans(name, queueId), topic.firstOffset(queueId)];
-      if (first > (spans[0]?.from ?? Infinity)) this.#setSpans(name, queueId, cutBelow(spans, first));
+      if (first > (spans[0]?.from ?? Infinity)) this.#setSpans(name, queueId, cut(spans, first));
     }
   }
 
@@ -141,13 +142,17 @@ export class ArchiveTable {
     if (topic?.has(queueId) !== true || history !== this.current?.id) return;
     const localFrom = this.localFrom(topic, queueId);
     if (from > localFrom || to > topic.maxOffset(queueId)) return;
-    const [added] = cutBelow([{ history, from, to, bytes }], localFrom);
+    const [added] = cut([{ history, from, to, bytes }], localFrom);
     if (added === undefined) return;
-    const spans = cutBelow(this.#spans(name, queueId), topic.firstOffset(queueId));
-    const last = spans.at(-1);
-    if (last?.history !== history) spans.push(added);
-    else spans[spans.length - 1] = { ...last, to, bytes: last.bytes + added.bytes };
-    this.#setSpans(name, queueId, spans);
+    const spans = cut(this.#spans(name, queueId), topic.firstOffset(queueId));
+    this.#setSpans(name, queueId, joined([...spans, added]));
+  }
+
+  #rearchive({ history, range: { topic, queueId, from, to } }: RearchiveCommand): void {
+    if (history !== this.current?.id) return;
+    const spans = this.#spans(topic, queueId);
+    const moved = cut(spans, from, to).map((span) => ({ ...span, history }));
+    this.#setSpans(topic, queueId, joined([...cut(spans, 0, from), ...moved, ...cut(spans, to)]));
   }
 
   #spans(topic: string, queueId: number): readonly Span[] {
@@ -160,11 +165,23 @@ export class ArchiveTable {
   }
 }
 
-function cutBelow(spans: readonly Span[], first: number): Span[] {
+/** Returns the parts of the spans within the offsets [first, end). */
+function cut(spans: readonly Span[], first: number, end = Infinity): Span[] {
   return spans
-    .filter(({ to }) => to > first)
+    .filter(({ from, to }) => to > first && from < end)
     .map((span) => {
-      const from = Math.max(span.from, first);
-      return { ...span, from, bytes: Math.round(span.bytes * ((span.to - from) / (span.to - span.from))) };
+      const [from, to] = [Math.max(span.from, first), Math.min(span.to, end)];
+      return { ...span, from, to, bytes: Math.round(span.bytes * ((to - from) / (span.to - span.from))) };
     });
+}
+
+/** Combines the neighboring spans of each history. */
+function joined(spans: readonly Span[]): Span[] {
+  const result: Span[] = [];
+  for (const span of spans) {
+    const last = result.at(-1);
+    if (last?.history !== span.history) result.push(span);
+    else result[result.length - 1] = { ...last, to: span.to, bytes: last.bytes + span.bytes };
+  }
+  return result;
 }

@@ -1,4 +1,4 @@
-import { mkdir, readdir, symlink, unlink } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, symlink, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { localClusterName } from '../../../src/local-cluster/plan.ts';
 import { waitFor } from '../../host/wait.ts';
@@ -64,6 +64,14 @@ export class LocalArchive {
 
   async unmount(): Promise<void> {
     await unlink(this.#link);
+  }
+
+  /** Puts an empty directory in the archive's place until the result is disposed, like the mount point of an unmounted share. */
+  async vanish(): Promise<AsyncDisposable> {
+    const mountPoint = await mkdtemp(`${this.#link}-point-`);
+    await this.unmount();
+    await symlink(mountPoint, this.#link, 'junction');
+    return { [Symbol.asyncDispose]: async () => this.unmount().then(async () => this.mount()) };
   }
 
   /** Returns the folder of production's history, once it can be restored. */

@@ -2,7 +2,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { archiveProblem } from '../../../src/model/archive.ts';
 import { waitFor } from '../../host/wait.ts';
 import { seconds } from '../../report/format.ts';
-import { beginFault, settleMs, type FinalContext, type Round, type RoundContext } from '../round.ts';
+import {
+  beginFault,
+  recoveryMs,
+  settleMs,
+  type FinalContext,
+  type Round,
+  type RoundContext,
+} from '../round.ts';
 import { archiveOf, recordReports, waitUntilArchived } from '../watch/archive-watch.ts';
 import { statuses } from '../watch/leadership.ts';
 import { drill } from './drill.ts';
@@ -52,12 +59,47 @@ function outageRound(
   return round;
 }
 
+/** An empty directory takes the store's place. Half of the time, a new leader starts meanwhile. */
+export const storeVanishes: Round = {
+  name: 'store-vanishes',
+  family: 'disk',
+  needs: ['kill'],
+  async run(context) {
+    const { random } = context;
+    const [lastsMs, killsLeader] = [outageMs[0] + random.below(outageMs[1]), random.chance(50)];
+    await archiveWorks(context);
+    const nemesis = beginFault(context, { ...storeVanishes, hits: [] });
+    let problem;
+    {
+      await using _ = await archiveOf(context).vanish();
+      context.load.burst(200);
+      await sleep(lastsMs / 2);
+      if (killsLeader) await replaceLeader(context);
+      await sleep(lastsMs / 2);
+      problem = await reportedProblem(context, 'has vanished');
+    }
+    nemesis.ok({ effective: true, evidence: problem });
+    await awaitRecovery(context);
+    await archiveWorks(context);
+    context.log(`${storeVanishes.name}: ${problem}`);
+  },
+};
+
+async function archiveWorks({ probe }: RoundContext): Promise<void> {
+  const works = async (): Promise<boolean> =>
+    (await statuses(probe)).some(
+      ({ archive, problems }) =>
+        archive !== undefined && !problems.some((text) => text.startsWith(archiveProblem)),
+    );
+  await waitFor('a leader without archive problems', works, { timeoutMs: recoveryMs, everyMs: 200 });
+}
+
 /** @throws WaitError if no broker reports the outage */
-async function reportedProblem({ probe }: RoundContext): Promise<string> {
+async function reportedProblem({ probe }: RoundContext, part = ''): Promise<string> {
   const find = async (): Promise<string | undefined> =>
     (await statuses(probe))
       .flatMap(({ problems }) => problems)
-      .find((text) => text.startsWith(archiveProblem));
+      .find((text) => text.startsWith(archiveProblem) && text.includes(part));
   return waitFor("a report of the archive's outage", find, { timeoutMs: settleMs, everyMs: 200 });
 }
 

@@ -60,12 +60,16 @@ export class ArchiveRun {
       loop.schedule(atMs * 1000, undefined, () => {
         bucket.downUntilUs = Math.max(bucket.downUntilUs, loop.now + forMs * 1000);
       });
+    for (const { atMs, forMs } of plan.vanishings)
+      loop.schedule(atMs * 1000, undefined, () => bucket.vanish(forMs));
     for (const { atMs, forMs } of plan.consumerPauses)
       loop.schedule(atMs * 1000, undefined, () => {
         for (const consumer of consumers) consumer.pausedUntilUs = loop.now + forMs * 1000;
       });
     let { deletions } = archive;
     this.#stop = repeat({ loop, random: this.#random, pauseMs: snapshotPauseMs }, () => {
+      if (this.#cluster.nodes.some(({ replica }) => (replica?.archiver.evictedBytes ?? 0) > 0))
+        this.#cluster.effect('archive: copies evicted');
       const snapshot = this.#snapshot(group);
       if (snapshot === undefined) return;
       this.#snapshots.push(snapshot);

@@ -81,6 +81,8 @@ export class BucketWatch {
   check({ client, key, data }: BucketChange): string {
     const writer = this.#options.historyOf(client);
     const [cluster, group, id, part = ''] = key.split('/');
+    // A leader may mark a folder, and then fail to begin a history in it.
+    if (part === 'writable' && data !== undefined) return 'marker uploaded';
     const folder = this.#claim(`${cluster}/${group}/${id}/`, writer);
     const { owner } = folder;
     const action = data === undefined ? 'deletes' : 'writes';

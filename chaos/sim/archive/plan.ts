@@ -17,6 +17,8 @@ export interface ArchivePlan {
   /** How far the store's clock is ahead of the true time. */
   readonly clockOffsetMs: number;
   readonly outages: readonly Period[];
+  /** The store is replaced by an empty one in these periods. */
+  readonly vanishings: readonly Period[];
   /** Consumers pause in these periods, so that their backlog moves to the archive. */
   readonly consumerPauses: readonly Period[];
   /** Whether restored brokers archive beside the original cluster. */
@@ -47,5 +49,6 @@ export function drawArchive(random: Stream, loadMs: number): ArchivePlan {
     consumerPauses: periods(random.chance(0.7) ? 1 : 0, [2000, 4000, 7000]),
     drill: random.chance(0.4),
     maxLocalBytes: random.pick([[0], [0, 32 * 1024, 2 ** 40], [2 ** 40]]),
+    vanishings: periods(random.geometric(0.4, 2), [1500, 4000]),
   };
 }

@@ -37,6 +37,9 @@ export class SimBucket {
   onChange: (change: BucketChange) => void = () => undefined;
   readonly loop: EventLoop;
   readonly #objects = new Map<string, { readonly data: Buffer; readonly modifiedMs: number }>();
+  #vanished:
+    | { readonly untilUs: number; readonly folders: readonly string[]; readonly mountPoint: SimBucket }
+    | undefined;
 
   constructor(loop: EventLoop) {
     this.loop = loop;
@@ -44,6 +47,23 @@ export class SimBucket {
 
   get isDown(): boolean {
     return this.loop.now < this.downUntilUs;
+  }
+
+  /** Hides the histories that have begun for `ms`, like an unmounted share. Requests for them succeed, in an empty store. */
+  vanish(ms: number): void {
+    const folders = [...this.#objects.keys()].flatMap((key) =>
+      key.endsWith('/head') ? key.slice(0, -'head'.length) : [],
+    );
+    this.#vanished = { untilUs: this.loop.now + ms * 1000, folders, mountPoint: new SimBucket(this.loop) };
+  }
+
+  /** Returns the store that a request for a key or a prefix reaches if it is sent now. */
+  reachedBy(key: string): SimBucket {
+    const vanished = this.#vanished;
+    if (vanished === undefined || this.loop.now >= vanished.untilUs) return this;
+    if (!vanished.folders.some((folder) => key.startsWith(folder))) return this;
+    this.onEffect('store: request while it has vanished');
+    return vanished.mountPoint;
   }
 
   /** Returns the stored bytes, which the caller must not modify. */

@@ -39,24 +39,28 @@ export class SimObjectStore implements ObjectStore {
   put(key: string, data: Buffer, signal: AbortSignal): Promise<void> {
     const change = { client: this.#client.name, key, data: Buffer.from(data) };
     data.fill(0xdb);
-    return this.#request(`upload ${key}`, signal, () => this.#bucket.change(change));
+    const bucket = this.#bucket.reachedBy(key);
+    return this.#request(`upload ${key}`, signal, () => bucket.change(change));
   }
 
   get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Buffer | undefined> {
+    const bucket = this.#bucket.reachedBy(key);
     return this.#request(`download ${key}`, signal, () => {
-      const data = this.#bucket.read(key);
+      const data = bucket.read(key);
       if (data === undefined) return undefined;
       return Buffer.from(range === undefined ? data : data.subarray(range.at, range.at + range.bytes));
     });
   }
 
   list(request: ListRequest, signal: AbortSignal): Promise<readonly StoredObject[]> {
-    return this.#request(`list ${request.prefix}`, signal, () => this.#bucket.list(request));
+    const bucket = this.#bucket.reachedBy(request.prefix);
+    return this.#request(`list ${request.prefix}`, signal, () => bucket.list(request));
   }
 
   delete(key: string, signal: AbortSignal): Promise<void> {
     const change = { client: this.#client.name, key, data: undefined };
-    return this.#request(`delete ${key}`, signal, () => this.#bucket.change(change));
+    const bucket = this.#bucket.reachedBy(key);
+    return this.#request(`delete ${key}`, signal, () => bucket.change(change));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

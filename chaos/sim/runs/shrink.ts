@@ -58,7 +58,7 @@ export class Shrinker {
   async #simplifyArchive(): Promise<void> {
     const { archive } = this.#best;
     if (archive === undefined || (await this.#keep({ ...this.#best, archive: undefined }))) return;
-    const calm = { ...archive, store: calmStore, clockOffsetMs: 0, outages: [] };
+    const calm = { ...archive, store: calmStore, clockOffsetMs: 0, outages: [], vanishings: [] };
     if (JSON.stringify(calm) !== JSON.stringify(archive)) await this.#keep({ ...this.#best, archive: calm });
   }
 

@@ -8,9 +8,11 @@ import { unlessRefusedSync } from '../../runtime/disk-error.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { ArchiveReader } from './archive-reader.ts';
 import type { ArchiveDeps, LeaderContext } from './context.ts';
+import { FollowerCheck } from './follower-check.ts';
 import { ownUrl, relocate } from './histories.ts';
 import { LeaderArchive } from './leader-archive.ts';
 import { LocalCopies, type CopyHost } from './local-copies.ts';
+import { acceptStore } from './presence.ts';
 
 /** While the disk is filling up, the floor waits for an upload only this long. A longer wait would slow sends down. */
 const urgentWaitMs = 3000;
@@ -20,6 +22,7 @@ export class Archiver implements AsyncDisposable {
   readonly counters = { uploadedBytes: 0, failures: 0 };
   readonly #deps: ArchiveDeps;
   readonly #reader: ArchiveReader;
+  readonly #followerCheck: FollowerCheck;
   #abort = new AbortController();
   #context: LeaderContext | undefined;
   #run: LeaderArchive | undefined;
@@ -30,6 +33,7 @@ export class Archiver implements AsyncDisposable {
   constructor(deps: ArchiveDeps, reader: ArchiveReader) {
     this.#deps = deps;
     this.#reader = reader;
+    this.#followerCheck = new FollowerCheck(deps);
   }
 
   /** Starts to manage the replica's copies of archived queue files. The caller disposes of the result. */
@@ -52,7 +56,14 @@ export class Archiver implements AsyncDisposable {
     if (session === undefined || this.#isClosed) return;
     this.#abort = new AbortController();
     setMaxListeners(0, this.#abort.signal);
-    this.#context = { ...this.#deps, session, signal: this.#abort.signal, counters: this.counters };
+    this.#context = {
+      ...this.#deps,
+      session,
+      signal: this.#abort.signal,
+      counters: this.counters,
+      takeSuspects: () => this.#copies?.takeSuspects() ?? [],
+      hasSymptoms: () => this.#reader.problems.length + (this.#copies?.problems.length ?? 0) > 0,
+    };
     if (this.#url !== undefined) {
       this.#run = new LeaderArchive(this.#context);
       this.#ended = Promise.all([this.#ended, this.#run.ended]);
@@ -74,7 +85,9 @@ export class Archiver implements AsyncDisposable {
   }
 
   get problems(): readonly string[] {
-    return [this.#run, this.#copies, this.#reader].flatMap((part) => part?.problems ?? []);
+    return [this.#run ?? this.#followerCheck, this.#copies, this.#reader].flatMap(
+      (part) => part?.problems ?? [],
+    );
   }
 
   /** Returns the highest index that retention may delete (S74). @param isUrgent whether the disk is filling up */
@@ -84,12 +97,13 @@ export class Archiver implements AsyncDisposable {
     return isUrgent && run.lagMs > urgentWaitMs ? Infinity : run.archivedIndex;
   }
 
-  /** Makes the broker group accept this broker's `archive.url`. */
+  /** Makes the broker group accept this broker's `archive.url`, and the store that is there now. */
   async relocate(takesOver: boolean): Promise<Outcome<{ readonly url: string }>> {
     const context = this.#context;
     if (context === undefined) return refused('NOT_LEADER', 'this broker is not the leader');
     try {
       await relocate(context, takesOver);
+      await acceptStore(context);
       return done({ url: this.#deps.settings.url ?? '' });
     } catch (thrown) {
       const { code, message } = asFlotillaError(thrown);
@@ -106,6 +120,7 @@ export class Archiver implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     this.lead(undefined);
+    await this.#followerCheck[Symbol.asyncDispose]();
     await this.#ended;
   }
 }

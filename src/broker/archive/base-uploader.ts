@@ -11,11 +11,12 @@ import { topicsOfImage } from '../../store/checkpoint/state-image.ts';
 import { minOffset } from '../../store/sources.ts';
 import { commit, type LeaderContext } from './context.ts';
 import type { LogUploader } from './log-uploader.ts';
+import { uploadFolder } from './presence.ts';
 
 const concurrentQueues = 4;
 const pollMs = 100;
 
-/** Whenever the floor has moved, moves the queue files to the archive, and then uploads a base for that floor (S75). */
+/** Whenever the floor has moved, uploads the new queue files, and then a base for that floor (S75). */
 export class BaseUploader {
   readonly #context: LeaderContext;
   readonly #history: ArchivedHistory;
@@ -23,18 +24,30 @@ export class BaseUploader {
   readonly #log: LogUploader;
   /** The position of the newest base, or -1 if there is none. */
   #position: number | undefined;
-  /** Whether messages below that position are still missing from the archive. */
+  /** Whether that base must be replaced, for example because it lacks messages. */
   #isIncomplete = false;
+  #needsRenewal = false;
 
   constructor(context: LeaderContext, history: ArchivedHistory, log: LogUploader) {
     this.#context = context;
     this.#history = history;
-    this.#folder = context.archives.folderOf(history);
+    this.#folder = uploadFolder(context, history);
     this.#log = log;
+  }
+
+  get position(): number {
+    return this.#position ?? -1;
+  }
+
+  /** Makes the next update upload a base, even if the floor has not moved. */
+  renew(): void {
+    this.#needsRenewal = true;
   }
 
   async update(): Promise<void> {
     const { log, clock, boundaries, signal } = this.#context;
+    if (this.#needsRenewal)
+      [this.#position, this.#isIncomplete, this.#needsRenewal] = [undefined, true, false];
     this.#position ??= Math.max(-1, ...(await this.#folder.bases(signal)).map(({ position }) => position));
     const { floor } = log;
     if ((floor.end <= this.#position && !this.#isIncomplete) || log.floorMoving) return;

@@ -1,4 +1,3 @@
-import { missingMessages } from '../../commitlog/archive/coverage.ts';
 import type { ArchiveFolder, QueueObject } from '../../commitlog/archive/folder.ts';
 import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -12,6 +11,8 @@ const pageSize = 16;
  * files differently, so it compares offsets instead of names. An instance verifies each object once, and serves one eviction.
  */
 export class Confirmation {
+  /** The objects that have failed their verification. */
+  readonly suspects: QueueObject[] = [];
   readonly #deps: Pick<ArchiveDeps, 'store' | 'archives'>;
   readonly #signal: AbortSignal;
   readonly #verified = new Map<string, Promise<void>>();
@@ -33,7 +34,14 @@ export class Confirmation {
       const archived = store.state.archive.rangeAt(topic, queueId, offset);
       if (archived?.history.isOwned !== true) return false;
       const part = { topic, queueId, from: offset, to: Math.min(to, archived.to) };
-      await this.#requireObjects(archives.folderOf(archived.history), part);
+      const folder = archives.folderOf(archived.history);
+      await this.#requireObjects(folder, part);
+      // An upload that was in flight when a share was unmounted can leave its object in the mount point.
+      if (
+        archived.history.id === store.state.archive.current?.id &&
+        (await folder.presence(this.#signal)) === 'absent'
+      )
+        return false;
       offset = part.to;
     }
     return true;
@@ -47,11 +55,16 @@ export class Confirmation {
       from = object.end;
       if (from >= range.to) return;
     }
-    throw new FlotillaError('DATA_CORRUPT', missingMessages(folder, { ...range, from }));
+    throw new FlotillaError('DATA_CORRUPT', `no object in ${folder.queuePrefix(range)} holds offset ${from}`);
   }
 
   #verify(folder: ArchiveFolder, object: QueueObject): Promise<void> {
-    const verified = this.#verified.get(object.key) ?? folder.verifyQueueObject(object, this.#signal);
+    const verified =
+      this.#verified.get(object.key) ??
+      folder.verifyQueueObject(object, this.#signal).catch((error: unknown) => {
+        if (FlotillaError.is(error, 'DATA_CORRUPT')) this.suspects.push(object);
+        throw error;
+      });
     this.#verified.set(object.key, verified);
     return verified;
   }

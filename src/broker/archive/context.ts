@@ -1,3 +1,4 @@
+import type { QueueObject } from '../../commitlog/archive/folder.ts';
 import type { CommitLog } from '../../commitlog/commit-log.ts';
 import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
@@ -45,6 +46,10 @@ export interface LeaderContext extends ArchiveDeps {
   /** Aborts when the leadership ends. */
   readonly signal: AbortSignal;
   readonly counters: { uploadedBytes: number; failures: number };
+  /** Returns the objects that have failed a verification before an eviction since the last call. */
+  takeSuspects(): readonly QueueObject[];
+  /** Whether a read or an eviction has failed recently. */
+  hasSymptoms(): boolean;
 }
 
 /** Waits for a callback. @throws FlotillaError CLOSED */

@@ -24,6 +24,7 @@ export async function openHistory(context: LeaderContext): Promise<ArchivedHisto
   if (rivals.length > 0) throw new FlotillaError('CONFIG_INVALID', rivalsText(rivals));
   const { clusterId: cluster, groupId: group } = log.identity;
   const history = { id: newId(context), url, cluster, group, isOwned: true };
+  await context.archives.folderOf(history).mark(context.signal);
   await commit(context, { kind: 'setArchive', histories: [history], current: history.id });
   logger.info({ url, history: history.id }, 'began a history in the archive');
   return history;
@@ -96,6 +97,11 @@ export async function relocate(context: LeaderContext, takesOver: boolean): Prom
   for (const rival of rivals) histories.set(rival.id, { ...rival, isOwned: true });
   const ranges = archive
     .ranges()
+    .flatMap((range) =>
+      context.queueFiles
+        .missing(range.topic, range.queueId, range.from, range.to)
+        .map((evicted) => ({ ...range, ...evicted })),
+    )
     .map((range) => ({ ...range, history: histories.get(range.history.id) ?? range.history }));
   const [missing] =
     before?.url === url
@@ -104,7 +110,7 @@ export async function relocate(context: LeaderContext, takesOver: boolean): Prom
   if (missing !== undefined)
     throw new FlotillaError(
       'CHANGE_REFUSED',
-      `at ${missing.history.url}, ${missingMessages(archives.folderOf(missing.history), missing)}; copy the whole archive to the new URL first`,
+      `at ${missing.history.url}, ${missingMessages(archives.folderOf(missing.history), missing)}; copy the whole archive to the new URL first or, if the objects are lost, delete the topic`,
     );
   const current = stays ? before.id : '';
   await commit(context, { kind: 'setArchive', histories: [...histories.values()], current });

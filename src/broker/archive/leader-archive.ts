@@ -3,16 +3,19 @@ import { FlotillaError, InvariantError, toError } from '../../errors/flotilla-er
 import { archiveProblem, type ArchivedHistory } from '../../model/archive.ts';
 import { span } from '../../model/figures.ts';
 import { delay } from '../../runtime/clock.ts';
+import { ArchiveRepair } from './archive-repair.ts';
+import { ArchiveScrub } from './archive-scrub.ts';
 import { BaseUploader } from './base-uploader.ts';
 import type { LeaderContext } from './context.ts';
 import { openHistory, rivalsAt, rivalsText, supersedeEarlier } from './histories.ts';
 import { LogUploader } from './log-uploader.ts';
-import { deleteExpired, findHoles } from './sweep.ts';
+import { requireStore, uploadFolder } from './presence.ts';
+import { deleteExpired } from './sweep.ts';
 
 const retry = { firstMs: 250, longestMs: 5000 } as const;
 const headIntervalMs = 10_000;
 const baseIntervalMs = 250;
-/** The archive is listed this many times per restore window, within the limits below. */
+/** Expired objects are deleted this many times per restore window, within the limits below. */
 const sweep = {
   perWindow: 24,
   shortestMs: 1000,
@@ -20,6 +23,8 @@ const sweep = {
   firstMs: 60_000,
   afterFailureMs: 600_000,
 } as const;
+/** The pause between two checks for missing objects is this many times the duration of their listings, and at least `shortestMs`. */
+const check = { pauseFactor: 50, shortestMs: 10_000 } as const;
 /** The log counts as behind if it waits this much longer than `archive.interval`. */
 const behindMs = 30_000;
 
@@ -31,7 +36,8 @@ const tasks = {
   base: 'does not receive queue files and bases',
   supersede: 'cannot be taken over',
   deletion: 'cannot be cleaned up',
-  check: 'needs attention',
+  check: 'cannot be checked or repaired',
+  scrub: 'cannot be verified',
 } as const;
 
 /** Runs the archive's tasks for one term of leadership. Each retries on its own, and no send ever waits for one. */
@@ -40,13 +46,18 @@ export class LeaderArchive {
   /** Resolves when all tasks have ended after the signal's abort. */
   readonly ended: Promise<unknown>;
   readonly #problems = new Map<keyof typeof tasks, string>();
+  /** What the last check and the scrub have found and could not repair. */
+  readonly #findings = new Map<'check' | 'scrub', string>();
   readonly #sinceMs: number;
   #log: LogUploader | undefined;
 
   constructor(context: LeaderContext) {
     this.context = context;
     this.#sinceMs = context.clock.monotonicMs();
-    this.ended = Promise.all([this.#run(), this.#repeat('supersede', () => supersedeEarlier(context))]);
+    this.ended = Promise.all([
+      this.#run(),
+      this.#repeat('supersede', () => requireStore(context).then(() => supersedeEarlier(context))),
+    ]);
   }
 
   /** The index up to which the log is archived, or 0 while that is unknown. */
@@ -69,30 +80,35 @@ export class LeaderArchive {
     return this.lagMs > this.context.settings.intervalMs + behindMs;
   }
 
-  /** Tasks usually fail for the same reason, so only the most important failure and the result of the check are reported. */
+  /** Tasks usually fail for the same reason, so only the most important failure and the findings are reported. */
   get problems(): readonly string[] {
-    const failed = (['open', 'log', 'base', 'head', 'supersede', 'deletion'] as const).find((task) =>
-      this.#problems.has(task),
+    const failed = (['open', 'log', 'base', 'head', 'supersede', 'deletion', 'check', 'scrub'] as const).find(
+      (task) => this.#problems.has(task),
     );
-    const texts = [failed, 'check' as const].flatMap((task) => (task && this.#problems.get(task)) ?? []);
+    const texts = [failed && this.#problems.get(failed), ...this.#findings.values()].filter(
+      (text) => text !== undefined,
+    );
     if (failed === undefined && this.#isBehind) texts.push(`is ${span(this.lagMs)} behind the log`);
     return texts.map((text) => `${archiveProblem} ${text}`);
   }
 
   async #run(): Promise<void> {
-    const { archives, settings, clock, signal } = this.context;
+    const { settings, clock, signal } = this.context;
     let history: ArchivedHistory | undefined;
     await this.#repeat('open', async () => {
+      // A superseded history may have lost all other objects, and must still stop this broker.
+      if (this.context.store.state.archive.current === undefined) await requireStore(this.context);
       history = await openHistory(this.context);
-      const folder = archives.folderOf(history);
+      const folder = uploadFolder(this.context, history);
       await this.#stopIfSuperseded(folder);
+      await requireStore(this.context);
       this.#log = new LogUploader(this.context, folder);
       await this.#log.resume();
       await this.#log.writeHead();
     });
     const log = this.#log;
     if (history === undefined || log === undefined || signal.aborted) return;
-    const own = archives.folderOf(history);
+    const own = uploadFolder(this.context, history);
     const bases = new BaseUploader(this.context, history, log);
     const sweepMs = Math.min(
       sweep.longestMs,
@@ -100,30 +116,48 @@ export class LeaderArchive {
     );
     const sweeping = delay(clock, Math.min(sweepMs, sweep.firstMs), signal).then(() => {
       const pauses = { everyMs: sweepMs, retryMs: Math.min(sweepMs, sweep.afterFailureMs) };
-      return Promise.all([
-        this.#repeat('deletion', () => deleteExpired(this.context, own), pauses),
-        this.#repeat('check', () => this.#check(own, log), pauses),
-      ]);
+      return this.#repeat('deletion', () => deleteExpired(this.context, own), pauses);
     });
+    const uploaders = { folder: own, log, bases };
+    const scrub = new ArchiveScrub(this.context, uploaders);
+    const checkMs = Math.min(sweepMs, check.shortestMs);
     const writeHead = (): Promise<void> => this.#stopIfSuperseded(own).then(() => log.writeHead());
     await Promise.all([
       this.#repeat('log', () => log.run(() => this.#recover('log'))),
       this.#repeat('base', () => bases.update(), { everyMs: baseIntervalMs }),
       this.#repeat('head', writeHead, { everyMs: Math.min(headIntervalMs, 10 * settings.intervalMs) }),
       sweeping,
+      this.#keepChecking(new ArchiveRepair(this.context, uploaders), checkMs, sweepMs),
+      this.#repeat('scrub', async () => this.#report('scrub', await scrub.step()), { everyMs: checkMs }),
     ]);
   }
 
-  async #check(folder: ArchiveFolder, log: LogUploader): Promise<void> {
+  /** A new sign of trouble ends a long pause early. */
+  async #keepChecking(repair: ArchiveRepair, shortestMs: number, longestMs: number): Promise<void> {
+    const { clock, signal } = this.context;
+    const isTroubled = (): boolean => this.#problems.size > 0 || this.context.hasSymptoms();
+    while (!signal.aborted) {
+      await this.#repeat('check', async () => this.#report('check', await this.#check(repair)));
+      const dueMs = clock.monotonicMs() + Math.min(longestMs, check.pauseFactor * repair.listingMs);
+      const wasTroubled = isTroubled();
+      do await delay(clock, shortestMs, signal);
+      while (!signal.aborted && clock.monotonicMs() < dueMs && isTroubled() === wasTroubled);
+    }
+  }
+
+  async #check(repair: ArchiveRepair): Promise<string | undefined> {
     const { settings } = this.context;
-    const [hole, ...others] = await findHoles(this.context, folder, log.archived?.end ?? 0);
-    if (hole !== undefined)
-      throw new FlotillaError(
-        'DATA_CORRUPT',
-        hole + (others.length > 0 ? `, and ${others.length} more` : ''),
-      );
+    const [loss, ...others] = await repair.run();
+    if (loss !== undefined) return loss + (others.length > 0 ? ` (and ${others.length} more)` : '');
     const rivals = settings.url === undefined ? [] : await rivalsAt(this.context, settings.url);
-    if (rivals.length > 0) throw new FlotillaError('CONFIG_INVALID', rivalsText(rivals));
+    return rivals.length > 0 ? rivalsText(rivals) : undefined;
+  }
+
+  #report(task: 'check' | 'scrub', why: string | undefined): void {
+    if (why === undefined) return void this.#findings.delete(task);
+    if (!this.#findings.has(task)) this.context.logger.warn({ why }, 'the archive needs attention');
+    this.context.counters.failures += 1;
+    this.#findings.set(task, `needs attention: ${why}`);
   }
 
   async #stopIfSuperseded(folder: ArchiveFolder): Promise<void> {

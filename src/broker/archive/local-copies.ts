@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import type { QueueObject } from '../../commitlog/archive/folder.ts';
 import { queueFileBytesMax } from '../../commitlog/queue-files/file-format.ts';
 import type { QueueFile } from '../../commitlog/queue-files/queue-file.ts';
 import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
@@ -40,6 +41,7 @@ export class LocalCopies implements AsyncDisposable {
   /** The copies whose last confirmation failed. */
   readonly #unconfirmed = new WeakMap<QueueFile, { readonly atMs: number; readonly why?: string }>();
   readonly #failures = new Map<string, string>();
+  #suspects: QueueObject[] = [];
   #refilled: { readonly state: object; readonly atMs: number } | undefined;
 
   constructor(deps: ArchiveDeps, host: CopyHost) {
@@ -56,6 +58,11 @@ export class LocalCopies implements AsyncDisposable {
 
   get problems(): readonly string[] {
     return [...this.#failures].map(([what, why]) => `${archiveProblem} ${what}: ${why}`);
+  }
+
+  /** Returns the damaged objects that the latest failed eviction has found, once. */
+  takeSuspects(): readonly QueueObject[] {
+    return this.#suspects.splice(0);
   }
 
   /** Whether the store is known to hold the range intact. */
@@ -118,12 +125,10 @@ export class LocalCopies implements AsyncDisposable {
       );
       return roomBytes >= queueFileBytesMax && !this.#host.isSeeding();
     };
-    const belowLog = state.archive
-      .ranges()
-      .map((range) => ({
-        ...range,
-        to: Math.min(range.to, store.queues.minOffset(range.topic, range.queueId)),
-      }));
+    const belowLog = state.archive.ranges().map((range) => ({
+      ...range,
+      to: Math.min(range.to, store.queues.minOffset(range.topic, range.queueId)),
+    }));
     const isComplete = await fetchCopies(this.#deps, belowLog, hasRoom, signal);
     this.#refilled = isComplete ? { state, atMs: clock.monotonicMs() } : undefined;
     const left = damaged.filter(({ file }) => queueFiles.damaged(file.topic, file.queueId).includes(file));
@@ -165,6 +170,7 @@ export class LocalCopies implements AsyncDisposable {
         if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
       }
     });
+    if (confirmation.suspects.length > 0) this.#suspects = confirmation.suspects;
   }
 
   #requireConfirmed(copies: readonly LocalCopy[]): void {

@@ -6,7 +6,7 @@ import { toIndex, type Index } from '../../raft/core/types.ts';
 import { delay } from '../../runtime/clock.ts';
 import { commit, untilAborted, type LeaderContext } from './context.ts';
 
-const objectBytes = 8 * 1024 * 1024;
+export const logObjectBytes: number = 8 * 1024 * 1024;
 const uploadsMax = 4;
 const pollMs = 50;
 
@@ -153,14 +153,14 @@ export class LogUploader {
     const { log, node, clock, settings, counters, signal } = this.#context;
     const from = toIndex(after.index + 1);
     if (from > node.applied || from <= log.floor.index) return undefined;
-    const { count } = log.fit(from, node.applied, objectBytes);
+    const { count } = log.fit(from, node.applied, logObjectBytes);
     const to = toIndex(from + count - 1);
     const isDue = clock.monotonicMs() - this.#startedMs >= settings.intervalMs - pollMs;
     const endsSegment = from <= (log.boundaries().at(-1)?.index ?? 0);
     if (!isDue && !endsSegment && to === node.applied) return undefined;
     this.#startedMs = clock.monotonicMs();
     // Cached entries are only borrowed, so they are copied before the next await (S71).
-    const batches = log.recent(from, to) ?? (await log.read(from, to, objectBytes));
+    const batches = log.recent(from, to) ?? (await log.read(from, to, logObjectBytes));
     const [first, newest] = [batches[0], batches.at(-1)];
     if (first === undefined || newest === undefined) return undefined;
     const [last, data] = [endOf(newest), Buffer.concat(batches.map((batch) => batch.data))];

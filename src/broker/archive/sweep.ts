@@ -1,4 +1,3 @@
-import { logHoles, logRuns, missingMessages, missingRanges } from '../../commitlog/archive/coverage.ts';
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
 import { compareBases, deleteObsolete } from '../../commitlog/archive/obsolete.ts';
 import type { LeaderContext } from './context.ts';
@@ -19,7 +18,7 @@ export async function deleteExpired(context: LeaderContext, folder: ArchiveFolde
   if (object === undefined || (await folder.successor(signal)) !== undefined) return;
   const isSabotaged = sabotage.includes('delete-by-current-state');
   const base = isSabotaged ? { floor: log.floor, ranges: [] } : await folder.readBase(object, signal);
-  // The rule already spares what is retained now, but those messages have no other copy.
+  // The rule already spares what is retained now, but those messages may have no other copy.
   const kept = { position: base.floor.end, ranges: [...base.ranges, ...store.state.archive.ranges()] };
   await deleteObsolete(folder, object, kept, signal);
   for (const history of store.state.archive.histories) {
@@ -29,26 +28,4 @@ export async function deleteExpired(context: LeaderContext, folder: ArchiveFolde
     if (storeNowMs - takenOverMs >= settings.restoreWindowMs)
       await deleteObsolete(earlier, undefined, kept, signal);
   }
-}
-
-/** Describes the objects that should exist and do not, for example because a lifecycle rule has removed them. */
-export async function findHoles(
-  context: LeaderContext,
-  folder: ArchiveFolder,
-  archivedTo: number,
-): Promise<string[]> {
-  const { store, archives, signal } = context;
-  const runs = await logRuns(folder, signal);
-  const start = Math.min(...(await folder.bases(signal)).map(({ position }) => position));
-  const missing = await missingRanges(
-    store.state.archive.ranges(),
-    ({ history }) => archives.folderOf(history),
-    signal,
-  );
-  return [
-    ...(await logHoles(folder, runs, { start, end: archivedTo }, signal)),
-    ...missing
-      .filter(({ topic, queueId, to }) => store.state.archive.rangeAt(topic, queueId, to - 1) !== undefined)
-      .map((range) => missingMessages(archives.folderOf(range.history), range)),
-  ];
 }

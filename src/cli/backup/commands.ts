@@ -29,7 +29,9 @@ export function addBackupCommands(program: CliCommand): void {
     .runs(async () => (await import('./inspect.ts')).verifyBackup);
   addRestore(backup);
   withBrokerGroup(backup.command('relocate'))
-    .description('accept a changed or removed archive.url, unless archived messages would become unreadable')
+    .description(
+      'accept a changed or removed archive.url, or upload again to a store that has lost its objects',
+    )
     .option('--take-over', 'take over the archive of another cluster with the same name', false)
     .option('--yes', 'do not ask for confirmation', false)
     .examples('flotilla backup relocate', 'flotilla backup relocate --group g1 --timeout 5m')

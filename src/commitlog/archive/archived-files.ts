@@ -55,7 +55,19 @@ export class ArchivedFiles {
   read(range: ArchivedRange, from: number, maxUnits: number): BlockUnits | Promise<BlockUnits> {
     const read = (): BlockUnits | Promise<BlockUnits> =>
       this.#reader.read(range, from, Math.min(maxUnits, range.to - from));
-    return this.#find(range, from) === undefined ? this.#locate(range, from).then(read) : read();
+    const units = this.#find(range, from) === undefined ? this.#locate(range, from).then(read) : read();
+    if (!(units instanceof Promise)) return units;
+    return units.catch((error: unknown) => {
+      // A repair may store the messages under another name.
+      if (FlotillaError.is(error, 'DATA_CORRUPT')) this.#forget(range, from);
+      throw error;
+    });
+  }
+
+  #forget(range: ArchivedRange, offset: number): void {
+    const queue = this.#deps.folderOf(range.history).queuePrefix(range);
+    const others = this.#listed.get(queue)?.filter((file) => !holds(file, offset));
+    if (others !== undefined) this.#listed.set(queue, others);
   }
 
   #find(range: ArchivedRange, offset: number): ArchivedFile | undefined {

@@ -30,7 +30,7 @@ export function missingLog(folder: ArchiveFolder, hole: Extent): string {
 }
 
 /**
- * Describes the log objects that are missing between the oldest base and the position up to which the log should be complete.
+ * Returns the parts of the log that are missing between the oldest base and the position up to which the log should be complete.
  * Beyond that position, a hole is only an upload that has not finished. A recorded gap does not count.
  */
 export async function logHoles(
@@ -38,11 +38,9 @@ export async function logHoles(
   runs: readonly Extent[],
   { start, end }: Extent,
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<Extent[]> {
   const explained = [...runs, ...(await folder.gaps(signal))].sort((a, b) => a.end - b.end);
-  return uncovered(explained, { from: start, to: end }).map(({ from, to }) =>
-    missingLog(folder, { start: from, end: to }),
-  );
+  return uncovered(explained, { from: start, to: end }).map(({ from, to }) => ({ start: from, end: to }));
 }
 
 export function missingMessages(folder: ArchiveFolder, range: Omit<ArchivedRange, 'history'>): string {

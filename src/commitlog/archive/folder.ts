@@ -11,6 +11,8 @@ import { decodeBase, decodeHead, encodeBase, encodeHead, type Base, type Head } 
 const pageObjects = 1000;
 /** Sorts after every character of a key's name, so that a listing can skip a folder or a number. */
 const highest = '~';
+/** This name sorts after all others in a history's folder, and does not make the folder count as a history. */
+const marker = 'writable';
 
 /** The positions or offsets [start, end). */
 export interface Extent {
@@ -71,6 +73,21 @@ export class ArchiveFolder {
 
   writeHead(head: Head, signal: AbortSignal): Promise<void> {
     return this.store.put(`${this.prefix}head`, encodeHead(head), signal);
+  }
+
+  /** Writes the object by which brokers recognize the store. No upload recreates it as a side effect. */
+  mark(signal: AbortSignal): Promise<void> {
+    return this.store.put(this.prefix + marker, Buffer.from(this.place.id), signal);
+  }
+
+  /** A folder without the marker, such as one of an earlier release, counts only if a restore could start from it. */
+  async presence(signal: AbortSignal): Promise<'marked' | 'unmarked' | 'absent'> {
+    if ((await this.store.get(this.prefix + marker, signal)) !== undefined) return 'marked';
+    const base = (await this.bases(signal)).at(-1);
+    if (base === undefined) return 'absent';
+    for await (const { start } of this.logObjects(base.position, signal))
+      if (start <= base.position) return 'unmarked';
+    return 'absent';
   }
 
   /** Returns when an object was last written, on the store's clock. */

@@ -43,7 +43,9 @@ export async function deleteObsolete(
     (await folder.gaps(signal)).filter(({ end }) => end <= position),
     signal,
   );
-  await deleteAll(folder, obsoleteMessages(folder, kept, signal), signal);
+  // The current history may have uploaded an earlier history's messages again since the base.
+  const ranges = kept.ranges.filter(({ history }) => base !== undefined || history.id === folder.place.id);
+  await deleteAll(folder, obsoleteMessages(folder, { ...kept, ranges }, signal), signal);
 }
 
 async function deleteAll(
@@ -75,8 +77,7 @@ async function* obsoleteMessages(
   kept: Kept,
   signal: AbortSignal,
 ): AsyncGenerator<StoredObject> {
-  const own = kept.ranges.filter(({ history }) => history.id === folder.place.id);
-  const needed = groupBy(own, (range) => folder.queuePrefix(range));
+  const needed = groupBy(kept.ranges, (range) => folder.queuePrefix(range));
   /** The queue whose remaining objects are all newer than the floor. */
   let newer: string | undefined;
   for await (const object of folder.queueObjects(signal)) {

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { HistoryPlace } from '../../model/archive.ts';
-import { logHoles, logRuns, type LogRun } from './coverage.ts';
+import { logHoles, logRuns, missingLog, type LogRun } from './coverage.ts';
 import type { ArchiveFolder } from './folder.ts';
 import { readEntries } from './log-chain.ts';
 
@@ -31,7 +31,11 @@ export async function surveyHistory(folder: ArchiveFolder, signal: AbortSignal):
   const problems = head === undefined ? [`the object ${folder.prefix}head is missing or damaged`] : [];
   const start = Math.min(...bases.map(({ position }) => position));
   if (head !== undefined)
-    problems.push(...(await logHoles(folder, runs, { start, end: head.last.end }, signal)));
+    problems.push(
+      ...(await logHoles(folder, runs, { start, end: head.last.end }, signal)).map((hole) =>
+        missingLog(folder, hole),
+      ),
+    );
   const periods: Period[] = [];
   for (const run of runs) {
     const base = bases.find(({ position }) => run.start <= position && position < run.end);

@@ -14,7 +14,7 @@ interface SetArchiveCommand {
   readonly current: string;
 }
 
-/** Records that a range of a queue is in the archive, which lets the replicas delete their copies (S75). */
+/** Records that a range of a queue is in the archive, which lets the replicas evict their copies (S75). */
 export interface MarkArchivedCommand {
   readonly kind: 'markArchived';
   readonly history: string;
@@ -22,24 +22,28 @@ export interface MarkArchivedCommand {
   readonly bytes: number;
 }
 
-export type ArchiveCommand = SetArchiveCommand | MarkArchivedCommand;
+/** Records that archived offsets of another history have been uploaded to the current one (data format 8). */
+export interface RearchiveCommand extends Pick<MarkArchivedCommand, 'history' | 'range'> {
+  readonly kind: 'rearchive';
+}
+
+export type ArchiveCommand = SetArchiveCommand | MarkArchivedCommand | RearchiveCommand;
 
 export function writeArchiveCommand(writer: Writer, command: ArchiveCommand): void {
   if (command.kind === 'setArchive') return writeHistories(writer.string(command.current), command.histories);
   const {
     history,
     range: { topic, queueId, from, to },
-    bytes,
   } = command;
-  writer.string(history).string(topic).varint(queueId).varint(from).varint(to).varint(bytes);
+  writer.string(history).string(topic).varint(queueId).varint(from).varint(to);
+  if (command.kind === 'markArchived') writer.varint(command.bytes);
 }
 
 export function readArchiveCommand(kind: ArchiveCommand['kind'], reader: Reader): ArchiveCommand {
   if (kind === 'setArchive') return { kind, current: reader.string(), histories: readHistories(reader) };
-  return {
-    kind,
+  const place = {
     history: reader.string(),
     range: { topic: reader.string(), queueId: reader.varint(), from: reader.varint(), to: reader.varint() },
-    bytes: reader.varint(),
   };
+  return kind === 'rearchive' ? { kind, ...place } : { kind, ...place, bytes: reader.varint() };
 }

@@ -111,6 +111,7 @@ export const commandKinds: KindTable = {
   ackRanges: { code: 85, subject: 'leases' },
   setArchive: { code: 86, subject: 'archive' },
   markArchived: { code: 87, subject: 'archive' },
+  rearchive: { code: 95, subject: 'archive' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)

@@ -2,7 +2,11 @@ import { rm } from 'node:fs/promises';
 import test from 'ava';
 import { profiles } from '../../../chaos/live/profiles.ts';
 import type { Round } from '../../../chaos/live/round.ts';
-import { drillBesideProduction, storeOutage } from '../../../chaos/live/rounds/archive-rounds.ts';
+import {
+  drillBesideProduction,
+  storeOutage,
+  storeVanishes,
+} from '../../../chaos/live/rounds/archive-rounds.ts';
 import { lagging } from '../../../chaos/live/workloads/lagging.ts';
 import { survive } from './short-run.ts';
 
@@ -10,11 +14,12 @@ const outageThenDrill: Round = {
   ...storeOutage,
   async run(context) {
     await storeOutage.run(context);
+    await storeVanishes.run(context);
     await drillBesideProduction.run(context);
   },
 };
 
-test('after an outage of the archive, restores match the history and drills leave other histories alone', async (t) => {
+test('after an outage and a disappearance of the archive, restores match the history and drills leave other histories alone', async (t) => {
   const profile =
     profiles.find(({ name }) => name === 'archive') ?? t.fail('the profile archive does not exist');
   const { outDir, report } = await survive(t, {

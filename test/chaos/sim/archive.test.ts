@@ -40,6 +40,7 @@ const archive: ArchivePlan = {
   store: { delayUs: 2000, failure: 0.05, lostResponse: 0.03, late: 0.03, lateMs: 2000 },
   clockOffsetMs: 3_600_000,
   outages: [],
+  vanishings: [],
   consumerPauses: [{ atMs: 200, forMs: 4000 }],
   drill: true,
 };
@@ -54,10 +55,15 @@ const recovery: SimPlan = { ...brief, seed: 1, recovery: true };
 const failover: SimPlan = { ...brief, failover: true };
 
 test.serial('restores, drills and a takeover keep their guarantees on a faulty store', async (t) => {
-  const { failure, effects } = await run(plan);
+  const { failure, effects } = await run({
+    ...plan,
+    archive: { ...archive, vanishings: [{ atMs: 4500, forMs: 1500 }] },
+  });
   t.is(failure, undefined);
   const expected = [
     'store: abandoned request completed',
+    'store: request while it has vanished',
+    'archive: copies evicted',
     'archive: queues uploaded',
     'archive: queues deleted',
     'archive: restored to a time',
