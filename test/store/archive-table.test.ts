@@ -53,6 +53,19 @@ test('S75 a mark counts only if it continues the archived offsets in the current
   t.is(dumpState(restarted.state), state);
 });
 
+test('messages that are uploaded again move to the current history', async (t) => {
+  await using world = await open();
+  const rearchive = (from: number, to: number, history = second.id): Promise<null> =>
+    apply(world, { kind: 'rearchive', history, range: { topic, queueId: 0, from, to } });
+  await mark(world, 0, 50);
+  await apply(world, { kind: 'setArchive', histories: [second], current: second.id });
+  await rearchive(10, 20);
+  await rearchive(0, 50, first.id);
+  t.deepEqual(rangesOf(world), ['first 0-10', 'second 10-20', 'first 20-50']);
+  await rearchive(15, 70);
+  t.deepEqual([rangesOf(world), world.store.state.archive.bytesOf()], [['first 0-10', 'second 10-50'], 5000]);
+});
+
 test('a trim and a deletion release archived messages', async (t) => {
   await using world = await open();
   await mark(world, 0, 50);
@@ -66,7 +79,7 @@ test('a trim and a deletion release archived messages', async (t) => {
   return t.deepEqual(rangesOf(world), []);
 });
 
-test('archived messages do not count as held on the disk, and neither does the log while the archive works', async (t) => {
+test('evicted messages do not count as held, and neither do the copies and the log while the archive works', async (t) => {
   await using world = await open();
   await world.value((reply) => world.session.receives.receive(receiveRequest(), reply));
   const { holdings } = world.session.sends.isolation;
@@ -75,6 +88,8 @@ test('archived messages do not count as held on the disk, and neither does the l
   const whole = held();
   await mark(world, 0, 50);
   t.true(whole > 10_000 && Math.abs(held() - whole / 2) <= 1);
+  holdings.copiesFrom = () => 0;
+  t.is(held(), whole);
   holdings.isArchiving = () => true;
   t.is(held(), 0);
 });

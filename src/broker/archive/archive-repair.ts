@@ -39,13 +39,26 @@ export class ArchiveRepair {
     return first.hasUploaded ? (await this.#pass()).missing : first.missing;
   }
 
+  /** Uploads the local copies of messages in another cluster's history or at an earlier URL, which can be deleted at any time. */
+  async adopt(): Promise<void> {
+    const { folder, bases } = this.#uploaders;
+    const resupply = new Resupply(this.#context, folder);
+    for (const range of this.#ranges('others')) await resupply.localMessages(range);
+    if (resupply.hasRearchived) bases.renew();
+  }
+
+  #ranges(whose: 'ours' | 'others'): ArchivedRange[] {
+    const { store, settings } = this.#context;
+    return store.state.archive
+      .ranges()
+      .filter(({ history }) => (history.isOwned && history.url === settings.url) === (whose === 'ours'));
+  }
+
   async #pass(): Promise<{ missing: string[]; hasUploaded: boolean }> {
-    const { store, archives, settings } = this.#context;
+    const { archives } = this.#context;
     const { folder, bases } = this.#uploaders;
     const resupply = new Resupply(this.#context, folder);
     const missing: string[] = [];
-    const isOurs = ({ history }: ArchivedRange): boolean => history.isOwned && history.url === settings.url;
-    const others = (): ArchivedRange[] => store.state.archive.ranges().filter((range) => !isOurs(range));
     const repair = async (ranges: readonly ArchivedRange[]): Promise<void> => {
       for (const range of await this.#timed(this.#missingRanges(ranges)))
         if (!(await resupply.messages(range)))
@@ -60,10 +73,10 @@ export class ArchiveRepair {
           missing.push(
             `${missingLog(folder, hole)}; \`flotilla backup status\` lists the times that can still be restored`,
           );
-      await repair(store.state.archive.ranges().filter(isOurs));
-      // The other histories come last, because their stores may be gone. Their objects can be deleted at any time.
-      for (const range of others()) await resupply.localMessages(range);
-      await repair(others());
+      await repair(this.#ranges('ours'));
+      // The other histories come last, because their stores may be gone.
+      await this.adopt();
+      await repair(this.#ranges('others'));
     } finally {
       if (resupply.hasRearchived) bases.renew();
     }

@@ -119,15 +119,18 @@ export class LeaderArchive {
       return this.#repeat('deletion', () => deleteExpired(this.context, own), pauses);
     });
     const uploaders = { folder: own, log, bases };
+    const repair = new ArchiveRepair(this.context, uploaders);
+    // The first base must not refer to a store that may be lost.
+    const adopting = this.#repeat('base', () => repair.adopt());
     const scrub = new ArchiveScrub(this.context, uploaders);
     const checkMs = Math.min(sweepMs, check.shortestMs);
     const writeHead = (): Promise<void> => this.#stopIfSuperseded(own).then(() => log.writeHead());
     await Promise.all([
       this.#repeat('log', () => log.run(() => this.#recover('log'))),
-      this.#repeat('base', () => bases.update(), { everyMs: baseIntervalMs }),
+      adopting.then(() => this.#repeat('base', () => bases.update(), { everyMs: baseIntervalMs })),
       this.#repeat('head', writeHead, { everyMs: Math.min(headIntervalMs, 10 * settings.intervalMs) }),
       sweeping,
-      this.#keepChecking(new ArchiveRepair(this.context, uploaders), checkMs, sweepMs),
+      adopting.then(() => this.#keepChecking(repair, checkMs, sweepMs)),
       this.#repeat('scrub', async () => this.#report('scrub', await scrub.step()), { everyMs: checkMs }),
     ]);
   }

@@ -84,7 +84,10 @@ for (const [id, sabotage, text, broken] of [
   ['C45', 'archive-id-is-epoch', /writes drill\/g0\/epoch-1\/.*, which belongs to/, brief],
 ] as const)
   test.serial(`${id} detects ${sabotage}`, async (t) => {
-    const { failure } = await new Simulation(broken, { keepLines: 0, sabotage: [sabotage] }).run();
+    // A run restores only a few random times, so a single seed can miss the damage.
+    let failure;
+    for (let seed = 1; seed <= 4 && failure === undefined; seed++)
+      ({ failure } = await new Simulation({ ...broken, seed }, { keepLines: 0, sabotage: [sabotage] }).run());
     t.is(failure?.id, id);
     t.regex(failure?.text ?? '', text);
   });
