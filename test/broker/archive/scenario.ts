@@ -78,7 +78,6 @@ export class Scenario {
     await scenario.until(() => clients.topicMade && keysOf(scenario.bucket, '/bases/').length > 0);
     clients.startGroups();
     await scenario.pass(1000);
-    clients.startLoad();
     for (const consumer of clients.consumers) consumer.pausedUntilUs = 1e12;
     return scenario;
   }
