@@ -264,7 +264,7 @@ export const profiles: readonly Profile[] = [
   ),
   profile(
     'smoke',
-    'one fault of each family, in half a minute',
+    'one fault of each family',
     [
       powerCutAll(),
       faultRound('isolate', { hits: 'leader', lasts: [2_000, 500] }),
