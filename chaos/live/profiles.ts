@@ -26,7 +26,7 @@ import { interruptedSwitch, siteLoss, siteSwitch } from './rounds/site-rounds.ts
 import { spreadAndKill, spreadTopic } from './rounds/spread-topic.ts';
 import { together } from './rounds/together.ts';
 import { providerOutage, providerOutageAndKill, rotateKey } from './rounds/token-rounds.ts';
-import { whileCopying } from './rounds/while-copying.ts';
+import { agingRounds } from './rounds/while-copying.ts';
 import { agingCluster } from './workloads/aging/aging.ts';
 import { fileDamageRounds } from './rounds/damage-files.ts';
 
@@ -83,11 +83,6 @@ function profile(
 
 const plain = { workload: 'plain' } as const;
 const restoreWindowMs = 30_000;
-const agingRounds = [
-  ...['power-cut-all', 'power-cut', 'kill'].map(whileCopying),
-  ...['isolate', 'bit-rot', 'wipe'].map((name) => faultRound(name)),
-  transferLeader,
-];
 const aging = {
   workload: 'aging',
   cluster: agingCluster,

@@ -27,14 +27,14 @@ interface Running {
 async function start(
   t: ExecutionContext,
   url: string,
-  options: Partial<LocalClusterOptions> = {},
+  { sets = ['archive.maxLocalBytes=0B'], ...options }: Partial<LocalClusterOptions> = {},
 ): Promise<Running> {
   const cluster = await LocalCluster.start({
     brokers: 1,
     segmentBytes: 1 << 20,
     sets: [
       `archive.url=${url}`,
-      'archive.maxLocalBytes=0B',
+      ...sets,
       'archive.interval=100ms',
       'commitLog.retention.maxBytes=2MiB',
       'commitLog.retention.minSegments=1',
@@ -202,6 +202,32 @@ test.serial('an unavailable, moved or foreign archive is reported, and sends con
   t.regex(damaged.stderr, /an object in local\/g0\/.*\/queues\/orders\/\d\/ is missing/);
   t.like(await relocate(foreign, '--take-over', '--yes'), { code: 0 });
   await leaderShows(foreign, 'a new history is archived', isArchived);
+});
+
+test.serial('an emptied store loses no message, and the command that health prints refills it', async (t) => {
+  t.timeout(600_000);
+  const [root, home] = [tempDir(t), tempDir(t)];
+  const url = `file://${root}`;
+  const first = await start(t, url, { sets: [] });
+  const env = { FLOTILLA_NAMESRV: first.cluster.namesrvAddresses.join() };
+  await first.client.admin.createTopic({ name: 'orders', retentionMs: 86_400_000 });
+  await first.client.sendAll('orders', bodies);
+  await leaderShows(first, 'messages are archived', ({ archive }) => (archive?.bytes ?? 0) > 2 << 20);
+  renameSync(join(root, 'local'), join(tempDir(t), 'lost'));
+  await leaderShows(first, 'the loss is reported', hasProblem(/has vanished/));
+  t.deepEqual(await readAll(first), bodies.toSorted());
+
+  const { stdout } = await flotilla(['cluster', 'health'], env);
+  const [, command = stdout] = /`flotilla\s+(backup[^`]+)`/.exec(stdout) ?? [];
+  t.like(await flotilla(command.split(/\s+/), env), { code: 0 });
+  const isWhole = async (): Promise<boolean> =>
+    (await restorableTo(url)) > 0 && (await flotilla(['backup', 'verify', url])).code === 0;
+  await eventually(waitMs, isWhole, 'the archive is complete');
+  await leaderShows(first, 'the problem has ended', isArchived);
+  await first.cluster.stop();
+  const names = ['--cluster', 'local', '--name', 'broker-0', '--take-over', '--yes'];
+  t.like(await flotilla(['backup', 'restore', url, join(home, 'broker-0'), ...names]), { code: 0 });
+  t.deepEqual(await readAll(await start(t, url, { dataDir: home })), bodies.toSorted());
 });
 
 test.serial('a broker whose disk was rolled back does not continue its history', async (t) => {

@@ -4,6 +4,7 @@ import { recoveryMs, type Round } from '../round.ts';
 import { filesIn } from '../watch/data-files.ts';
 import { faultRound } from './fault-round.ts';
 import { awaitRecovery, chooseTargets, injectAndHeal } from './inject-and-heal.ts';
+import { transferLeader } from './operator-rounds.ts';
 
 /** Creates a round that injects a fault as soon as the victim begins to write a queue file. */
 export function whileCopying(fault: string): Round {
@@ -20,6 +21,12 @@ export function whileCopying(fault: string): Round {
     },
   };
 }
+
+export const agingRounds: readonly Round[] = [
+  ...['power-cut-all', 'power-cut', 'kill'].map(whileCopying),
+  ...['isolate', 'bit-rot', 'wipe'].map((name) => faultRound(name)),
+  transferLeader,
+];
 
 async function newFileIn(folder: string): Promise<void> {
   const known = new Set(await filesIn(folder));

@@ -142,7 +142,7 @@ export class LocalCopies implements AsyncDisposable {
     const pacer = new Pacer(clock, this.#abort.signal);
     const copies: LocalCopy[] = [];
     for (const { topic, queueId, from, to, history } of archive.ranges()) {
-      for (const file of history.isOwned ? queueFiles[which](topic, queueId) : []) {
+      for (const file of history.isOwned || which === 'damaged' ? queueFiles[which](topic, queueId) : []) {
         if (from < file.end && file.end <= to) copies.push({ file, bytes: queueFiles.sizeOf(file) });
         if (pacer.isDue) await pacer.pause();
       }
