@@ -1,8 +1,6 @@
 import { pullFromFollower } from '../store/queues/queue-scan.ts';
 import { type Logger, pino } from 'pino';
 import { BehaviorSubject, filter, firstValueFrom, of, timeout, timer } from 'rxjs';
-import { DirLock } from '../commitlog/open/dir-lock.ts';
-import { threadWriter } from '../commitlog/write/log-writer.ts';
 import type { BrokerConfig } from '../config/types.ts';
 import { serveDashboardOf } from '../dashboard/serve.ts';
 import { Security } from '../gateway/access/security.ts';
@@ -23,7 +21,6 @@ import { ClientPort } from '../fronts/client-port.ts';
 import { channelOptions } from '../net/channel.ts';
 import { DeviceAuthenticator } from '../gateway/access/device-authenticator.ts';
 import type { MemberMode } from '../model/members.ts';
-import { objectStores } from '../object-store/open.ts';
 import { GrpcServer } from '../net/grpc-server.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { AdminHttp } from '../metrics/admin-http.ts';
@@ -32,15 +29,12 @@ import { observeProcess } from '../metrics/process-metrics.ts';
 import { RecentSends } from '../metrics/recent-sends.ts';
 import { RpcTimes } from '../metrics/rpc-times.ts';
 import { SendTimes } from '../metrics/send-times.ts';
-import { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
 import { systemClock, type Clock } from '../runtime/clock.ts';
 import { storageError } from '../runtime/disk-error.ts';
-import { systemDisk } from '../runtime/disk.ts';
 import { openFiles } from '../runtime/open-files.ts';
 import { systemRandom } from '../runtime/random.ts';
 import { accountsOf } from './accounts.ts';
 import type { BrokerGroupLeader, LeaderSession } from '../store/leader/session.ts';
-import { openLevelDb } from '../store/checkpoint/state-db.ts';
 import { ExpiryConfirmer } from './expiry-confirmer.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
 import { leaderQueues, observeBroker } from './broker-metrics.ts';
@@ -58,7 +52,9 @@ import { notMember, Readiness, unroutedReason } from './readiness.ts';
 import { PlacementReconciler } from './placement-reconciler.ts';
 import { Migrator } from './migrator.ts';
 import { ownAddresses, startDiscovery, watchNameServers } from './discovery.ts';
-import { peerAddresses, Replica, type ReplicaPlatform } from './replica/replica.ts';
+import { Lineage } from './lineage/lineage.ts';
+import { machine } from './machine.ts';
+import { Replica } from './replica/replica.ts';
 import { ShutdownDrain } from './shutdown-drain.ts';
 import { Startup } from './startup.ts';
 import { serveVipPort } from './vip-port.ts';
@@ -162,21 +158,20 @@ export class Broker {
     const onLeading = (session: LeaderSession | undefined): void => {
       for (const reconciler of reconcilers) reconciler.lead(session);
     };
-    const opening = Replica.open(
-      { ...config, checkpointMs },
-      { platform, logger, onFatal, onPhase, onLeading },
+    const lineage = new Lineage(config, security, logger);
+    const replicaDeps = { platform, logger, onFatal, onPhase, onLeading };
+    const opening = lineage.open(async (decided) =>
+      stack.use(await Replica.open({ ...decided, checkpointMs }, replicaDeps)),
     );
-    const replica = stack.use(
-      await opening.catch((error: unknown) => {
-        throw storageError(error, `the data directory ${config.dataDir} cannot be used`);
-      }),
-    );
+    const replica = await opening.catch((error: unknown) => {
+      throw storageError(error, `the data directory ${config.dataDir} cannot be used`);
+    });
     onPhase('opening its ports');
     const { refusals } = replica.store;
     const sendTimes = new SendTimes();
     const rpcTimes = new RpcTimes();
     const recentSends = stack.use(new RecentSends(systemClock, sendTimes));
-    const readiness = new Readiness(replica.node, () => replica.membership);
+    const readiness = new Readiness(replica.node, () => replica.membership, lineage);
     const directory = stack.use(
       new ClusterDirectory({ clusterName: config.clusterName, selfName: config.name }),
     );
@@ -210,7 +205,7 @@ export class Broker {
       refusals,
       memory: memoryBudget,
     });
-    const peerServices = [replica.transport.service(), forward];
+    const peerServices = [replica.transport.service(), forward, lineage.service];
     stack.use(
       await GrpcServer.listen(config.peerListen, peerServices, {
         options: peerPortOptions,
@@ -221,6 +216,8 @@ export class Broker {
     replica.start();
     reconcilers.push(stack.use(followOwnGroup({ config, directory, replica, clock: systemClock })));
     stack.use(reportIdleness(replica, logger, systemClock));
+    const watch = stack.use(await watchNameServers(config, security));
+    directory.follow(watch.state$);
     const accounts = accountsOf(config.group, replica, directory);
     const authenticator = security.authenticator(accounts.users);
     const subjects = security.subjects(accounts.users, config.sabotage);
@@ -244,7 +241,7 @@ export class Broker {
       local: {
         secrets: security.secrets,
         diagnostics: () => security.diagnostics(authenticator),
-        replica: localReplica(config, replica, { readiness, recentSends, busyClients, directory }),
+        replica: localReplica(config, replica, { readiness, recentSends, busyClients, directory, lineage }),
         history: stack.use(
           recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger }),
         ),
@@ -253,14 +250,14 @@ export class Broker {
         members: new MemberAdmin(config, {
           ...memberAdminDeps(replica),
           configuredVoters: config.raft.join ? 0 : config.members.length,
-          openPortOf: (member) => openPortOf(member, replica.transport),
+          openPortOf: async (member) =>
+            config.isRehearsal === true ? undefined : openPortOf(member, replica.transport),
+          lineage: lineage.watch(replica, watch, stack),
           formatGap: (format) => formatGap(directory.view, [config.group], format),
           truncateQueueFiles: () => truncateQueueFiles(replica.queueFiles, replica.store.state.topics),
         }),
       },
     });
-    const watch = stack.use(await watchNameServers(config, security));
-    directory.follow(watch.state$);
     const hasOthers = (): boolean =>
       directory.view.groups.some((other) => other.name !== config.group && hasLeader(other));
     if (security.secrets !== undefined && replica.membership !== 'none')
@@ -337,31 +334,6 @@ export class Broker {
     await clientPort.close({ graceMs: drainMs });
     await stack[Symbol.asyncDispose]();
   }
-}
-
-function machine(config: BrokerConfig, security: Security, clock: Clock): ReplicaPlatform<GrpcTransport> {
-  return {
-    disk: systemDisk,
-    clock,
-    random: systemRandom,
-    lock: (dir) => DirLock.take(dir),
-    writer: threadWriter,
-    openDb: openLevelDb,
-    openObjectStore: objectStores(config.archive?.access ?? {}),
-    openTransport: (identity) => {
-      const { peerAddress: address, clientAddress } = ownAddresses(config);
-      const self = { ...identity, address, clientAddress, site: config.site };
-      const { credentials, connections } = security.peerDialer;
-      const usesLanes = config.raft.transport === 'lane';
-      return new GrpcTransport({
-        self,
-        addresses: peerAddresses(config),
-        credentials,
-        connections,
-        usesLanes,
-      });
-    },
-  };
 }
 
 /**

@@ -7,6 +7,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { toIndex } from '../raft/core/types.ts';
 import { fetchBytesMax } from '../raft/driver/transport/transport.ts';
 import type { CoreStatus } from '../raft/core/status.ts';
+import type { Lineage } from './lineage/lineage.ts';
 import { outdatedText, type Readiness } from './readiness.ts';
 import { readVersion } from '../runtime/version.ts';
 import type { Replica } from './replica/replica.ts';
@@ -21,6 +22,7 @@ interface LocalReplicaParts {
   readonly recentSends: RecentSends;
   readonly busyClients: BusyClientTable;
   readonly directory: { readonly view: ClusterView };
+  readonly lineage: Pick<Lineage, 'problem'>;
 }
 
 /**
@@ -30,11 +32,11 @@ interface LocalReplicaParts {
 export function localReplica(
   config: BrokerConfig,
   replica: Replica,
-  { readiness, recentSends, busyClients, directory }: LocalReplicaParts,
+  { recentSends, busyClients, ...parts }: LocalReplicaParts,
 ): LocalReplica {
   return {
     status: () => ({
-      ...statusOf(config, replica, readiness, directory.view),
+      ...statusOf(config, replica, parts),
       sendLatency: recentSends.latency,
       clients: busyClients.now,
     }),
@@ -85,8 +87,7 @@ async function readLog(replica: Replica, part: LogPart): Promise<Buffer> {
 function statusOf(
   config: BrokerConfig,
   replica: Replica,
-  readiness: Readiness,
-  view: ClusterView,
+  { readiness, directory, lineage }: Pick<LocalReplicaParts, 'readiness' | 'directory' | 'lineage'>,
 ): BrokerStatus {
   const { name, group, commitLog } = config;
   const { node, log, seeding, membership } = replica;
@@ -111,10 +112,11 @@ function statusOf(
     membership,
     problems: [
       ...problemsOf(status),
+      ...(lineage.problem === undefined ? [] : [lineage.problem]),
       ...replica.queueRepair.problems,
       ...(replica.scrubber?.problems ?? []),
       ...replica.time.problems,
-      ...frontProblems(config, view),
+      ...frontProblems(config, directory.view),
       ...replica.archiver.problems,
     ],
     clockMs: Date.now(),

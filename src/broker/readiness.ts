@@ -8,7 +8,7 @@ type ReadyNode = Pick<RaftNode, 'soft' | 'leaderCommit' | 'applied' | 'stalledFo
 
 /** The status text of a broker that cannot rejoin, because its broker group lost its majority and was recovered without it (R61). */
 export const outdatedText =
-  'the broker group lost its majority and was recovered without this broker; it stays idle and keeps its data; to add it again, stop it, run `flotilla broker rejoin`, start it and run `flotilla cluster add`';
+  'the broker group lost its majority and was recovered without this broker; it stays idle and keeps its data; to add it again, stop it, run `flotilla broker rejoin DATA_DIR --save FILE`, start it and run `flotilla cluster add`';
 
 /** The status text for each way in which a broker can be outside its broker group or the cluster. */
 export const notMember = {
@@ -34,10 +34,16 @@ export function unroutedReason(mode: MemberMode, { isStandby }: { isStandby: boo
 export class Readiness {
   readonly #node: ReadyNode;
   readonly #membership: () => Membership;
+  readonly #lineage: { readonly problem?: string | undefined };
   #target: number | undefined;
   #stopping = false;
 
-  constructor(node: ReadyNode, membership: () => Membership) {
+  constructor(
+    node: ReadyNode,
+    membership: () => Membership,
+    lineage: { readonly problem?: string | undefined } = {},
+  ) {
+    this.#lineage = lineage;
     this.#node = node;
     this.#membership = membership;
   }
@@ -61,6 +67,8 @@ export class Readiness {
     if (this.#stopping) return 'stopping';
     if (this.#node.status().outdated) return outdatedText;
     const membership = this.#membership();
+    const { problem } = this.#lineage;
+    if (problem !== undefined) return membership === 'none' ? `${notMember.none}; ${problem}` : problem;
     if (membership !== 'voter' && membership !== 'learner') return notMember[membership];
     if (this.#node.status().faulty)
       return 'stored entries are damaged or missing, and have not all been repaired from other brokers yet';

@@ -101,11 +101,23 @@ function checkDiskLimits(values: BrokerValues): void {
     refuse(`commitLog.disk.softLimit ${soft}% is not below commitLog.disk.hardLimit ${hard}%`);
 }
 
+/** Removes every address of the real cluster, so that a rehearsal can use that cluster's configuration file (R71). */
+function isolated(values: BrokerValues): BrokerValues {
+  return {
+    ...values,
+    namesrv: [],
+    members: values.members.filter(({ name }) => name === values.name),
+    'raft.join': true,
+    'archive.url': undefined,
+    'classic.address': undefined,
+  };
+}
+
 /** Resolves and validates a broker's configuration. @throws FlotillaError CONFIG_INVALID */
 export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProcessSettings {
   const resolved = resolve(brokerKeys, sources);
-  const { values } = resolved;
-  checkMembers(values);
+  checkMembers(resolved.values);
+  const values = resolved.values.rehearsal ? isolated(resolved.values) : resolved.values;
   checkPorts(values);
   checkTimeouts(values);
   checkDiskLimits(values);
@@ -126,10 +138,12 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     settings: settingsOf(brokerKeys, resolved),
     namesrv: values.namesrv,
     members: values.members,
+    ...(values.rehearsal && { isRehearsal: true }),
     raft: {
       electionTimeoutMs: values['raft.electionTimeout'],
       heartbeatIntervalMs: values['raft.heartbeatInterval'],
       join: values['raft.join'],
+      ...(values['raft.bootstrapUntil'] !== undefined && { bootstrapUntilMs: values['raft.bootstrapUntil'] }),
       readMode: values['raft.readMode'],
       transport: values['raft.transport'],
       preferredLeader: values['raft.preferredLeader'],

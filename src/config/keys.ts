@@ -7,6 +7,7 @@ import { avoidTable, formatAvoidTable } from './avoid-table.ts';
 import { dashboardKeys } from './dashboard-config.ts';
 import { classicBrokerKeys, classicRouteKeys } from './classic-config.ts';
 import { flag, key, lowerCase, type Key, wordsOf } from './key.ts';
+import { lineageKeys } from './lineage-keys.ts';
 import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
 import { consumerGroupKeys } from './consumer-group-keys.ts';
@@ -185,13 +186,7 @@ export const brokerKeys = {
     fallback: '100ms',
     show: formatDuration,
   }),
-  'raft.join': key(flag, {
-    type: 'true|false',
-    scope: 'broker',
-    about:
-      'If the data directory is empty, wait to be added by `flotilla cluster add` or `replace` instead of bootstrapping a new broker group. Has no effect if the directory already contains a log.',
-    fallback: 'false',
-  }),
+  ...lineageKeys,
   'raft.readMode': key(z.enum(['readIndex', 'lease']), {
     type: 'readIndex|lease',
     about:

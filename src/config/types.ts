@@ -30,6 +30,8 @@ export interface RaftSettings {
    * @default false
    */
   readonly join: boolean;
+  /** Until this time, a broker with an empty disk bootstraps its broker group even if the group has existed before. */
+  readonly bootstrapUntilMs?: number;
   /**
    * How a leader confirms that it is still the leader before it serves a read. Must be the same on all brokers of the broker
    * group.
@@ -233,6 +235,8 @@ export interface BrokerConfig {
   /** The broker group's initial members, including this broker. A broker that joins an existing broker group may list just itself. */
   readonly members: readonly MemberAddress[];
   readonly raft: RaftSettings;
+  /** Whether the broker runs on a copy of a disk, isolated from its cluster. @default false */
+  readonly isRehearsal?: boolean;
   readonly commitLog: CommitLogSettings;
   /** @default no archive */
   readonly archive?: ArchiveSettings;

@@ -103,11 +103,15 @@ export interface RecoverOptions {
   readonly ignoreOpenPorts?: boolean;
   /** If true, the standbys and the other members at the surviving broker's site stay in the broker group as learners. */
   readonly keepSite?: boolean;
+  /** If true, recovers even if a NameServer or the archive shows that the broker group runs, or has continued, without the broker. */
+  readonly force?: boolean;
 }
 
 /** The state of a surviving broker after its broker group has lost its majority. */
 export interface Survivor {
   readonly broker: string;
+  /** The archive that the recovery takes over, or '' if there is none. */
+  readonly archiveUrl?: string;
   /** The broker's site, or '' if its broker group's data format does not store sites. */
   readonly site: string;
   /**

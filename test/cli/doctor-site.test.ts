@@ -37,7 +37,7 @@ test('doctor reports whether a broker is a standby', (t) => {
 });
 
 test("doctor finds the mistakes in a standby's configuration", (t) => {
-  t.regex(check({ raft: { join: false } }), /would bootstrap a second one: set raft.join/);
+  t.regex(check({ raft: { join: false } }), /will be a standby.*: ok$/);
   t.regex(check({ clusterName: 'dr' }), /belongs to the cluster prod/);
   t.regex(check({ group: 'g1' }), /no NameServer lists the broker group g1/);
   t.regex(check({ name: 'a' }), /has a broker a in g0 at site main.*unique across both sites/);

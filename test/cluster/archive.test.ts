@@ -186,7 +186,9 @@ test.serial('an unavailable, moved or foreign archive is reported, and sends con
   await moved.cluster.stop();
 
   const [history = ''] = readdirSync(join(there, 'local', 'g0'));
-  const foreign = await start(t, `file://${there}`);
+  const foreign = await start(t, `file://${there}`, {
+    sets: [`archive.url=file://${there}`, 'raft.bootstrapUntil=2999-01-01T00:00:00Z'],
+  });
   await leaderShows(
     foreign,
     'the other cluster is reported',

@@ -3,7 +3,7 @@ import { brokerConfig, helmTest, podOf, refuses, render } from './objects.ts';
 const allowFrom = [{ ipBlock: { cidr: '192.0.2.0/24' } }];
 const remoteNamesrv = ['prod-namesrv-0.main.example.com:9876'];
 const site = { name: 'dr', standby: true, domain: '{service}.dr.example.com', remoteNamesrv, allowFrom };
-const standby = { cluster: 'prod', classicRoutes: 'pods', broker: { join: true }, site };
+const standby = { cluster: 'prod', classicRoutes: 'pods', site };
 const withSite = (changes: object): object => ({ ...standby, site: { ...site, ...changes } });
 const jobs = { apply: { topics: { orders: {} } }, backup: { enabled: true, claimName: 'backup' } };
 const peerTls = { certManager: { enabled: true, issuerRef: { name: 'shared' } } };
@@ -69,7 +69,6 @@ refuses([
   [withSite({ loadBalancers }), /enable security.peerTls/],
   [{ ...withSite({ loadBalancers }), security: { peerTls } }, /set security.auth.secretName/],
   [{ ...standby, cluster: '' }, /requires cluster/],
-  [{ ...standby, broker: {} }, /g0.join=true/],
   [{ ...standby, classicRoutes: 'service' }, /classicRoutes=pods/],
   [{ ...standby, restore: { enabled: true, claimName: 'backup', directory: 'old' } }, /cannot be combined/],
   [{ ...standby, security: { tls: { certManager: { enabled: true } } } }, /would not trust/],

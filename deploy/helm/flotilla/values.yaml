@@ -43,8 +43,8 @@ brokerGroups:
 broker:
   # The number of brokers in the group: 1, 3 or 5.
   size: 3
-  # If true, a broker with an empty volume waits to be added instead of bootstrapping a new, empty broker group.
-  # Set it under brokerGroups.NAME as soon as that group is healthy. Changing it restarts no pod.
+  # If true, a broker with an empty volume always waits to be added, which a restore requires. Otherwise, it waits if another broker,
+  # a NameServer or the archive knows its broker group. Changing it restarts no pod.
   join: false
   storage:
     # Brokers adapt their segment size and cleanup to the volume. Use at least 1Gi.

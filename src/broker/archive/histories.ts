@@ -17,7 +17,7 @@ export async function openHistory(context: LeaderContext): Promise<ArchivedHisto
   if (current !== undefined || url === undefined)
     throw new FlotillaError(
       'CONFIG_INVALID',
-      `the broker group archives to ${ownUrl(store.state.archive) ?? 'no URL'}, but this broker's archive.url is ${url ?? 'not set'}; correct the key, or accept the change with \`flotilla backup relocate\``,
+      `the broker group archives to ${ownUrl(store.state.archive) ?? 'no URL'}, but this broker's archive.url is ${url ?? 'not set'}; unless the broker runs on a copy of a disk, correct the key, or accept the change with \`flotilla backup relocate\``,
     );
   requireFormat(context);
   const rivals = await rivalsAt(context, url);
@@ -65,7 +65,7 @@ export async function rivalsAt(context: LeaderContext, url: string): Promise<Arc
 
 export function rivalsText(rivals: readonly ArchivedHistory[]): string {
   const folders = rivals.map(({ url, cluster, group, id }) => `${url}/${cluster}/${group}/${id}`).join(', ');
-  return `${folders} belongs to another cluster with the same name, or to this one before its disks were rolled back; choose another archive.url or, if no other cluster needs it, run \`flotilla backup relocate --take-over\``;
+  return `${folders} belongs to another cluster with the same name, or to this one before its disks were rolled back or lost. If that cluster still runs, choose another archive.url. To get the archived data back, stop this broker group, move its data directories aside, and start it again; the brokers then log the \`flotilla backup restore\` command. Only to give that data up for deletion, run \`flotilla backup relocate --take-over --group ${rivals[0]?.group}\``;
 }
 
 /** Marks the histories that this one has taken over, so that their brokers stop if they are still running (S79). */

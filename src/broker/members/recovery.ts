@@ -29,6 +29,8 @@ export interface RecoveryDeps {
   readonly random: Random;
   /** Returns an address at which the member accepts TCP connections, or undefined if it has none. Simulations omit this function. */
   readonly openPortOf?: (member: NodeId) => Promise<string | undefined>;
+  /** What the NameServers and the archive show about the broker group (R72). Simulations omit it. */
+  readonly lineage?: { readonly takenArchive: string | undefined; recoveryProblem(): string | undefined };
   /** Removes the messages that the queue files have and the local log never received. */
   readonly truncateQueueFiles?: () => Promise<void>;
   readonly self: { readonly id: NodeId; readonly diskId: string; readonly site?: string | undefined };
@@ -56,7 +58,8 @@ export async function survivorOf(deps: RecoveryDeps, options: RecoverOptions = {
     announcedIndex: node.leaderCommit,
     newestMs: newest?.storeTimestampMs,
     voters: voters.map((member) => ({ name: member.id, answers: answers(member, deps) })),
-    obstacle: obstacleOf(deps) ?? (await openPortsObstacle(deps, options)),
+    obstacle: obstacleOf(deps) ?? (await outsideObstacle(deps, options)),
+    archiveUrl: deps.lineage?.takenArchive ?? '',
   };
 }
 
@@ -84,7 +87,7 @@ export async function recoverAlone(
   const steps = stepsToOne(config, { ...seat, diskId: self.diskId }, dataFormats.newest, kept);
   const refusal = node.recover(
     steps,
-    singleRecordDraft(newHistoryRecord(deps.random), clock.wallMs()),
+    singleRecordDraft(firstRecord(deps), clock.wallMs()),
     skippedEpochs(kept, deps),
   );
   if (refusal !== undefined)
@@ -101,6 +104,12 @@ export async function recoverAlone(
     await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
   return done(await survivorOf(deps));
+}
+
+/** A recovery that does not take the archive over gives up its histories, and only reads them from then on, as a drill does (S76). */
+function firstRecord({ random, lineage }: RecoveryDeps): Buffer {
+  const takesOver = lineage === undefined || lineage.takenArchive !== undefined;
+  return newHistoryRecord(random, takesOver ? undefined : { takesOver, histories: [] });
 }
 
 /** An unreachable member may be the survivor of an earlier failover that this broker missed (R67). */
@@ -122,10 +131,18 @@ function keptMembers(config: GroupConfig, self: RecoveryDeps['self']): readonly 
 
 /** Prepares the disk for a recovery, or returns the reason to refuse the recovery. */
 async function prepare(deps: RecoveryDeps, options: RecoverOptions): Promise<string | undefined> {
-  const portsObstacle = await openPortsObstacle(deps, options);
-  const obstacle = obstacleOf(deps) ?? portsObstacle;
+  const outside = await outsideObstacle(deps, options);
+  const obstacle = obstacleOf(deps) ?? outside;
   if (obstacle === undefined) await deps.truncateQueueFiles?.();
   return obstacle;
+}
+
+/** Returns a reason to refuse the recovery that Raft cannot see. The operator can override each of them. */
+async function outsideObstacle(deps: RecoveryDeps, options: RecoverOptions): Promise<string | undefined> {
+  return (
+    (await openPortsObstacle(deps, options)) ??
+    (options.force === true ? undefined : deps.lineage?.recoveryProblem())
+  );
 }
 
 function obstacleOf(deps: RecoveryDeps): string | undefined {

@@ -11,7 +11,7 @@ export async function relocateArchive(options: RelocateOptions): Promise<void> {
   using group = await openBrokerGroup(options);
   if (options.takeOver && !options.yes) {
     note(
-      "this stops any other cluster with the same name that uses the archive, and later deletes that cluster's objects",
+      "this stops any other cluster with the same name that uses the archive, and later deletes that cluster's objects; to get its data back instead, use `flotilla backup restore`",
     );
     await confirm('take over the archive', group.name);
   }

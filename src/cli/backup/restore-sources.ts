@@ -13,7 +13,7 @@ import { systemDisk } from '../../runtime/disk.ts';
 import { note } from '../shared/format.ts';
 import type { Progress } from '../shared/progress.ts';
 import { bytes } from '../shared/table.ts';
-import { chooseHistory, type HistoryChoice } from './choose-history.ts';
+import { chooseHistory, lastEpoch, type HistoryChoice } from './choose-history.ts';
 import { OpenArchive, type ArchiveOptions } from './open-archive.ts';
 import { verifyDirectory } from './verify-directory.ts';
 
@@ -30,6 +30,8 @@ export interface RestoreSource extends AsyncDisposable {
   readonly group: string;
   /** The id of the history, if the source is an archive. */
   readonly history?: string;
+  /** The latest Raft epoch of the histories that the restore replaces. */
+  readonly usedEpoch?: number;
   /** The histories that the restored state should know about. See `RestoredArchive`. */
   readonly histories: readonly ArchivedHistory[];
   /** Writes the log in the layout of a backup. It resumes or discards an interrupted restore. */
@@ -84,10 +86,13 @@ export async function archiveSource(
         next: 'for a drill, choose another --cluster; to replace the cluster, pass --take-over',
       });
     const isTaken = (name: string): boolean => options.takeOver && [cluster, options.cluster].includes(name);
+    const taken = archive.folders.filter(({ place }) => place.group === group && isTaken(place.cluster));
+    const epochs = await Promise.all(taken.map((each) => lastEpoch(each, archive.signal)));
     return {
       cluster,
       group,
       history: id,
+      usedEpoch: Math.max(0, ...epochs.map((epoch) => epoch ?? 0)),
       histories: archive.folders
         .filter(({ place }) => place.group === group)
         .map(({ place }) => ({ ...place, url: archive.url, isOwned: isTaken(place.cluster) })),

@@ -3,6 +3,7 @@ import { namesIn } from '../../commitlog/backup/backup-dir.ts';
 import { finishRestore } from '../../commitlog/backup/restore.ts';
 import { RestoreJournal } from '../../commitlog/backup/restore-journal.ts';
 import type { DataDir } from '../../commitlog/format/paths.ts';
+import { discardBlank } from '../../commitlog/offline/blank.ts';
 import { DirLock } from '../../commitlog/open/dir-lock.ts';
 import { readIdentity } from '../../commitlog/open/identity.ts';
 import { expandHome } from '../../config/home-path.ts';
@@ -56,6 +57,10 @@ export async function restoreBackup(from: string, dataDir: string, options: Rest
   const restored = { dataDir: home.dir, cluster, group, name, ...(history !== undefined && { history }) };
   printObject(options, { ...restored, lastIndex, storedUntil, seconds }, home.dir);
   for (const warning of warnings) note(`warning: ${warning}`);
+  if (cluster === source.cluster)
+    note(
+      'to return to service, start this broker with its usual configuration, and add the other brokers with `flotilla cluster add`; a standby or other broker that still has its old data replicates nothing until you run `flotilla broker rejoin` on it, and `flotilla cluster health` lists those steps',
+    );
   noteNextSteps(home, { ...options, group }, isUrl(from) ? from : undefined);
 }
 
@@ -77,6 +82,7 @@ async function restoreInto(
   source: RestoreSource,
   { cluster, name, takeOver }: RestoreOptions,
 ): Promise<Copied> {
+  await discardBlank(home);
   const journal = new RestoreJournal(home);
   await using _ = await DirLock.take(home.dir);
   relaxHeapGrowth();
@@ -89,7 +95,7 @@ async function restoreInto(
     await finishRestore(
       home,
       { cluster, group: source.group, name },
-      { firstRecord, lock: () => Promise.resolve(alreadyLocked) },
+      { firstRecord, usedEpoch: source.usedEpoch ?? 0, lock: () => Promise.resolve(alreadyLocked) },
     );
     await journal.remove();
     return copied;
@@ -120,7 +126,9 @@ function noteNextSteps(
   const keys = `--cluster ${cluster} --group ${group} --name ${name} --data-dir ${home.dir} ${sets.join(' ')}`;
   const places = `--member ${name}=127.0.0.1:10912,127.0.0.1:10911`;
   const purpose = options.takeOver ? 'take the archive over from' : 'test the restored broker on';
-  note(`to ${purpose} this machine, run \`flotilla broker start ${keys} ${places}\``);
+  note(
+    `to ${purpose} this machine without a configuration file, run \`flotilla broker start ${keys} ${places}\``,
+  );
   note(
     "to run it on another machine, put these values and that machine's addresses in the configuration file",
   );

@@ -20,6 +20,7 @@ export function addBrokerCommands(program: CliCommand): void {
       collect,
     )
     .option('--namesrv <host:port>', 'NameServer to register with; may be repeated', collect)
+    .option('--rehearsal', "run on a copy of a broker's disk, isolated from its cluster and archive")
     .examples(
       'flotilla broker start -c broker-0.yaml',
       'flotilla broker start --cluster demo --group g0 --name broker-0 --data-dir /var/lib/flotilla \\\n' +
@@ -38,15 +39,20 @@ export function addBrokerCommands(program: CliCommand): void {
       'proceed even if a proxy or another program accepts connections at the addresses of the lost brokers',
       false,
     )
+    .option(
+      '--force',
+      'proceed even if an unreachable leader is still running, or the group was restored without this broker',
+      false,
+    )
     .addHelpText(
       'after',
-      '\nData that existed only on the lost brokers is not recovered. If one of their disks still exists, start that broker instead.',
+      '\nData that existed only on the lost brokers is not recovered. If one of their disks still exists, start that broker instead.\nTo rehearse, start a copy of a disk with `flotilla broker start --rehearsal`, and pass its address as --namesrv.',
     )
     .examples('flotilla broker recover --dry-run', 'flotilla broker recover --namesrv 10.0.0.5:10911 --yes')
     .runs(async () => (await import('./recover.ts')).recoverGroup);
   withOutput(withCluster(broker.command('rejoin <dir>')))
     .description(
-      "save the messages that a failover or recovery lost, then reset a stopped broker's data directory (modifies state)",
+      "save the messages that a failover, recovery or restore lost, then reset a stopped broker's data directory (modifies state)",
     )
     .requiredOption('--save <file>', 'new file for the lost messages, in the format of `flotilla log dump`')
     .option('--yes', 'do not ask for confirmation', false)

@@ -3,6 +3,7 @@ import type { Survivor } from '../../model/members.ts';
 import { groupName, type BrokerGroupOptions } from '../cluster/broker-group.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import {
+  archiveConsequence,
   clientOf,
   respondingMajority,
   survivorsOf,
@@ -17,6 +18,7 @@ interface RecoverOptions extends BrokerGroupOptions, OutputOptions {
   readonly dryRun: boolean;
   readonly yes: boolean;
   readonly ignoreOpenPorts: boolean;
+  readonly force: boolean;
 }
 
 /**
@@ -38,11 +40,11 @@ export async function recoverGroup(options: RecoverOptions): Promise<void> {
     );
   printSurvivors(options, survivors);
   using broker = clientOf(chosen, options, options.timeout);
-  const { ignoreOpenPorts } = options;
+  const { ignoreOpenPorts, force } = options;
   const obstacle =
     chosen.obstacle ??
     respondingMajority(chosen, survivors) ??
-    (await broker.survivor(name, { ignoreOpenPorts })).obstacle;
+    (await broker.survivor(name, { ignoreOpenPorts, force })).obstacle;
   if (obstacle !== undefined)
     throw new FlotillaError(
       'CHANGE_REFUSED',
@@ -52,7 +54,7 @@ export async function recoverGroup(options: RecoverOptions): Promise<void> {
   for (const problem of (await broker.brokerStatus()).problems) note(`"${chosen.broker}": ${problem}`);
   if (options.dryRun) return;
   if (!options.yes) await confirm(`make "${chosen.broker}" the only member`, name);
-  await broker.recoverGroup(name, { ignoreOpenPorts });
+  await broker.recoverGroup(name, { ignoreOpenPorts, force });
   note(
     `"${chosen.broker}" is now the leader and only member of broker group "${name}"; next, add brokers with empty disks: \`flotilla cluster add NAME HOST:PORT --promote\``,
   );
@@ -83,6 +85,7 @@ function consequences(chosen: Survivor): readonly string[] {
     missing > 0
       ? `at least ${several(missing, 'committed entry is', 'committed entries are')} missing from its log, and other writes acknowledged after that time may also be lost`
       : 'writes acknowledged after that time may be lost, and there is no way to determine how many',
-    'this cannot be undone: the other members are removed, and can return only without the entries that this broker lacks',
+    archiveConsequence(chosen),
+    'this cannot be undone: the other members, including standbys, are removed, and can return only without the entries that this broker lacks',
   ];
 }

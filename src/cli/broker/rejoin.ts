@@ -2,7 +2,7 @@ import { resolve, sep } from 'node:path';
 import { decodeSeedOffer } from '../../commitlog/floor/seed-payload.ts';
 import { chainAt, parseBatches } from '../../commitlog/format/batch.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
-import { dumpLost, findFork, type Fork } from '../../commitlog/offline/fork.ts';
+import { dumpLost, findFork, type Fork, type RecoveredLog } from '../../commitlog/offline/fork.ts';
 import { inspectLog, type LogSummary } from '../../commitlog/offline/inspect.ts';
 import { DirLock } from '../../commitlog/open/dir-lock.ts';
 import { isResetting, resetDirectory } from '../../commitlog/open/reset.ts';
@@ -75,7 +75,7 @@ async function saveLost(home: DataDir, options: RejoinOptions): Promise<void> {
   printObject(options, { broker, group, messages, file }, file);
 }
 
-/** @throws FlotillaError CHANGE_REFUSED unless the running broker group is in a later epoch than the data directory */
+/** @throws FlotillaError CHANGE_REFUSED unless the running broker group was recovered or restored without the data directory */
 async function forkOf(
   { identity, hardState, floor, flushMark }: LogSummary,
   options: ClusterOptions,
@@ -88,14 +88,10 @@ async function forkOf(
   if (hardState.term === 0 && floor?.config.members.length === 0)
     throw refuse('its data directory is already empty; start it and run `flotilla cluster add`');
   using client = await openBrokerGroup({ ...options, group });
-  const [{ term }, extent] = [await client.members(), await client.logExtent()];
+  const [{ term, members }, extent] = [await client.members(), await client.logExtent()];
   if (extent.cluster !== clusterId)
     throw refuse(`it belongs to cluster "${clusterId}", but --namesrv names cluster "${extent.cluster}"`);
   const epoch = epochOf(hardState.term);
-  if (epochOf(toTerm(term)) <= epoch)
-    throw refuse(
-      `broker group "${group}" was not recovered without it, so nothing is lost; start the broker as it is`,
-    );
   using source = await LogSource.open(options, group);
   const entryAt = async (index: number): Promise<BatchInfo> => {
     const [entry] = parseBatches(await source.read({ of: 'log', index, bytes: 1 }));
@@ -103,21 +99,28 @@ async function forkOf(
       throw new FlotillaError('DATA_CORRUPT', `a broker did not return entry ${index}`);
     return entry;
   };
-  const remoteFloor = decodeSeedOffer(extent.floor).floor;
-  const fork = await findFork({ floor: remoteFloor, last: extent.endIndex, entryAt }, epoch);
+  const remote = { floor: decodeSeedOffer(extent.floor).floor, last: extent.endIndex, entryAt };
+  if (epochOf(toTerm(term)) <= epoch) {
+    // The restore of an old backup can reuse an epoch. The logs then differ, but their terms do not show where.
+    const isLeftOut = epochOf(toTerm(term)) > 0 && members.every(({ diskId }) => diskId !== identity.diskId);
+    if (isLeftOut && !(await isPrefix(flushMark, remote))) return undefined;
+    throw refuse(
+      `broker group "${group}" was not recovered without it, so nothing is lost; start the broker as it is`,
+    );
+  }
+  const fork = await findFork(remote, epoch);
   if (fork === undefined || flushMark === undefined || flushMark.index >= fork.common) return fork;
   // The local log may end before the fork, in which case the fork cannot show that the two logs are related.
-  return (await isPrefix(flushMark, remoteFloor.index, entryAt)) ? fork : undefined;
+  return (await isPrefix(flushMark, remote)) ? fork : undefined;
 }
 
 /** Whether the broker group's log is known to start with the local log, which ends at `mark`. */
-async function isPrefix(
-  mark: NonNullable<LogSummary['flushMark']>,
-  remoteFloor: number,
-  entryAt: (index: number) => Promise<BatchInfo>,
-): Promise<boolean> {
+async function isPrefix(mark: LogSummary['flushMark'], remote: RecoveredLog): Promise<boolean> {
+  if (mark === undefined || mark.index > remote.last) return false;
   if (mark.index === 0) return true;
-  return mark.index > remoteFloor && chainAt((await entryAt(mark.index)).data).equals(mark.chain);
+  return (
+    mark.index > remote.floor.index && chainAt((await remote.entryAt(mark.index)).data).equals(mark.chain)
+  );
 }
 
 function writeLost(home: DataDir, fork: Fork | undefined, file: string): number {

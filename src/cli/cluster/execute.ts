@@ -194,7 +194,7 @@ function catchUpStatus(member: GroupMember): string {
   const { address, alive, isStandby, state, matchIndex, lagEntries, lagBytes } = member;
   const silent = `it does not respond at ${address ?? 'its address'}`;
   if (!alive && isStandby && matchIndex === 0)
-    return `${silent}: if it has data from before a failover, stop it and run \`flotilla broker rejoin\``;
+    return `${silent}: if it has data from before a failover or restore, stop it and run \`flotilla broker rejoin\``;
   if (!alive)
     return matchIndex > 0 ? silent : `${silent}: was it started with raft.join and an empty data directory?`;
   if (state === 'seed') return 'it is receiving a snapshot, the queue files and the retained log';

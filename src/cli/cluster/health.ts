@@ -25,7 +25,8 @@ import { modeOf, type ClusterView } from '../../model/cluster.ts';
 const RECHECK_MS = 250;
 
 function noGroup(wanted: string | undefined, { groups }: ClusterView): string {
-  if (wanted === undefined) return 'no broker group is known';
+  if (wanted === undefined)
+    return 'no broker group is known; start the brokers or, if they run on empty disks, follow the steps in their logs';
   const names = groups.map(({ name }) => name);
   return `no broker group "${wanted}" is known${didYouMean(wanted, names)}`;
 }

@@ -73,19 +73,14 @@ function checkJoinable({ group }: SiteConfig, views: Topology['views']): readonl
 }
 
 function* membershipProblems(
-  { name, site = defaultSite, raft }: SiteConfig,
+  { name, site = defaultSite }: SiteConfig,
   own: GroupMembers,
   groups: readonly GroupMembers[],
 ): Generator<Check> {
   const home = groups.find(({ members }) => members.some((member) => member.name === name));
   const member = home?.members.find((one) => one.name === name);
-  if (member === undefined) {
-    if (!raft.join)
-      yield problem(
-        `${name} is not a member of the running broker group ${own.group}, and would bootstrap a second one`,
-        'set raft.join to true before the first start',
-      );
-  } else if (home !== own || (member.site !== site && own.format >= dataFormats.sites))
+  if (member === undefined) return;
+  if (home !== own || (member.site !== site && own.format >= dataFormats.sites))
     yield problem(
       `the cluster has a broker ${name} in ${home?.group} at site ${member.site}, but this configuration has ${own.group} and site ${site}`,
       'give a new broker a name that is unique across both sites; if you changed site, restart the broker',

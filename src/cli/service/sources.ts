@@ -19,6 +19,7 @@ const KEYS: ReadonlyMap<string, string> = new Map([
   ['peerListen', 'peerListen'],
   ['member', 'members'],
   ['namesrv', 'namesrv'],
+  ['rehearsal', 'rehearsal'],
 ]);
 
 export function serviceSources(options: Record<string, unknown>): {

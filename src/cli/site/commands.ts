@@ -43,6 +43,11 @@ export function addSiteCommands(program: CliCommand): void {
       'proceed even if a proxy or another program accepts connections at the addresses of the lost brokers',
       false,
     )
+    .option(
+      '--force',
+      'proceed even if an unreachable leader is still running, or the group was restored without this site',
+      false,
+    )
     .addHelpText(
       'after',
       '\nStop the old site first. Writes that had not reached the standbys are lost; `flotilla broker rejoin` can save their messages.\nIf the command is interrupted, run it again.',

@@ -5,7 +5,13 @@ import { systemClock } from '../../runtime/clock.ts';
 import { askerOf } from '../cluster/ask-broker.ts';
 import { brokerGroupClient } from '../cluster/broker-group.ts';
 import { execute } from '../cluster/execute.ts';
-import { clientOf, survivorsOf, timeOf, type SurvivingBroker } from '../cluster/survivors.ts';
+import {
+  archiveConsequence,
+  clientOf,
+  survivorsOf,
+  timeOf,
+  type SurvivingBroker,
+} from '../cluster/survivors.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printList } from '../shared/format.ts';
 import { count } from '../shared/table.ts';
@@ -15,6 +21,7 @@ import { printSites } from './status.ts';
 
 interface FailoverOptions extends SiteChangeOptions {
   readonly ignoreOpenPorts: boolean;
+  readonly force: boolean;
 }
 
 interface GroupPlan {
@@ -74,7 +81,10 @@ async function planGroup(group: BrokerGroupInfo, site: string, options: Failover
   const plan = { group: group.name, survivors, decision: decide({ survivors, members }, site), problems: [] };
   if (plan.decision.action !== 'recover') return plan;
   using broker = clientOf(plan.decision.survivor, options, options.timeout);
-  const { obstacle } = await broker.survivor(group.name, { ignoreOpenPorts: options.ignoreOpenPorts });
+  const { obstacle } = await broker.survivor(group.name, {
+    ignoreOpenPorts: options.ignoreOpenPorts,
+    force: options.force,
+  });
   if (obstacle !== undefined) return { ...plan, decision: { action: 'refuse', why: obstacle } };
   return { ...plan, problems: (await broker.brokerStatus()).problems };
 }
@@ -84,6 +94,7 @@ function warningsOf({ decision, survivors, problems }: GroupPlan): readonly stri
   const { survivor } = decision;
   return [
     ...consequences(survivor, survivors),
+    archiveConsequence(survivor),
     ...problems.map((problem) => `"${survivor.broker}": ${problem}`),
   ];
 }
@@ -96,7 +107,11 @@ async function failOverGroup(
   const leader = decision.action === 'recover' ? decision.survivor : undefined;
   if (leader !== undefined) {
     using broker = clientOf(leader, options, options.timeout);
-    await broker.recoverGroup(group, { ignoreOpenPorts: options.ignoreOpenPorts, keepSite: true });
+    await broker.recoverGroup(group, {
+      ignoreOpenPorts: options.ignoreOpenPorts,
+      force: options.force,
+      keepSite: true,
+    });
     note(`"${leader.broker}" now leads broker group "${group}" and accepts sends`);
   }
   // The first addresses of the cluster may belong to the lost site, and each lookup there would wait for a timeout.

@@ -1,10 +1,10 @@
 import { factsOf } from '../../client/admin/facts.ts';
-import { isForbidden } from '../../client/admin/findings.ts';
+import { isForbidden, strayStandbys } from '../../client/admin/findings.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { GroupMember, GroupMembers } from '../../model/members.ts';
 import { askerOf } from '../cluster/ask-broker.ts';
 import type { BrokerGroupOptions } from '../cluster/broker-group.ts';
-import { printList, type OutputOptions } from '../shared/format.ts';
+import { note, printList, type OutputOptions } from '../shared/format.ts';
 import { bytes } from '../shared/table.ts';
 import { selectedGroups } from './groups.ts';
 
@@ -73,6 +73,8 @@ export async function siteStatus(options: BrokerGroupOptions & OutputOptions): P
     options,
     facts.flatMap(({ members }) => members ?? []),
   );
+  for (const { group, what, next } of facts.flatMap((each) => strayStandbys({ ...each, statuses: [] })))
+    note(`warning: ${group}: ${what}; ${next}`);
   const leaderless = facts.filter(({ members }) => members === undefined).map(({ group }) => group.name);
   if (leaderless.length > 0)
     throw new FlotillaError(

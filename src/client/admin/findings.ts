@@ -4,6 +4,7 @@ import { absentMembers, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { bytes, count } from '../../model/figures.ts';
 import type { GroupMember, GroupMembers } from '../../model/members.ts';
 import { diskFullProblem } from '../../model/disk-usage.ts';
+import { abandonedProblem, rejoinSteps } from '../../model/lineage.ts';
 import { fullDiskAdvice, refusedTopics } from './disk-findings.ts';
 import {
   problemAdvice,
@@ -36,6 +37,7 @@ export function findingsOf(facts: BrokerGroupFacts): readonly Finding[] {
     shrinkage,
     seats,
     replicas,
+    strayStandbys,
     registrations,
     processes,
     clientPorts,
@@ -79,7 +81,7 @@ export function leadership(facts: BrokerGroupFacts): Finding[] {
   if (facts.members !== undefined) return [];
   const { group, statuses } = facts;
   if (group.brokers.length + statuses.length === 0) {
-    const next = `start its brokers; if their disks are permanently lost, run \`flotilla cluster forget ${group.name}\``;
+    const next = `start its brokers; if they run on empty disks, their logs show how to restore the group; if their disks are permanently lost and there is no archive or backup, run \`flotilla cluster forget ${group.name}\``;
     return [finding(facts, 'critical', ['none of its brokers is running', next])];
   }
   if (isOutOfReach(facts)) {
@@ -198,7 +200,7 @@ function troubleOf(member: GroupMember, cause: string | undefined): [string, str
   if (diskId !== undefined && seenDiskId !== undefined && diskId !== seenDiskId)
     return [
       `"${name}" has a different disk than before: its data was lost or replaced`,
-      `start it with \`raft.join: true\` in its configuration, then run \`flotilla cluster replace ${name} ${name} ${place}\``,
+      `run \`flotilla cluster replace ${name} ${name} ${place}\``,
     ];
   if (!member.alive) return silence(member, cause);
   if (member.busy)
@@ -241,10 +243,14 @@ function silence({ name, role, isStandby, site }: GroupMember, cause = ''): [str
 function replicas(facts: BrokerGroupFacts): Finding[] {
   const names = new Set(facts.members?.members.map(({ name }) => name));
   return facts.statuses.flatMap((status) => {
-    const troubles: [string, string][] = status.problems.map((problem) => [
-      `"${status.name}": ${problem}`,
-      problem === diskFullProblem ? fullDiskAdvice(status, facts.statuses) : problemAdvice(problem),
-    ]);
+    const troubles: [string, string][] = status.problems.map((problem) =>
+      problem.startsWith(abandonedProblem)
+        ? [`"${status.name}": ${abandonedProblem}`, problem.slice(`${abandonedProblem}; `.length)]
+        : [
+            `"${status.name}": ${problem}`,
+            problem === diskFullProblem ? fullDiskAdvice(status, facts.statuses) : problemAdvice(problem),
+          ],
+    );
     if (!status.ready && names.has(status.name) && troubles.length === 0)
       troubles.push([
         `"${status.name}" is not ready`,
@@ -252,6 +258,22 @@ function replicas(facts: BrokerGroupFacts): Finding[] {
       ]);
     return [...troubles, ...refusedTopics(status)].map((trouble) => finding(facts, 'warning', trouble));
   });
+}
+
+/** Reports the registered standbys that the leader does not replicate to, unless they report that themselves. */
+export function strayStandbys(facts: BrokerGroupFacts): Finding[] {
+  const { group, members, statuses } = facts;
+  if (members === undefined) return [];
+  const aware = statuses.filter(({ problems }) => problems.some((each) => each.startsWith(abandonedProblem)));
+  const covered = new Set([...members.members, ...aware].map(({ name }) => name));
+  return group.brokers
+    .filter(({ name, standby }) => standby === true && !covered.has(name))
+    .map(({ name, peerAddress: address }) =>
+      finding(facts, 'warning', [
+        `the standby "${name}" is not a member of the broker group, so it replicates nothing`,
+        `unless you have just removed it, ${rejoinSteps({ name, address, group: group.name, dir: 'DATA_DIR' })}`,
+      ]),
+    );
 }
 
 /**

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { dataFormats } from '../../model/data-formats.ts';
-import { recoveredTerm, stepsToOne } from '../../raft/core/membership/recovery.ts';
+import { epochOf, recoveredTerm, stepsToOne } from '../../raft/core/membership/recovery.ts';
 import { toIndex, toSeq, type GroupConfig, type Member } from '../../raft/core/types.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { withFile } from '../../runtime/disk.ts';
@@ -26,6 +26,8 @@ export interface NewBroker {
 interface RestoreDeps extends Partial<Pick<CommitLogOptions, 'clock' | 'random' | 'writer'>> {
   /** The command record that begins the restored log's new history. */
   readonly firstRecord: Buffer;
+  /** An epoch that the restored broker must exceed, because NameServers follow the highest term and old standbys may still run. */
+  readonly usedEpoch?: number;
   readonly lock: CommitLogOptions['lock'];
 }
 
@@ -37,7 +39,14 @@ interface RestoreDeps extends Partial<Pick<CommitLogOptions, 'clock' | 'random' 
 export async function finishRestore(
   home: DataDir,
   broker: NewBroker,
-  { firstRecord, lock, clock = systemClock, random = systemRandom, writer = threadWriter }: RestoreDeps,
+  {
+    firstRecord,
+    usedEpoch = 0,
+    lock,
+    clock = systemClock,
+    random = systemRandom,
+    writer = threadWriter,
+  }: RestoreDeps,
 ): Promise<void> {
   const { format, segmentBytes } = readIdentity(home);
   const diskId = random.uuid();
@@ -57,7 +66,7 @@ export async function finishRestore(
       durability: 'fsync',
     });
     const self: Member = { id: broker.name, role: 'voter', diskId, address: broker.address };
-    await becomeOnlyMember(log, self, firstRecord, clock.wallMs());
+    await becomeOnlyMember(log, self, { firstRecord, usedEpoch }, clock.wallMs());
   }
   saveIdentity(home, { ...readIdentity(home), nodeId: broker.name });
 }
@@ -101,13 +110,13 @@ function copyFile(backup: DataDir, { disk, dir }: DataDir, path: (dir: string) =
 async function becomeOnlyMember(
   log: CommitLog,
   self: Member,
-  firstRecord: Buffer,
+  { firstRecord, usedEpoch }: { readonly firstRecord: Buffer; readonly usedEpoch: number },
   nowMs: number,
 ): Promise<void> {
   const { floor, configs, last, terms } = log.restored;
   const before: GroupConfig = configs.at(-1)?.config ?? floor.config;
   const lastTerm = terms.at(-1)?.term ?? floor.term;
-  const term = recoveredTerm(lastTerm);
+  const term = recoveredTerm(lastTerm, Math.max(0, usedEpoch - epochOf(lastTerm)));
   const existing = before.members.find(({ id }) => id === self.id);
   // A broker with a new name must join the broker group before the old members are removed.
   const steps = stepsToOne(before, { ...self, role: existing?.role ?? 'learner' }, dataFormats.newest);

@@ -27,6 +27,10 @@ export const paths = {
   flushMark: (dir: string): string => join(dir, 'flushmark'),
   floor: (dir: string): string => join(dir, 'floor'),
   identity: (dir: string): string => join(dir, 'identity'),
+  /** An empty file that marks the directory as a rehearsal's copy. */
+  rehearsal: (dir: string): string => join(dir, 'rehearsal'),
+  /** An empty file that records that the broker group has continued without this log. */
+  abandoned: (dir: string): string => join(dir, 'abandoned'),
   /** The file that names the process that has locked the data directory. */
   lock: (dir: string): string => join(dir, 'lock'),
   kernelLock: (dir: string): string => join(dir, 'kernellock'),

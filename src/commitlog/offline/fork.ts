@@ -74,7 +74,7 @@ export function dumpLost(home: DataDir, options: LostOptions, visit: (part: obje
   if (damaged)
     throw new FlotillaError(
       'DATA_CORRUPT',
-      `the log in ${home.dir} is damaged (${problems[0]?.what ?? 'entries are missing'}); save what is readable with \`flotilla log dump\`, then empty the directory and set raft.join`,
+      `the log in ${home.dir} is damaged (${problems[0]?.what ?? 'entries are missing'}); save what is readable with \`flotilla log dump\`, then empty the directory and add the broker again`,
     );
   // The old site may have run for so long that its floor has passed the fork.
   const floorEnd = summary.floor?.end ?? 0;

@@ -5,7 +5,12 @@ import { openIdentity, readIdentity } from './identity.ts';
 
 /** The files and folders of a replica, except for its log, its identity and its locks. */
 const replicaFiles =
-  /^(?:state|consumequeue|messageindex|queues|quarantine|skipped|hardstate|flushmark|floor|seed-.*)$/;
+  /^(?:state|consumequeue|messageindex|queues|quarantine|skipped|hardstate|flushmark|floor|abandoned|seed-.*)$/;
+
+/** Lists a replica's files for deletion. The log is last, because a broker refuses to start on a log that has no identity file. */
+export function replicaNames({ disk, dir }: DataDir): readonly string[] {
+  return [...disk.list(dir).filter((name) => replicaFiles.test(name)), basename(paths.segments(dir))];
+}
 
 /** The folder that holds the old identity file while a reset is in progress. */
 function markerOf({ disk, dir }: DataDir): DataDir {
@@ -32,9 +37,7 @@ export async function resetDirectory(home: DataDir, random: Random): Promise<voi
     disk.syncDirectory(dir);
   }
   const { clusterId, groupId, nodeId, segmentBytes } = readIdentity(marker);
-  // The log is deleted last, because a broker refuses to start on a log that has no identity file.
-  const names = [...disk.list(dir).filter((name) => replicaFiles.test(name)), basename(paths.segments(dir))];
-  for (const name of names) await disk.removeTree(join(dir, name));
+  for (const name of replicaNames(home)) await disk.removeTree(join(dir, name));
   openIdentity(
     { ...home, random },
     { clusterId, groupId, nodeId, segmentBytes },

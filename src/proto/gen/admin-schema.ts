@@ -799,6 +799,7 @@ export const adminMessages = {
     { name: 'dryRun', number: 2, type: 'bool', label: 'single' },
     { name: 'ignoreOpenPorts', number: 3, type: 'bool', label: 'single' },
     { name: 'keepSite', number: 4, type: 'bool', label: 'single' },
+    { name: 'force', number: 5, type: 'bool', label: 'single' },
   ],
   RecoverGroupResponse: [
     { name: 'broker', number: 1, type: 'string', label: 'single' },
@@ -810,6 +811,7 @@ export const adminMessages = {
     { name: 'voters', number: 7, type: 'RecoveryVoter', label: 'repeated' },
     { name: 'obstacle', number: 8, type: 'string', label: 'single' },
     { name: 'site', number: 9, type: 'string', label: 'single' },
+    { name: 'archiveUrl', number: 10, type: 'string', label: 'single' },
   ],
   RecoveryVoter: [
     { name: 'name', number: 1, type: 'string', label: 'single' },

@@ -87,7 +87,7 @@ refused 'would stop the running broker group' release --reuse-values --set broke
   --set restore.enabled=true,restore.claimName=backup,restore.directory=old
 report_ready flotilla-g0-{0,1,2}
 eventually 3 k get statefulset flotilla-g0 --output 'jsonpath={.status.readyReplicas}'
-refused 'would lose its majority' release --reuse-values --set brokerGroups.g0.join=true,brokerGroups.g0.size=1
+refused 'would lose its majority' release --reuse-values --set brokerGroups.g0.size=1
 
 echo 'the disruption budget allows one eviction per broker group'
 evict() {
@@ -99,11 +99,11 @@ eventually 1 k get poddisruptionbudget flotilla-g0 --output 'jsonpath={.status.d
 evict flotilla-g0-0 >/dev/null
 refused 'disruption budget' evict flotilla-g0-1
 
-echo 'a broker group grows once join is set, and can be removed once it is stopped'
-release --reuse-values --set brokerGroups.g0.join=true,brokerGroups.g0.size=5 >/dev/null
+echo 'a broker group grows, and can be removed once it is stopped'
+release --reuse-values --set brokerGroups.g0.size=5 >/dev/null
 eventually "$(echo flotilla-g0-{0..4})" names pods --selector flotilla/broker-group=g0
 k delete statefulset flotilla-g1 >/dev/null
-release --reset-values --set brokerGroups.g0.join=true,brokerGroups.g0.size=5 >/dev/null
+release --reset-values --set brokerGroups.g0.size=5 >/dev/null
 
 echo 'the storage size changes once the StatefulSet is deleted, and the pods remain'
 pods() { k get pods --selector flotilla/broker-group=g0 --output 'jsonpath={.items[*].metadata.uid}'; }

@@ -79,7 +79,7 @@ namesrv:
 {{- range ((first .).Values.site).remoteNamesrv }}
   - {{ quote . }}
 {{- end }}
-{{- if (last .).join }}
+{{- if or (last .).join ((first .).Values.site).standby }}
 raft: { join: true }
 {{- end }}
 members:

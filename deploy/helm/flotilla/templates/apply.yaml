@@ -51,7 +51,8 @@ spec:
       initContainers:
         {{- include "flotilla.items" .Values.jobs.extraInitContainers | indent 8 }}
         {{- range $group, $values := include "flotilla.groups" . | fromYaml }}
-        {{- if not $values.join }}
+        {{- $running := lookup "apps/v1" "StatefulSet" $.Release.Namespace (print (include "flotilla.fullname" $) "-" $group) }}
+        {{- if not (or $values.join (dig "status" "readyReplicas" 0 $running)) }}
         {{- include "flotilla.cliContainer" (list $ (print "wait-" $group) (printf "cluster health --group %s --wait %ds" $group $timeout)) | nindent 8 }}
         {{- end }}
         {{- end }}

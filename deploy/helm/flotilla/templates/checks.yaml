@@ -78,8 +78,8 @@
     {{- if ne $storage (toJson $group.storage) }}
       {{- fail (printf "Kubernetes cannot change the storage of the StatefulSet %s, which is %s; see docs/operations/kubernetes.md#enlarge-the-volumes" .metadata.name $storage) }}
     {{- end }}
-    {{- if and (ne $size $running) (not $group.join) }}
-      {{- fail (printf "changing broker group %s from %d to %d brokers requires brokerGroups.%s.join=true; otherwise new brokers could bootstrap a second, empty group" $name $running $size $name) }}
+    {{- if and (ne $size $running) (not $group.join) (not (dig "status" "readyReplicas" 0 .)) }}
+      {{- fail (printf "changing broker group %s from %d to %d brokers while none is ready requires brokerGroups.%s.join=true; otherwise new brokers could bootstrap a second, empty group" $name $running $size $name) }}
     {{- end }}
     {{- if le (mul 2 $size) (int (dig "status" "readyReplicas" 0 .)) }}
       {{- fail (printf "broker group %s would lose its majority; first remove the other brokers with `flotilla cluster remove`, and wait until their pods are not ready" $name) }}

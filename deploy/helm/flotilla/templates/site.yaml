@@ -31,11 +31,6 @@
   {{- if $.Values.restore.enabled }}
     {{- fail "a standby copies its data from the other site, so site.standby cannot be combined with restore.enabled" }}
   {{- end }}
-  {{- range $name, $group := $groups }}
-    {{- if not $group.join }}
-      {{- fail (printf "site.standby requires brokerGroups.%s.join=true; otherwise the brokers would bootstrap a second, empty group" $name) }}
-    {{- end }}
-  {{- end }}
   {{- /* The original release, after which the cluster is named, keeps its private CA after a switch. */}}
   {{- range $kind := list "tls" "peerTls" }}
     {{- $certManager := (get $security $kind).certManager }}

@@ -95,7 +95,7 @@ function recoverGroup({
 }: RecoverGroupRequest__Output): MemberChange<RecoverGroupResponse> {
   return {
     action: options.keepSite ? 'cluster.failover' : 'cluster.recover',
-    details: { ignoreOpenPorts: options.ignoreOpenPorts },
+    details: { ignoreOpenPorts: options.ignoreOpenPorts, ...(options.force && { force: true }) },
     result: ({ broker, lastIndex, site }) => ({
       survivor: broker,
       lastIndex,

@@ -15,6 +15,10 @@ export interface RecoverGroupRequest {
    * Keeps the standbys and the other members at the broker's site as learners.
    */
   'keepSite'?: (boolean);
+  /**
+   * Recovers even if a NameServer or the archive shows that the group runs, or has continued, without the broker.
+   */
+  'force'?: (boolean);
 }
 
 export interface RecoverGroupRequest__Output {
@@ -31,4 +35,8 @@ export interface RecoverGroupRequest__Output {
    * Keeps the standbys and the other members at the broker's site as learners.
    */
   'keepSite': (boolean);
+  /**
+   * Recovers even if a NameServer or the archive shows that the group runs, or has continued, without the broker.
+   */
+  'force': (boolean);
 }

@@ -28,6 +28,10 @@ export interface RecoverGroupResponse {
    * The broker's site, or empty if the group's data format does not store sites.
    */
   'site'?: (string);
+  /**
+   * The archive that the recovery takes over, or empty if there is none.
+   */
+  'archiveUrl'?: (string);
 }
 
 export interface RecoverGroupResponse__Output {
@@ -55,4 +59,8 @@ export interface RecoverGroupResponse__Output {
    * The broker's site, or empty if the group's data format does not store sites.
    */
   'site': (string);
+  /**
+   * The archive that the recovery takes over, or empty if there is none.
+   */
+  'archiveUrl': (string);
 }
