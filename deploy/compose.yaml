@@ -38,8 +38,6 @@ x-broker-environment: &broker-environment
   FLOTILLA_CLASSIC__VIP_PORT: 'true'
   # Cannot be changed after the data directory is created.
   FLOTILLA_COMMIT_LOG__SEGMENT_BYTES: 64MiB
-  # Uncomment this after the first start, so that brokers that lose their disks wait instead of bootstrapping a new group.
-  # FLOTILLA_RAFT__JOIN: 'true'
 
 services:
   namesrv-0:
