@@ -153,7 +153,7 @@ test.serial('the printed steps restore an emptied broker, and then its standby',
 });
 
 test.serial(
-  'a broker group starts anew only on request, and a restore then asks for the history',
+  'a broker group starts over only on request, and a restore then asks for the history',
   async (t) => {
     const { url, at, start, stop, wipe, run, must, until, follow, objects } = await setUp(t, ['a']);
     const archived = (histories: number): Promise<void> =>

@@ -97,7 +97,7 @@ function options(config: BrokerConfig, isArchived: boolean, nowMs: number): read
     `If the group has a leader, run \`flotilla cluster replace ${name} ${place}\` or, for a standby, \`flotilla cluster add ${place}\``,
     'If it has none but another broker or a standby has its data, start that broker and follow `flotilla cluster health`',
     `If all disks are lost, restore only one broker: stop it, run \`${restore}\`, start it, and add the others`,
-    `To give up the old data and start anew, restart all brokers of the group on empty disks with \`--set raft.bootstrapUntil=${until}\``,
+    `To give up the old data and start over, restart all brokers of the group on empty disks with \`--set raft.bootstrapUntil=${until}\``,
   ];
 }
 

@@ -98,10 +98,10 @@ export class Lineage {
 
   /** Opens the peer port before the disk is formatted, because the brokers of a new broker group wait for each other's responses. */
   #listen(): Promise<GrpcServer> {
-    const { clusterName: clusterId, group: groupId, name: nodeId, peerListen, raft } = this.#config;
+    const { clusterName: clusterId, group: groupId, name: nodeId, peerListen } = this.#config;
     const self = { clusterId, groupId, nodeId, diskId: '', address: '' };
     // A transport that is never started reports to a faster peer that replication has not started yet.
-    const idle = new GrpcTransport({ self, addresses: new Map(), usesLanes: raft.transport === 'lane' });
+    const idle = new GrpcTransport({ self, addresses: new Map() });
     return GrpcServer.listen(peerListen, [this.service, idle.service()], { tls: this.#security.peerPort });
   }
 
