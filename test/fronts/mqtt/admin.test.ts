@@ -141,6 +141,7 @@ test.serial('rules confine a device to its own names, and grant no administratio
     () => mqtt.session('7'),
     () => mqtt.retained(),
     () => mqtt.deleteSession('7'),
+    () => mqtt.skipMissing(1),
     () => mqtt.deleteRetained('site/7/x/temp'),
   ])
     await t.throwsAsync(call, { code: 'FORBIDDEN' });

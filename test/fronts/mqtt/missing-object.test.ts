@@ -71,15 +71,22 @@ test('a session waits at a missing object until it is restored or skipped, and d
 
   renameSync(join(aside, basename(restored)), restored);
   await within(waitMs, () => behind.length > 0, 'the restored messages arrive');
-  let command = '';
+  let flags = '';
   const isReported = async (): Promise<boolean> => {
-    const advice = new RegExp(`offsets ${behind.length} to .*?\`flotilla (session skip-missing .*?)\``);
-    command = advice.exec(JSON.stringify(await admin.health()))?.[1] ?? '';
-    return command !== '';
+    const advice = new RegExp(`offsets ${behind.length} to .*?\`flotilla session skip-missing (.*?)\``);
+    flags = advice.exec(JSON.stringify(await admin.health()))?.[1] ?? '';
+    return flags !== '';
   };
   await within(waitMs, isReported, 'health reports the remaining object');
-  const [from, to] = [behind.length, Number(command.split(' ').at(-1))];
-  const { stderr } = await flotilla([...command.split(' '), '--yes', '--namesrv', broker.clientAddress]);
+  const [from, to] = [behind.length, Number(flags.split(' ').at(-1))];
+  const { stderr } = await flotilla([
+    'session',
+    'skip-missing',
+    ...flags.split(' '),
+    '--yes',
+    '--namesrv',
+    broker.clientAddress,
+  ]);
   t.regex(stderr, /sessions skip the missing messages/);
   await within(waitMs, () => behind.includes(89), 'the later messages arrive on the same connection');
   t.deepEqual(behind, [...numbers(0, from), ...numbers(to, 90)]);

@@ -28,11 +28,15 @@ export function findExpiredLeases(context: SessionContext, { topic, progress, ma
   let earliest = Number.POSITIVE_INFINITY;
   for (const [offset, lease] of progress.leases) {
     const end = clients.leaseEnd(lease);
-    const isExhausted = end <= nowMs && lease.attempt >= maxAttempts;
-    const mustWait = isExhausted || (end <= nowMs && isUnreadable(offset));
+    if (end > nowMs) {
+      earliest = Math.min(earliest, end);
+      continue;
+    }
+    const isExhausted = lease.attempt >= maxAttempts;
+    const mustWait = isExhausted || isUnreadable(offset);
     earliest = Math.min(earliest, mustWait ? nowMs + recheckMs : end);
     if (isExhausted) exhausted(offset);
-    if (end > nowMs || mustWait) continue;
+    if (mustWait) continue;
     offsets.push(offset);
     if (offsets.length === max) return offsets;
   }

@@ -22,11 +22,7 @@ export function expiredInOrder(
   },
 ): number[] {
   const { max, nowMs, clients, maxAttempts } = options;
-  const endOfGroup = new Map<number, number>();
-  for (const lease of progress.leases.values()) {
-    const end = clients.leaseEnd(lease);
-    if (end >= (endOfGroup.get(lease.messageGroup) ?? 0)) endOfGroup.set(lease.messageGroup, end);
-  }
+  const endOfGroup = lastLeaseEnds(progress, clients);
   const offsets: number[] = [];
   const blocked = new Set<number>();
   for (const [offset, { messageGroup, attempt }] of progress.leases) {
@@ -43,6 +39,16 @@ export function expiredInOrder(
   for (const messageGroup of blocked) endOfGroup.set(messageGroup, nowMs + recheckMs);
   progress.nextExpiryMs = earliest(endOfGroup.values());
   return offsets;
+}
+
+/** Returns when the last lease of each message group ends. */
+function lastLeaseEnds(progress: QueueProgress, clients: ClientLiveness): Map<number, number> {
+  const endOfGroup = new Map<number, number>();
+  for (const lease of progress.leases.values()) {
+    const end = clients.leaseEnd(lease);
+    if (end >= (endOfGroup.get(lease.messageGroup) ?? 0)) endOfGroup.set(lease.messageGroup, end);
+  }
+  return endOfGroup;
 }
 
 function earliest(times: Iterable<number>): number {

@@ -1,6 +1,7 @@
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import { buggify } from '../../../marks/buggify.ts';
 import type { Delivery, PeekResult, ReceiveRequest } from '../../api.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
 import type { Growth } from '../../topics/growth.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
@@ -129,9 +130,12 @@ export class Availability {
       at.waiting < this.#context.limits.maxWaitingPerQueue;
     const isFull = at.leased + inFlight.messages >= this.#context.limits.maxLeasesPerQueue;
     if (hasNew && !isFull) return 'open';
-    if (!inFlight.hasAgain && progress !== undefined && this.#picker.hasExpiredLease(topic, progress))
-      return 'open';
+    if (this.#mayRedeliver(topic, progress, inFlight)) return 'open';
     return hasNew ? 'full' : 'nothing';
+  }
+
+  #mayRedeliver(topic: TopicState, progress: QueueProgress | undefined, inFlight: QueueAhead): boolean {
+    return !inFlight.hasAgain && progress !== undefined && this.#picker.hasExpiredLease(topic, progress);
   }
 }
 
