@@ -18,6 +18,7 @@ const queues: QueueIndex = {
   abandon: nothing,
   drop: nothing,
   lacks: () => false,
+  evictedTo: (_topic, _queueId, from) => from,
   flush: () => Promise.resolve(),
   minOffset: () => 0,
   read: (_topic, _queueId, from) => ({

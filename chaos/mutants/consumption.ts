@@ -7,8 +7,8 @@ export const consumptionMutants: readonly Mutant[] = [
     name: 'message is delivered once more than the attempt limit allows',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/expired-leases.ts',
-    old: 'end <= nowMs && lease.attempt >= maxAttempts;',
-    new: 'end <= nowMs && lease.attempt > maxAttempts;',
+    old: 'isExhausted = lease.attempt >= maxAttempts;',
+    new: 'isExhausted = lease.attempt > maxAttempts;',
   },
   {
     bug: '-',

@@ -132,7 +132,7 @@ export class ArchiveReader implements Disposable {
   }
 
   #adviceFor(topic: string, error: unknown): string {
-    const to = FlotillaError.is(error, 'DATA_CORRUPT') ? error.details?.unreadableTo : undefined;
+    const to = FlotillaError.is(error, 'DATA_CORRUPT') ? error.details?.['unreadableTo'] : undefined;
     if (to === undefined || !this.#store.state.sessions.isPinned(topic)) return '';
     return `; MQTT sessions wait there until you restore the object, or let them continue without its messages with \`flotilla session skip-missing --topic ${topic} --below ${to}\``;
   }

@@ -163,7 +163,7 @@ function keyOf({ topic, queueId }: Queue): string {
 
 /** A failure affects the whole range, unless its error names an earlier end. */
 function endOf({ from, to }: QueueRange, cause: unknown): number {
-  const end = FlotillaError.is(cause) ? cause.details?.unreadableTo : undefined;
+  const end = FlotillaError.is(cause) ? cause.details?.['unreadableTo'] : undefined;
   return typeof end === 'number' && end > from ? Math.min(end, to) : to;
 }
 

@@ -16,6 +16,7 @@ export const noQueues: QueueIndex = {
   read: refuse,
   minOffset: refuse,
   lacks: refuse,
+  evictedTo: refuse,
   distrust: refuse,
   flush: refuse,
   abandon: refuse,
