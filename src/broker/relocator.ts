@@ -7,12 +7,23 @@ import type { RelocationPlan, RelocationStep } from '../model/relocation.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { RelocationSource } from '../store/leader/relocation/source.ts';
 import type { LeaderSession } from '../store/leader/session.ts';
+import { everyGroupHas } from '../gateway/admin/wanted-groups.ts';
+import { isMissing } from '../gateway/forward/topic-places.ts';
+import { redirectBarriers } from '../gateway/operations/barriers.ts';
+import { describeTopic } from '../gateway/operations/topics.ts';
+import { dataFormats } from '../model/data-formats.ts';
+import { aliasesOf } from '../model/queue-aliases.ts';
+import { isOrdered } from '../model/topics.ts';
 
 interface RelocatorDeps {
   readonly clock: Clock;
   /** The name of the local broker group. */
   readonly group: string;
   readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
+}
+
+interface AttemptDeps extends RelocatorDeps, Pick<LeaderSession, 'placements'> {
+  readonly isLeader: () => boolean;
 }
 
 const responseMs = 10_000;
@@ -34,7 +45,7 @@ export async function relocate(
   const { target } = source;
   try {
     if (target !== undefined) {
-      const attempt = new Attempt({ ...deps, isLeader }, source, target);
+      const attempt = new Attempt({ ...deps, isLeader, placements: session.placements }, source, target);
       await (session.brokerGroups.known.isGone(target) ? attempt.resolveWithoutTarget() : attempt.run());
     }
     source.problem = '';
@@ -46,16 +57,12 @@ export async function relocate(
 
 /** One attempt to relocate topics. It throws at the first failure, and the next attempt keeps the messages that it has copied. */
 class Attempt {
-  readonly #deps: RelocatorDeps & { readonly isLeader: () => boolean };
+  readonly #deps: AttemptDeps;
   readonly #source: RelocationSource;
   readonly #target: string;
   #steps = 0;
 
-  constructor(
-    deps: RelocatorDeps & { readonly isLeader: () => boolean },
-    source: RelocationSource,
-    target: string,
-  ) {
+  constructor(deps: AttemptDeps, source: RelocationSource, target: string) {
     this.#deps = deps;
     this.#source = source;
     this.#target = target;
@@ -65,6 +72,7 @@ class Attempt {
     const source = this.#source;
     if (source.frozen.length > 0) return this.#resolve();
     const plan = await this.#offer(false);
+    if (plan.topics.length === 0) return;
     for (let bytes = Infinity; bytes > caughtUpBytes;)
       bytes = await this.#sendRecords(plan, source.messages());
     // An empty step finds a target that cannot store anything, before clients have to wait.
@@ -76,6 +84,8 @@ class Attempt {
   /** Ends a freeze whose target has left the cluster. That target may have activated the topics and relocated them again. */
   async resolveWithoutTarget(): Promise<void> {
     const { backend, group } = this.#deps;
+    // No other broker group shows whether a part has moved, and keeping it loses nothing.
+    if (this.#source.frozenParts.length > 0) return void valueOf(await this.#source.thaw());
     const others = backend.view.groups.filter(({ name }) => name !== group && name !== this.#target);
     if (others.some(({ hasUnknownTopics }) => hasUnknownTopics === true))
       throw interrupted('a broker group has no leader');
@@ -87,9 +97,9 @@ class Attempt {
   async #resolve(): Promise<void> {
     const { isActivated } = await this.#call(offerTopics, {
       brokerGroup: this.#target,
-      ...this.#source.offer(false),
+      ...this.#source.offer(this.#target, false),
     });
-    valueOf(await (isActivated ? this.#source.leave() : this.#source.thaw()));
+    valueOf(await (isActivated ? this.#leave() : this.#source.thaw()));
   }
 
   async #handOver(plan: RelocationPlan): Promise<void> {
@@ -102,11 +112,29 @@ class Attempt {
       await this.#step(plan, { state });
     if (!snapshot.isCurrent()) throw interrupted('a consumer group was deleted during the transfer');
     await this.#step(plan, { isLast: true });
-    valueOf(await source.leave());
+    valueOf(await this.#leave());
+  }
+
+  /** An emptied part would open the ordering barriers that wait for it, so they are first redirected to its new queues. */
+  async #leave(): Promise<Outcome<null>> {
+    const route = { to: 'broker group', brokerGroup: () => this.#target } as const;
+    for (const part of this.#source.frozenParts) {
+      const { name: topic, type } = part.config;
+      if (!isOrdered(type)) continue;
+      const described = await this.#request({ ...describeTopic, route }, topic);
+      if (isMissing(described)) continue;
+      const { config, queues } = valueOf(described);
+      const aliases = aliasesOf(queues).filter(({ from }) => part.has(from));
+      for (const brokerGroup of this.#deps.placements.othersOf(config))
+        await this.#call(redirectBarriers, { brokerGroup, topic, aliases });
+    }
+    return this.#source.leave();
   }
 
   async #offer(continues: boolean): Promise<RelocationPlan> {
-    const offer = this.#source.offer(continues);
+    const offer = this.#source.offer(this.#target, continues);
+    if (!this.#source.isPlain(offer))
+      valueOf(everyGroupHas(dataFormats.inheritedQueues, this.#deps.backend.view));
     const plan = await this.#call(offerTopics, { brokerGroup: this.#target, ...offer });
     const [stuck] = this.#source.follow(this.#target, offer, plan);
     if (stuck === undefined) return plan;
@@ -144,10 +172,14 @@ class Attempt {
   }
 
   async #call<Req, Res>(operation: Operation<Req, Res>, request: Req): Promise<Res> {
+    return valueOf(await this.#request(operation, request));
+  }
+
+  #request<Req, Res>(operation: Operation<Req, Res>, request: Req): Promise<Outcome<Res>> {
     const { backend, clock, isLeader } = this.#deps;
     if (!isLeader()) throw interrupted('this broker no longer leads its group');
     const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
-    return valueOf(await backend.call(operation, request, limits));
+    return backend.call(operation, request, limits);
   }
 }
 

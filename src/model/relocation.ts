@@ -1,9 +1,11 @@
 // A relocation moves whole topics, with their offsets and state, from a broker group that is being decommissioned (the source) to
-// another one (the target). See docs/internals/multi-group-design.md.
+// another one (the target). Of a multi-group topic, it moves the source's part, whose queues the target inherits.
+// See docs/internals/multi-group-design.md.
 import { refused, type Refusal } from '../errors/outcome.ts';
 import type { TopicConfig } from './topics.ts';
 
 export interface OfferedTopic {
+  /** It has a placement only if the offer concerns the source's part of a multi-group topic. */
   readonly config: TopicConfig;
   /** For each queue, the first stored offset, and the first offset that a consumer or the topic's retention still needs. */
   readonly queues: readonly { readonly first: number; readonly needed: number }[];
@@ -29,7 +31,7 @@ export interface RelocationPlan {
   readonly stepBytes: number;
   /** How far the target leader's clock is ahead of its store time. */
   readonly clockOffsetMs: number;
-  /** The accepted topics, with the end offset of each queue's copy. */
+  /** The accepted topics, with the source's offset at which each queue's copy ends. */
   readonly topics: readonly { readonly name: string; readonly ends: readonly number[] }[];
 }
 

@@ -19,10 +19,10 @@ export interface BrokerGroupRemains {
    * - The topic's new messages are still routed to this broker group.
    * - This broker group is the topic's home.
    * - The topic's slices moved away from this broker group less than 60 seconds ago.
-   * - The broker group is being decommissioned, and stores messages that the topic's own retention still keeps.
+   * - The broker group stores messages that the topic's own retention still keeps.
    */
   readonly heldTopics: number;
-  /** The first few topics that block the broker group's decommissioning, sorted by name. Each entry gives the reason. */
+  /** The topics that block the decommission, with their reasons, sorted by name. The list may be truncated. */
   readonly held: readonly { readonly topic: string; readonly reason: string }[];
   readonly delayed: number;
   readonly transactions: number;
@@ -38,4 +38,5 @@ export interface BrokerGroupRemains {
   readonly problem: string;
 }
 
-export const remainsLimits = { held: 10, backlogs: 100 } as const;
+/** Keeps a response below 4 MiB. */
+export const remainsLimits = { held: 5000, backlogs: 5000 } as const;

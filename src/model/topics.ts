@@ -1,6 +1,7 @@
 import type { MessageType } from './message/fields.ts';
 import { periodFault } from './periods.ts';
 import { sliceCount, topicQueuesMax, type Placement } from './placement.ts';
+import type { QueueAlias } from './queue-aliases.ts';
 
 export { topicQueuesMax };
 
@@ -62,6 +63,8 @@ export interface TopicConfig extends TopicRetention {
    * broker group, and only the owner accepts new messages for it.
    */
   readonly queues: number;
+  /** The number of queues including the inherited ones. It is set only in the routes of a broker group that has such queues. */
+  readonly readQueues?: number;
   readonly permission: Permission;
   /** Whether retention keeps or drops messages that a consumer group has not acknowledged. @default 'keep' */
   readonly unconsumed?: Unconsumed;
@@ -106,6 +109,8 @@ export interface TopicStatus {
     readonly queueId: number;
     readonly minOffset: number;
     readonly maxOffset: number;
+    /** Present if the queue holds messages that have moved here from other broker groups. */
+    readonly aliases?: readonly QueueAlias[];
   }[];
 }
 

@@ -130,7 +130,7 @@ export class ArchiveTable {
   trim(topic: TopicState): void {
     const { name } = topic.config;
     if (this.queueRows.of(name).size === 0) return;
-    for (const queueId of topic.queueIds) {
+    for (const queueId of topic.storedQueueIds) {
       const [spans, first] = [this.#spans(name, queueId), topic.firstOffset(queueId)];
       if (first > (spans[0]?.from ?? Infinity)) this.#setSpans(name, queueId, cut(spans, first));
     }
@@ -139,7 +139,7 @@ export class ArchiveTable {
   /** Ignores a mark that would leave a gap, or that a leader of another history has prepared. */
   #mark({ history, range: { topic: name, queueId, from, to }, bytes }: MarkArchivedCommand): void {
     const topic = this.#topics.get(name);
-    if (topic?.has(queueId) !== true || history !== this.current?.id) return;
+    if (topic?.stores(queueId) !== true || history !== this.current?.id) return;
     const localFrom = this.localFrom(topic, queueId);
     if (from > localFrom || to > topic.maxOffset(queueId)) return;
     const [added] = cut([{ history, from, to, bytes }], localFrom);

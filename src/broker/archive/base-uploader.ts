@@ -101,7 +101,7 @@ export class BaseUploader {
     const pacer = new Pacer(clock, signal);
     const ranges: QueueRange[] = [];
     for (const below of state.length === 0 ? [] : topicsOfImage(state.subarray(stateHeaderBytes))) {
-      for (const queueId of below.queueIds) {
+      for (const queueId of below.storedQueueIds) {
         const rest = this.#unarchived({
           topic: below.config.name,
           queueId,
@@ -119,7 +119,7 @@ export class BaseUploader {
   #unarchived(range: QueueRange): QueueRange | undefined {
     const { topics, archive } = this.#context.store.state;
     const topic = topics.get(range.topic);
-    if (topic?.has(range.queueId) !== true) return undefined;
+    if (topic?.stores(range.queueId) !== true) return undefined;
     const from = Math.max(
       archive.localFrom(topic, range.queueId),
       minOffset(topic, this.#context.store.queues, range.queueId),

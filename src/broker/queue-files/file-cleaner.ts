@@ -136,7 +136,7 @@ export class FileCleaner implements AsyncDisposable {
 
   #firstOffset({ topic, queueId }: QueueName): number | undefined {
     const state = this.#deps.store.state.topics.get(topic);
-    return state?.has(queueId) === true ? state.firstOffset(queueId) : undefined;
+    return state?.stores(queueId) === true ? state.firstOffset(queueId) : undefined;
   }
 
   /**

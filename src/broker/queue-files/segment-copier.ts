@@ -50,7 +50,7 @@ export async function retainedRanges(
     if (pacer.isDue) await pacer.pause();
     if (state.deleted) continue;
     const topic = state.config.name;
-    const ranges = state.queueIds
+    const ranges = state.storedQueueIds
       .map((queueId) => ({
         topic,
         queueId,

@@ -8,11 +8,13 @@ import { groupName, openBrokerGroup } from './broker-group.ts';
 import { requireDrainable } from './closing.ts';
 import { withGroupOf, drainAndWait, stillUsed } from './drain.ts';
 import { forgetBrokerGroup } from './forget.ts';
-import { printFindings } from './health.ts';
+import { checkHealth, printFindings } from './health.ts';
 import { printSteps, removeMember, type ChangeOptions } from './members.ts';
 import { planMode, planShrink } from './plan.ts';
 import { leftLines, type RemainsSample } from './remains.ts';
 import { subjectOf } from './subject.ts';
+import { everyGroupHas } from '../../gateway/admin/wanted-groups.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 
 const recheckMs = 1000;
 /** The minimum interval between two progress reports, which list what still blocks the decommission. */
@@ -73,7 +75,7 @@ async function decommissionGroup(wanted: string, options: DecommissionOptions): 
       `${several(stored, 'stored message is', 'stored messages are')} not migrated: existing consumer groups consume their backlog before the broker group leaves, but new consumer groups will not receive these messages`,
     );
   if (options.dryRun) {
-    for (const line of leftLines(first)) note(line);
+    for (const line of [...leftLines(first), ...(await clusterLines(options))]) note(line);
     note(`would empty broker group "${group}" and remove it from the cluster`);
     // Omit `held` (topics that have not moved yet) and `backlogs` from the table, because the notes above already list them.
     const { held: _held, backlogs: _backlogs, ...figures } = first.remains;
@@ -90,6 +92,16 @@ async function decommissionGroup(wanted: string, options: DecommissionOptions): 
   await watch(group, first, options);
   note(`broker group "${group}" has left the cluster: stop its brokers, and delete their data directories`);
   return printObject(options, { group, mode: 'retired' }, group);
+}
+
+/** Lists the problems outside the broker group's remains that can delay a decommission, such as a full disk or a failing archive. */
+async function clusterLines({ group: _group, ...options }: DecommissionOptions): Promise<readonly string[]> {
+  const { view, findings } = await checkHealth(options);
+  const upgraded = everyGroupHas(dataFormats.inheritedQueues, view);
+  return [
+    ...findings.map(({ group, what, next }) => `cluster    ${group}: ${what}; ${next}`),
+    ...(upgraded.kind === 'done' ? [] : [`cluster    retained messages cannot move: ${upgraded.message}`]),
+  ];
 }
 
 async function watch(group: string, first: RemainsSample, options: DecommissionOptions): Promise<void> {

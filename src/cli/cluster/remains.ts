@@ -7,7 +7,7 @@ export interface RemainsSample {
   readonly atMs: number;
 }
 
-/** The maximum number of consumer group backlogs that a progress report lists individually. Any further backlogs appear as a count. */
+/** The maximum number of topics, and of backlogs, that a progress report lists individually. Any others appear as a count. */
 const listedMax = 10;
 
 function timeLeft(left: number, before: number | undefined, passedMs: number): string {
@@ -20,10 +20,14 @@ function timeLeft(left: number, before: number | undefined, passedMs: number): s
 /**
  * Returns a line of text for each item that blocks a decommission, with advice if the operator must intervene. Returns an empty
  * list if nothing blocks the decommission.
- * @param first the remains at the start of the command, which are compared with `now` to estimate the remaining time
+ * @param first the remains at the start of the command, which are compared with `now` to estimate the remaining time. A dry
+ * run omits it, and lists every item
  */
 export function leftLines(now: RemainsSample, first?: RemainsSample): readonly string[] {
-  return [...topicLines(now.remains), ...waitingLines(now, first), ...backlogLines(now, first)];
+  const most = first === undefined ? Infinity : listedMax;
+  const { held, backlogs } = now.remains;
+  const remains = { ...now.remains, held: held.slice(0, most), backlogs: backlogs.slice(0, most) };
+  return [...topicLines(remains), ...waitingLines(now, first), ...backlogLines({ ...now, remains }, first)];
 }
 
 function topicLines({ topics, heldTopics, held }: BrokerGroupRemains): readonly string[] {
@@ -54,7 +58,7 @@ function waitingLines({ remains, atMs }: RemainsSample, first: RemainsSample | u
 
 function backlogLines({ remains, atMs }: RemainsSample, first: RemainsSample | undefined): readonly string[] {
   const passedMs = atMs - (first?.atMs ?? atMs);
-  const lines = remains.backlogs.slice(0, listedMax).map(({ topic, group, messages, isConsumed }) => {
+  const lines = remains.backlogs.map(({ topic, group, messages, isConsumed }) => {
     const before = first?.remains.backlogs.find((one) => one.topic === topic && one.group === group);
     const next = isConsumed
       ? timeLeft(messages, before?.messages, passedMs)

@@ -48,6 +48,7 @@ import {
 } from '../../proto/admin-wire.ts';
 import { checkPeriods, checkRetention } from './retention-support.ts';
 import type { SpreadMode } from '../../model/placement.ts';
+import { withAliases } from '../../model/queue-aliases.ts';
 
 export type { AdminClientOptions } from './admin-calls.ts';
 /** Runs `use` with a client that applies the given abort signal and timeout. */
@@ -110,8 +111,8 @@ export class AdminClient implements Disposable {
   /** @param onMissing allows a partial result; it is called with the names of any broker groups that have no leader */
   async describeTopic(name: string, onMissing?: OnMissing): Promise<TopicStatus> {
     const pendingCall = this.#callParts('DescribeTopic', { name }, onMissing);
-    const { topic, pending, expired, queues } = await pendingCall;
-    return { config: topicFrom(topic), pending, expired, queues };
+    const { topic, pending, expired, queues, aliases } = await pendingCall;
+    return { config: topicFrom(topic), pending, expired, queues: withAliases(queues, aliases) };
   }
 
   async listTopics(onMissing?: OnMissing): Promise<readonly TopicConfig[]> {

@@ -5,6 +5,7 @@ import { date, expect } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import type { Start } from './reader.ts';
 import type { MessageSource, QueueRange } from './source.ts';
+import { startOfNewQueue } from '../../model/queue-aliases.ts';
 
 /** Resolves a start point such as 'earliest', a date or a list of positions to one offset for each of the given queues. */
 export async function startOffsets(
@@ -36,7 +37,8 @@ export async function countBefore(source: MessageSource, time: Date, options: Ca
 
 function given(topic: string, queue: QueueRange, positions: readonly Position[]): number {
   const { queueId, minOffset, maxOffset } = queue;
-  const offset = positions.find((position) => position.queueId === queueId)?.offset ?? minOffset;
+  const offsetIn = (id: number): number | undefined => positions.find((at) => at.queueId === id)?.offset;
+  const offset = offsetIn(queueId) ?? startOfNewQueue(queue, offsetIn);
   if (offset <= maxOffset) return Math.max(offset, minOffset);
   throw new FlotillaError(
     'INVALID_ARGUMENT',

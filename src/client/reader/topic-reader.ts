@@ -27,6 +27,7 @@ import { isBacklog, readHalves } from './read-halves.ts';
 import type { BatchMessage, PullOptions, Reader, ReaderOptions } from './reader.ts';
 import type { MessageSource, QueueRange, Wanted } from './source.ts';
 import { startOffsets } from './start.ts';
+import { startOfNewQueue } from '../../model/queue-aliases.ts';
 
 const pullBytes = 1024 * 1024;
 const pullMessages = 256;
@@ -325,11 +326,14 @@ export class TopicReader<Out> implements Reader<Out> {
 
   #noteQueues(ranges: readonly QueueRange[]): void {
     const counts = new Map<number, number>();
-    for (const { queueId, minOffset: offset } of ranges) {
+    for (const range of ranges) {
+      const { queueId } = range;
       const part = partOfQueue(queueId);
       counts.set(part, (counts.get(part) ?? 0) + 1);
-      if (!this.#queues.has(queueId))
-        this.#queues.set(queueId, { queueId, offset, fetchOffset: offset, untilOffset: Infinity });
+      if (this.#queues.has(queueId)) continue;
+      const offset = startOfNewQueue(range, (id) => this.#queues.get(id)?.offset);
+      const fetchOffset = startOfNewQueue(range, (id) => this.#queues.get(id)?.fetchOffset);
+      this.#queues.set(queueId, { queueId, offset, fetchOffset, untilOffset: Infinity });
     }
     this.#found = ranges.flatMap(({ queueId }) => this.#queues.get(queueId) ?? []);
     this.#queuesEach = Math.min(...counts.values());

@@ -66,7 +66,9 @@ function hidden(fields: Readonly<Record<string, string | number>>): Content {
 /** Returns the settings as form fields, with defaults filled in. */
 function fieldsOf(
   config: TopicConfig,
-): Required<Omit<TopicConfig, 'name' | 'type' | 'placement' | 'autoDeleteMs' | keyof TopicRetention>> {
+): Required<
+  Omit<TopicConfig, 'name' | 'type' | 'placement' | 'readQueues' | 'autoDeleteMs' | keyof TopicRetention>
+> {
   const { queues, permission, unconsumed = 'keep', maxSendRate = 0, maxSendBytes = 0, index = 'on' } = config;
   return { queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
 }

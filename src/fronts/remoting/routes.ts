@@ -89,7 +89,7 @@ async function routeResponse(
   const needsAliases =
     kind !== 'plain' && !call.session.isTool && parts.filter(({ isWritable }) => isWritable).length === 1;
   const entries = await Promise.all(
-    parts.map(async ({ group, queues, isReadable, isWritable }) => {
+    parts.map(async ({ group, queues, readQueues = queues, isReadable, isWritable }) => {
       const broker = await brokerData(call, group);
       const perm = (isReadable ? permissions.read : 0) | (isWritable ? permissions.write : 0);
       const own = {
@@ -97,17 +97,17 @@ async function routeResponse(
         queues: queueData(
           group.name,
           kind === 'template' ? perm | permissions.inherit : perm,
-          queues,
+          readQueues,
           queues,
         ),
       };
       if (!needsAliases || !isWritable || !hasAliases(call, group)) return [own];
       if (kind === 'topic') call.session.aliasedMs = performance.now();
       // A producer derives the number of queues of a new topic from the template's read queues.
-      const readQueues = kind === 'template' ? queues : 0;
+      const aliasQueues = kind === 'template' ? queues : 0;
       const aliases = aliasesOf(broker).map((alias) => ({
         broker: alias,
-        queues: queueData(alias.brokerName, permissions.write, readQueues, queues),
+        queues: queueData(alias.brokerName, permissions.write, aliasQueues, queues),
       }));
       return [own, ...aliases];
     }),

@@ -24,6 +24,8 @@ import { authorizeSeeing } from './access.ts';
 export interface RoutePart {
   readonly group: BrokerGroupInfo;
   readonly queues: number;
+  /** The number of queues including the inherited ones, which accept no sends. @default queues */
+  readonly readQueues?: number;
   readonly isReadable: boolean;
   readonly isWritable: boolean;
 }
@@ -125,10 +127,12 @@ function partOf(
   refusesSends: boolean,
 ): RoutePart {
   const { queues, permission } = group.topics.get(name) ?? newest;
+  const readQueues = group.topics.get(name)?.readQueues;
   const ownsSlices = placement === undefined || ownersOf(placement).includes(group.name);
   return {
     group,
     queues,
+    ...(readQueues !== undefined && { readQueues }),
     isReadable: permission.startsWith('READ'),
     isWritable: ownsSlices && !refusesSends && permission.endsWith('WRITE'),
   };

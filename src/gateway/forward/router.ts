@@ -24,7 +24,7 @@ import { PartCalls } from './parts.ts';
 import { SharedTopics } from './shared-topics.ts';
 import { SliceSends } from './slice-sends.ts';
 import { groupsUnknown, placementOf, TopicPlaces, type TopicPlace } from './topic-places.ts';
-import { homeFirst, versionOf } from '../../model/placement.ts';
+import { homeFirst, ownersOf, versionOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 
@@ -300,8 +300,13 @@ export class Router implements ClusterBackend, AsyncDisposable {
     if (several.length === 0) return this.#onTopic(what, this.#places.known(what.topic)?.group, limits);
     const named = new Set(route.handles(what.request).map((handle) => parseHandle(handle)?.brokerGroup));
     const groups = several.filter((group) => named.has(group));
-    if (groups.length <= 1 || route.join === undefined)
-      return this.#onTopic(what, groups[0] ?? several[0], limits);
+    if (groups.length <= 1) return this.#onTopic(what, groups[0] ?? several[0], limits);
+    if (route.join === undefined) {
+      // Any of them refuses such a commit, but a former owner then moves its backlog to the current one.
+      const placement = this.#places.known(what.topic)?.config.placement;
+      const owners = placement === undefined ? [] : ownersOf(placement);
+      return this.#onTopic(what, groups.find((group) => !owners.includes(group)) ?? groups[0], limits);
+    }
     const results = allDone(await this.#onEach(groups, what, limits));
     return results.kind === 'done' ? route.join(results.value) : results;
   }

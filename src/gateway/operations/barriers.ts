@@ -1,9 +1,15 @@
 import { dataFormats } from '../../model/data-formats.ts';
-import { readQueueEnds, writeQueueEnds, type QueueEnd } from '../../store/codecs/queue-ends.ts';
+import {
+  readAliases,
+  readQueueEnds,
+  writeAliases,
+  writeQueueEnds,
+  type QueueEnd,
+} from '../../store/codecs/queue-ends.ts';
 import type { BarrierResponse, BarrierQuery } from '../../store/leader/waiting-receives/passed-barriers.ts';
-import type { MovedQueues } from '../../store/leader/placements/barriers.ts';
-import { enumOf, leaderGroup, listOf, numbers, struct, text, varint } from './codecs.ts';
-import type { Codec, Operation } from './operation.ts';
+import type { BarrierRedirect, MovedQueues } from '../../store/leader/placements/barriers.ts';
+import { enumOf, leaderGroup, listOf, nothing, numbers, struct, text, varint } from './codecs.ts';
+import type { Codec, Operation, Placed } from './operation.ts';
 
 const ends: Codec<readonly QueueEnd[]> = { write: writeQueueEnds, read: readQueueEnds };
 
@@ -35,4 +41,20 @@ export const passedBarriers: Operation<BarrierQuery, readonly BarrierResponse[]>
   request: struct({ brokerGroup: leaderGroup, topic: text, group: text, ends }),
   result: listOf(enumOf(['waits', 'passed', 'gone'])),
   run: ({ barriers }, query, reply) => barriers.passed(query, reply),
+};
+
+/** Makes a broker group's ordering barriers wait for the queues that have inherited their messages. */
+export const redirectBarriers: Operation<Placed<BarrierRedirect>, null> = {
+  name: 'redirectBarriers',
+  code: 234,
+  since: dataFormats.inheritedQueues,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
+  changes: true,
+  request: struct({
+    brokerGroup: leaderGroup,
+    topic: text,
+    aliases: { write: writeAliases, read: readAliases },
+  }),
+  result: nothing,
+  run: ({ barriers }, redirect, reply) => barriers.redirect(redirect, reply),
 };

@@ -26,6 +26,8 @@ import {
   type TopicUpdate,
 } from '../../model/topics.ts';
 import type { ByUser } from '../../model/quotas.ts';
+import { aliasesOf, withAliases } from '../../model/queue-aliases.ts';
+import { readAliases, writeAliases } from '../../store/codecs/queue-ends.ts';
 
 const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastTopic };
 const topicChange = asLogged(writeTopicChange, readTopicChange);
@@ -78,7 +80,7 @@ export const deleteTopic: Operation<string, null> = {
   run: ({ topics }, name, reply) => topics.delete(name, reply),
 };
 
-const queueEnds = listOf<TopicStatus['queues'][number]>(
+const queueEnds = listOf<Omit<TopicStatus['queues'][number], 'aliases'>>(
   struct({ queueId: u32, minOffset: u64, maxOffset: u64 }),
 );
 
@@ -98,12 +100,17 @@ export const describeTopic: Operation<string, TopicStatus> = {
       queueEnds.write(writer, queues);
       writer.u32(pending).u64(expired);
       writeLaterSettings(writer, config);
+      // Only a topic with a placement has aliases, so no optional field before them is missing.
+      const aliases = aliasesOf(queues);
+      if (aliases.length > 0) writeAliases(writer, aliases);
     },
     read(reader, brokerGroup) {
       const config = readTopic(reader);
       const queues = queueEnds.read(reader, brokerGroup);
       const [pending, expired] = [reader.u32(), reader.u64()];
-      return { config: readLaterSettings(reader, config), queues, pending, expired };
+      const whole = readLaterSettings(reader, config);
+      const aliases = reader.remaining > 0 ? readAliases(reader) : [];
+      return { config: whole, queues: withAliases(queues, aliases), pending, expired };
     },
   },
   run: ({ topics }, name, reply) => topics.describe(name, reply),

@@ -3,6 +3,7 @@ import { firstQueueOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { QueuePosition } from '../../proto/read-wire.ts';
 import type { ReadMessagesResult } from '../../store/api.ts';
+import type { ClusterView } from '../../model/cluster.ts';
 
 export interface BrowseOptions {
   readonly filter: FilterExpression;
@@ -21,11 +22,14 @@ export interface BrowsePage {
   readonly isEnd: boolean;
 }
 
-export function firstPositions({ queues, placement }: TopicConfig): QueuePosition[] {
-  return Array.from({ length: queues * (placement?.groups.length ?? 1) }, (_, i) => ({
-    queueId: firstQueueOf(Math.floor(i / queues)) + (i % queues),
-    queueOffset: 0,
-  }));
+export function firstPositions(
+  { name, queues, placement }: TopicConfig,
+  { groups }: ClusterView,
+): QueuePosition[] {
+  return (placement?.groups ?? ['']).flatMap((host, part) => {
+    const length = groups.find((group) => group.name === host)?.topics.get(name)?.readQueues ?? queues;
+    return Array.from({ length }, (_, at) => ({ queueId: firstQueueOf(part) + at, queueOffset: 0 }));
+  });
 }
 
 export function pageOf(

@@ -172,7 +172,11 @@ export class Subscription {
     const topic = await findTopic(this.#state.backend, this.topic, callLimits);
     if (topic.kind !== 'done') return topic;
     if (!isReadable(topic.value)) return notReadable();
-    const { maxMessages, maxBytes, positions = firstPositions(topic.value) } = options;
+    const {
+      maxMessages,
+      maxBytes,
+      positions = firstPositions(topic.value, this.#state.backend.view),
+    } = options;
     const read = await new MessageReader(this.#state, this.#rights).read(
       {
         topic: this.topic,

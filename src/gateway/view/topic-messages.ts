@@ -26,8 +26,16 @@ const permissions: Partial<Record<string, Permission>> = {
  * Pass them only if the receiver supports this compact encoding
  */
 export function encodeTopic(topic: TopicConfig, known: readonly Topics[] = []): RouteTopicMessage {
-  const { name, type, queues, permission, placement } = topic;
-  const whole = { name, type, queues, permission, placement: placement ?? null, change: null };
+  const { name, type, queues, permission, placement, readQueues } = topic;
+  const whole = {
+    name,
+    type,
+    queues,
+    permission,
+    placement: placement ?? null,
+    change: null,
+    ...(readQueues !== undefined && { readQueues }),
+  };
   if (placement === undefined) return whole;
   if (sameIn(known, topic) !== undefined) return encodeKnownTopic(topic);
   const [base] = placementsIn(known, name);
@@ -52,12 +60,13 @@ export function encodeKnownTopic(topic: TopicConfig): RouteTopicMessage {
  * placement has no broker groups. Unknown enum values from a newer sender map to the default.
  */
 export function decodeTopic(message: RouteTopicMessage, known: readonly Topics[]): TopicConfig {
-  const { name, type, queues, permission, placement, change } = message;
+  const { name, type, queues, permission, placement, change, readQueues } = message;
   const plain = {
     name,
     type: types[type] ?? 'NORMAL',
     queues,
     permission: permissions[permission] ?? 'READ_WRITE',
+    ...(readQueues !== undefined && { readQueues }),
   };
   if (placement === null) return plain;
   const decoded = { ...plain, placement };

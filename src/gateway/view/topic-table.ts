@@ -93,6 +93,7 @@ export function sameTopic(a: TopicConfig, b: TopicConfig | undefined): boolean {
     a.name === b.name &&
     a.type === b.type &&
     a.queues === b.queues &&
+    a.readQueues === b.readQueues &&
     a.permission === b.permission &&
     a.placement?.version === b.placement?.version
   );

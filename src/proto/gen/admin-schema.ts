@@ -290,6 +290,12 @@ export const adminMessages = {
     { name: 'expired', number: 4, type: 'uint64', label: 'single' },
     { name: 'missing', number: 5, type: 'string', label: 'repeated' },
     { name: 'since', number: 6, type: 'QueueRange', label: 'repeated' },
+    { name: 'aliases', number: 7, type: 'QueueAlias', label: 'repeated' },
+  ],
+  QueueAlias: [
+    { name: 'from', number: 1, type: 'uint32', label: 'single' },
+    { name: 'to', number: 2, type: 'uint32', label: 'single' },
+    { name: 'shift', number: 3, type: 'uint64', label: 'single' },
   ],
   QueueRange: [
     { name: 'queueId', number: 1, type: 'uint32', label: 'single' },

@@ -1,4 +1,5 @@
 import type { Reader, Writer } from '../../bytes/bytes.ts';
+import type { QueueAlias } from '../../model/queue-aliases.ts';
 
 /** The end offset of a FIFO queue in its former broker group, taken when the queue moved to another broker group. */
 export interface QueueEnd {
@@ -38,5 +39,18 @@ export function readTakenQueues(reader: Reader): readonly TakenQueue[] {
   return Array.from({ length: reader.count(2) }, () => ({
     queueId: reader.varint(),
     ends: readQueueEnds(reader),
+  }));
+}
+
+export function writeAliases(writer: Writer, aliases: readonly QueueAlias[]): void {
+  writer.varint(aliases.length);
+  for (const { from, to, shift } of aliases) writer.varint(from).varint(to).varint(shift);
+}
+
+export function readAliases(reader: Reader): readonly QueueAlias[] {
+  return Array.from({ length: reader.count(3) }, () => ({
+    from: reader.varint(),
+    to: reader.varint(),
+    shift: reader.varint(),
   }));
 }

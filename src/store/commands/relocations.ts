@@ -1,6 +1,8 @@
 import type { Reader, Writer } from '../../bytes/bytes.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { readLastTopic, writeLastTopic } from '../codecs/topics.ts';
+import type { QueueAlias } from '../../model/queue-aliases.ts';
+import { readAliases, writeAliases } from '../codecs/queue-ends.ts';
 
 /** Creates or updates the hidden copy of a topic, and raises the first offset of each queue to its element of `starts`. */
 export interface PrepareTopicCommand {
@@ -16,9 +18,24 @@ export type SourceCommand = { readonly topic: string } & (
   | { readonly kind: 'freezeTopic'; readonly target: string; readonly attempt: string }
 );
 
+/** The commands with which a broker group inherits another one's part of a topic (data format 8). */
+export type InheritCommand = { readonly topic: string } & (
+  | { readonly kind: 'discardQueues' }
+  | { readonly kind: 'redirectBarriers'; readonly aliases: readonly QueueAlias[] }
+  | {
+      readonly kind: 'prepareQueues';
+      readonly aliases: readonly QueueAlias[];
+      readonly source: string;
+      readonly history: number;
+      /** The first offset of each alias's new queue. */
+      readonly starts: readonly number[];
+    }
+);
+
 /** The commands that relocate topics (data formats 7 and 8). docs/internals/file-formats.md describes their effects. */
 export type RelocationCommand =
   | SourceCommand
+  | InheritCommand
   | PrepareTopicCommand
   | { readonly kind: 'clearStaged'; readonly source: string }
   | { readonly kind: 'stageState'; readonly source: string; readonly state: Buffer }
@@ -26,7 +43,10 @@ export type RelocationCommand =
 
 export function writeRelocationCommand(writer: Writer, command: RelocationCommand): void {
   writer.string('topic' in command ? command.topic : command.source);
-  if (command.kind === 'freezeTopic') writer.string(command.target).string(command.attempt);
+  if ('aliases' in command) writeAliases(writer, command.aliases);
+  if (command.kind === 'prepareQueues')
+    writer.string(command.source).varint(command.history).varints(command.starts);
+  else if (command.kind === 'freezeTopic') writer.string(command.target).string(command.attempt);
   else if (command.kind === 'stageState') writer.bytes(command.state);
   else if (command.kind === 'activateTopics') writer.string(command.attempt);
   else if (command.kind === 'prepareTopic') {
@@ -37,6 +57,8 @@ export function writeRelocationCommand(writer: Writer, command: RelocationComman
 
 export function readRelocationCommand(kind: RelocationCommand['kind'], reader: Reader): RelocationCommand {
   const name = reader.string();
+  if (kind === 'discardQueues' || kind === 'redirectBarriers' || kind === 'prepareQueues')
+    return readInheritCommand(kind, name, reader);
   if (kind === 'freezeTopic') return { kind, topic: name, target: reader.string(), attempt: reader.string() };
   if (kind === 'clearStaged') return { kind, source: name };
   if (kind === 'stageState') return { kind, source: name, state: reader.bytes() };
@@ -45,4 +67,12 @@ export function readRelocationCommand(kind: RelocationCommand['kind'], reader: R
   const history = reader.varint();
   const starts = Array.from({ length: reader.count(1) }, () => reader.varint());
   return { kind, source: name, history, starts, config: readLastTopic(reader) };
+}
+
+function readInheritCommand(kind: InheritCommand['kind'], topic: string, reader: Reader): InheritCommand {
+  if (kind === 'discardQueues') return { kind, topic };
+  const aliases = readAliases(reader);
+  if (kind === 'redirectBarriers') return { kind, topic, aliases };
+  const [source, history] = [reader.string(), reader.varint()];
+  return { kind, topic, aliases, source, history, starts: aliases.map(() => reader.varint()) };
 }

@@ -95,7 +95,26 @@ export class RelocationGate {
     const config = topics.live.get(name);
     if (config === undefined || !isInOneGroup(config) || this.#format() < dataFormats.retention) return false;
     if (this.declined.has(name) || relocations.active.get(name)?.phase === 'arriving') return false;
-    return this.isBound(name);
+    return this.isBound(name) || this.movesRetained(config);
+  }
+
+  /** Whether a decommission moves the topic's stored messages because of the topic's own retention. */
+  movesRetained({ name, retentionMs }: TopicConfig): boolean {
+    return (
+      retentionMs !== undefined && !isPerBrokerGroup(name) && this.#format() >= dataFormats.inheritedQueues
+    );
+  }
+
+  /** Whether the topic's only owner is another broker group, to which this one can move the backlog that commits need there. */
+  isDisplaced(name: string): boolean {
+    const config = this.#state.topics.live.get(name);
+    if (config?.placement === undefined || this.#format() < dataFormats.inheritedQueues) return false;
+    return hasOneOwner(config) && !ownersOf(config.placement).includes(this.#groupName);
+  }
+
+  /** Whether commits use a topic that is displaced. */
+  isStranded(name: string): boolean {
+    return this.#state.relocations.isBound(name) && this.isDisplaced(name);
   }
 
   /** Whether the handle was issued here, or by the broker group from which the topic came. */

@@ -149,7 +149,7 @@ export class ResetProcessor {
     const work: Work = {
       bytes: targets.reduce(
         (sum, { progress }) => sum + 512 + (progress?.leases.size ?? 0) * 16,
-        topic.config.queues * 256,
+        topic.queueIds.length * 256,
       ),
       emit: (draft) => {
         changes = changesOf(topic, targets);

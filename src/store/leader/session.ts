@@ -192,7 +192,7 @@ export class LeaderSession implements BrokerGroupLeader {
     this.checks = new CheckProcessor(this.#context, { pending, expiries });
     const kinds = [this.#delays.pending, pending];
     this.migrations = new MigrationProcessor(this.#context, { ...processors, kinds });
-    this.relocationSource = new RelocationSource(this.#context, this.sends, kinds);
+    this.relocationSource = new RelocationSource(this.#context, this, kinds);
     this.relocationTarget = new RelocationTarget(this.#context, this);
     this.letters = new DeadLetterMigrator(this.#context, processors);
     this.remains = new RemainsProcessor(this.#context, this);

@@ -34,6 +34,7 @@ import {
 } from '../../model/topics.ts';
 import { QuotaAdmission } from './quota-admission.ts';
 import { groupOwning, type ByUser } from '../../model/quotas.ts';
+import { withAliases } from '../../model/queue-aliases.ts';
 
 const topicPattern = /^[%|a-zA-Z0-9_-]+$/;
 /** The defaults of the optional topic settings. */
@@ -171,7 +172,12 @@ export class TopicProcessor {
     }));
     const { delays, transactions } = this.#context.state;
     const pending = delays.countOf(config.name) + transactions.messages.countOf(config.name);
-    return { config, pending, expired: this.#expired(config), queues };
+    return {
+      config,
+      pending,
+      expired: this.#expired(config),
+      queues: withAliases(queues, topic.inheritance.aliases),
+    };
   }
 
   /** Counts the retained messages of a topic's expired transactions, which are stored in a separate topic. */

@@ -1,7 +1,14 @@
-import type { PrepareTopicCommand, RelocationCommand, SourceCommand } from '../commands/relocations.ts';
+import type {
+  InheritCommand,
+  PrepareTopicCommand,
+  RelocationCommand,
+  SourceCommand,
+} from '../commands/relocations.ts';
 import { applyOffsetsCommand } from '../topics/apply-offsets-command.ts';
 import type { PendingMessages } from '../delays-and-transactions/pending-messages.ts';
 import { applyItems, topicTables, type TransferredState } from './state-items.ts';
+import { activatePart, applyInheritCommand, emptyPart, inheritingFrom, isPart, stagePart } from './parts.ts';
+import type { TopicState } from '../topics/topics.ts';
 
 interface State extends TransferredState {
   readonly delays: PendingMessages;
@@ -15,7 +22,7 @@ export function applyRelocationCommand(
   position: number,
   nowMs: number,
 ): void {
-  if ('topic' in command) return applyAtSource(state, command, nowMs);
+  if ('topic' in command) return applyToTopic(state, command, nowMs);
   if (command.kind === 'prepareTopic') return prepare(state, command);
   const { relocations, topics } = state;
   const transfer = relocations.transferOf(command.source);
@@ -24,12 +31,33 @@ export function applyRelocationCommand(
     relocations.transfers.set({ ...transfer, partial });
   } else if (command.kind === 'clearStaged') {
     for (const name of relocations.arrivingFrom(command.source)) clearStaged(state, name);
+    for (const { config } of inheritingFrom(topics, command.source)) stagePart(state, config.name);
     relocations.transfers.set({ ...transfer, partial: Buffer.alloc(0) });
   } else {
     for (const name of relocations.arrivingFrom(command.source)) relocations.update(name, { phase: 'bound' });
+    for (const topic of inheritingFrom(topics, command.source)) activatePart(state, topic, position);
     relocations.transfers.set({ ...transfer, activated: command.attempt });
     topics.version += 1;
   }
+}
+
+function applyToTopic(state: State, command: SourceCommand | InheritCommand, nowMs: number): void {
+  const topic = state.topics.get(command.topic);
+  if (command.kind === 'discardQueues' || 'aliases' in command) {
+    if (topic === undefined) return;
+    applyInheritCommand(state, topic, command);
+    state.archive.trim(topic);
+  } else if (command.kind === 'leaveTopic' && topic !== undefined && isPart(topic)) leavePart(state, topic);
+  else applyAtSource(state, command, nowMs);
+}
+
+/** The placement still lists this broker group, so it keeps serving the empty part. */
+function leavePart(state: State, topic: TopicState): void {
+  const { name } = topic.config;
+  if (state.relocations.rowOf(name)?.phase !== 'frozen') return;
+  emptyPart(state, topic);
+  state.archive.trim(topic);
+  state.relocations.update(name, { phase: 'bound' });
 }
 
 function applyAtSource(state: State, command: SourceCommand, nowMs: number): void {

@@ -9,6 +9,7 @@ import type { SessionState } from '../sessions/session-state.ts';
 import { deletionKey } from '../topics/topic-incarnations.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
+import { encodePart, isPart, stagePart } from './parts.ts';
 
 export interface TransferredState extends SessionState {
   generation: number;
@@ -16,6 +17,7 @@ export interface TransferredState extends SessionState {
   readonly topics: TopicTable;
   readonly dirtyTopics: Set<TopicState>;
   readonly dirtyProgress: Set<QueueProgress>;
+  readonly touched: Set<TopicState>;
 }
 
 const lengthBytes = 4;
@@ -52,16 +54,26 @@ export function encodeItems(
   shiftMs: number,
 ): Iterable<Buffer> {
   const counters = new Writer().varint(state.generation).varint(state.sessions.lastEpoch).finish();
-  const captured = [item('counters', counters), item('keys', recentKeys(state))];
+  const whole = topics.filter((topic) => !isPart(topic));
+  const captured = [item('counters', counters)];
+  if (whole.length > 0) captured.push(item('keys', recentKeys(state)));
   for (const topic of topics) {
+    const progress = [...topic.groups.values()]
+      .flat()
+      .flatMap((each) => (each === undefined ? [] : [encodeProgress(each, shiftMs)]));
+    if (isPart(topic)) {
+      captured.push(item('part', encodePart(topic, progress)));
+      continue;
+    }
     captured.push(item('topic', topic.encode()));
-    for (const progress of [...topic.groups.values()].flat())
-      if (progress !== undefined) captured.push(item('progress', encodeProgress(progress, shiftMs)));
+    if (state.relocations.rowOf(topic.config.name)?.isBound === false)
+      captured.push(item('unbound', topic.nameBytes));
+    for (const encoded of progress) captured.push(item('progress', encoded));
   }
   return {
     *[Symbol.iterator]() {
       yield* captured;
-      for (const { config } of topics)
+      for (const { config } of whole)
         for (const [kind, table] of topicTables(state))
           for (const row of table.exportRows(config.name, shiftMs)) yield item(kind, row);
     },
@@ -98,6 +110,8 @@ export function applyItems(state: TransferredState, data: Buffer, position: numb
     if (table !== undefined) table.importRow(value);
     else if (kind === 'topic') applyTopic(state, TopicState.decode(value), position);
     else if (kind === 'progress') applyProgress(state, QueueProgress.decode(value));
+    else if (kind === 'part') applyPart(state, new Reader(value));
+    else if (kind === 'unbound') state.relocations.update(value.toString(), { isBound: false });
     else if (kind === 'counters') applyCounters(state, new Reader(value));
     else {
       assert(kind === 'keys', `relocated state has an item of the unknown kind ${kind}`);
@@ -112,6 +126,10 @@ export function applyItems(state: TransferredState, data: Buffer, position: numb
 function applyCounters(state: TransferredState, reader: Reader): void {
   state.generation = Math.max(state.generation, reader.varint());
   state.sessions.lastEpoch = Math.max(state.sessions.lastEpoch, reader.varint());
+}
+
+function applyPart(state: TransferredState, reader: Reader): void {
+  stagePart(state, reader.string(), reader.raw(reader.remaining));
 }
 
 function applyTopic(state: TransferredState, original: TopicState, position: number): void {

@@ -1,5 +1,6 @@
 import type { Reader, Writer } from '../../bytes/bytes.ts';
 import type { QueueEnd, TakenQueue } from '../codecs/queue-ends.ts';
+import type { QueueAlias } from '../../model/queue-aliases.ts';
 
 /**
  * Holds back messages in a local queue until earlier messages in another broker group are consumed. The barrier applies to local
@@ -64,6 +65,24 @@ export class QueueBarriers {
       if (remaining.length > 0) this.#barriers.set(own, remaining);
       else this.#barriers.delete(own);
     }
+  }
+
+  /** Gives an inherited queue the barriers of the original. */
+  inherit(original: QueueBarriers, { from, to, shift }: QueueAlias): void {
+    const barriers = original.of(from).map((barrier) => ({ ...barrier, from: barrier.from + shift }));
+    if (barriers.length > 0) this.#barriers.set(to, barriers);
+  }
+
+  /** Makes the barriers wait for the queues that have inherited their messages. The last alias of a queue applies. */
+  redirect(aliases: readonly QueueAlias[]): void {
+    const byOrigin = new Map(aliases.map((alias) => [alias.from, alias]));
+    const redirected = (barrier: OrderingBarrier): OrderingBarrier => {
+      const alias = byOrigin.get(barrier.queueId);
+      return alias === undefined
+        ? barrier
+        : { ...barrier, queueId: alias.to, end: barrier.end + alias.shift };
+    };
+    for (const [own, barriers] of this.#barriers) this.#barriers.set(own, barriers.map(redirected));
   }
 
   clear(): void {

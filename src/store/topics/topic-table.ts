@@ -116,7 +116,7 @@ export class TopicTable {
     const topic = known ?? this.create(config, part);
     if (known === undefined || topic.place(config)) {
       topic.expectQueues(queues);
-      this.#live.set(config.name, topic.config);
+      this.#live.set(config.name, topic.routed);
       this.version += 1;
     }
     return topic;
@@ -167,7 +167,7 @@ export class TopicTable {
     const topic = this.get(change.name);
     if (topic === undefined) return undefined;
     topic.change(change, position);
-    this.#live.set(change.name, topic.config);
+    this.#live.set(change.name, topic.routed);
     this.version += 1;
     return topic;
   }
@@ -283,7 +283,7 @@ export class TopicTable {
   restore(topic: TopicState): void {
     topic.keepsBelowFloor = this.#keepsBelowFloor;
     this.#all.set(topic.config.name, topic);
-    if (!topic.deleted) this.#live.set(topic.config.name, topic.config);
+    if (!topic.deleted) this.#live.set(topic.config.name, topic.routed);
   }
 
   restoreProgress(progress: QueueProgress): void {

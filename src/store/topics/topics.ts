@@ -16,18 +16,15 @@ import {
   type TopicChange,
   type TopicConfig,
 } from '../../model/topics.ts';
-
-/** The start and end offsets of a topic's queues. */
-interface QueueEnds {
-  readonly part?: number;
-  readonly start?: number;
-  readonly base?: number[];
-  readonly max?: number[];
-  readonly former?: Map<number, number[]>;
-}
-
-/** The flag bits of an encoded topic. */
-const stateFlag = { deleted: 1, trimmed: 2, start: 4, implicitGroup: 8, history: 64 } as const;
+import { noInheritance, type Inheritance } from './inheritance.ts';
+import {
+  readOffsets,
+  readParts,
+  stateFlag,
+  writeOffsets,
+  writeParts,
+  type QueueEnds,
+} from './topic-encoding.ts';
 
 /** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
 export class TopicState {
@@ -35,8 +32,9 @@ export class TopicState {
   deleted = false;
   /** The topic name in UTF-8. Comparing these bytes with a record's topic name avoids decoding the record's name. */
   readonly nameBytes: Buffer;
-  /** The consecutive, ascending ids of the topic's queues in this broker group. */
+  /** The consecutive, ascending ids of the topic's queues in this broker group, including the inherited ones. */
   queueIds: readonly number[] = [];
+  #inheritance = noInheritance;
   /** This broker group's index in the placement (its part number), or 0 if the topic has no placement. */
   #part: number;
   /** Each queue's first offset since the topic was created or recreated, in queue id order. */
@@ -92,6 +90,7 @@ export class TopicState {
     this.config = config;
     if (part !== this.#part) this.#become(part);
     this.deleted = false;
+    this.#inheritance = noInheritance;
     this.#trimmed = [];
     this.#historyOffsets = [];
     this.implicitGroup = undefined;
@@ -137,7 +136,7 @@ export class TopicState {
   expectQueues(queuesBefore: number): void {
     const { type, placement } = this.config;
     if (!isOrdered(type) || placement === undefined || placement.formerOwners.length === 0) return;
-    for (const [queue, queueId] of this.queueIds.entries()) {
+    for (const [queue, queueId] of this.queueIds.slice(0, this.config.queues).entries()) {
       const former = ownerOf({ owners: placement.formerOwners }, queue);
       const comes = former !== this.#part || queue >= queuesBefore;
       if (ownerOf(placement, queue) === this.#part && comes)
@@ -153,7 +152,7 @@ export class TopicState {
     const { type, placement } = this.config;
     if (!isOrdered(type) || placement === undefined) return true;
     // An unknown queue id may belong to a newer placement that this broker group has not applied yet.
-    if (isSharedInOrder(this.config) && !this.has(queueId)) return false;
+    if (isSharedInOrder(this.config) && queueId >= this.firstQueue + this.config.queues) return false;
     return (
       ownerOf(placement, queueId - this.firstQueue) === this.#part && !this.barriers.arriving.has(queueId)
     );
@@ -207,10 +206,36 @@ export class TopicState {
   mirror(config: TopicConfig, starts: readonly number[]): void {
     this.config = config;
     this.#extend();
-    for (const [queue, start] of starts.entries()) {
-      if (start > this.maxOffset(queue)) [this.#base[queue], this.#max[queue]] = [start, start];
-      this.#trimmed[queue] = Math.max(start, this.firstOffset(queue));
+    for (const [queueId, start] of starts.entries()) this.startCopyAt(queueId, start);
+  }
+
+  startCopyAt(queueId: number, start: number): void {
+    const at = queueId - this.firstQueue;
+    if (start > this.maxOffset(queueId)) [this.#base[at], this.#max[at]] = [start, start];
+    this.#trimmed[at] = Math.max(start, this.firstOffset(queueId));
+  }
+
+  get inheritance(): Inheritance {
+    return this.#inheritance;
+  }
+
+  inherit(change: Partial<Inheritance>): void {
+    this.#inheritance = { ...this.#inheritance, ...change };
+    this.#extend();
+  }
+
+  discardCopy(): void {
+    for (const { to } of this.#inheritance.copy?.aliases ?? []) {
+      this.#base[to - this.firstQueue] = this.maxOffset(to);
+      this.bytes.forgetBelow(to, this.maxOffset(to));
     }
+    this.inherit({ copy: undefined });
+  }
+
+  /** The configuration for routes. */
+  get routed(): TopicConfig {
+    const readQueues = this.queueIds.length;
+    return readQueues === this.config.queues ? this.config : { ...this.config, readQueues };
   }
 
   /** Whether the log records that a consumer of the group has used the topic. */
@@ -259,7 +284,14 @@ export class TopicState {
     return Math.max(this.firstOffset(queueId), this.#historyOffsets[queueId - this.firstQueue] ?? 0);
   }
   has(queueId: number): boolean {
-    return queueId >= this.firstQueue && queueId < this.firstQueue + this.config.queues;
+    return queueId >= this.firstQueue && queueId < this.firstQueue + this.queueIds.length;
+  }
+  /** The ids of all queues whose files a replica must keep. Unlike `queueIds`, they include the queues of a hidden copy. */
+  get storedQueueIds(): readonly number[] {
+    return this.#max.map((_end, at) => this.firstQueue + at);
+  }
+  stores(queueId: number): boolean {
+    return queueId >= this.firstQueue && queueId < this.firstQueue + this.#max.length;
   }
   /** Sets the queue's next offset after a message was stored. */
   advance(queueId: number, next: number): void {
@@ -284,8 +316,12 @@ export class TopicState {
 
   #extend(): void {
     const { firstQueue } = this;
-    this.queueIds = Array.from({ length: this.config.queues }, (_, at) => firstQueue + at);
-    while (this.#max.length < this.config.queues) this.#max.push(this.startOffset);
+    const { aliases, copy } = this.#inheritance;
+    const length = aliases.reduce((most, { to }) => Math.max(most, to + 1 - firstQueue), this.config.queues);
+    this.queueIds = Array.from({ length }, (_, at) => firstQueue + at);
+    // New queues take precedence over a hidden copy, which the source then repeats.
+    if (copy?.aliases.some(({ to }) => this.has(to)) === true) return this.discardCopy();
+    while (this.#max.length < length + (copy?.aliases.length ?? 0)) this.#max.push(this.startOffset);
     while (this.#base.length < this.#max.length) this.#base.push(this.startOffset);
   }
 
@@ -302,27 +338,21 @@ export class TopicState {
   }
 
   #writeOffsets(writer: Writer): void {
-    const isTrimmed = this.#trimmed.length > 0;
-    writer.u8(
+    const flags =
       (this.deleted ? stateFlag.deleted : 0) +
-        (isTrimmed ? stateFlag.trimmed : 0) +
-        (this.#historyOffsets.length > 0 ? stateFlag.history : 0) +
-        (this.startOffset > 0 ? stateFlag.start : 0) +
-        (this.implicitGroup === undefined ? 0 : stateFlag.implicitGroup),
-    );
-    if (this.startOffset > 0) writer.varint(this.startOffset);
-    writer.varint(this.#max.length);
-    for (const [at, max] of this.#max.entries()) writer.varint(this.#base[at] ?? 0).varint(max);
-    for (const at of isTrimmed ? this.#max.keys() : []) writer.varint(this.#trimmed[at] ?? 0);
-    writeHistoryOffsets(writer, this.#historyOffsets);
+      (this.implicitGroup === undefined ? 0 : stateFlag.implicitGroup);
+    writeOffsets(writer, flags, {
+      start: this.startOffset,
+      base: this.#base,
+      max: this.#max,
+      trimmed: this.#trimmed,
+      historyOffsets: this.#historyOffsets,
+      inheritance: this.#inheritance,
+    });
   }
 
   #writeParts(writer: Writer): void {
-    writer.varint(this.#part).varint(this.#former.size);
-    for (const [part, ends] of this.#former) {
-      writer.varint(part).varint(ends.length);
-      for (const end of ends) writer.varint(end);
-    }
+    writeParts(writer, this.#part, this.#former);
     const { placement } = this.config;
     if (placement !== undefined) writePlacement(writer, placement);
     const isCoolingDown = this.cooldownElapsedMs > 0;
@@ -334,20 +364,13 @@ export class TopicState {
     const reader = new Reader(data);
     const config = readTopic(reader);
     const flags = reader.u8();
-    const start = (flags & stateFlag.start) === 0 ? 0 : reader.varint();
-    const base: number[] = [];
-    const max: number[] = [];
-    for (let count = reader.varint(); count > 0; count--) {
-      base.push(reader.varint());
-      max.push(reader.varint());
-    }
-    const trimmed = (flags & stateFlag.trimmed) === 0 ? [] : max.map(() => reader.varint());
-    const historyOffsets = readHistoryOffsets(reader, flags);
+    const { trimmed, historyOffsets, inheritance, ...ends } = readOffsets(reader, flags);
     const growths = reader.remaining > 0 ? readGrowths(reader) : [];
     const indexed = changedTopic(config, { name: config.name, index: readIndex(reader) });
     const parts = reader.remaining > 0 ? readParts(reader) : {};
     const whole = reader.remaining > 0 ? { ...indexed, placement: readPlacement(reader) } : indexed;
-    const topic = new TopicState(whole, { ...parts, start, base, max });
+    const topic = new TopicState(whole, { ...parts, ...ends });
+    topic.inherit(inheritance);
     topic.deleted = (flags & stateFlag.deleted) !== 0;
     topic.#trimmed = trimmed;
     topic.#historyOffsets = historyOffsets;
@@ -357,26 +380,4 @@ export class TopicState {
     if (reader.remaining > 0) topic.cooldownElapsedMs = reader.varint();
     return topic;
   }
-}
-
-function writeHistoryOffsets(writer: Writer, offsets: readonly number[]): void {
-  if (offsets.length > 0) writer.varint(offsets.length).varints(offsets);
-}
-
-function readHistoryOffsets(reader: Reader, flags: number): readonly number[] {
-  const length = (flags & stateFlag.history) === 0 ? 0 : reader.varint();
-  return Array.from({ length }, () => reader.varint());
-}
-
-function readParts(reader: Reader): Pick<QueueEnds, 'part' | 'former'> {
-  const part = reader.varint();
-  const former = new Map<number, number[]>();
-  for (let count = reader.varint(); count > 0; count--) {
-    const other = reader.varint();
-    former.set(
-      other,
-      Array.from({ length: reader.varint() }, () => reader.varint()),
-    );
-  }
-  return { part, former };
 }

@@ -34,7 +34,7 @@ export class Scene {
   readonly gateway: Router;
   #connections = 0;
 
-  private constructor(groups: TopicGroups) {
+  constructor(groups: TopicGroups) {
     this.groups = groups;
     [this.source, this.target] = [groups.world('g0'), groups.world('g1')];
     this.gateway = groups.gateway();

@@ -10,6 +10,7 @@ import { readStored, type StoredMessage } from '../stored/decode.ts';
 import type { Selection } from './selection.ts';
 import { pageLimits, type Histories, type Page, type SharedReads } from './shared-reads.ts';
 import type { TagReads, TagWait } from './tag-reads.ts';
+import { startOfNewQueue } from '../../../model/queue-aliases.ts';
 
 /** Reads messages from a position that is kept only in memory. */
 export interface Cursor {
@@ -111,15 +112,19 @@ export class TopicCursor implements Cursor {
     return ends.every(({ queueId, queueOffset }) => (this.#offsets.get(queueId) ?? 0) >= queueOffset);
   }
 
-  /** Also adds the queues that the topic has gained, starting at their first message. */
+  /** Also adds the queues that the topic has gained, starting at their first unread message. */
   async #findEnds(): Promise<Outcome<QueuePosition[]>> {
     const { caller, retry } = this.#context;
     return mapDone(
       await retry((limits) => caller.topics.describe(this.#source.topic, false, limits)),
       ({ value: { config, queues } }) => {
         this.#layout = layoutOf(config);
-        for (const { queueId, minOffset } of queues)
-          if (!this.#offsets.has(queueId)) this.#offsets.set(queueId, minOffset);
+        for (const queue of queues)
+          if (!this.#offsets.has(queue.queueId))
+            this.#offsets.set(
+              queue.queueId,
+              startOfNewQueue(queue, (id) => this.#offsets.get(id)),
+            );
         return queues.map(({ queueId, maxOffset }) => ({ queueId, queueOffset: maxOffset }));
       },
     );

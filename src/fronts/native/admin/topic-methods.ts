@@ -14,6 +14,7 @@ import type {
 } from '../../../proto/gen/flotilla/v1/UpdateTopicRequest.ts';
 import { periodForJson } from '../../../model/periods.ts';
 import { permanentTopic, type TopicConfig } from '../../../model/topics.ts';
+import { aliasesOf } from '../../../model/queue-aliases.ts';
 
 export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
   return {
@@ -72,6 +73,7 @@ export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
             pending,
             expired,
             queues: [...queues],
+            aliases: aliasesOf(queues),
             since: [...since.value],
             missing,
           }),

@@ -76,7 +76,7 @@ export class LockProcessor {
   /** Whether the queue exists. Consumers also lock their retry queue, which exists only after the first retry. */
   #exists({ group, topic, queue }: GroupQueue): boolean {
     const queues =
-      this.#context.state.topics.get(topic)?.config.queues ?? (groupOfRetries(topic) === group ? 1 : 0);
+      this.#context.state.topics.get(topic)?.queueIds.length ?? (groupOfRetries(topic) === group ? 1 : 0);
     return queue < queues;
   }
 

@@ -54,7 +54,12 @@ export class CommitProcessor {
     return transact(this.#deps, { topic: firstTopicOf(request), bytes, share, run }, (outcome) => {
       if (outcome.kind === 'done')
         for (const { topic } of [...request.sends, ...request.acks]) this.#bind(topic);
-      reply(outcome);
+      const stranded = spansGroups(outcome)
+        ? request.acks.find(({ topic }) => context.relocation.isDisplaced(topic))
+        : undefined;
+      // Binding the topic makes its backlog follow the new messages to their broker group.
+      if (stranded !== undefined) this.#bind(stranded.topic);
+      reply(stranded === undefined ? outcome : moving(stranded.topic));
     });
   }
 
@@ -180,10 +185,19 @@ function sharedProblem({ config: { name, placement } }: TopicState): Refusal | u
 const oneGroupAdvice =
   'place all its topics in one broker group with flotilla topic update NAME --spread GROUP';
 
+const spanText = 'an atomic commit cannot span broker groups';
+
+/** A leader cannot distinguish a missing topic from the topic of another broker group. */
+function spansGroups(outcome: Outcome<null>): boolean {
+  return (
+    outcome.kind === 'refused' && (outcome.code === 'TOPIC_NOT_FOUND' || outcome.message.startsWith(spanText))
+  );
+}
+
 export function inOtherGroup(topic: string): Refusal {
   return refused(
     'INVALID_ARGUMENT',
-    `an atomic commit cannot span broker groups, but topic ${topic} is in another group than the rest of the commit; ${oneGroupAdvice}`,
+    `${spanText}, but topic ${topic} is in another group than the rest of the commit; ${oneGroupAdvice}`,
   );
 }
 

@@ -68,12 +68,14 @@ export class MigrationProcessor {
 
   /**
    * Starts to migrate a batch of messages whose slices now belong to any of `brokerGroups`. Does nothing unless the local broker
-   * group is being decommissioned. A destination that already has a migration in flight is skipped. Resolves once the log records
-   * the destination of each message.
+   * group is being decommissioned, or their topic is stranded. A destination that already has a migration in flight is skipped.
+   * Resolves once the log records the destination of each message.
    */
   begin(brokerGroups: readonly string[]): Promise<void> {
-    const { state, groupName } = this.#context;
-    if (state.brokerGroups.modeOf(groupName) !== 'leaving') return Promise.resolve();
+    const { state, relocation } = this.#context;
+    const isDue = (name: string): boolean =>
+      relocation.isStranded(name) && this.#kinds.some(({ messages }) => messages.countOf(name) > 0);
+    if (!relocation.isLeaving && ![...state.relocations.of('').keys()].some(isDue)) return Promise.resolve();
     const busy = new Set(this.#inFlight().map((message) => this.#groupOf(message)));
     const free = new Set(brokerGroups.filter((group) => !busy.has(group)));
     const chosen = free.size === 0 || this.#context.closed ? [] : this.#choose(free);
@@ -206,6 +208,8 @@ export class MigrationProcessor {
    * or if its destination is permanently gone.
    */
   #mayMigrate(pending: PendingRecords, slot: number): boolean {
+    const { relocation } = this.#context;
+    if (!relocation.isLeaving && !relocation.isStranded(pending.messages.topicAt(slot))) return false;
     const part = pending.messages.migratedTo(slot);
     const placement = this.#context.state.topics.get(pending.messages.topicAt(slot))?.config.placement;
     const destination = part === undefined ? undefined : placement?.groups[part];

@@ -1,15 +1,11 @@
-import { subscriptionsOf } from '../group-queues.ts';
 import { done } from '../../../errors/outcome.ts';
 import { several } from '../../../model/figures.ts';
-import { homeOf, shareOf } from '../../../model/placement.ts';
+import { homeOf, shareOf, topicQueuesMax } from '../../../model/placement.ts';
 import { remainsLimits, type BrokerGroupRemains, type RemainingBacklog } from '../../../model/remains.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import type { Reply } from '../../api.ts';
-import { unacknowledged } from '../../queues/backlog.ts';
-import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
-import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { RelocationSource } from '../relocation/source.ts';
 import type { MigrationProcessor } from './migrations.ts';
@@ -19,7 +15,6 @@ interface Processors {
   readonly migrations: MigrationProcessor;
   readonly letters: DeadLetterMigrator;
   readonly relocationSource: RelocationSource;
-  readonly receives: ReceiveProcessor;
 }
 
 interface ToLeave {
@@ -54,7 +49,9 @@ export class RemainsProcessor {
     const topics = isDrained ? [...this.#topics()] : [];
     const backlogs = isLeaving ? topics.flatMap((topic) => this.#backlogsOf(topic)) : [];
     return {
-      topics: topics.filter(({ config }) => this.#reasonToStay(config) !== undefined).length,
+      topics: topics.filter((topic) =>
+        isLeaving ? this.#reasons(topic) !== '' : this.#reasonToStay(topic.config) !== undefined,
+      ).length,
       messages: {
         delayed: isLeaving ? state.delays.size : 0,
         transactions: isLeaving ? state.transactions.messages.size : 0,
@@ -74,25 +71,25 @@ export class RemainsProcessor {
     const { migrations, letters } = this.#processors;
     if (migrations.remaining > 0 || this.#context.state.relocations.active.size > 0) return false;
     for (const topic of this.#topics())
-      if (this.#reasonToStay(topic.config) !== undefined || this.#backlogsOf(topic).length > 0) return false;
+      if (this.#reasons(topic) !== '' || this.#backlogsOf(topic).length > 0) return false;
     return letters.remaining === 0;
   }
 
   #remains(): BrokerGroupRemains {
     const { state, groupName, relocation } = this.#context;
     const topics = [...this.#topics()].toSorted((a, b) => (a.config.name < b.config.name ? -1 : 1));
-    const held = topics.flatMap(({ config }) => {
-      const reason = this.#reasonToStay(config);
-      return reason === undefined ? [] : [{ topic: config.name, reason }];
+    const held = topics.flatMap((topic) => {
+      const reason = this.#reasons(topic);
+      return reason === '' ? [] : [{ topic: topic.config.name, reason }];
     });
     const backlogs = topics.flatMap((topic) => this.#backlogsOf(topic));
-    const { problem } = this.#processors.relocationSource;
+    const { problem, parts } = this.#processors.relocationSource;
     const moved = state.relocations.inPhase('moved');
     for (const { name, target } of moved)
       held.push({ topic: name, reason: `it is in the 60-second cooldown after its move to ${target}` });
     const stored = topics
-      .filter(({ config }) => !relocation.relocates(config.name))
-      .reduce((sum, topic) => sum + this.#storedIn(topic), 0);
+      .filter(({ config }) => !relocation.relocates(config.name) && config.retentionMs === undefined)
+      .reduce((sum, topic) => sum + parts.storedIn(topic), 0);
     return {
       mode: state.brokerGroups.modeOf(groupName),
       topics: topics.length + moved.length,
@@ -117,9 +114,14 @@ export class RemainsProcessor {
       if (!topic.deleted && !holdsDeadLetters(topic.config.name)) yield topic;
   }
 
+  /** Returns all the reasons why the topic blocks a decommission, or ''. */
+  #reasons(topic: TopicState): string {
+    return [this.#reasonToStay(topic.config) ?? [], this.#retentionReason(topic) ?? []].flat().join('; ');
+  }
+
   /** Returns why the topic still depends on this broker group, or undefined if it has moved away completely. */
   #reasonToStay({ name, placement }: TopicConfig): string | undefined {
-    const { groupName, state } = this.#context;
+    const { groupName } = this.#context;
     const relocating = this.#relocationReason(name);
     if (relocating !== undefined) return relocating;
     // A retry topic never moves. Only its pending and unconsumed messages block a decommission.
@@ -128,8 +130,7 @@ export class RemainsProcessor {
     if (shareOf(placement, placement.groups.indexOf(groupName)) > 0)
       return 'this broker group still receives its new messages';
     if (homeOf(placement) === groupName) return 'this broker group is still its home';
-    if (placement.formerOwners.length > 0) return 'it is in the 60-second cooldown after a move';
-    return state.brokerGroups.modeOf(groupName) === 'leaving' ? this.#retentionReason(name) : undefined;
+    return placement.formerOwners.length > 0 ? 'it is in the 60-second cooldown after a move' : undefined;
   }
 
   #relocationReason(name: string): string | undefined {
@@ -147,39 +148,34 @@ export class RemainsProcessor {
       : 'its sessions or client ids can move only in data format 7; finish the upgrade';
   }
 
-  /** Stored messages are not migrated, so a decommission must wait until a topic's own retention has released them. */
-  #retentionReason(name: string): string | undefined {
-    const topic = this.#context.state.topics.get(name);
-    const stored = topic?.config.retentionMs === undefined ? 0 : this.#storedIn(topic);
-    if (stored === 0) return undefined;
-    return `its retention still keeps ${several(stored, 'message')} here; wait, or shorten it with \`flotilla topic update ${name} --retention DURATION\``;
-  }
-
-  #storedIn(topic: TopicState): number {
-    const { queues } = this.#context;
-    return topic.queueIds.reduce(
-      (sum, queueId) => sum + topic.maxOffset(queueId) - minOffset(topic, queues, queueId),
-      0,
-    );
+  /** Describes the messages that the topic's own retention keeps here. They do not concern a drain. */
+  #retentionReason(topic: TopicState): string | undefined {
+    const { relocation } = this.#context;
+    const { relocationSource: source } = this.#processors;
+    const { name, retentionMs, queues } = topic.config;
+    const stored = retentionMs === undefined ? 0 : source.parts.storedIn(topic);
+    if (stored === 0 || groupOfRetries(name) !== undefined || relocation.relocates(name)) return undefined;
+    const kept = `its retention still keeps ${several(stored, 'message')} here`;
+    if (!relocation.movesRetained(topic.config))
+      return `${kept}, which can move only in data format 8; run \`flotilla cluster finalize-upgrade\``;
+    const limit = `a topic has at most ${topicQueuesMax} queues in a broker group`;
+    if (queues + topic.queueIds.length > topicQueuesMax)
+      return `${kept}, which cannot move, because ${limit}; wait, or shorten it with \`flotilla topic update ${name} --retention DURATION\``;
+    if (source.parts.isPostponed(topic))
+      return `${kept}, which the target has declined for now, because the topic is changing there or ${limit}`;
+    return `${kept}, which move to another broker group, with ${several(source.uncopied(topic), 'message')} left to copy`;
   }
 
   /**
-   * Returns the consumer group backlogs on this topic that block a decommission. If the topic is configured to drop unconsumed
-   * messages, only consumer groups with active clients count.
+   * Returns the consumer group backlogs on this topic that block a decommission. If the topic drops unconsumed messages, or if its
+   * messages move, only consumer groups with active clients count.
    */
   #backlogsOf(topic: TopicState): readonly RemainingBacklog[] {
-    const { name, unconsumed } = topic.config;
-    if (this.#context.relocation.relocates(name)) return [];
-    return [...topic.groups.keys()].flatMap((group) => {
-      let messages = 0;
-      for (const queueId of topic.queueIds)
-        messages += unacknowledged(this.#context.queues, topic, { group, queueId });
-      if (messages === 0) return [];
-      const isConsumed = subscriptionsOf(this.#context, this.#processors.receives, group).some(
-        (side) => side.topic === name,
-      );
-      if (unconsumed === 'drop' && !isConsumed) return [];
-      return [{ topic: name, group, messages, isConsumed }];
-    });
+    const { relocation } = this.#context;
+    const { config } = topic;
+    if (relocation.relocates(config.name)) return [];
+    const backlogs = this.#processors.relocationSource.parts.backlogsOf(topic);
+    const needsConsumer = config.unconsumed !== 'drop' && !relocation.movesRetained(config);
+    return backlogs.filter(({ isConsumed }) => isConsumed || needsConsumer);
   }
 }

@@ -11,6 +11,8 @@ import type { BarrierResponse, BarrierQuery } from '../waiting-receives/passed-b
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { noTopic, sliceMoved } from '../refusals.ts';
 import { fixedWork } from '../command-work.ts';
+import type { QueueAlias } from '../../../model/queue-aliases.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
 
 /**
  * A request for the end offsets of FIFO queues that have moved. The new owner sends it to the broker group that owned the queues
@@ -26,6 +28,12 @@ export interface MovedQueues {
   readonly version: number;
   /** The ids that the moved queues have in the broker group that owned them before. */
   readonly queueIds: readonly number[];
+}
+
+/** Announces that other queues have inherited the messages for which a topic's barriers may wait. */
+export interface BarrierRedirect {
+  readonly topic: string;
+  readonly aliases: readonly QueueAlias[];
 }
 
 /** A topic's number of queues, and those of its broker groups that are still in the cluster. */
@@ -156,6 +164,11 @@ export class BarrierProcessor {
       return reported === undefined ? [] : [{ queueId, ends: reported }];
     });
     this.#context.workQueue.submit(fixedWork([{ kind: 'takeQueues', name, version, queues }], reply));
+  }
+
+  redirect({ topic, aliases }: BarrierRedirect, reply: Reply<null>): void {
+    const work = fixedWork([{ kind: 'redirectBarriers', topic, aliases }], reply);
+    this.#context.workQueue.submit({ since: dataFormats.inheritedQueues, ...work });
   }
 
   /**

@@ -13,6 +13,10 @@ import type { PendingRecords } from '../delays-and-transactions/pending-records.
 import { ReadScan } from '../read-scan.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { writeCommands } from './write-commands.ts';
+import { isPart } from '../../relocation/parts.ts';
+import { DueParts } from './due-parts.ts';
+import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
+import type { Command } from '../../commands/commands.ts';
 
 /** One read of the copy. It is limited only by size, because a pack that was cut would lose its deduplication key. */
 const scan = {
@@ -23,17 +27,23 @@ const scan = {
   maxBytes: 1024 * 1024,
 } as const;
 
-/** The steps of a relocation at the broker group that is being decommissioned. `src/broker/relocator.ts` drives them. */
+/** The steps of a relocation at the broker group that gives up the topics. `src/broker/relocator.ts` drives them. */
 export class RelocationSource {
   /** Why the relocation is not making progress, or ''. */
   problem = '';
+  readonly parts: DueParts;
   readonly #context: SessionContext;
   readonly #sends: SendProcessor;
   readonly #kinds: readonly PendingRecords[];
   /** The next offset to copy, by topic and queue id. */
   #copied = new Map<string, Map<number, number>>();
 
-  constructor(context: SessionContext, sends: SendProcessor, kinds: readonly PendingRecords[]) {
+  constructor(
+    context: SessionContext,
+    { sends, receives }: { readonly sends: SendProcessor; readonly receives: ReceiveProcessor },
+    kinds: readonly PendingRecords[],
+  ) {
+    this.parts = new DueParts(context, receives);
     this.#context = context;
     this.#sends = sends;
     this.#kinds = kinds;
@@ -45,13 +55,30 @@ export class RelocationSource {
 
   /** The broker group with which to continue, or undefined if there is nothing to relocate. */
   get target(): string | undefined {
-    return this.frozen[0]?.target ?? (this.#due().length > 0 ? this.#context.relocation.target : undefined);
+    const [frozen] = this.frozen;
+    if (frozen !== undefined) return frozen.target;
+    return this.#whole().length > 0 ? this.#context.relocation.target : this.parts.list()[0]?.target;
   }
 
-  offer(continues: boolean): RelocationOffer {
+  get frozenParts(): readonly TopicState[] {
+    return this.#topics(this.frozen.map(({ name }) => name)).filter(isPart);
+  }
+
+  /** Whether the offer moves only bound topics, which a broker group with data format 7 can accept. */
+  isPlain({ topics }: RelocationOffer): boolean {
+    const { state, relocation } = this.#context;
+    return topics.every(
+      ({ config: { name, placement } }) =>
+        placement === undefined && (state.relocations.rowOf(name)?.isBound ?? relocation.isBound(name)),
+    );
+  }
+
+  offer(target: string, continues: boolean): RelocationOffer {
     const { groupName, state } = this.#context;
     const { frozen } = this;
-    const names = continues ? frozen.map(({ name }) => name) : this.#due();
+    // The copies of parts outlast an offer that omits them, so the offer that ends a freeze needs only whole topics.
+    const due = frozen.length > 0 ? this.#whole() : this.#due(target);
+    const names = continues ? frozen.map(({ name }) => name) : due;
     return {
       source: groupName,
       history: state.topics.history?.id ?? 0,
@@ -63,12 +90,20 @@ export class RelocationSource {
 
   /** Adopts the target's plan. Returns the offered topics that the target has declined, but that cannot move by placement. */
   follow(target: string, offer: RelocationOffer, plan: RelocationPlan): readonly string[] {
-    const { relocation } = this.#context;
-    this.#copied = new Map(plan.topics.map(({ name, ends }) => [name, new Map(ends.entries())]));
+    const { state, relocation } = this.#context;
+    this.#copied = new Map(
+      plan.topics.map(({ name, ends }) => {
+        const firstQueue = state.topics.get(name)?.firstQueue ?? 0;
+        return [name, new Map(ends.map((end, at) => [firstQueue + at, end]))];
+      }),
+    );
     const declined = offer.topics.map(({ config }) => config.name).filter((name) => !this.#copied.has(name));
     const pinned = declined.filter((name) => relocation.isPinned(name));
     if (pinned.length > 0) relocation.avoided.add(target);
-    else for (const name of declined) relocation.declined.add(name);
+    else
+      for (const topic of this.#topics(declined))
+        if (isPart(topic)) this.parts.decline(topic);
+        else relocation.declined.add(topic.config.name);
     return pinned;
   }
 
@@ -87,7 +122,7 @@ export class RelocationSource {
       const topic = this.#context.state.topics.get(name);
       if (topic === undefined) continue;
       const ends = [...topic.ends];
-      while ([...next].some(([queueId, offset]) => offset < (ends[queueId] ?? 0))) {
+      while ([...next].some(([queueId, offset]) => offset < (ends[queueId - topic.firstQueue] ?? 0))) {
         const read = new ReadScan(sources, {
           request: { topic: name, ...scan },
           topic,
@@ -103,7 +138,7 @@ export class RelocationSource {
 
   /** Yields the records of the frozen topics' delayed messages and open transactions. */
   async *pendingMessages(): AsyncIterable<readonly Buffer[]> {
-    for (const pending of this.#kinds)
+    for (const pending of this.frozenParts.length > 0 ? [] : this.#kinds)
       for (let slot = 0; slot < pending.messages.end; slot++) {
         const topic = pending.messages.has(slot) ? pending.messages.topicAt(slot) : '';
         if (!this.#copied.has(topic)) continue;
@@ -119,10 +154,17 @@ export class RelocationSource {
   async freeze(target: string, attempt: string): Promise<Outcome<null>> {
     const { relocation } = this.#context;
     relocation.isSealed = false;
-    relocation.isClosing = true;
+    const copied = this.#topics([...this.#copied.keys()]);
+    const movesParts = copied.some(isPart);
+    relocation.isClosing = !movesParts;
     // Topics whose creation is in flight must be frozen too.
     let outcome = await writeCommands(this.#context, []);
-    const commands = this.#due().map((topic) => ({ kind: 'freezeTopic', topic, target, attempt }) as const);
+    // A part that has only just become due waits for the next attempt, so that its messages are not copied during the freeze.
+    const names = movesParts ? this.#due(target).filter((name) => this.#copied.has(name)) : this.#whole();
+    const commands = [
+      ...this.#unbindings(names),
+      ...names.map((topic) => ({ kind: 'freezeTopic', topic, target, attempt }) as const),
+    ];
     if (outcome.kind === 'done') outcome = await writeCommands(this.#context, commands);
     relocation.isClosing = false;
     return outcome.kind === 'done' ? writeCommands(this.#context, []) : outcome;
@@ -171,7 +213,22 @@ export class RelocationSource {
     );
   }
 
-  #due(): readonly string[] {
+  /** A freeze creates a topic's row, which counts as bound unless `unbindTopic` has created it first. */
+  #unbindings(names: readonly string[]): readonly Command[] {
+    const { state, relocation } = this.#context;
+    return names
+      .filter((name) => state.relocations.rowOf(name) === undefined && !relocation.isBound(name))
+      .map((topic) => ({ kind: 'unbindTopic', topic }));
+  }
+
+  /** Whole topics move first, because their clients still depend on this broker group. */
+  #due(target: string): readonly string[] {
+    const whole = this.#whole();
+    if (whole.length > 0) return whole;
+    return this.parts.list().flatMap((part) => (part.target === target ? part.name : []));
+  }
+
+  #whole(): readonly string[] {
     const { state, relocation } = this.#context;
     return relocation.isLeaving
       ? [...state.topics.live.keys()].filter((name) => relocation.relocates(name))
@@ -191,7 +248,7 @@ export class RelocationSource {
         topic.maxOffset(queueId),
       ),
     }));
-    return { config, queues };
+    return { config: isPart(topic) ? topic.config : config, queues };
   }
 }
 

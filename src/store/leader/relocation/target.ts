@@ -19,9 +19,26 @@ import type { Processor } from '../processor.ts';
 import { diskFull, overloaded } from '../refusals.ts';
 import { tooLarge } from '../send/send-checks.ts';
 import { writeCommands } from './write-commands.ts';
+import { copiedEnds, CopyFence, extendParts, preparePart, type CopyWrite } from './part-copies.ts';
+import type { SendProcessor } from '../send/sends.ts';
+import { isPart } from '../../relocation/parts.ts';
 
 const stepBytesMax = 2 * 1024 * 1024;
+/** How long the copy of a part is kept without a request, unless its source is being decommissioned. */
+const abandonedMs = 60_000;
 const superseded = refused('CHANGE_PENDING', 'the transfer was interrupted, and resumes automatically');
+
+interface Leader {
+  readonly processors: readonly Processor[];
+  readonly sends: SendProcessor;
+}
+
+interface Attempt {
+  readonly id: string;
+  steps: number;
+  /** The topics whose parts the attempt moves. An attempt moves either parts or whole topics. */
+  parts: readonly TopicState[];
+}
 
 /**
  * The steps of a relocation at the broker group that receives the topics. It handles one request at a time, so the applied state
@@ -29,14 +46,15 @@ const superseded = refused('CHANGE_PENDING', 'the transfer was interrupted, and 
  */
 export class RelocationTarget {
   readonly #context: SessionContext;
-  readonly #leader: { readonly processors: readonly Processor[] };
+  readonly #leader: Leader;
   /** The only attempt of each source that may continue. An election at the target ends all attempts. */
-  readonly #attempts = new Map<string, { readonly id: string; steps: number }>();
+  readonly #attempts = new Map<string, Attempt>();
   readonly #share = { held: 0 };
   #started = 0;
   #isBusy = false;
+  #usedMs: number | undefined;
 
-  constructor(context: SessionContext, leader: { readonly processors: readonly Processor[] }) {
+  constructor(context: SessionContext, leader: Leader) {
     this.#context = context;
     this.#leader = leader;
   }
@@ -51,12 +69,23 @@ export class RelocationTarget {
 
   /** Deletes the hidden copies from a source whose decommission has ended or was cancelled. */
   async discardAbandoned(): Promise<void> {
+    await this.#discardParts();
     const row = this.#context.state.relocations
       .inPhase('arriving')
       .find(({ source }) => !this.#isLeaving(source));
     if (row === undefined) return;
     const nothing = { source: row.source, history: 0, attempt: '', continues: false, topics: [] };
     await this.#exclusively(() => this.#offer(nothing));
+  }
+
+  async #discardParts(): Promise<void> {
+    const { state, steadyClock } = this.#context;
+    const isIdle = steadyClock() - (this.#usedMs ??= steadyClock()) >= abandonedMs;
+    const commands: Command[] = [];
+    for (const { deleted, config, inheritance } of isIdle ? state.topics.all() : [])
+      if (!deleted && inheritance.copy !== undefined && !this.#isLeaving(inheritance.copy.source))
+        commands.push({ kind: 'discardQueues', topic: config.name });
+    if (commands.length > 0) await this.#exclusively(() => writeCommands(this.#context, commands));
   }
 
   async #exclusively<T>(run: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
@@ -77,17 +106,32 @@ export class RelocationTarget {
     const { source, attempt, continues, topics } = offer;
     if (attempt !== '' && state.relocations.transferOf(source).activated === attempt)
       return done({ ...this.#plan(source), isActivated: true });
-    if (topics.length > 0 && !this.#isLeaving(source)) return superseded;
-    if (!continues) this.#attempts.set(source, { id: `${term}/${(this.#started += 1)}`, steps: 0 });
+    const whole = topics.filter(({ config }) => config.placement === undefined);
+    if (whole.length > 0 && !this.#isLeaving(source)) return superseded;
+    if (!continues)
+      this.#attempts.set(source, { id: `${term}/${(this.#started += 1)}`, steps: 0, parts: [] });
     else if (this.#attempts.get(source)?.id !== attempt) return superseded;
     // The write also proves that no newer leader has activated the attempt.
     const cleared = await writeCommands(this.#context, [
       { kind: 'clearStaged', source },
-      ...this.#discards(offer),
+      ...this.#discards({ ...offer, topics: whole }),
     ]);
     if (cleared.kind !== 'done') return cleared;
-    const commands = topics.flatMap((topic) => this.#prepare(offer, topic));
+    await this.#prepareParts(offer);
+    const commands = whole.flatMap((topic) => this.#prepare(offer, topic));
     return mapDone(await writeCommands(this.#context, commands), () => this.#plan(source));
+  }
+
+  async #prepareParts(offer: RelocationOffer): Promise<void> {
+    const prepared = offer.topics.map(async (offered) => {
+      const topic = offered.config.placement && this.#leader.sends.topic(offered.config.name);
+      if (topic === undefined || !isPart(topic)) return [];
+      const write = preparePart(topic, offer, offered);
+      return write !== undefined && (await this.#write(write)).kind === 'done' ? [topic] : [];
+    });
+    const parts = (await Promise.all(prepared)).flat();
+    const attempt = this.#attempts.get(offer.source);
+    if (attempt !== undefined) attempt.parts = parts;
   }
 
   #discards({ source, history, topics }: RelocationOffer): readonly Command[] {
@@ -142,25 +186,44 @@ export class RelocationTarget {
       attempt: this.#attempts.get(source)?.id ?? '',
       stepBytes: Math.min(stepBytesMax, limits.maxEntryBytes - copyRoomBytes),
       clockOffsetMs: state.timeline.offsetMs,
-      topics: this.#copies(source).map(({ config, ends }) => ({
-        name: config.name,
-        ends: ends.slice(0, config.queues),
-      })),
+      topics: [
+        ...(this.#attempts.get(source)?.parts ?? []).map((topic) => ({
+          name: topic.config.name,
+          ends: copiedEnds(topic),
+        })),
+        ...this.#copies(source).map(({ config, ends }) => ({
+          name: config.name,
+          ends: ends.slice(0, config.queues),
+        })),
+      ],
     };
   }
 
   async #step(step: RelocationStep): Promise<Outcome<null>> {
     const { source, state, isLast } = step;
     const attempt = this.#attempts.get(source);
-    if (attempt?.id !== step.attempt || attempt.steps !== step.number || !this.#continuesCopies(step))
-      return superseded;
+    if (attempt?.id !== step.attempt || attempt.steps !== step.number) return superseded;
+    const write = this.#writeOf(step, attempt);
+    if (write === undefined) return superseded;
     if (this.#context.diskFull) return diskFull;
-    const records = [...step.records];
+    const records = [...write.records];
     if (state.length > 0) records.push(encodeCommand({ kind: 'stageState', source, state }));
     if (isLast) records.push(encodeCommand({ kind: 'activateTopics', source, attempt: attempt.id }));
-    const outcome = await this.#write(records, isLast ? this.#copies(source) : []);
+    const outcome = await this.#write({ ...write, records }, isLast ? this.#copies(source) : []);
     if (outcome.kind === 'done') attempt.steps += 1;
     return outcome;
+  }
+
+  #writeOf(step: RelocationStep, { parts }: Attempt): CopyWrite | undefined {
+    const { source, records } = step;
+    if (parts.length === 0) return this.#continuesCopies(step) ? { records, ends: new Map() } : undefined;
+    const { state, groupName, steadyClock } = this.#context;
+    this.#usedMs = steadyClock();
+    // The source deletes all the attempt's parts after the activation, so none of their copies may have been discarded.
+    const isIntact = parts.every(({ inheritance }) => inheritance.copy?.source === source);
+    return isIntact && state.brokerGroups.modeOf(groupName) === 'open'
+      ? extendParts(parts, records)
+      : undefined;
   }
 
   /** Whether the records have the next offsets of their queues. They do not if retention at the source has overtaken the copy. */
@@ -180,7 +243,9 @@ export class RelocationTarget {
     });
   }
 
-  #write(records: readonly Buffer[], activated: readonly TopicState[]): Promise<Outcome<null>> {
+  #write(write: CopyWrite, activated: readonly TopicState[] = []): Promise<Outcome<null>> {
+    const { records } = write;
+    const fence = new CopyFence(this.#leader.sends, write);
     const { workQueue, limits, clients, clock } = this.#context;
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
     const problem = tooLarge({ length: bytes }, limits.maxEntryBytes - copyRoomBytes / 2);
@@ -190,10 +255,15 @@ export class RelocationTarget {
         bytes,
         share: this.#share,
         emit(draft) {
+          if (!fence.reserve()) {
+            resolve(superseded);
+            return false;
+          }
           for (const record of records) addRecord(draft, record);
           draft.essential = false;
           return true;
         },
+        undo: () => fence.undo(),
         applied: () => {
           if (activated.length > 0) clients.restartGrace(clock());
           for (const topic of activated)

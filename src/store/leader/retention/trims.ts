@@ -83,7 +83,7 @@ export class TrimProcessor {
   #submit(trim: Trim, reply: Reply<null>): void {
     let overtaken: readonly Overtaken[] = [];
     this.#context.workQueue.submit({
-      bytes: 256 + 12 * trim.config.queues,
+      bytes: 256 + 12 * trim.topic.queueIds.length,
       since: dataFormats.retention,
       emit: (draft) => {
         overtaken = this.#emit(draft, trim);

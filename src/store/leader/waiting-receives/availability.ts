@@ -68,7 +68,7 @@ export class Availability {
     const { topic, group } = queue;
     if (isWithheld(this.#context, topic, group)) return ready;
     const growth = growthAhead(topic, group);
-    for (let i = 0; i < topic.config.queues; i++) {
+    for (let i = 0; i < topic.queueIds.length; i++) {
       const queueId = queueInTurn(queue, i);
       const availability =
         sticky === undefined
@@ -171,7 +171,9 @@ export function withoutMessages(
 /** Returns the i-th queue in serving order: highest priority first in a PRIORITY topic, and round-robin in other topics. */
 export function queueInTurn({ topic, rotation }: PollQueue, i: number): number {
   const { queues, type } = topic.config;
-  return topic.firstQueue + (type === 'PRIORITY' ? queues - 1 - i : (rotation + i) % queues);
+  const { length } = topic.queueIds;
+  // A PRIORITY topic serves its inherited queues last, also from the highest priority down.
+  return topic.firstQueue + ((type === 'PRIORITY' ? length + queues - 1 - i : rotation + i) % length);
 }
 
 /** Counts and returns the refusal of a receive that is at the lease limit. */

@@ -61,7 +61,7 @@ export class BeginWork implements Work {
     this.#context = context;
     this.#beginner = beginner;
     this.#end = end;
-    this.bytes = beginsAtTheEnd(this.#context, this.#beginner) ? beginner.topic.config.queues * 256 : 256;
+    this.bytes = beginsAtTheEnd(this.#context, this.#beginner) ? beginner.topic.queueIds.length * 256 : 256;
   }
 
   emit(draft: DraftBuilder): boolean {

@@ -20,7 +20,7 @@ export function growthAhead(topic: TopicState, group: string): Growth | undefine
 function isPassed(topic: TopicState, group: string, { ends }: Growth): boolean {
   const byQueue = topic.groups.get(group);
   return ends.every(
-    (end, queueId) => Math.max(byQueue?.[queueId]?.committed ?? 0, topic.firstOffset(queueId)) >= end,
+    (end, at) => Math.max(byQueue?.[at]?.committed ?? 0, topic.firstOffset(topic.firstQueue + at)) >= end,
   );
 }
 
@@ -31,5 +31,5 @@ function isPassed(topic: TopicState, group: string, { ends }: Growth): boolean {
  */
 export function openEnd(topic: TopicState, ahead: Growth | undefined, queueId: number): number {
   const end = topic.maxOffset(queueId);
-  return ahead === undefined ? end : Math.min(end, ahead.ends[queueId] ?? 0);
+  return ahead === undefined ? end : Math.min(end, ahead.ends[queueId - topic.firstQueue] ?? 0);
 }

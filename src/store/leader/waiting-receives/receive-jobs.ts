@@ -282,7 +282,7 @@ function hold({ queue, open, held }: Job, queueId: number): void {
   open.delete(queueId);
   held.add(queueId);
   queue.busy.add(queueId);
-  queue.rotation = (queueId + 1 - queue.topic.firstQueue) % queue.topic.config.queues;
+  queue.rotation = (queueId + 1 - queue.topic.firstQueue) % queue.topic.queueIds.length;
 }
 
 /**

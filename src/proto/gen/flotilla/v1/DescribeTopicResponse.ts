@@ -2,6 +2,7 @@
 
 import type { TopicSettings as _flotilla_v1_TopicSettings, TopicSettings__Output as _flotilla_v1_TopicSettings__Output } from '../../flotilla/v1/TopicSettings.ts';
 import type { QueueRange as _flotilla_v1_QueueRange, QueueRange__Output as _flotilla_v1_QueueRange__Output } from '../../flotilla/v1/QueueRange.ts';
+import type { QueueAlias as _flotilla_v1_QueueAlias, QueueAlias__Output as _flotilla_v1_QueueAlias__Output } from '../../flotilla/v1/QueueAlias.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface DescribeTopicResponse {
@@ -20,6 +21,7 @@ export interface DescribeTopicResponse {
    * For each queue, the offsets from the first message that was stored at or after since_ms. Older releases omit their queues.
    */
   'since'?: (_flotilla_v1_QueueRange)[];
+  'aliases'?: (_flotilla_v1_QueueAlias)[];
 }
 
 export interface DescribeTopicResponse__Output {
@@ -38,4 +40,5 @@ export interface DescribeTopicResponse__Output {
    * For each queue, the offsets from the first message that was stored at or after since_ms. Older releases omit their queues.
    */
   'since': (_flotilla_v1_QueueRange__Output)[];
+  'aliases': (_flotilla_v1_QueueAlias__Output)[];
 }

@@ -80,6 +80,11 @@ export interface RouteTopic {
    * Sent only to watchers that request short responses, and to NameServers that send the header flotilla-placement-changes.
    */
   'change'?: (_flotilla_v1_PlacementChange | null);
+  /**
+   * The number of queues including those that the broker group has inherited. Absent if it equals `queues`.
+   */
+  'readQueues'?: (number);
+  '_readQueues'?: "readQueues";
 }
 
 /**
@@ -102,4 +107,9 @@ export interface RouteTopic__Output {
    * Sent only to watchers that request short responses, and to NameServers that send the header flotilla-placement-changes.
    */
   'change': (_flotilla_v1_PlacementChange__Output | null);
+  /**
+   * The number of queues including those that the broker group has inherited. Absent if it equals `queues`.
+   */
+  'readQueues'?: (number);
+  '_readQueues'?: "readQueues";
 }

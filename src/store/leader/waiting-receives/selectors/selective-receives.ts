@@ -99,7 +99,7 @@ export class SelectiveReceives {
     const { topic, group } = queue;
     if (isWithheld(this.#context, topic, group)) return none;
     let result = none;
-    for (let i = 0; i < topic.config.queues; i++) {
+    for (let i = 0; i < topic.queueIds.length; i++) {
       const finding = this.#selectorOf(queue, queueInTurn(queue, i)).find(wanted, nowMs);
       if (finding.kind === 'selected' || (finding === pending && topic.config.type === 'PRIORITY'))
         return finding;

@@ -1,0 +1,125 @@
+// The replicated side of moving one broker group's part of a multi-group topic. The target stores the part in additional queues, so
+// that each queue keeps its order, store times and consumer progress.
+import { Reader, Writer } from '../../bytes/bytes.ts';
+import type { QueueAlias } from '../../model/queue-aliases.ts';
+import type { InheritCommand } from '../commands/relocations.ts';
+import { QueueProgress } from '../consumers/progress.ts';
+import type { TopicTable } from '../topics/topic-table.ts';
+import { TopicState } from '../topics/topics.ts';
+
+interface State {
+  readonly topics: TopicTable;
+  readonly dirtyTopics: Set<TopicState>;
+  readonly dirtyProgress: Set<QueueProgress>;
+  readonly touched: Set<TopicState>;
+}
+
+const nothing = Buffer.alloc(0);
+
+/** Whether other broker groups host parts of the topic, or once did. */
+export function isPart({ config }: TopicState): boolean {
+  return (config.placement?.groups.length ?? 1) > 1;
+}
+
+/** Returns the topics that have a hidden copy of the source's part. */
+export function inheritingFrom(topics: TopicTable, source: string): readonly TopicState[] {
+  return [...topics.all()].filter(
+    ({ deleted, inheritance }) => !deleted && inheritance.copy?.source === source,
+  );
+}
+
+export function applyInheritCommand(state: State, topic: TopicState, command: InheritCommand): void {
+  state.dirtyTopics.add(topic);
+  if (command.kind === 'discardQueues') return topic.discardCopy();
+  if (command.kind === 'redirectBarriers') return topic.barriers.redirect(command.aliases);
+  const { source, history, aliases, starts } = command;
+  topic.inherit({ copy: { source, history, aliases, staged: nothing } });
+  for (const [at, { to }] of aliases.entries()) topic.startCopyAt(to, starts[at] ?? 0);
+}
+
+export function encodePart(topic: TopicState, progress: readonly Buffer[]): Buffer {
+  const writer = new Writer().string(topic.config.name).bytes(topic.encode());
+  for (const encoded of progress) writer.bytes(encoded);
+  return writer.finish();
+}
+
+/** Keeps the state of a part until its activation. Without `staged`, it removes the state of an interrupted attempt. */
+export function stagePart(state: State, name: string, staged: Buffer = nothing): void {
+  const topic = state.topics.get(name);
+  if (topic?.inheritance.copy === undefined) return;
+  topic.inherit({ copy: { ...topic.inheritance.copy, staged } });
+  state.dirtyTopics.add(topic);
+}
+
+/** Makes the queues of a hidden copy visible, if the current attempt has staged their state. */
+export function activatePart(state: State, topic: TopicState, position: number): void {
+  const { copy, aliases } = topic.inheritance;
+  if (copy === undefined || copy.staged.length === 0) return;
+  const reader = new Reader(copy.staged);
+  const original = TopicState.decode(reader.bytes());
+  const aliasOf = (queueId: number): QueueAlias | undefined => copy.aliases[queueId - original.firstQueue];
+  const earlier = original.inheritance.aliases.flatMap(({ from, to, shift }) => {
+    const next = aliasOf(to);
+    return next === undefined ? [] : { from, to: next.to, shift: shift + next.shift };
+  });
+  inheritOrder(topic, original, copy.aliases, position);
+  topic.inherit({ aliases: [...aliases, ...earlier, ...copy.aliases], copy: undefined });
+  if (original.implicitGroup !== undefined && !topic.groups.has(original.implicitGroup))
+    topic.markImplicitGroup();
+  while (reader.remaining > 0) {
+    const progress = QueueProgress.decode(reader.bytes());
+    const alias = aliasOf(progress.ref.queueId);
+    if (alias === undefined) continue;
+    const moved = movedProgress(progress, alias, topic.baseOffset(alias.to));
+    state.topics.restoreProgress(moved);
+    state.dirtyProgress.add(moved);
+  }
+  state.topics.restore(topic);
+  state.dirtyTopics.add(topic);
+  state.touched.add(topic);
+}
+
+function inheritOrder(
+  topic: TopicState,
+  original: TopicState,
+  aliases: readonly QueueAlias[],
+  position: number,
+): void {
+  for (const alias of aliases) topic.barriers.inherit(original.barriers, alias);
+  const own = topic.queueIds.map((_queueId, at) => topic.growths.at(-1)?.ends[at] ?? 0);
+  for (const { ends } of original.growths)
+    topic.growths.push({
+      position,
+      ends: [...own, ...ends.map((end, at) => end + (aliases[at]?.shift ?? 0))],
+    });
+}
+
+/** Receipt handles name the original queue, so their leases can no longer be settled and must not be renewed. */
+function movedProgress(
+  { ref, next, leases, mode, idleMs }: QueueProgress,
+  { to, shift }: QueueAlias,
+  base: number,
+): QueueProgress {
+  const moved = new QueueProgress({ ...ref, queueId: to }, Math.max(next + shift, base));
+  Object.assign(moved, { mode, idleMs });
+  for (const [offset, lease] of leases) {
+    const deadlineMs = lease.autoRenew ? 0 : lease.deadlineMs;
+    if (offset + shift >= base)
+      moved.leases.set(offset + shift, { ...lease, deadlineMs, autoRenew: false, attemptId: '' });
+  }
+  // Decoding derives the counters from the leases.
+  return QueueProgress.decode(moved.encode(true));
+}
+
+/** Removes the messages and leases of a part that the target has activated. */
+export function emptyPart(state: State, topic: TopicState): void {
+  topic.trim(topic.queueIds.map((queueId) => ({ queueId, offset: topic.maxOffset(queueId) })));
+  for (const progress of [...topic.groups.values()].flat()) {
+    if (progress === undefined) continue;
+    const entries = [...progress.leases].flatMap(([offset, { generation }]) => [offset, generation]);
+    progress.applyAck({ kind: 'ack', ...progress.ref, entries });
+    progress.next = topic.maxOffset(progress.ref.queueId);
+    state.dirtyProgress.add(progress);
+  }
+  state.dirtyTopics.add(topic);
+}

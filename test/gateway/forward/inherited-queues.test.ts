@@ -1,0 +1,220 @@
+import test, { type ExecutionContext } from 'ava';
+import { commit } from '../../../src/gateway/operations/commit.ts';
+import { ack, receive } from '../../../src/gateway/operations/receive.ts';
+import { describeRemains } from '../../../src/gateway/operations/remains.ts';
+import { send } from '../../../src/gateway/operations/send.ts';
+import { describeTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
+import { decodeTopic, encodeTopic } from '../../../src/gateway/view/topic-messages.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
+import { messageType } from '../../../src/model/message/fields.ts';
+import { messageView } from '../../../src/model/message/message-record.ts';
+import { placed, settled, spread } from '../../../src/model/placement.ts';
+import { startOfNewQueue } from '../../../src/model/queue-aliases.ts';
+import { slicesOf, type TopicConfig } from '../../../src/model/topics.ts';
+import type { Delivery } from '../../../src/store/api.ts';
+import { decodeImage, encodeImage } from '../../../src/store/checkpoint/state-image.ts';
+import { ReplicatedState } from '../../../src/store/state.ts';
+import { bodyOf, receiveRequest, sendGroup } from '../../store/support.ts';
+import { commitOf, orders, Scene } from './relocation-scene.ts';
+import { openJoinedGroups, setMode } from './topic-groups.ts';
+
+const topic = orders.name;
+const retained = { ...orders, retentionMs: Infinity };
+
+/** Routes the topic's new messages to one broker group, and skips the cooldown. */
+async function moveTo({ groups }: Scene, owner: string): Promise<void> {
+  const config = groups.world('g0').store.state.topics.get(topic)?.config ?? orders;
+  const now = config.placement ?? placed(['g0'], 0, slicesOf(config));
+  const next = spread(now, [owner], now.version + 1, slicesOf(config));
+  const moving = { ...next, home: next.groups.indexOf(owner) };
+  for (const placement of [moving, settled(moving)])
+    for (const world of placement.groups
+      .toSorted((a) => (a === owner ? 1 : -1))
+      .map((name) => groups.world(name))) {
+      const { placements } = world.session;
+      await world.request((reply) =>
+        placements.take({ config: { ...config, placement }, consumers: [] }, reply),
+      );
+      await groups.until(() => placements.hasTaken(topic));
+    }
+  groups.show();
+}
+
+async function acknowledge(scene: Scene, group: string, deliveries: readonly Delivery[]): Promise<void> {
+  const entries = deliveries.map(({ handle }) => ({ handle, messageId: '' }));
+  await scene.call(ack, { group, topic, entries });
+}
+
+/** Consumes at least `count` messages, and then all that are available. */
+async function consume(scene: Scene, group: string, count = 0): Promise<string[]> {
+  const bodies: string[] = [];
+  for (;;) {
+    const deliveries = await scene.call(receive, receiveRequest({ group }));
+    if (deliveries.length === 0 && bodies.length >= count) return bodies;
+    bodies.push(...deliveries.map(({ record }) => bodyOf(record)));
+    if (deliveries.length > 0) await acknowledge(scene, group, deliveries);
+  }
+}
+
+/** The leaving g0 stores a, b and c, of which the absent `workers` have not acknowledged b. g1 stores d. */
+async function open(t: ExecutionContext, ...more: string[]): Promise<Scene> {
+  const scene = new Scene(await openJoinedGroups(t, retained, 'g0', 'g1', ...more));
+  await scene.call(send, sendGroup({ id: 'a' }, { id: 'b' }, { id: 'c' }));
+  await acknowledge(scene, 'workers', (await scene.call(receive, receiveRequest())).toSpliced(1, 1));
+  await scene.pass(600_000);
+  await moveTo(scene, 'g1');
+  await scene.call(send, sendGroup({ id: 'd' }));
+  await setMode(scene.groups, 'g0', 'leaving');
+  return scene;
+}
+
+async function expectMoved(t: ExecutionContext, scene: Scene, ...more: string[]): Promise<void> {
+  t.true(scene.source.session.remains.isOver, scene.source.session.relocationSource.problem);
+  t.deepEqual((await consume(scene, 'workers', 1)).sort(), ['b', 'd', ...more]);
+  t.deepEqual((await consume(scene, 'new', 1)).sort(), ['a', 'b', 'c', 'd', ...more]);
+}
+
+test('a single-group topic with its own retention moves whole, and can still be spread', async (t) => {
+  const scene = new Scene(await openJoinedGroups(t, retained, 'g0', 'g1'));
+  await scene.call(send, sendGroup({ id: 'a' }));
+  await consume(scene, 'workers');
+  await setMode(scene.groups, 'g0', 'leaving');
+  await scene.round();
+  t.deepEqual([scene.hosts(), await scene.bodies(), await consume(scene, 'workers')], [['g1'], ['a'], []]);
+  t.false(scene.target.store.state.relocations.isBound(topic));
+});
+
+test('the target inherits a retained part with its store times and consumer progress', async (t) => {
+  const scene = await open(t);
+  const { held, backlogs, stored } = await scene.call(describeRemains, { brokerGroup: 'g0' });
+  t.regex(held[0]?.reason ?? '', /3 messages left to copy/);
+  t.deepEqual([backlogs, stored], [[], 0]);
+  const before = await scene.source.store.readQueue(topic, 0, 0, 10);
+  await scene.round();
+  const after = await scene.target.store.readQueue(topic, 1025, 0, 10);
+  const [old, times] = [before, after].map((all) => all.map((one) => messageView.storeTimestampMs(one, 0)));
+  t.deepEqual(times, old);
+  t.like(decodeTopic(encodeTopic(scene.target.store.topics.get(topic) ?? orders), []), {
+    queues: 1,
+    readQueues: 2,
+  });
+  for (const id of ['e', 'f']) t.like(await scene.call(send, sendGroup({ id })), { queueIds: [1024] });
+  await expectMoved(t, scene, 'e', 'f');
+});
+
+test('a part moves exactly once if either leader fails at any request', async (t) => {
+  for (const failing of ['source', 'target'] as const)
+    for (const isDelivered of [false, true])
+      for (let failAt = 0, requests = 1; failAt < requests; failAt++) {
+        const scene = await open(t);
+        requests = 0;
+        await scene.round(async (deliver) => {
+          if (requests++ !== failAt) return false;
+          requests += 1;
+          if (isDelivered) await deliver();
+          scene[failing].elect();
+          return failing === 'source';
+        });
+        for (let round = 0; round < 2; round++) await scene.round();
+        await expectMoved(t, scene);
+      }
+});
+
+test('queues that are added at any request replace the hidden copy, which is then repeated', async (t) => {
+  for (let growAt = 0; growAt < 6; growAt++) {
+    const scene = await open(t);
+    const { target } = scene;
+    let requests = 0;
+    await scene.round(() => {
+      if (requests++ === growAt)
+        target.session.topicUpdates.update({ name: topic, queues: 2 }, () => undefined);
+      return false;
+    });
+    await scene.pass(10_000);
+    for (let round = 0; round < 2; round++) await scene.round();
+    await scene.call(updateTopic, { name: topic, queues: 3 });
+    for (const id of ['e', 'f', 'g']) await scene.call(send, sendGroup({ id }));
+    await expectMoved(t, scene, 'e', 'f', 'g');
+  }
+});
+
+test('a cancelled copy stays hidden, and readers follow a part through shifted offsets and two moves', async (t) => {
+  const scene = await open(t, 'g2');
+  await scene.freeze();
+  const { store, queues } = scene.target;
+  const restored = new ReplicatedState(queues, 1024);
+  decodeImage(Buffer.concat(encodeImage(store.state)), restored);
+  t.deepEqual(restored.topics.get(topic)?.inheritance, store.state.topics.get(topic)?.inheritance);
+  t.deepEqual(restored.topics.get(topic)?.queueIds, [1024]);
+  await setMode(scene.groups, 'g0', 'open');
+  await scene.round();
+  await scene.pass(60_000);
+  await scene.round(undefined, 'g1');
+  await setMode(scene.groups, 'g0', 'leaving');
+  await scene.round();
+  await moveTo(scene, 'g2');
+  await setMode(scene.groups, 'g1', 'leaving');
+  await scene.round(undefined, 'g1');
+  const last = (await scene.call(describeTopic, topic)).queues.at(-1);
+  t.like(last, { queueId: 2050, minOffset: 3, maxOffset: 6 });
+  t.is(last && startOfNewQueue(last, (queueId) => (queueId === 0 ? 2 : undefined)), 5);
+  await expectMoved(t, scene);
+});
+
+test('a part waits for connected consumers, and for data format 8 in every broker group', async (t) => {
+  const scene = await open(t, 'g2');
+  const leased = [...(await scene.receive()), ...(await scene.receive())];
+  await scene.round();
+  t.is((await scene.bodies(topic, scene.source)).length, 3);
+  await acknowledge(scene, 'workers', leased);
+  scene.groups.world('g2').format = dataFormats.retention;
+  scene.groups.show();
+  await scene.round();
+  t.regex(scene.source.session.relocationSource.problem, /"g2" does not use data format 8/);
+});
+
+test('a new consumer group receives the inherited messages of a FIFO topic in order', async (t) => {
+  const config: TopicConfig = { ...retained, type: 'FIFO' };
+  const scene = new Scene(await openJoinedGroups(t, config, 'g0', 'g1', 'g2'));
+  for (const name of scene.groups.worlds.keys()) {
+    const reconciler = scene.groups.reconciler(name);
+    t.teardown(() => reconciler[Symbol.dispose]());
+  }
+  const keys = ['w', 'x', 'y', 'z'];
+  const changes = [
+    () => scene.call(updateTopic, { name: topic, queues: 2 }),
+    ...['g1', 'g2', 'g0', 'g2'].map((owner) => () => moveTo(scene, owner)),
+    () => setMode(scene.groups, 'g0', 'leaving'),
+  ];
+  for (const [step, change] of changes.entries()) {
+    for (const key of keys)
+      await scene.call(send, sendGroup({ id: key + step, type: messageType.FIFO, messageGroup: key }));
+    await change();
+  }
+  await scene.round();
+  t.true(scene.source.session.remains.isOver);
+  const bodies = await consume(scene, 'new', keys.length * changes.length);
+  for (const key of keys)
+    t.deepEqual(
+      bodies.filter((body) => body.startsWith(key)),
+      changes.map((_change, step) => key + step),
+    );
+});
+
+test('a backlog that a commit cannot acknowledge follows its topic, and is processed once', async (t) => {
+  const scene = new Scene(await openJoinedGroups(t, orders, 'g0', 'g1'));
+  await scene.target.value((reply) =>
+    scene.target.session.topics.create({ ...orders, name: 'results' }, reply),
+  );
+  await scene.call(send, sendGroup({ id: 'a' }));
+  await moveTo(scene, 'g1');
+  const early = commitOf('early', await scene.receive());
+  t.like(await scene.groups.request(scene.gateway, commit, early), { code: 'CHANGE_PENDING' });
+  await scene.groups.settle();
+  await scene.round();
+  t.like(await scene.groups.request(scene.gateway, commit, early), { code: 'RECEIPT_INVALID' });
+  const leased = await scene.receive();
+  t.is(leased.length, 1);
+  await scene.call(commit, commitOf('done', leased));
+  t.deepEqual([await scene.bodies('results'), await scene.receive()], [['done'], []]);
+});
