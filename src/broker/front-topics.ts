@@ -30,7 +30,11 @@ export function frontProblems(
   { mqtt, amqpListen, stompListen }: Pick<BrokerConfig, 'mqtt' | 'amqpListen' | 'stompListen'>,
   view: ClusterView,
 ): readonly string[] {
-  const topics = { MQTT: mqtt?.topic, AMQP: amqpListen && claimsTopic, STOMP: stompListen && claimsTopic };
+  const topics = {
+    MQTT: mqtt?.topic,
+    AMQP: amqpListen === undefined ? undefined : claimsTopic,
+    STOMP: stompListen === undefined ? undefined : claimsTopic,
+  };
   return Object.entries(topics).flatMap(([protocol, name]) => {
     const config = name === undefined ? undefined : topicInView(view, name);
     const refusal = config && sessionTopicProblem(config);

@@ -22,7 +22,7 @@ interface Step {
 /** Measures the held or unread messages that were stored before this process started. It yields after each step. */
 export async function* measureOlder(sources: SizeSources, topic: TopicState): AsyncGenerator<void> {
   const { store } = sources;
-  for (const queueId of topic.queueIds) {
+  for (const queueId of topic.storedQueueIds) {
     const end = topic.maxOffset(queueId);
     if (topic.firstOffset(queueId) >= end) continue;
     const sizes = topic.bytes.of(queueId, end);

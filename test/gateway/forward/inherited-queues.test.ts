@@ -17,6 +17,11 @@ import { ReplicatedState } from '../../../src/store/state.ts';
 import { bodyOf, receiveRequest, sendGroup } from '../../store/support.ts';
 import { commitOf, orders, Scene } from './relocation-scene.ts';
 import { openJoinedGroups, setMode } from './topic-groups.ts';
+import { retainedRanges } from '../../../src/broker/queue-files/segment-copier.ts';
+import { Reader, Writer } from '../../../src/bytes/bytes.ts';
+import { leftLines } from '../../../src/cli/cluster/remains.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
+import { Pacer } from '../../../src/runtime/pacer.ts';
 
 const topic = orders.name;
 const retained = { ...orders, retentionMs: Infinity };
@@ -146,6 +151,8 @@ test('a cancelled copy stays hidden, and readers follow a part through shifted o
   decodeImage(Buffer.concat(encodeImage(store.state)), restored);
   t.deepEqual(restored.topics.get(topic)?.inheritance, store.state.topics.get(topic)?.inheritance);
   t.deepEqual(restored.topics.get(topic)?.queueIds, [1024]);
+  const kept = await retainedRanges(restored, new Pacer(systemClock, new AbortController().signal));
+  t.like(kept.get(topic)?.get(1025), { from: 0, to: 3 }, 'queue files must keep the hidden copy');
   await setMode(scene.groups, 'g0', 'open');
   await scene.round();
   await scene.pass(60_000);
@@ -155,7 +162,9 @@ test('a cancelled copy stays hidden, and readers follow a part through shifted o
   await moveTo(scene, 'g2');
   await setMode(scene.groups, 'g1', 'leaving');
   await scene.round(undefined, 'g1');
-  const last = (await scene.call(describeTopic, topic)).queues.at(-1);
+  const writer = new Writer();
+  describeTopic.result.write(writer, await scene.call(describeTopic, topic));
+  const last = describeTopic.result.read(new Reader(writer.finish()), 'g2').queues.at(-1);
   t.like(last, { queueId: 2050, minOffset: 3, maxOffset: 6 });
   t.is(last && startOfNewQueue(last, (queueId) => (queueId === 0 ? 2 : undefined)), 5);
   await expectMoved(t, scene);
@@ -217,4 +226,16 @@ test('a backlog that a commit cannot acknowledge follows its topic, and is proce
   t.is(leased.length, 1);
   await scene.call(commit, commitOf('done', leased));
   t.deepEqual([await scene.bodies('results'), await scene.receive()], [['done'], []]);
+});
+
+test('a dry run lists every topic whose retained messages cannot move', async (t) => {
+  const scene = new Scene(await openJoinedGroups(t, retained, 'g0', 'g1'));
+  const { source } = scene;
+  source.format = dataFormats.retention;
+  for (let at = 0; at < 12; at++) {
+    await source.value((reply) => source.session.topics.create({ ...retained, name: `t${at}` }, reply));
+    await scene.call(send, sendGroup({ id: 'a', topic: `t${at}` }));
+  }
+  const lines = leftLines({ remains: await scene.call(describeRemains, { brokerGroup: 'g0' }), atMs: 0 });
+  t.is(lines.filter((line) => /retention still keeps 1 message.*finalize-upgrade/.test(line)).length, 12);
 });

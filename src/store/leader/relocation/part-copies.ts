@@ -22,7 +22,7 @@ export function preparePart(
 ): CopyWrite | undefined {
   const { copy } = topic.inheritance;
   const used = topic.queueIds.length;
-  if ((copy?.source ?? source) !== source || used + queues.length > topicQueuesMax) return undefined;
+  if (isTaken(topic, source) || used + queues.length > topicQueuesMax) return undefined;
   const kept = copy?.history === history && copy.aliases.length === queues.length ? copy : undefined;
   const origin = firstQueueOf(config.placement?.groups.indexOf(source) ?? 0);
   const endOf = (at: number): number => topic.ends[used + at] ?? topic.startOffset;
@@ -41,6 +41,11 @@ export function preparePart(
   if (copy !== kept) records.unshift(encodeCommand({ kind: 'discardQueues', topic: config.name }));
   const ends = new Map(aliases.map(({ to }, at) => [to, Math.max(endOf(at), starts[at] ?? 0)]));
   return { records, ends: new Map([[topic, ends]]) };
+}
+
+/** A topic copies the part of one source at a time. */
+function isTaken({ inheritance: { copy } }: TopicState, source: string): boolean {
+  return copy !== undefined && copy.source !== source;
 }
 
 /** Returns the source's offset at which the copy of each queue ends. */

@@ -136,9 +136,10 @@ export class RelocationSource {
     }
   }
 
-  /** Yields the records of the frozen topics' delayed messages and open transactions. */
+  /** Yields the records of the frozen topics' delayed messages and open transactions. Those of parts are migrated instead. */
   async *pendingMessages(): AsyncIterable<readonly Buffer[]> {
-    for (const pending of this.frozenParts.length > 0 ? [] : this.#kinds)
+    if (this.frozenParts.length > 0) return;
+    for (const pending of this.#kinds)
       for (let slot = 0; slot < pending.messages.end; slot++) {
         const topic = pending.messages.has(slot) ? pending.messages.topicAt(slot) : '';
         if (!this.#copied.has(topic)) continue;
