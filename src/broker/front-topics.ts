@@ -9,7 +9,7 @@ import { topicInView } from '../gateway/view/topics.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import { ownersOf, placed, spread, type Placement } from '../model/placement.ts';
 import { claimsTopic } from '../model/sessions/claims.ts';
-import { frontProblem } from '../model/sessions/front-topics.ts';
+import { frontProblem } from '../model/front-topics.ts';
 import type { TopicConfig, TopicStatus } from '../model/topics.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { LeaderSession } from '../store/leader/session.ts';

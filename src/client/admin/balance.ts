@@ -9,7 +9,7 @@ import { expect } from '../arguments/expect.ts';
 import type { BalancedTopic, BalanceOptions } from './types/topics.ts';
 import type { AdminClient, CallAdmin } from './admin-client.ts';
 import { dryRunOptions } from './arguments.ts';
-import { isFrontTopic } from '../../model/sessions/front-topics.ts';
+import { isFrontTopic } from '../../model/front-topics.ts';
 
 type Step = Omit<BalancedTopic, 'refusal'>;
 /** The planned move of one topic to other broker groups. `wanted` is the value to pass to `spreadTopic` as `brokerGroups`. */

@@ -8,7 +8,7 @@ import { archiveProblem } from '../../model/archive.ts';
 import { span } from '../../model/figures.ts';
 import { clockSkewProblem, type BrokerStatus } from '../../model/brokers.ts';
 import type { Finding } from './types/cluster.ts';
-import { frontProblem } from '../../model/sessions/front-topics.ts';
+import { frontProblem } from '../../model/front-topics.ts';
 
 /** A health problem, as a pair of its description and advice on how to fix it. */
 export type Problem = [what: string, next: string];

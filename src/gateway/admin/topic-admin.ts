@@ -18,7 +18,7 @@ import { readyForSettings, wantedPlacement, wantedSpread } from './wanted-groups
 import { describeQueues } from '../operations/classic-queues.ts';
 import { byUser } from '../../model/quotas.ts';
 import { spreadModes, type SpreadMode } from '../../model/placement.ts';
-import { isFrontTopic } from '../../model/sessions/front-topics.ts';
+import { isFrontTopic } from '../../model/front-topics.ts';
 import { pinnedTopic } from '../../store/leader/refusals.ts';
 
 interface Spread extends Partial<Record<SpreadMode, boolean>> {

@@ -9,7 +9,7 @@ import type { TopicConfig } from '../../model/topics.ts';
 import type { Reply } from '../api.ts';
 import type { ReceiptHandle } from '../consumers/handle.ts';
 import type { ReplicatedState } from '../state.ts';
-import { isFrontTopic } from '../../model/sessions/front-topics.ts';
+import { isFrontTopic } from '../../model/front-topics.ts';
 
 /** The part of a request type that identifies the topic of a request. */
 export interface Routed<Req> {

@@ -19,7 +19,7 @@ import {
   type TopicConfig,
   type TopicUpdate,
 } from '../../model/topics.ts';
-import { isFrontTopic } from '../../model/sessions/front-topics.ts';
+import { isFrontTopic } from '../../model/front-topics.ts';
 
 const updateBytes = 512;
 

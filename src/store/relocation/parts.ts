@@ -94,7 +94,7 @@ function inheritOrder(
     });
 }
 
-/** Receipt handles name the original queue, so their leases can no longer be settled and must not be renewed. */
+/** Receipt handles name the original queue, so their leases can no longer be settled, and expire. */
 function movedProgress(
   { ref, next, leases, mode, idleMs }: QueueProgress,
   { to, shift }: QueueAlias,
@@ -103,7 +103,8 @@ function movedProgress(
   const moved = new QueueProgress({ ...ref, queueId: to }, Math.max(next + shift, base));
   Object.assign(moved, { mode, idleMs });
   for (const [offset, lease] of leases) {
-    const deadlineMs = lease.autoRenew ? 0 : lease.deadlineMs;
+    // A deadline that a consumer has changed may be a retry delay.
+    const deadlineMs = lease.operationId === '' ? 0 : lease.deadlineMs;
     if (offset + shift >= base)
       moved.leases.set(offset + shift, { ...lease, deadlineMs, autoRenew: false, attemptId: '' });
   }

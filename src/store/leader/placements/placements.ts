@@ -23,7 +23,7 @@ import { PlaceWork } from './place-work.ts';
 import { topicProblem, type TopicProcessor } from '../topics.ts';
 import { fixedWork } from '../command-work.ts';
 import { bindingRefusal, changed, confined, unfinished, type SpreadRequest } from './spreading.ts';
-import { isFrontTopic } from '../../../model/sessions/front-topics.ts';
+import { isFrontTopic } from '../../../model/front-topics.ts';
 
 /*
  * Placement. A topic that spans broker groups is divided into slices (hash slots), and its placement assigns each slice to one

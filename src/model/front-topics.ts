@@ -1,6 +1,6 @@
-import { defaultMqttTopic } from '../mqtt/inspection.ts';
-import type { TopicConfig } from '../topics.ts';
-import { claimsTopic } from './claims.ts';
+import { defaultMqttTopic } from './mqtt/inspection.ts';
+import type { TopicConfig } from './topics.ts';
+import { claimsTopic } from './sessions/claims.ts';
 
 /** Starts the problem of a broker whose MQTT, AMQP or STOMP front cannot use its topic. */
 export const frontProblem = 'it cannot serve';
