@@ -107,14 +107,14 @@ export const commandKinds: KindTable = {
   clearStaged: { code: 82, subject: 'relocations' },
   stageState: { code: 83, subject: 'relocations' },
   activateTopics: { code: 84, subject: 'relocations' },
-  unbindTopic: { code: 110, subject: 'relocations' },
-  prepareQueues: { code: 111, subject: 'relocations' },
-  discardQueues: { code: 112, subject: 'relocations' },
-  redirectBarriers: { code: 113, subject: 'relocations' },
   ackRanges: { code: 85, subject: 'leases' },
   setArchive: { code: 86, subject: 'archive' },
   markArchived: { code: 87, subject: 'archive' },
   rearchive: { code: 95, subject: 'archive' },
+  unbindTopic: { code: 110, subject: 'relocations' },
+  prepareQueues: { code: 111, subject: 'relocations' },
+  discardQueues: { code: 112, subject: 'relocations' },
+  redirectBarriers: { code: 113, subject: 'relocations' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)

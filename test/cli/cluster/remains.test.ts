@@ -30,11 +30,13 @@ test('remains that need operator action come with the command to run', (t) => {
   const audit = { topic: 'orders', group: 'audit', messages: 1_204_003, isConsumed: false };
   const backlogs = Array.from({ length: 12 }, () => audit);
   const problem = 'broker group "g0" did not take messages: its disk is full';
-  const lines = leftLines({ remains: { ...nothing, backlogs, backlogCount: 30, problem }, atMs: 0 });
+  const sample = { remains: { ...nothing, backlogs, backlogCount: 30, problem }, atMs: 0 };
+  const lines = leftLines(sample, sample);
   t.is(lines[0], `           ${problem}`);
   t.regex(
     lines[1] ?? '',
     /audit on orders: 1,204,003 left, but no consumer is connected: .*`flotilla group delete audit --topic orders`/,
   );
   t.is(lines.at(-1), '           and 20 more');
+  t.is(leftLines(sample).filter((line) => line.startsWith('consumers')).length, backlogs.length);
 });
