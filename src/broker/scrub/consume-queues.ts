@@ -36,7 +36,7 @@ export async function scrubConsumeQueues(context: ScrubContext, queues: ConsumeQ
 async function scrubRun(context: ScrubContext, queues: ConsumeQueues, run: UnitRun): Promise<void> {
   const { log, store, pace } = context;
   const topic = store.state.topics.get(run.topic);
-  if (topic === undefined) return;
+  if (topic === undefined || run.to > topic.maxOffset(run.queueId)) return;
   const first = Math.max(run.from, topic.firstOffset(run.queueId));
   for await (const damage of queues.compare(run, first)) {
     if (await isSuperseded(context, run, damage.stored)) continue;
