@@ -4,6 +4,7 @@ export const auditActions = [
   'topic.update',
   'topic.spread',
   'topic.delete',
+  'topic.restore',
   'group.set',
   'group.delete',
   'group.reset',

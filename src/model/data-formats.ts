@@ -44,6 +44,7 @@ export const dataFormats = {
   standaloneBackups: 8,
   sessionSkips: 8,
   rearchive: 8,
+  topicRestores: 8,
   newest: 8,
 } as const;
 

@@ -44,6 +44,7 @@ import { isOrdered } from '../model/topics.ts';
 import { Timeline } from './timeline.ts';
 import { OwnerTable } from './owner-table.ts';
 import type { OwnerCommand } from './commands/owners.ts';
+import { applyRestoreCommand } from './apply-restore-command.ts';
 
 /**
  * The replicated state, which is a pure function of the log. The same log entries must produce the same state on every replica,
@@ -289,14 +290,15 @@ export class ReplicatedState {
   }
 
   #changeTopic(
-    command: TopicCommand | OffsetsCommand | OwnerCommand | RelocationCommand,
+    command: TopicCommand | OffsetsCommand | OwnerCommand | RelocationCommand | Commands['restores'],
     position: number,
     nowMs: number,
   ): void {
     if (hasSubject(command, 'relocations')) return applyRelocationCommand(this, command, position, nowMs);
+    if (hasSubject(command, 'restores')) return applyRestoreCommand(this, command);
     if (hasSubject(command, 'offsets')) return applyOffsetsCommand(this, command);
     if (command.kind === 'setOwner') return this.owners.apply(command);
-    if (command.kind === 'deleteTopic') return this.deleteTopic(command.name);
+    if (command.kind === 'deleteTopic') return this.deleteTopic(command.name, nowMs - this.timeline.offsetMs);
     const topic = applyTopicCommand(this, command, position);
     if (topic !== undefined) this.#touch(topic);
   }
@@ -352,10 +354,11 @@ export class ReplicatedState {
       for (const progress of this.topics.deleteGroup(change.group)) this.dirtyProgress.add(progress);
   }
 
-  deleteTopic(name: string): void {
+  deleteTopic(name: string, deletedMs = 0): void {
     const topic = this.topics.get(name);
     if (topic === undefined) return;
     for (const progress of this.topics.delete(name)) this.dirtyProgress.add(progress);
+    topic.deletedMs = deletedMs;
     rememberDeletion(this.ids, name);
     this.delays.removeTopic(name);
     this.transactions.messages.removeTopic(name);

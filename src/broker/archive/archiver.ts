@@ -13,6 +13,7 @@ import { ownUrl, relocate } from './histories.ts';
 import { LeaderArchive } from './leader-archive.ts';
 import { LocalCopies, type CopyHost } from './local-copies.ts';
 import { acceptStore } from './presence.ts';
+import { RestoreJobs } from './restore/restore-jobs.ts';
 
 /** While the disk is filling up, the floor waits for an upload only this long. A longer wait would slow sends down. */
 const urgentWaitMs = 3000;
@@ -68,6 +69,7 @@ export class Archiver implements AsyncDisposable {
       this.#run = new LeaderArchive(this.#context);
       this.#ended = Promise.all([this.#ended, this.#run.ended]);
     }
+    session.restores.service = new RestoreJobs(this.#context, this.#run);
     const { holdings } = session.sends.isolation;
     holdings.isArchiving = () => this.#run?.takesQueueFiles === true;
     holdings.copiesFrom = (topic, queueId) =>

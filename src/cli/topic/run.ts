@@ -36,6 +36,7 @@ import {
   type TopicUpdate,
   type Unconsumed,
 } from '../../model/topics.ts';
+import { restoreCommand } from './restore-command.ts';
 
 interface CreateOptions extends ClusterOptions, RetentionOptions {
   readonly type: TopicType;
@@ -157,7 +158,7 @@ function checkSettings(config: TopicConfig, update: TopicUpdate, view: ClusterVi
     );
 }
 
-function settingsOf(config: TopicConfig): { setting: string; value: string }[] {
+export function settingsOf(config: TopicConfig): { setting: string; value: string }[] {
   return [
     { setting: 'type', value: config.type },
     { setting: 'queues', value: String(config.queues) },
@@ -292,6 +293,11 @@ export async function deleteTopic(
   }
   note(`deleting ${extent}`);
   if (!options.yes) await confirm('delete the topic', name);
-  await withAdmin(options, (admin) => admin.deleteTopic(name));
+  const { atMs } = await withAdmin(options, async (admin) => {
+    await admin.deleteTopic(name);
+    // The deletion has succeeded even if this call fails, as it does on an older server.
+    return admin.call('TopicDeletionTime', { name }).catch(() => ({ atMs: 0 }));
+  });
+  if (atMs > 0) note(`to undo this, run \`${restoreCommand(name, atMs, options)}\``);
   print(name);
 }

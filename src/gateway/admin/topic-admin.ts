@@ -14,12 +14,20 @@ import { groupsWith } from '../view/topics.ts';
 import { askParts, sentTo, type Parts } from './parts.ts';
 import { changeTopic } from './topic-changes.ts';
 import { onceReady } from '../view/once-ready.ts';
-import { readyForSettings, wantedPlacement, wantedSpread } from './wanted-groups.ts';
+import { everyGroupHas, readyForSettings, wantedPlacement, wantedSpread } from './wanted-groups.ts';
 import { describeQueues } from '../operations/classic-queues.ts';
 import { byUser } from '../../model/quotas.ts';
 import { spreadModes, type SpreadMode } from '../../model/placement.ts';
 import { isFrontTopic } from '../../model/front-topics.ts';
 import { pinnedTopic } from '../../store/leader/refusals.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { describeRestore } from '../operations/restores.ts';
+import type { TopicRestoreRequest } from './restore/plan.ts';
+import { TopicRestore, type RestoreStatus } from './restore/topic-restore.ts';
+
+/** The latest time that a `Date` can hold. */
+const timeMaxMs = 8.64e15;
+const runCharsMax = 64;
 
 interface Spread extends Partial<Record<SpreadMode, boolean>> {
   readonly name: string;
@@ -28,7 +36,10 @@ interface Spread extends Partial<Record<SpreadMode, boolean>> {
 }
 
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
-export type TopicQueries = Pick<TopicAdmin, 'describe' | 'since' | 'list' | 'totals' | 'visibleView'>;
+export type TopicQueries = Pick<
+  TopicAdmin,
+  'describe' | 'since' | 'list' | 'totals' | 'visibleView' | 'deletionTime'
+>;
 
 /** Manages topics. Changes require the right `admin` on the topic. Results omit the topics on which the caller has no right. */
 export class TopicAdmin {
@@ -107,6 +118,44 @@ export class TopicAdmin {
       : unknown(
           `topic ${name} may still exist in these broker groups: ${remaining.join(', ')}; delete it again`,
         );
+  }
+
+  /** Returns the time at which a restore finds the last state of a deleted topic, or 0 if no archive has it. */
+  async deletionTime(target: string, limits: CallLimits): Promise<Outcome<number>> {
+    const refusal = this.#authorize(target);
+    if (refusal !== undefined) return refusal;
+    const outcomes = await Promise.all(
+      this.#backend.view.groups
+        .filter(({ leader }) => leader !== undefined)
+        .map(({ name: brokerGroup }) => this.#backend.call(describeRestore, { brokerGroup, target }, limits)),
+    );
+    return done(
+      Math.max(
+        0,
+        ...outcomes.map((one) => (one.kind === 'done' && one.value.hasArchive ? one.value.deletedMs : 0)),
+      ),
+    );
+  }
+
+  /** A restore under another name reveals the messages, so it also requires the right to read the original topic. */
+  async restore(request: TopicRestoreRequest, limits: CallLimits): Promise<Outcome<RestoreStatus>> {
+    const { name, target, atMs, run } = request;
+    const allowed =
+      this.#authorize(name) ??
+      this.#authorize(target) ??
+      (name === target
+        ? done(name)
+        : (authorize(this.#rights, 'sub', 'topic', name) ?? validated(() => newTopicKey(target))));
+    if (allowed.kind !== 'done') return allowed;
+    if (atMs > timeMaxMs || run.length > runCharsMax)
+      return refused(
+        'INVALID_ARGUMENT',
+        `the time must be valid, and the run id must have at most ${runCharsMax} characters`,
+      );
+    const ready = await onceReady(() => everyGroupHas(dataFormats.topicRestores, this.#backend.view), limits);
+    return ready.kind === 'done'
+      ? new TopicRestore(this.#backend, this.#rights, request, limits).status()
+      : ready;
   }
 
   /**

@@ -18,6 +18,7 @@ import * as read from './read.ts';
 import * as receive from './receive.ts';
 import * as relocations from './relocations.ts';
 import * as remains from './remains.ts';
+import * as restores from './restores.ts';
 import * as send from './send.ts';
 import * as sessions from './sessions.ts';
 import * as clientEvents from './client-events.ts';
@@ -45,6 +46,7 @@ const subjects = [
   read,
   relocations,
   remains,
+  restores,
   sharedGroups,
   claims,
   imports,

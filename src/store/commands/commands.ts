@@ -17,6 +17,7 @@ import { readSettingsCommand, writeSettingsCommand, type SettingsCommand } from 
 import { readSweepCommand, writeSweepCommand, type SweepCommand } from './sweeps.ts';
 import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topics.ts';
 import { readOwnerCommand, writeOwner, type OwnerCommand } from './owners.ts';
+import { readRestoreCommand, writeRestoreCommand, type RestoreCommand } from './restores.ts';
 
 /** The commands of each subject. The file with the subject's name defines and encodes them. */
 export interface Commands {
@@ -27,6 +28,7 @@ export interface Commands {
   readonly offsets: OffsetsCommand;
   readonly owners: OwnerCommand;
   readonly relocations: RelocationCommand;
+  readonly restores: RestoreCommand;
   readonly pending: PendingCommand;
   readonly classic: ClassicCommand;
   readonly clientEvents: ClientEventCommand;
@@ -111,6 +113,10 @@ export const commandKinds: KindTable = {
   setArchive: { code: 86, subject: 'archive' },
   markArchived: { code: 87, subject: 'archive' },
   rearchive: { code: 95, subject: 'archive' },
+  recordRestore: { code: 100, subject: 'restores' },
+  finishOffsets: { code: 101, subject: 'restores' },
+  forgetFinished: { code: 102, subject: 'restores' },
+  restoreRetained: { code: 103, subject: 'restores' },
   unbindTopic: { code: 110, subject: 'relocations' },
   prepareQueues: { code: 111, subject: 'relocations' },
   discardQueues: { code: 112, subject: 'relocations' },
@@ -135,6 +141,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   offsets: { write: writeOffsetsCommand, read: readOffsetsCommand },
   owners: { write: writeOwner, read: readOwnerCommand },
   relocations: { write: writeRelocationCommand, read: readRelocationCommand },
+  restores: { write: writeRestoreCommand, read: readRestoreCommand },
   pending: { write: writePendingCommand, read: readPendingCommand },
   classic: { write: writeClassicCommand, read: readClassicCommand },
   clientEvents: { write: writeClientEvent, read: readClientEvent },

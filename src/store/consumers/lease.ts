@@ -69,6 +69,17 @@ export function withGroup(lease: Lease, messageGroup: number): Lease {
   };
 }
 
+export type Grant = (attempt: number, messageGroup: number) => Lease;
+
+/** Makes consecutive grants of equal leases return one object, so that their messages form a run in the lease table. */
+export function sharing(grant: Grant): Grant {
+  let last: Lease | undefined;
+  return (attempt, messageGroup) =>
+    last?.attempt === attempt && last.messageGroup === messageGroup
+      ? last
+      : (last = grant(attempt, messageGroup));
+}
+
 /** The flag bits of an encoded lease. */
 const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4, run: 8 } as const;
 

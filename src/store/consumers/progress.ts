@@ -16,7 +16,17 @@ import {
 import { earliestEndMs } from './lease-limits.ts';
 import { LeaseTable } from './lease-table.ts';
 import { GroupOwners } from './group-owners.ts';
-import { neverDelivered, noMessageGroup, readLeaseRun, withGroup, writeLeases, type Lease } from './lease.ts';
+import {
+  neverDelivered,
+  noMessageGroup,
+  readLeaseRun,
+  sharing,
+  withGroup,
+  writeLeases,
+  type Grant,
+  type Lease,
+} from './lease.ts';
+import { FinishedRanges } from './finished-ranges.ts';
 
 export type { Lease };
 
@@ -37,17 +47,6 @@ export type { Lease };
  * - If a command for message groups cannot grant the lease of one message, it grants no later message of the same message group.
  */
 
-type Grant = (attempt: number, messageGroup: number) => Lease;
-
-/** Makes consecutive grants of equal leases return one object, so that their messages form a run in the lease table. */
-function sharing(grant: Grant): Grant {
-  let last: Lease | undefined;
-  return (attempt, messageGroup) =>
-    last?.attempt === attempt && last.messageGroup === messageGroup
-      ? last
-      : (last = grant(attempt, messageGroup));
-}
-
 interface Granting {
   readonly grant: Grant;
   readonly granted: number[];
@@ -60,6 +59,8 @@ const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode
   restore: 'restored',
 };
 
+/** A flag in the encoded mode. If it is set, `finishedAhead` follows (data format 8). */
+const finishedFlag = 0x80;
 const rememberedAttempts = 64;
 /** Sizes the buffer of a checkpoint, so that encoding thousands of leases does not grow it repeatedly. */
 const typicalLeaseBytes = 128;
@@ -81,6 +82,8 @@ export class QueueProgress {
   skipped = 0;
   /** The owners of JMS message groups. It is undefined unless a sticky consumer has reached a grouped message. */
   owners: GroupOwners | undefined;
+  /** The finished offsets above `next`, if any. Deliveries stop before them, and `next` skips them. */
+  finishedAhead: FinishedRanges | undefined;
   /** Changes whenever finished messages may have become unfinished, which invalidates the leader's caches. It is not stored. */
   rewinds = 0;
   /**
@@ -121,7 +124,16 @@ export class QueueProgress {
   }
 
   isFinished(offset: number): boolean {
-    return offset < this.next && !this.leases.has(offset);
+    return offset < this.next ? !this.leases.has(offset) : this.finishedAhead?.has(offset) === true;
+  }
+
+  /** A running classic consumer holds its own offset, so a fence makes it follow. */
+  skipFinished(): void {
+    if (this.finishedAhead === undefined) return;
+    const next = this.finishedAhead.skip(this.next);
+    if (next > this.next && this.mode === 'offsets') this.mode = 'fenced';
+    this.next = next;
+    if (this.finishedAhead.start === Infinity) this.finishedAhead = undefined;
   }
 
   applyLease(command: LeaseCommand | FifoLeaseCommand, generation: number, nowMs: number): void {
@@ -158,6 +170,7 @@ export class QueueProgress {
       if (command.grouping !== undefined) this.#setGroups(command.grouping);
       if (command.next < this.next) this.rewinds += 1;
       this.next = command.next;
+      this.skipFinished();
     }
   }
 
@@ -257,6 +270,7 @@ export class QueueProgress {
     if (reason === 'commit') this.recentlyConsumed += Math.max(0, offset - this.next);
     if (this.mode !== 'restored') this.mode = fenceModes[reason] ?? 'offsets';
     this.next = offset;
+    this.skipFinished();
     if (reason === 'commit') this.idleMs = 0;
     this.leases.clear();
     this.attempts.clear();
@@ -342,7 +356,9 @@ export class QueueProgress {
     writer.string(this.ref.group).string(this.ref.topic).varint(this.ref.queueId).varint(this.next);
     writeLeases(writer, this.leases, hasRuns);
     const hasIdleTime = this.idleMs > 0 || this.owners !== undefined;
-    if (this.mode !== 'leases' || hasIdleTime) writer.u8(modes.indexOf(this.mode));
+    const mode = modes.indexOf(this.mode) + (this.finishedAhead === undefined ? 0 : finishedFlag);
+    if (mode > 0 || hasIdleTime) writer.u8(mode);
+    this.finishedAhead?.write(writer);
     if (hasIdleTime) writer.varint(this.idleMs);
     this.owners?.write(writer);
     return writer.finish();
@@ -357,7 +373,9 @@ export class QueueProgress {
       progress.leases.set(offset, lease, count);
       if (lease.attempt === 0) progress.#countWaiting(lease, count);
     }
-    if (reader.remaining > 0) progress.mode = pick(modes, reader.u8());
+    const mode = reader.remaining > 0 ? reader.u8() : 0;
+    progress.mode = pick(modes, mode % finishedFlag);
+    if (mode >= finishedFlag) progress.finishedAhead = FinishedRanges.read(reader);
     if (reader.remaining > 0) progress.idleMs = reader.varint();
     if (reader.remaining > 0) progress.owners = GroupOwners.read(reader);
     progress.#restoreAttempts();

@@ -4,8 +4,9 @@ import { forEachRecord } from '../../commitlog/format/record.ts';
 import type { TraceStep } from '../../model/message-trace.ts';
 import { hasNumber } from '../../model/number-ranges.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import { decodeCommand, type Command } from '../commands/commands.ts';
+import { decodeCommand, hasSubject, type Command } from '../commands/commands.ts';
 import { forEachRange, type FifoLeaseCommand, type LeaseCommand, type QueueRef } from '../commands/leases.ts';
+import type { RestoreCommand } from '../commands/restores.ts';
 
 /** One step in a message's trace, such as a delivery or an ack, as derived from a command in the log. */
 export type CommandStep = Pick<TraceStep, 'step' | 'group'> &
@@ -24,6 +25,12 @@ function isAbout(ref: QueueRef, { topic, queueId }: QueuedMessage): boolean {
   return ref.topic === topic && ref.queueId === queueId;
 }
 
+type TracedCommand = Exclude<Extract<Command, { queueId: number }>, RestoreCommand>;
+
+function concerns(command: Command, message: QueuedMessage): command is TracedCommand {
+  return 'queueId' in command && !hasSubject(command, 'restores') && isAbout(command, message);
+}
+
 /**
  * Converts log commands into trace steps for one message. The caller must pass the commands in log order, because the class
  * tracks attempt numbers.
@@ -39,7 +46,7 @@ export class CommandSteps {
 
   /** Returns the trace step for a command, or undefined if the command does not affect the message. */
   read(command: Command, entry: BatchInfo): CommandStep | undefined {
-    if (!('queueId' in command) || !isAbout(command, this.#message)) return undefined;
+    if (!concerns(command, this.#message)) return undefined;
     const { group } = command;
     switch (command.kind) {
       case 'lease':

@@ -135,12 +135,19 @@ function hashesOfCommand(command: Command): readonly number[] {
       return [waitingHash(viewOf(command.idHash))];
     case 'checked':
       return command.entries.map(({ idHash: key }) => waitingHash(viewOf(key)));
+    case 'reopen':
+    case 'finishOffsets':
+    case 'forgetFinished':
+      return [];
     default:
-      return 'queueId' in command && command.kind !== 'reopen' ? hashesOfQueueCommand(command) : [];
+      return 'queueId' in command ? hashesOfQueueCommand(command) : [];
   }
 }
 
-type QueueCommand = Exclude<Extract<Command, QueueRef>, { kind: 'reopen' }>;
+type QueueCommand = Exclude<
+  Extract<Command, QueueRef>,
+  { kind: 'reopen' | 'finishOffsets' | 'forgetFinished' }
+>;
 
 function hashesOfQueueCommand(command: QueueCommand): readonly number[] {
   const run = offsetsOf(command);

@@ -206,6 +206,8 @@ export class ResetProcessor {
   #addMove(draft: DraftBuilder, reset: Reset, target: Target): void {
     const { topic, group } = reset;
     const { queueId, queueOffset: offset, progress } = target;
+    if (progress?.finishedAhead !== undefined)
+      addRecord(draft, encodeCommand({ kind: 'forgetFinished', ...progress.ref }));
     const isRunning = this.#context.classicActivity.isActive(topic, group);
     if (!isRunning && (progress?.mode ?? 'leases') === 'leases') return addMove(draft, reset, target);
     return addRecord(

@@ -60,6 +60,7 @@ import { SessionClocks } from './leader-time.ts';
 import type { ArchiveCommand } from '../commands/archive.ts';
 import type { Processor } from './processor.ts';
 import { createContext } from './create-context.ts';
+import { RestoreProcessor } from './restore/restores.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
 export interface LeaderRequest<Req, Res> extends Routed<Req> {
@@ -124,6 +125,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly letters: DeadLetterMigrator;
   readonly relocationSource: RelocationSource;
   readonly relocationTarget: RelocationTarget;
+  readonly restores: RestoreProcessor;
   readonly remains: RemainsProcessor;
   readonly classic: ClassicProcessors;
   readonly sessions: SessionProcessors;
@@ -195,6 +197,7 @@ export class LeaderSession implements BrokerGroupLeader {
     this.relocationSource = new RelocationSource(this.#context, this, kinds);
     this.relocationTarget = new RelocationTarget(this.#context, this);
     this.letters = new DeadLetterMigrator(this.#context, processors);
+    this.restores = new RestoreProcessor(this.sends);
     this.remains = new RemainsProcessor(this.#context, this);
     this.classic = new ClassicProcessors(this.#context, this);
     this.sessions = new SessionProcessors(this.#context, this.sends, this.history.store.pause);

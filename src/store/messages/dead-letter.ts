@@ -73,6 +73,16 @@ function keptRecord(record: Buffer, into: Resource, properties: readonly Buffer[
   return copied(record, { into, system, tail: Buffer.concat(properties), dropped: 0 });
 }
 
+/** Copies a stored message to another topic without adding anything to it. */
+export function renamedRecord(record: Buffer, topic: string): Buffer {
+  return copied(record, {
+    into: splitKey(topic),
+    system: systemOf(record),
+    tail: Buffer.alloc(0),
+    dropped: 0,
+  });
+}
+
 /** Returns the original topic and message id of a dead letter, or undefined if the record is not a dead letter. */
 export function originOf(
   deadLetter: Buffer,

@@ -16,7 +16,7 @@ export function unacknowledged(
   const progress = topic.progress(group, queueId);
   const kept = minOffset(topic, queues, queueId);
   const fresh = topic.maxOffset(queueId) - Math.max(progress?.next ?? kept, kept);
-  return fresh + leasedFrom(progress, kept);
+  return fresh + leasedFrom(progress, kept) - (progress?.finishedAhead?.countFrom(kept) ?? 0);
 }
 
 /**

@@ -96,12 +96,13 @@ function inheritOrder(
 
 /** Receipt handles name the original queue, so their leases can no longer be settled, and expire. */
 function movedProgress(
-  { ref, next, leases, mode, idleMs }: QueueProgress,
+  { ref, next, leases, mode, idleMs, finishedAhead }: QueueProgress,
   { to, shift }: QueueAlias,
   base: number,
 ): QueueProgress {
   const moved = new QueueProgress({ ...ref, queueId: to }, Math.max(next + shift, base));
-  Object.assign(moved, { mode, idleMs });
+  Object.assign(moved, { mode, idleMs, finishedAhead: finishedAhead?.shifted(shift, base) });
+  moved.skipFinished();
   for (const [offset, lease] of leases) {
     // A deadline that a consumer has changed may be a retry delay.
     const deadlineMs = lease.operationId === '' ? 0 : lease.deadlineMs;
@@ -120,6 +121,7 @@ export function emptyPart(state: State, topic: TopicState): void {
     const entries = [...progress.leases].flatMap(([offset, { generation }]) => [offset, generation]);
     progress.applyAck({ kind: 'ack', ...progress.ref, entries });
     progress.next = topic.maxOffset(progress.ref.queueId);
+    progress.skipFinished();
     state.dirtyProgress.add(progress);
   }
   state.dirtyTopics.add(topic);

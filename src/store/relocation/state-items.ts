@@ -136,6 +136,7 @@ function applyTopic(state: TransferredState, original: TopicState, position: num
   const topic = state.topics.get(original.config.name);
   if (topic === undefined) return;
   topic.implicitGroup = original.implicitGroup;
+  topic.restore = original.restore;
   topic.growths = original.growths.map(({ ends }) => ({ position, ends }));
   state.dirtyTopics.add(topic);
 }
@@ -145,6 +146,7 @@ function applyProgress(state: TransferredState, progress: QueueProgress): void {
   if (topic === undefined) return;
   // Progress may be below a trim, but never below the start of the queue.
   progress.next = Math.max(progress.next, topic.baseOffset(progress.ref.queueId));
+  progress.skipFinished();
   state.topics.restoreProgress(progress);
   state.dirtyProgress.add(progress);
 }

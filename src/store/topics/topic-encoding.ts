@@ -23,6 +23,7 @@ export const stateFlag = {
   start: 4,
   implicitGroup: 8,
   inheritance: 16,
+  restore: 32,
   history: 64,
 } as const;
 

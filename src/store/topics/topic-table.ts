@@ -180,6 +180,7 @@ export class TopicTable {
     for (const group of topic.groups.keys()) this.#forgetGroup(group, topic);
     topic.groups.clear();
     topic.deleted = true;
+    topic.restore = undefined;
     topic.growths = [];
     topic.barriers.clear();
     this.#live.delete(name);

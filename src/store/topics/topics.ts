@@ -25,11 +25,20 @@ import {
   writeParts,
   type QueueEnds,
 } from './topic-encoding.ts';
+import {
+  readRestoreProgress,
+  writeRestoreProgress,
+  type RestoreProgress,
+} from '../../model/topic-restore.ts';
 
 /** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
 export class TopicState {
   config: TopicConfig;
   deleted = false;
+  /** The store time of the latest deletion. It is not part of the stored state. */
+  deletedMs = 0;
+  /** The progress of the topic restore that has added messages to this topic, if any. */
+  restore: RestoreProgress | undefined;
   /** The topic name in UTF-8. Comparing these bytes with a record's topic name avoids decoding the record's name. */
   readonly nameBytes: Buffer;
   /** The consecutive, ascending ids of the topic's queues in this broker group, including the inherited ones. */
@@ -329,6 +338,7 @@ export class TopicState {
     const writer = new Writer();
     writeTopic(writer, this.config);
     this.#writeOffsets(writer);
+    if (this.restore !== undefined) writeRestoreProgress(writer, this.restore);
     const { index, placement } = this.config;
     const hasParts = placement !== undefined || this.#former.size > 0;
     if (this.growths.length > 0 || index !== undefined || hasParts) writeGrowths(writer, this.growths);
@@ -340,6 +350,7 @@ export class TopicState {
   #writeOffsets(writer: Writer): void {
     const flags =
       (this.deleted ? stateFlag.deleted : 0) +
+      (this.restore === undefined ? 0 : stateFlag.restore) +
       (this.implicitGroup === undefined ? 0 : stateFlag.implicitGroup);
     writeOffsets(writer, flags, {
       start: this.startOffset,
@@ -365,6 +376,7 @@ export class TopicState {
     const config = readTopic(reader);
     const flags = reader.u8();
     const { trimmed, historyOffsets, inheritance, ...ends } = readOffsets(reader, flags);
+    const restore = (flags & stateFlag.restore) === 0 ? undefined : readRestoreProgress(reader);
     const growths = reader.remaining > 0 ? readGrowths(reader) : [];
     const indexed = changedTopic(config, { name: config.name, index: readIndex(reader) });
     const parts = reader.remaining > 0 ? readParts(reader) : {};
@@ -376,6 +388,7 @@ export class TopicState {
     topic.#historyOffsets = historyOffsets;
     if ((flags & stateFlag.implicitGroup) !== 0) topic.markImplicitGroup();
     topic.growths = growths;
+    topic.restore = restore;
     if (reader.remaining > 0) topic.barriers.read(reader);
     if (reader.remaining > 0) topic.cooldownElapsedMs = reader.varint();
     return topic;

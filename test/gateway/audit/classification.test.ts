@@ -21,6 +21,7 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['UpdateTopic', 'topic.update'],
   ['SpreadTopic', 'topic.spread'],
   ['DeleteTopic', 'topic.delete'],
+  ['RestoreTopic', 'topic.restore'],
   ['SetGroup', 'group.set'],
   ['DeleteGroup', 'group.delete'],
   ['DeleteGroupOffsets', 'group.delete'],
@@ -53,7 +54,7 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['DeleteRule', 'acl.delete'],
 ]);
 const adminReads = words(`
-  DescribeTopic ListTopics TopicTotals TopicSizes DescribeGroup ListGroups ListDeadLetters
+  DescribeTopic ListTopics TopicTotals TopicDeletionTime TopicSizes DescribeGroup ListGroups ListDeadLetters
   SearchMessages TraceMessage ReadQueue DescribeLog ReadLog
   ClusterStatus BrokerGroupRemains BrokerStatus BrokerConfig ListClients NameServerStatus GroupMembers
   ListUsers ListDevices CompareSecrets ListAuditRecords History ReadDeadLetters ScanMessages ListDelayedMessages

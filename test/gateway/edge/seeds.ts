@@ -54,6 +54,8 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
   },
   Stream: { messages: [message], sequence: 1, timeoutMs: 1000 },
   CreateTopic: { topic: setting },
+  TopicDeletionTime: { name: 'gone' },
+  RestoreTopic: { name: 'gone', target: 'back', atMs: 1000, run: 'run' },
   DeleteTopic: { name: 'made' },
   DescribeTopic: { name: 'orders' },
   DescribeGroup: { group: 'billing' },

@@ -96,6 +96,13 @@ async function restoresEverything(t: ExecutionContext): Promise<void> {
   const restored = await start(t, 1, home, sets);
   for (const topic of topics)
     t.true((await readAll(restored, topic)).sort().join() === bodies.toSorted().join(), topic);
+
+  // The command needs neither the endpoint nor the store's credentials.
+  const namesrv = restored.namesrvAddresses.join();
+  const deleted = await flotilla(['topic', 'delete', 'orders', '--yes', '--namesrv', namesrv], env);
+  const undone = await flotilla(/`flotilla (.+)`/.exec(deleted.stderr)?.[1]?.split(' ') ?? [], env);
+  t.is(undone.code, 0, undone.stderr);
+  t.true((await readAll(restored, 'orders')).sort().join() === bodies.toSorted().join());
 }
 
 const title = 'a restore from SeaweedFS has every message after all brokers are destroyed';

@@ -14,6 +14,7 @@ import type {
 } from '../../../proto/gen/flotilla/v1/UpdateTopicRequest.ts';
 import { periodForJson } from '../../../model/periods.ts';
 import { permanentTopic, type TopicConfig } from '../../../model/topics.ts';
+import type { RestoreTopicRequest__Output } from '../../../proto/gen/flotilla/v1/RestoreTopicRequest.ts';
 import { aliasesOf } from '../../../model/queue-aliases.ts';
 
 export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
@@ -61,6 +62,27 @@ export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
     DeleteTopic: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>
       change.topic({ action: 'topic.delete', name }, limits, (topics) => empty(topics.delete(name, limits))),
     ),
+    TopicDeletionTime: unaryMethod(gateway, async ({ topics }, { name }: { name: string }, limits) =>
+      mapDone(await topics.deletionTime(name, limits), (atMs) => ({ atMs })),
+    ),
+    // Clients poll this method, so only the calls that start a copy or are refused are audited.
+    RestoreTopic: unaryMethod(gateway, async ({ change }, given: RestoreTopicRequest__Output, limits) => {
+      const request = { ...given, target: given.target || given.name };
+      const { name: source, target: name, atMs, dryRun } = request;
+      const audited = { action: 'topic.restore', name, details: { source, atMs }, isExempt: dryRun } as const;
+      const found = await change.topic({ ...audited, isExempt: true }, limits, (topics) =>
+        topics.restore(request, limits),
+      );
+      if (found.kind !== 'done') return change.topic<object>(audited, limits, () => Promise.resolve(found));
+      const { start, archived, existing, ...status } = found.value;
+      if (start === undefined || dryRun)
+        return done({
+          ...status,
+          archived: archived && topicMessage(archived),
+          existing: existing && topicMessage(existing),
+        });
+      return mapDone(await change.topic(audited, limits, start), () => ({ ...status, phase: 'copying' }));
+    }),
     DescribeTopic: unaryMethod<DescribeTopicRequest__Output, DescribeTopicResponse>(
       gateway,
       async ({ topics }, { name, partial, sinceMs }, limits) => {

@@ -3,7 +3,6 @@ import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import { classicLimits, type PullRequest, type PullResult } from '../../../model/classic/queues.ts';
 import { FilterCache } from '../../../model/filter/filter-cache.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
-import { isOrdered } from '../../../model/topics.ts';
 import type { Reply } from '../../api.ts';
 import { QueueScan } from '../../queues/queue-scan.ts';
 import { minOffset } from '../../sources.ts';
@@ -114,7 +113,7 @@ export class PullProcessor {
   #end(topic: TopicState, { group, broadcastGroup, queue }: PullRequest): number {
     if (this.#context.state.groups.isPaused(broadcastGroup ?? group)) return 0;
     const queueId = topic.firstQueue + queue;
-    if (!isOrdered(topic.config.type) || !topic.groups.has(group)) return topic.maxOffset(queueId);
+    if (!topic.groups.has(group)) return topic.maxOffset(queueId);
     return this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));
   }
 

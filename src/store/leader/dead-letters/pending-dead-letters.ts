@@ -25,12 +25,14 @@ export interface OffsetRange {
 /** Yields the offsets of the dead letters that are not yet acknowledged: first those with a lease, then those never delivered. */
 export function* pendingOffsets(progress: QueueProgress | undefined, range: OffsetRange): Generator<number> {
   yield* leasedOffsets(progress, range);
-  for (let offset = range.fresh; offset < range.until; offset++) yield offset;
+  for (let offset = range.fresh; offset < range.until; offset++)
+    if (progress?.finishedAhead?.has(offset) !== true) yield offset;
 }
 
 function* pendingOffsetsReversed(progress: QueueProgress | undefined, range: OffsetRange): Generator<number> {
   const leased = leasedOffsets(progress, range);
-  for (let offset = range.until - 1; offset >= range.fresh; offset--) yield offset;
+  for (let offset = range.until - 1; offset >= range.fresh; offset--)
+    if (progress?.finishedAhead?.has(offset) !== true) yield offset;
   yield* leased.toReversed();
 }
 

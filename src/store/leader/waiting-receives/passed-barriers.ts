@@ -74,7 +74,8 @@ export class PassedBarriers {
   }
 
   /**
-   * Returns the offset below which a queue's messages may be delivered to the consumer group without breaking FIFO order.
+   * Returns the offset below which a queue's messages may be delivered to the consumer group without breaking FIFO order or
+   * redelivering restored messages.
    * @param growth the oldest increase in the topic's queue count that still holds messages back from the consumer group (see
    * `growthAhead`)
    */
@@ -83,7 +84,8 @@ export class PassedBarriers {
     queueId: number,
     growth: Growth | undefined,
   ): number {
-    const end = openEnd(topic, growth, queueId);
+    const finishedFrom = topic.progress(group, queueId)?.finishedAhead?.start ?? Infinity;
+    const end = Math.min(openEnd(topic, growth, queueId), finishedFrom);
     const barriers = topic.barriers.of(queueId);
     const reports = barriers.length === 0 ? undefined : this.#reportsOf(topic, group);
     if (reports === undefined) return end;

@@ -120,7 +120,8 @@ export class Picker {
     const skipped: number[] = [];
     picked.next = start;
     for (const offset of taken.toSorted((a, b) => a - b)) {
-      if (offset > picked.next) skipped.push(picked.next, offset - picked.next);
+      for (let passed = picked.next; passed < offset; passed++)
+        if (progress?.finishedAhead?.has(passed) !== true) addNumber(skipped, passed);
       picked.next = offset + 1;
     }
     if (skipped.length > 0) picked.skipped = skipped;

@@ -95,6 +95,8 @@ import type { RelocateArchiveResponse as _flotilla_v1_RelocateArchiveResponse, R
 import type { RemoveMemberRequest as _flotilla_v1_RemoveMemberRequest, RemoveMemberRequest__Output as _flotilla_v1_RemoveMemberRequest__Output } from '../../flotilla/v1/RemoveMemberRequest.ts';
 import type { ResetGroupRequest as _flotilla_v1_ResetGroupRequest, ResetGroupRequest__Output as _flotilla_v1_ResetGroupRequest__Output } from '../../flotilla/v1/ResetGroupRequest.ts';
 import type { ResetGroupResponse as _flotilla_v1_ResetGroupResponse, ResetGroupResponse__Output as _flotilla_v1_ResetGroupResponse__Output } from '../../flotilla/v1/ResetGroupResponse.ts';
+import type { RestoreTopicRequest as _flotilla_v1_RestoreTopicRequest, RestoreTopicRequest__Output as _flotilla_v1_RestoreTopicRequest__Output } from '../../flotilla/v1/RestoreTopicRequest.ts';
+import type { RestoreTopicResponse as _flotilla_v1_RestoreTopicResponse, RestoreTopicResponse__Output as _flotilla_v1_RestoreTopicResponse__Output } from '../../flotilla/v1/RestoreTopicResponse.ts';
 import type { ScanMessagesRequest as _flotilla_v1_ScanMessagesRequest, ScanMessagesRequest__Output as _flotilla_v1_ScanMessagesRequest__Output } from '../../flotilla/v1/ScanMessagesRequest.ts';
 import type { ScanMessagesResponse as _flotilla_v1_ScanMessagesResponse, ScanMessagesResponse__Output as _flotilla_v1_ScanMessagesResponse__Output } from '../../flotilla/v1/ScanMessagesResponse.ts';
 import type { SearchMessagesRequest as _flotilla_v1_SearchMessagesRequest, SearchMessagesRequest__Output as _flotilla_v1_SearchMessagesRequest__Output } from '../../flotilla/v1/SearchMessagesRequest.ts';
@@ -112,6 +114,8 @@ import type { SkipMissingMessagesRequest as _flotilla_v1_SkipMissingMessagesRequ
 import type { SkipMissingMessagesResponse as _flotilla_v1_SkipMissingMessagesResponse, SkipMissingMessagesResponse__Output as _flotilla_v1_SkipMissingMessagesResponse__Output } from '../../flotilla/v1/SkipMissingMessagesResponse.ts';
 import type { SpreadTopicRequest as _flotilla_v1_SpreadTopicRequest, SpreadTopicRequest__Output as _flotilla_v1_SpreadTopicRequest__Output } from '../../flotilla/v1/SpreadTopicRequest.ts';
 import type { SpreadTopicResponse as _flotilla_v1_SpreadTopicResponse, SpreadTopicResponse__Output as _flotilla_v1_SpreadTopicResponse__Output } from '../../flotilla/v1/SpreadTopicResponse.ts';
+import type { TopicDeletionTimeRequest as _flotilla_v1_TopicDeletionTimeRequest, TopicDeletionTimeRequest__Output as _flotilla_v1_TopicDeletionTimeRequest__Output } from '../../flotilla/v1/TopicDeletionTimeRequest.ts';
+import type { TopicDeletionTimeResponse as _flotilla_v1_TopicDeletionTimeResponse, TopicDeletionTimeResponse__Output as _flotilla_v1_TopicDeletionTimeResponse__Output } from '../../flotilla/v1/TopicDeletionTimeResponse.ts';
 import type { TopicSizesRequest as _flotilla_v1_TopicSizesRequest, TopicSizesRequest__Output as _flotilla_v1_TopicSizesRequest__Output } from '../../flotilla/v1/TopicSizesRequest.ts';
 import type { TopicSizesResponse as _flotilla_v1_TopicSizesResponse, TopicSizesResponse__Output as _flotilla_v1_TopicSizesResponse__Output } from '../../flotilla/v1/TopicSizesResponse.ts';
 import type { TopicTotalsRequest as _flotilla_v1_TopicTotalsRequest, TopicTotalsRequest__Output as _flotilla_v1_TopicTotalsRequest__Output } from '../../flotilla/v1/TopicTotalsRequest.ts';
@@ -845,6 +849,23 @@ export interface AdminClient extends grpc.Client {
   resetGroup(argument: _flotilla_v1_ResetGroupRequest, callback: grpc.requestCallback<_flotilla_v1_ResetGroupResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * Starts or resumes the restore of a topic from the archive, and returns its state. Repeat the call at least every 30 seconds,
+   * until the phase is `done`, or `planned` in a dry run.
+   */
+  RestoreTopic(argument: _flotilla_v1_RestoreTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
+  RestoreTopic(argument: _flotilla_v1_RestoreTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
+  RestoreTopic(argument: _flotilla_v1_RestoreTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
+  RestoreTopic(argument: _flotilla_v1_RestoreTopicRequest, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Starts or resumes the restore of a topic from the archive, and returns its state. Repeat the call at least every 30 seconds,
+   * until the phase is `done`, or `planned` in a dry run.
+   */
+  restoreTopic(argument: _flotilla_v1_RestoreTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
+  restoreTopic(argument: _flotilla_v1_RestoreTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
+  restoreTopic(argument: _flotilla_v1_RestoreTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
+  restoreTopic(argument: _flotilla_v1_RestoreTopicRequest, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body. It is a separate
    * method so that an older server refuses it, instead of ignoring the additional fields.
    */
@@ -1003,6 +1024,21 @@ export interface AdminClient extends grpc.Client {
   spreadTopic(argument: _flotilla_v1_SpreadTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_SpreadTopicResponse__Output>): grpc.ClientUnaryCall;
   spreadTopic(argument: _flotilla_v1_SpreadTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_SpreadTopicResponse__Output>): grpc.ClientUnaryCall;
   spreadTopic(argument: _flotilla_v1_SpreadTopicRequest, callback: grpc.requestCallback<_flotilla_v1_SpreadTopicResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Returns the time with which RestoreTopic undoes a deletion. Brokers may forget it when they restart.
+   */
+  TopicDeletionTime(argument: _flotilla_v1_TopicDeletionTimeRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicDeletionTimeResponse__Output>): grpc.ClientUnaryCall;
+  TopicDeletionTime(argument: _flotilla_v1_TopicDeletionTimeRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_TopicDeletionTimeResponse__Output>): grpc.ClientUnaryCall;
+  TopicDeletionTime(argument: _flotilla_v1_TopicDeletionTimeRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicDeletionTimeResponse__Output>): grpc.ClientUnaryCall;
+  TopicDeletionTime(argument: _flotilla_v1_TopicDeletionTimeRequest, callback: grpc.requestCallback<_flotilla_v1_TopicDeletionTimeResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Returns the time with which RestoreTopic undoes a deletion. Brokers may forget it when they restart.
+   */
+  topicDeletionTime(argument: _flotilla_v1_TopicDeletionTimeRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicDeletionTimeResponse__Output>): grpc.ClientUnaryCall;
+  topicDeletionTime(argument: _flotilla_v1_TopicDeletionTimeRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_TopicDeletionTimeResponse__Output>): grpc.ClientUnaryCall;
+  topicDeletionTime(argument: _flotilla_v1_TopicDeletionTimeRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicDeletionTimeResponse__Output>): grpc.ClientUnaryCall;
+  topicDeletionTime(argument: _flotilla_v1_TopicDeletionTimeRequest, callback: grpc.requestCallback<_flotilla_v1_TopicDeletionTimeResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Returns the size of each topic on the responding broker's replica. It needs no leader, and fails on a NameServer.
@@ -1332,6 +1368,12 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   ResetGroup: grpc.handleUnaryCall<_flotilla_v1_ResetGroupRequest__Output, _flotilla_v1_ResetGroupResponse>;
   
   /**
+   * Starts or resumes the restore of a topic from the archive, and returns its state. Repeat the call at least every 30 seconds,
+   * until the phase is `done`, or `planned` in a dry run.
+   */
+  RestoreTopic: grpc.handleUnaryCall<_flotilla_v1_RestoreTopicRequest__Output, _flotilla_v1_RestoreTopicResponse>;
+  
+  /**
    * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body. It is a separate
    * method so that an older server refuses it, instead of ignoring the additional fields.
    */
@@ -1385,6 +1427,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    * if a broker group is not ready, or during the 60-second cooldown after the last move.
    */
   SpreadTopic: grpc.handleUnaryCall<_flotilla_v1_SpreadTopicRequest__Output, _flotilla_v1_SpreadTopicResponse>;
+  
+  /**
+   * Returns the time with which RestoreTopic undoes a deletion. Brokers may forget it when they restart.
+   */
+  TopicDeletionTime: grpc.handleUnaryCall<_flotilla_v1_TopicDeletionTimeRequest__Output, _flotilla_v1_TopicDeletionTimeResponse>;
   
   /**
    * Returns the size of each topic on the responding broker's replica. It needs no leader, and fails on a NameServer.
@@ -1467,6 +1514,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   RelocateArchive: MethodDefinition<_flotilla_v1_RelocateArchiveRequest, _flotilla_v1_RelocateArchiveResponse, _flotilla_v1_RelocateArchiveRequest__Output, _flotilla_v1_RelocateArchiveResponse__Output>
   RemoveMember: MethodDefinition<_flotilla_v1_RemoveMemberRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_RemoveMemberRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   ResetGroup: MethodDefinition<_flotilla_v1_ResetGroupRequest, _flotilla_v1_ResetGroupResponse, _flotilla_v1_ResetGroupRequest__Output, _flotilla_v1_ResetGroupResponse__Output>
+  RestoreTopic: MethodDefinition<_flotilla_v1_RestoreTopicRequest, _flotilla_v1_RestoreTopicResponse, _flotilla_v1_RestoreTopicRequest__Output, _flotilla_v1_RestoreTopicResponse__Output>
   ScanMessages: MethodDefinition<_flotilla_v1_ScanMessagesRequest, _flotilla_v1_ScanMessagesResponse, _flotilla_v1_ScanMessagesRequest__Output, _flotilla_v1_ScanMessagesResponse__Output>
   SearchMessages: MethodDefinition<_flotilla_v1_SearchMessagesRequest, _flotilla_v1_SearchMessagesResponse, _flotilla_v1_SearchMessagesRequest__Output, _flotilla_v1_SearchMessagesResponse__Output>
   SetBrokerGroupMode: MethodDefinition<_flotilla_v1_SetBrokerGroupModeRequest, _flotilla_v1_SetBrokerGroupModeResponse, _flotilla_v1_SetBrokerGroupModeRequest__Output, _flotilla_v1_SetBrokerGroupModeResponse__Output>
@@ -1477,6 +1525,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   SetUserSecrets: MethodDefinition<_flotilla_v1_SetUserRequest, _flotilla_v1_SetUserResponse, _flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse__Output>
   SkipMissingMessages: MethodDefinition<_flotilla_v1_SkipMissingMessagesRequest, _flotilla_v1_SkipMissingMessagesResponse, _flotilla_v1_SkipMissingMessagesRequest__Output, _flotilla_v1_SkipMissingMessagesResponse__Output>
   SpreadTopic: MethodDefinition<_flotilla_v1_SpreadTopicRequest, _flotilla_v1_SpreadTopicResponse, _flotilla_v1_SpreadTopicRequest__Output, _flotilla_v1_SpreadTopicResponse__Output>
+  TopicDeletionTime: MethodDefinition<_flotilla_v1_TopicDeletionTimeRequest, _flotilla_v1_TopicDeletionTimeResponse, _flotilla_v1_TopicDeletionTimeRequest__Output, _flotilla_v1_TopicDeletionTimeResponse__Output>
   TopicSizes: MethodDefinition<_flotilla_v1_TopicSizesRequest, _flotilla_v1_TopicSizesResponse, _flotilla_v1_TopicSizesRequest__Output, _flotilla_v1_TopicSizesResponse__Output>
   TopicTotals: MethodDefinition<_flotilla_v1_TopicTotalsRequest, _flotilla_v1_TopicTotalsResponse, _flotilla_v1_TopicTotalsRequest__Output, _flotilla_v1_TopicTotalsResponse__Output>
   TraceMessage: MethodDefinition<_flotilla_v1_TraceMessageRequest, _flotilla_v1_TraceMessageResponse, _flotilla_v1_TraceMessageRequest__Output, _flotilla_v1_TraceMessageResponse__Output>

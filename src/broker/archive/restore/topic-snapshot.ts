@@ -1,0 +1,62 @@
+import type { RetainedRow } from '../../../store/codecs/session-rows.ts';
+import { QueueProgress } from '../../../store/consumers/progress.ts';
+import { noQueues } from '../../../store/replay/no-queues.ts';
+import { ReplicatedState } from '../../../store/state.ts';
+import { TopicState } from '../../../store/topics/topics.ts';
+
+/** A copy of one topic's replicated state in one broker group. */
+export interface TopicSnapshot {
+  /** Includes the consumer groups' progress. */
+  readonly topic: TopicState;
+  /** The log positions of the delayed messages and open transactions. */
+  readonly pending: ReadonlySet<number>;
+  readonly retained: readonly RetainedRow[];
+  readonly sessions: number;
+  readonly hasSessions: boolean;
+  /** The index of an entry that no record of the topic follows. */
+  readonly endIndex: number;
+}
+
+/** A state for replaying an archived log. It keeps a snapshot of one topic from just before its deletion, which may be in the middle of an entry. */
+export class ReplayedState extends ReplicatedState {
+  deleted: TopicSnapshot | undefined;
+  readonly #name: string;
+
+  constructor(name: string, dedupWindow: number) {
+    super(noQueues, dedupWindow);
+    this.#name = name;
+  }
+
+  override deleteTopic(name: string, deletedMs?: number): void {
+    // A relocation also removes topics, but they continue in another broker group.
+    if (name === this.#name && !this.relocations.isFenced(name))
+      this.deleted = this.snapshot(this.appliedIndex + 1) ?? this.deleted;
+    super.deleteTopic(name, deletedMs);
+  }
+
+  /** Returns undefined if the broker group does not serve the topic. */
+  snapshot(endIndex: number = this.appliedIndex): TopicSnapshot | undefined {
+    const name = this.#name;
+    const live = this.topics.get(name);
+    if (live === undefined || this.relocations.rowOf(name)?.phase === 'arriving') return undefined;
+    const topic = TopicState.decode(live.encode());
+    topic.keepsBelowFloor = live.keepsBelowFloor;
+    for (const [group, byQueue] of live.groups)
+      topic.groups.set(
+        group,
+        byQueue.map((progress) => progress && QueueProgress.decode(progress.encode(true))),
+      );
+    const pending = new Set<number>();
+    for (const table of [this.delays, this.transactions.messages])
+      for (let slot = 0; slot < table.end; slot++)
+        if (table.has(slot) && table.topicAt(slot) === name) pending.add(table.positionAt(slot));
+    const retained = [...this.retained.of(name).values()];
+    const [sessions, hasSessions] = [this.sessions.of(name).size, this.sessions.isPinned(name)];
+    return { topic, pending, retained, sessions, hasSessions, endIndex };
+  }
+
+  /** No checkpoint or leader empties these sets during a replay. */
+  forgetChanges(): void {
+    for (const changes of [this.dirtyTopics, this.dirtyProgress, this.touched]) changes.clear();
+  }
+}

@@ -1,0 +1,72 @@
+import { done, refused, type Outcome } from '../../../errors/outcome.ts';
+import type {
+  CopyRequest,
+  Inspection,
+  InspectionRequest,
+  RestoreTarget,
+} from '../../../model/topic-restore.ts';
+import type { Reply } from '../../api.ts';
+import { fixedWork } from '../command-work.ts';
+import type { SendProcessor } from '../send/sends.ts';
+import { RestoreWork, type RestoreWrite } from './restore-work.ts';
+import { overloaded } from '../refusals.ts';
+
+/** The background work of topic restores. The broker provides it, because the store cannot read the archive. */
+export interface RestoreService {
+  readonly hasArchive: boolean;
+  readonly problem: string;
+  /** Starts an inspection unless the run has already started it, and returns its current state. */
+  inspect(request: InspectionRequest): Outcome<Inspection>;
+  /** Replies once the plan is stored. If the run's earlier copy has failed, replies with that failure. */
+  copy(request: CopyRequest, reply: Reply<null>): void;
+  isCopying(target: string): boolean;
+}
+
+const unavailable = refused('UNSUPPORTED', 'this broker cannot read an archive');
+
+export class RestoreProcessor {
+  service: RestoreService = {
+    hasArchive: false,
+    problem: '',
+    inspect: () => unavailable,
+    copy: (_request, reply) => reply(unavailable),
+    isCopying: () => false,
+  };
+  readonly #sends: SendProcessor;
+
+  constructor(sends: SendProcessor) {
+    this.#sends = sends;
+  }
+
+  describe(name: string, reply: Reply<RestoreTarget>): void {
+    const { reads, state } = this.#sends.context;
+    reads.read(reply, () => {
+      const { topics, delays, transactions, sessions } = state;
+      const topic = topics.get(name);
+      const hasQueued = topic?.queueIds.some((id) => topic.maxOffset(id) > topic.baseOffset(id)) === true;
+      return done({
+        hasArchive: this.service.hasArchive,
+        problem: this.service.problem,
+        deletedMs: topics.stored(name)?.deletedMs ?? 0,
+        isUsed: hasQueued || delays.countOf(name) + transactions.messages.countOf(name) > 0,
+        hasSessions: sessions.isPinned(name),
+        isCopying: this.service.isCopying(name),
+        progress: topic?.restore,
+        config: topic?.config,
+      });
+    });
+  }
+
+  /** Like a send, a write waits while the disk is filling up, so that a large restore cannot stop other topics. */
+  write(write: RestoreWrite, reply: Reply<null>): void {
+    const topic = write.records.length > 0 ? this.#sends.topic(write.target) : undefined;
+    const refusal = topic && this.#sends.isolation.check(topic, 0);
+    if (refusal !== undefined) return reply(refusal === 'wait' ? overloaded : refusal);
+    this.#sends.context.workQueue.submit(new RestoreWork(this.#sends, write, reply));
+  }
+
+  /** Replies once all earlier writes are applied. */
+  settle(reply: Reply<null>): void {
+    this.#sends.context.workQueue.submit(fixedWork([], reply));
+  }
+}
