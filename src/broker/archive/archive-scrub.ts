@@ -52,8 +52,9 @@ export class ArchiveScrub {
   async #scrub(object: Scrubbed): Promise<void> {
     const { logger, signal } = this.#context;
     const { folder } = this.#uploaders;
+    if ((await damageOf(object)) === undefined) return;
     // One broken response must not cost an intact object.
-    const damage = (await damageOf(object)) && (await damageOf(object));
+    const damage = await damageOf(object);
     // `ArchiveRepair` decides whether a missing object is needed.
     if (damage === undefined || (await folder.store.get(object.key, signal)) === undefined) return;
     logger.error({ why: damage }, 'an object in the archive is damaged');

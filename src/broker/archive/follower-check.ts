@@ -32,24 +32,35 @@ export class FollowerCheck implements AsyncDisposable {
     await this.#running;
   }
 
+  /** The history to which another broker uploads, if this broker has the same URL. */
+  get #followed(): ArchivedHistory | undefined {
+    const { store, node, settings } = this.#deps;
+    const { current } = store.state.archive;
+    const { leader } = node.soft;
+    const follows = leader !== undefined && leader !== node.options.id;
+    return follows && current?.url === settings.url ? current : undefined;
+  }
+
   async #run(): Promise<void> {
-    const { clock, store, node, settings, logger } = this.#deps;
+    const { clock, settings } = this.#deps;
     const { signal } = this.#abort;
     for (let hasFailed = false; settings.url !== undefined && !signal.aborted;) {
-      const { current } = store.state.archive;
-      const { leader } = node.soft;
-      const applies = current?.url === settings.url && leader !== undefined && leader !== node.options.id;
-      if (!applies) this.#head = undefined;
-      const problem = applies
-        ? await this.#check(current).catch((error: unknown) => `cannot be read: ${toError(error).message}`)
-        : undefined;
-      if (hasFailed && problem !== undefined && this.#problem === undefined && !signal.aborted)
-        logger.warn({ why: problem }, 'this broker cannot use the archive');
+      const history = this.#followed;
+      if (history === undefined) this.#head = undefined;
+      const problem =
+        history &&
+        (await this.#check(history).catch((error: unknown) => `cannot be read: ${toError(error).message}`));
       // A single failed request is not worth a report.
-      this.#problem = hasFailed ? problem : undefined;
+      this.#report(hasFailed ? problem : undefined);
       hasFailed = problem !== undefined;
-      await delay(clock, hasFailed || !applies ? retryMs : intervalMs, signal);
+      await delay(clock, hasFailed || history === undefined ? retryMs : intervalMs, signal);
     }
+  }
+
+  #report(problem: string | undefined): void {
+    if (problem !== undefined && this.#problem === undefined && !this.#abort.signal.aborted)
+      this.#deps.logger.warn({ why: problem }, 'this broker cannot use the archive');
+    this.#problem = problem;
   }
 
   async #check(history: ArchivedHistory): Promise<string | undefined> {

@@ -144,7 +144,7 @@ export class LeaderArchive {
       const dueMs = clock.monotonicMs() + Math.min(longestMs, check.pauseFactor * repair.listingMs);
       const wasTroubled = isTroubled();
       do await delay(clock, shortestMs, signal);
-      while (!signal.aborted && clock.monotonicMs() < dueMs && isTroubled() === wasTroubled);
+      while (!this.context.signal.aborted && clock.monotonicMs() < dueMs && isTroubled() === wasTroubled);
     }
   }
 

@@ -84,8 +84,9 @@ export class LocalCopies implements AsyncDisposable {
         this.#failures.delete(what);
       } catch (error) {
         if (error instanceof InvariantError) return onFatal(error);
+        if (this.#abort.signal.aborted) return;
         const why = toError(error).message;
-        if (!this.#failures.has(what) && !signal.aborted) logger.warn({ why }, `the archive ${what}`);
+        if (!this.#failures.has(what)) logger.warn({ why }, `the archive ${what}`);
         this.#failures.set(what, why);
       }
     }
