@@ -73,7 +73,7 @@ test.serial(
       const { config, queues } = await client.admin.topic(name);
       t.like(config, { ...settings, name });
       t.is(queues.length, 4);
-      await client.admin.message('id-5', { topic: name });
+      await client.admin.message('id-00005', { topic: name });
       t.deepEqual(await stored(client, name), numbers(100));
       t.deepEqual((await drain(client, name, 'billing')).sort(), left);
       t.deepEqual(await drain(client, name, 'shipping'), []);
