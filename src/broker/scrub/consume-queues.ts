@@ -27,7 +27,7 @@ export async function scrubConsumeQueues(context: ScrubContext, queues: ConsumeQ
       if (FlotillaError.is(error, 'DATA_CORRUPT')) return [];
       throw error;
     });
-    for (const run of runsOf(entries)) await scrubRun(context, queues, run);
+    for (const run of runsOf(entries)) if (store.state === state) await scrubRun(context, queues, run);
     await pace(entries.reduce((sum, { bytes }) => sum + bytes, 0) || stepBytes);
     next = Math.max(entries.at(-1)?.index ?? next, log.floor.index) + 1;
   }
@@ -40,8 +40,8 @@ async function scrubRun(context: ScrubContext, queues: ConsumeQueues, run: UnitR
   const first = Math.max(run.from, topic.firstOffset(run.queueId));
   for await (const damage of queues.compare(run, first)) {
     if (await isSuperseded(context, run, damage.stored)) continue;
-    // Deleting the topic or moving the floor may have removed the file in the meantime.
-    const isNeeded = run.position >= Math.max(log.floor.end, store.state.floor.position);
+    // Deleting the topic, moving the floor or a seed may have removed the file in the meantime.
+    const isNeeded = !log.floorMoving && run.position >= Math.max(log.floor.end, store.state.floor.position);
     if (isNeeded && store.state.topics.get(run.topic) === topic)
       await repairFile(context, damage.path, damage.repair);
   }
