@@ -72,7 +72,10 @@ export class Readiness {
     if (membership !== 'voter' && membership !== 'learner') return notMember[membership];
     if (this.#node.status().faulty)
       return 'stored entries are damaged or missing, and have not all been repaired from other brokers yet';
-    if (this.#node.soft.leader === undefined) return 'no leader is known';
+    return this.#node.soft.leader === undefined ? 'no leader is known' : this.#lag();
+  }
+
+  #lag(): string | undefined {
     const { leaderCommit } = this.#node;
     if (this.#target === undefined && leaderCommit > 0) this.#target = leaderCommit;
     if (this.#target === undefined)

@@ -201,7 +201,7 @@ test.serial(
         async () => (obstacle = (await admin.survivor('g0')).obstacle) === undefined,
         () => `${obstacle}`,
       );
-      return must(`broker recover --yes --namesrv ${at(machine).listen}`);
+      return await must(`broker recover --yes --namesrv ${at(machine).listen}`);
     };
     await Promise.all(['a', 'b', 'c'].map((machine) => start(machine)));
     await send('c', 'old');

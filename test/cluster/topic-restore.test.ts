@@ -1,4 +1,4 @@
-import anyTest, { type ExecutionContext, type TestFn } from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,8 +15,7 @@ interface Running {
   readonly cluster: LocalCluster;
   readonly client: Flotilla;
 }
-type Test = ExecutionContext<Running>;
-const test = anyTest as TestFn<Running>;
+let running: Running;
 
 test.before(async (t) => {
   t.timeout(300_000);
@@ -30,22 +29,26 @@ test.before(async (t) => {
     sets,
   });
   await cluster.groupsMet();
-  t.context = { root, cluster, client: await connect({ addresses: cluster.namesrvAddresses }) };
+  running = { root, cluster, client: await connect({ addresses: cluster.namesrvAddresses }) };
 });
 
-test.after.always(async ({ context: { root, cluster, client } }) => {
+test.after.always(async () => {
+  const { root, cluster, client } = running;
   await client.close();
   await cluster.stop();
   rmSync(root, { recursive: true });
 });
 
-const topic = (t: Test, ...args: string[]): Promise<Run> =>
-  flotilla(['topic', ...args, '--namesrv', t.context.cluster.namesrvAddresses.join()]);
+const topic = (...args: string[]): Promise<Run> =>
+  flotilla(['topic', ...args, '--namesrv', running.cluster.namesrvAddresses.join()]);
 
 /** Deletes a topic, and returns a function that runs the printed command and returns its notes. */
-async function remove(t: Test, name: string): Promise<(more?: string, code?: number) => Promise<string>> {
+async function remove(
+  t: ExecutionContext,
+  name: string,
+): Promise<(more?: string, code?: number) => Promise<string>> {
   t.timeout(300_000);
-  const command = printedCommand(await topic(t, 'delete', name, '--yes'));
+  const command = printedCommand(await topic('delete', name, '--yes'));
   return async (more = '', expected = 0) => {
     const { code, stderr } = await flotillaInShell(`${command} ${more}`);
     t.is(code, expected, stderr);
@@ -56,7 +59,7 @@ async function remove(t: Test, name: string): Promise<(more?: string, code?: num
 test.serial(
   'a spread topic returns with its settings, its packs and the progress of each consumer group',
   async (t) => {
-    const { client } = t.context;
+    const { client } = running;
     const settings = { name: 'orders', queues: 2, retentionMs: 86_400_000, maxSendRate: 9000 };
     await client.admin.createTopic({ ...settings, brokerGroups: ['g0', 'g1'] });
     for (const body of numbers(40)) await client.send('orders', body, { id: `id-${body}` });
@@ -83,7 +86,7 @@ test.serial(
 );
 
 test.serial('delayed messages return, even if the recreated topic has reused an id', async (t) => {
-  const { client } = t.context;
+  const { client } = running;
   const settings = { name: 'remind|ers', type: 'DELAY', queues: 1, brokerGroups: ['g0'] } as const;
   const { name } = settings;
   await client.admin.createTopic(settings);
@@ -100,7 +103,7 @@ test.serial('delayed messages return, even if the recreated topic has reused an 
 });
 
 test.serial('an open transaction can commit after the restore, and priorities are kept', async (t) => {
-  const { client } = t.context;
+  const { client } = running;
   await client.admin.createTopic({ name: 'payments', type: 'TRANSACTION' });
   const payments = client.transactions(typed('payments', json<number>()), () => 'unknown');
   await payments.run(1, () => Promise.resolve());
@@ -122,7 +125,7 @@ for (const type of ['FIFO', 'MIXED_FIFO'] as const)
   test.serial(
     `a ${type} topic that grew and moved stays in order while its producer keeps sending`,
     async (t) => {
-      const { client } = t.context;
+      const { client } = running;
       const name = `ledger-${type}`;
       const sent: string[] = [];
       const groupOf = (body: string): string => `account-${Number(body) % 8}`;
@@ -160,21 +163,21 @@ for (const type of ['FIFO', 'MIXED_FIFO'] as const)
 test.serial(
   'a topic that was recreated elsewhere keeps its backlog, and nothing processed is redelivered',
   async (t) => {
-    const { client } = t.context;
+    const { client } = running;
     await client.admin.createTopic({ name: 'events', queues: 4, brokerGroups: ['g0'] });
     await client.sendAll('events', numbers(50));
     const left = await processOnly(client, 'events', 'idle', (body) => body < '00040');
     await drain(client, 'events', 'running');
     await drain(client, 'events', 'replay');
     const at = new Date().toISOString();
-    t.regex((await topic(t, 'restore', 'events', '--at', at)).stderr, /has not been deleted since .* --as/);
+    t.regex((await topic('restore', 'events', '--at', at)).stderr, /has not been deleted since .* --as/);
     await client.admin.deleteTopic('events');
     await client.admin.createTopic({ name: 'events', type: 'MIXED', queues: 1, brokerGroups: ['g1'] });
     await client.send('events', 'new');
     const seen: string[] = [];
     const consumer = client.consumer('events', { group: 'running' });
     const running = consumer.run(({ body }) => void seen.push(body.toString()));
-    const { code, stderr } = await topic(t, 'restore', 'events', '--at', at);
+    const { code, stderr } = await topic('restore', 'events', '--at', at);
     t.is(code, 0, stderr);
     t.regex(stderr, /not restored: the setting "queues" was 4 and is now 1/);
     await client.send('events', 'newer');
@@ -189,7 +192,7 @@ test.serial(
 );
 
 test.serial('the MQTT topic gets its retained messages back, and its sessions are listed', async (t) => {
-  const address = t.context.cluster.brokers[0]?.mqttAddress ?? '';
+  const address = running.cluster.brokers[0]?.mqttAddress ?? '';
   await storeMqttState(t, address);
   t.regex(await (await remove(t, 'mqtt'))(), /1 retained message[^]*not restored: the sessions/);
   const { mqtt, take } = await connectClient(t, address);
@@ -198,14 +201,14 @@ test.serial('the MQTT topic gets its retained messages back, and its sessions ar
 });
 
 test.serial('a mistake changes nothing, and its error says what to do', async (t) => {
-  const { client } = t.context;
+  const { client } = running;
   for (const name of ['gone', 'other']) {
     await client.admin.createTopic({ name });
     await client.send(name, name);
   }
   const undo = await remove(t, 'gone');
   const errorOf = async (name: string, at: string): Promise<string> => {
-    const { code, stderr } = await topic(t, 'restore', name, '--at', at);
+    const { code, stderr } = await topic('restore', name, '--at', at);
     t.is(code, 1, stderr);
     return stderr;
   };
@@ -216,7 +219,7 @@ test.serial('a mistake changes nothing, and its error says what to do', async (t
   t.regex(await undo('--as other', 1), /already exists and has messages/);
   const [, at = ''] = /already deleted .* --at (\S+Z)/.exec(await errorOf('gone', now)) ?? [];
   await t.throwsAsync(client.admin.topic('gone'), { code: 'TOPIC_NOT_FOUND' });
-  t.like(await topic(t, 'restore', 'gone', '--at', at), { code: 0, stdout: 'gone\n' });
+  t.like(await topic('restore', 'gone', '--at', at), { code: 0, stdout: 'gone\n' });
   t.regex(await errorOf('gone', now), /was already restored/);
   t.deepEqual([await stored(client, 'gone'), await stored(client, 'other')], [['gone'], ['other']]);
 });

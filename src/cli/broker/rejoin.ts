@@ -108,6 +108,14 @@ async function forkOf(
       `broker group "${group}" was not recovered without it, so nothing is lost; start the broker as it is`,
     );
   }
+  return relatedFork(remote, epoch, flushMark);
+}
+
+async function relatedFork(
+  remote: RecoveredLog,
+  epoch: number,
+  flushMark: LogSummary['flushMark'],
+): Promise<Fork | undefined> {
   const fork = await findFork(remote, epoch);
   if (fork === undefined || flushMark === undefined || flushMark.index >= fork.common) return fork;
   // The local log may end before the fork, in which case the fork cannot show that the two logs are related.

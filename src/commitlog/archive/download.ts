@@ -43,66 +43,94 @@ export interface Downloaded {
 export async function downloadArchive(
   folder: ArchiveFolder,
   home: DataDir,
-  { atMs = Infinity, signal, onProgress, journal, onResume }: DownloadOptions,
+  options: DownloadOptions,
 ): Promise<Downloaded> {
+  const { atMs = Infinity, signal } = options;
   const head = await folder.readHead(signal);
+  const start = await beginOrResume(folder, home, options);
+  const { base, point } = start;
+  using backup = new BackupDir(home);
+  const chain = new LogChain(folder, backup.last, signal);
+  const checkpoint = async (): Promise<void> => {
+    await backup.writtenBack;
+    // The journal is written first, so that the folder never holds an entry that is newer than the recorded time.
+    options.journal?.save(point);
+    backup.checkpoint();
+  };
+  const hasPassedTime = await appendEntries({ ...start, chain, backup, checkpoint }, options).catch(
+    async (error: unknown) => {
+      // Any other error comes from the disk, whose sync must not be retried.
+      if (FlotillaError.is(error)) await checkpoint();
+      throw error;
+    },
+  );
+  await checkpoint();
+  const { index: lastIndex, end } = backup.last;
+  const isValid = lastIndex >= base.validIndex;
+  const warnings = point.isClockWrong && atMs !== Infinity ? [wrongClock] : [];
+  const isComplete = hasPassedTime || (isValid && atMs <= point.storedMs);
+  if (!isComplete)
+    warnings.push(...(await checkEnd(folder, { head, end, hole: chain.hole, isValid }, { atMs, signal })));
+  return { base, lastIndex, storedMs: point.storedMs, warnings };
+}
+
+interface Start {
+  readonly object: BaseObject;
+  readonly base: Base;
+  readonly point: DownloadPoint;
+}
+
+interface Download extends Start {
+  readonly chain: LogChain;
+  readonly backup: BackupDir;
+  readonly checkpoint: () => Promise<void>;
+}
+
+async function beginOrResume(
+  folder: ArchiveFolder,
+  home: DataDir,
+  { atMs = Infinity, signal, journal, onResume }: DownloadOptions,
+): Promise<Start> {
   const bases = (await folder.bases(signal)).filter(({ timeMs }) => timeMs <= atMs);
   const resumed = resumable(home, journal?.point, bases, atMs);
   const object = resumed?.object ?? bases.at(-1);
   if (object === undefined) throw await notRestorable(folder, atMs, signal);
   const base = await folder.readBase(object, signal);
-  if (resumed === undefined) {
-    await journal?.restart();
-    begin(folder, base, home);
-  } else onResume?.(resumed.point.bytes);
-  using backup = new BackupDir(home);
-  const point = resumed?.point ?? { base: object.key, storedMs: 0, bytes: 0, isClockWrong: false };
-  const chain = new LogChain(folder, backup.last, signal);
+  if (resumed !== undefined) {
+    onResume?.(resumed.point.bytes);
+    return { ...resumed, base };
+  }
+  await journal?.restart();
+  begin(folder, base, home);
+  return { object, base, point: { base: object.key, storedMs: 0, bytes: 0, isClockWrong: false } };
+}
+
+/** Advances `point`, and returns whether the archive has an entry after the requested time. */
+async function appendEntries(
+  { object, base, point, chain, backup, checkpoint }: Download,
+  { atMs = Infinity, onProgress }: DownloadOptions,
+): Promise<boolean> {
   // If the base shows that the store's clock is behind, the difference is no sign of a wrong clock on a broker.
   const storeBehindMs = Math.max(0, object.timeMs - object.modifiedMs);
-  let unsaved = { objects: 0, bytes: 0 };
-  const checkpoint = async (): Promise<void> => {
-    await backup.writtenBack;
-    // The journal is written first, so that the folder never holds an entry that is newer than the recorded time.
-    journal?.save(point);
-    backup.checkpoint();
-    unsaved = { objects: 0, bytes: 0 };
-  };
-  const result = (endWarnings: readonly string[] = []): Downloaded => {
-    const warnings = [...(point.isClockWrong && atMs !== Infinity ? [wrongClock] : []), ...endWarnings];
-    return { base, lastIndex: backup.last.index, storedMs: point.storedMs, warnings };
-  };
-  try {
-    for await (const part of chain.entries()) {
-      const uploadedMs = part.object.modifiedMs + storeBehindMs;
-      for (const batch of part.batches) {
-        const isFuture = batch.storeTimestampMs > uploadedMs + clockSkewMaxMs;
-        const timeMs = isFuture ? uploadedMs : batch.storeTimestampMs;
-        if (batch.index > base.validIndex && timeMs > atMs) {
-          await checkpoint();
-          return result();
-        }
-        backup.append(batch);
-        point.isClockWrong ||= isFuture;
-        point.bytes += batch.bytes;
-        point.storedMs = timeMs;
-      }
-      onProgress?.(point.bytes, point.storedMs);
-      unsaved = { objects: unsaved.objects + 1, bytes: unsaved.bytes + part.object.bytes };
-      const isDue = unsaved.objects >= checkpointEvery.objects || unsaved.bytes >= checkpointEvery.bytes;
-      await (isDue ? checkpoint() : backup.writeBack());
+  let [objects, savedBytes] = [0, point.bytes];
+  for await (const part of chain.entries()) {
+    const uploadedMs = part.object.modifiedMs + storeBehindMs;
+    for (const batch of part.batches) {
+      const isFuture = batch.storeTimestampMs > uploadedMs + clockSkewMaxMs;
+      const timeMs = isFuture ? uploadedMs : batch.storeTimestampMs;
+      if (batch.index > base.validIndex && timeMs > atMs) return true;
+      backup.append(batch);
+      point.isClockWrong ||= isFuture;
+      point.bytes += batch.bytes;
+      point.storedMs = timeMs;
     }
-  } catch (error) {
-    // Any other error comes from the disk, whose sync must not be retried.
-    if (FlotillaError.is(error)) await checkpoint();
-    throw error;
+    onProgress?.(point.bytes, point.storedMs);
+    if (++objects >= checkpointEvery.objects || point.bytes - savedBytes >= checkpointEvery.bytes) {
+      await checkpoint();
+      [objects, savedBytes] = [0, point.bytes];
+    } else await backup.writeBack();
   }
-  await checkpoint();
-  const isValid = backup.last.index >= base.validIndex;
-  if (isValid && atMs <= point.storedMs) return result();
-  return result(
-    await checkEnd(folder, { head, end: backup.last.end, hole: chain.hole, isValid }, { atMs, signal }),
-  );
+  return false;
 }
 
 /** Returns undefined if the earlier download is of another history, has passed the time, or ends before the newest base. */

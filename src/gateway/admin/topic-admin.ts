@@ -72,8 +72,7 @@ export class TopicAdmin {
       limits,
     );
     if (placement.kind !== 'done') return placement;
-    if (isFrontTopic(topic) && (placement.value?.groups.length ?? 1) > 1)
-      return pinnedTopic(topic.name, 'be spread');
+    if (isFrontTopic(topic) && isSpread(placement.value)) return pinnedTopic(topic.name, 'be spread');
     return this.#backend.call(
       createTopic,
       byUser(this.#rights, { ...topic, ...(placement.value && { placement: placement.value }) }),
@@ -234,4 +233,8 @@ function isGone(deletion: Outcome<null> | undefined): boolean {
 /** The trace topic of classic clients is the only reserved topic that a user may create. */
 export function newTopicKey(name: string): string {
   return name === traceTopic ? name : topicKey(writtenName(name), '');
+}
+
+function isSpread(placement: TopicConfig['placement']): boolean {
+  return (placement?.groups.length ?? 1) > 1;
 }

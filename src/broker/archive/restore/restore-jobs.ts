@@ -117,7 +117,7 @@ export class RestoreJobs implements RestoreService {
       onRead: (bytes: number) => void (job.readBytes += bytes),
     };
     inspectArchive(context, request).then(
-      (inspected) => (job.outcome = done(inspected)),
+      (inspected) => (job.outcome = { kind: 'done', value: inspected }),
       (error: unknown) => (job.outcome = this.#refusalOf(error)),
     );
     void this.#keepWhilePolled(job);
@@ -153,7 +153,7 @@ export class RestoreJobs implements RestoreService {
     void this.#begin(request)
       .then(
         (copier) => {
-          reply(done(null));
+          reply({ kind: 'done', value: null });
           return copier && this.#copy(copier, request);
         },
         (error: unknown) => reply(this.#refusalOf(error)),

@@ -54,7 +54,7 @@ export function chooseSource(
   const missing = [
     ...lacking.map(
       (group) =>
-        `the messages in broker group ${group}, because ${found.get(group)?.problem || 'its archive lacks the topic'}`,
+        `the messages in broker group ${group}, because ${(found.get(group)?.problem ?? '') || 'its archive lacks the topic'}`,
     ),
     ...[...parts.values()].flatMap((part) => part.missing),
   ];

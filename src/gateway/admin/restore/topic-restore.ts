@@ -187,7 +187,7 @@ export class TopicRestore {
 
   /** Also completes a creation that reached only some of the target's broker groups. */
   async #createTarget(source: Source, retainedOnly: boolean): Promise<RestorePlan> {
-    const { name: topic, target, atMs } = this.#request;
+    const { target } = this.#request;
     const open = this.#backend.view.groups.filter(isOpen).map(({ name }) => name);
     if (open.length === 0)
       throw new FlotillaError('CHANGE_REFUSED', 'no broker group is open for new messages');
@@ -201,14 +201,20 @@ export class TopicRestore {
       await this.#call(createTopic, byUser(this.#rights, config));
       await this.#describeTargets();
     }
+    return this.#planFor(source, config.type, retainedOnly);
+  }
+
+  #planFor(source: Source, type: Source['config']['type'], retainedOnly: boolean): RestorePlan {
+    const { name: topic, target, atMs } = this.#request;
+    const hosts = [...this.#targets].filter(([, { config }]) => config !== undefined).map(([group]) => group);
     const created = this.#hosts[0]?.config;
-    if (created?.type !== config.type)
+    if (created?.type !== type)
       throw new FlotillaError('TOPIC_EXISTS', `a client has just changed topic ${target}`);
     const isClosed = created.permission === 'READ' && !this.#isUsed;
     return {
       topic,
       atMs,
-      owners: ownersFor(created, [...this.#targets.keys()].filter((group) => !lacks(group)).toSorted()),
+      owners: ownersFor(created, hosts.toSorted()),
       holdsSends: isClosed && holdsSends(source.config),
       isRetainedOnly: retainedOnly,
     };
@@ -228,9 +234,11 @@ async function byName<T>(
   return new Map(await Promise.all(names.map(async (name) => [name, await ask(name)] as const)));
 }
 
-function outcomeOf<T>(work: Promise<T>): Promise<Outcome<T>> {
-  return work.then(done, (error: unknown) => {
+async function outcomeOf<T>(work: Promise<T>): Promise<Outcome<T>> {
+  try {
+    return done(await work);
+  } catch (error) {
     if (!FlotillaError.is(error)) throw error;
     return error.code === 'OUTCOME_UNKNOWN' ? unknown(error.message) : refused(error.code, error.message);
-  });
+  }
 }

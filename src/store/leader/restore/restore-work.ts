@@ -107,7 +107,10 @@ export class RestoreWork implements Work {
       next[queue] = queueOffset + messagesIn(record);
       messageView.assign(record, 0, { queueId, queueOffset, storeTimestampMs: draft.storeMs });
       this.#add(draft, record, queueId, queueOffset);
-      byQueue.set(queueId, addFinished(byQueue.get(queueId) ?? new Map(), finished, queueOffset));
+      byQueue.set(
+        queueId,
+        addFinished(byQueue.get(queueId) ?? new Map<string, number[]>(), finished, queueOffset),
+      );
       if (retained === undefined) continue;
       tail.isPinned = true;
       addRecord(
