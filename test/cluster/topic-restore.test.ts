@@ -15,7 +15,7 @@ interface Running {
   readonly cluster: LocalCluster;
   readonly client: Flotilla;
 }
-let running: Running;
+let shared: Running;
 
 test.before(async (t) => {
   t.timeout(300_000);
@@ -29,18 +29,18 @@ test.before(async (t) => {
     sets,
   });
   await cluster.groupsMet();
-  running = { root, cluster, client: await connect({ addresses: cluster.namesrvAddresses }) };
+  shared = { root, cluster, client: await connect({ addresses: cluster.namesrvAddresses }) };
 });
 
 test.after.always(async () => {
-  const { root, cluster, client } = running;
+  const { root, cluster, client } = shared;
   await client.close();
   await cluster.stop();
   rmSync(root, { recursive: true });
 });
 
 const topic = (...args: string[]): Promise<Run> =>
-  flotilla(['topic', ...args, '--namesrv', running.cluster.namesrvAddresses.join()]);
+  flotilla(['topic', ...args, '--namesrv', shared.cluster.namesrvAddresses.join()]);
 
 /** Deletes a topic, and returns a function that runs the printed command and returns its notes. */
 async function remove(
@@ -59,7 +59,7 @@ async function remove(
 test.serial(
   'a spread topic returns with its settings, its packs and the progress of each consumer group',
   async (t) => {
-    const { client } = running;
+    const { client } = shared;
     const settings = { name: 'orders', queues: 2, retentionMs: 86_400_000, maxSendRate: 9000 };
     await client.admin.createTopic({ ...settings, brokerGroups: ['g0', 'g1'] });
     for (const body of numbers(40)) await client.send('orders', body, { id: `id-${body}` });
@@ -86,7 +86,7 @@ test.serial(
 );
 
 test.serial('delayed messages return, even if the recreated topic has reused an id', async (t) => {
-  const { client } = running;
+  const { client } = shared;
   const settings = { name: 'remind|ers', type: 'DELAY', queues: 1, brokerGroups: ['g0'] } as const;
   const { name } = settings;
   await client.admin.createTopic(settings);
@@ -103,7 +103,7 @@ test.serial('delayed messages return, even if the recreated topic has reused an 
 });
 
 test.serial('an open transaction can commit after the restore, and priorities are kept', async (t) => {
-  const { client } = running;
+  const { client } = shared;
   await client.admin.createTopic({ name: 'payments', type: 'TRANSACTION' });
   const payments = client.transactions(typed('payments', json<number>()), () => 'unknown');
   await payments.run(1, () => Promise.resolve());
@@ -125,7 +125,7 @@ for (const type of ['FIFO', 'MIXED_FIFO'] as const)
   test.serial(
     `a ${type} topic that grew and moved stays in order while its producer keeps sending`,
     async (t) => {
-      const { client } = running;
+      const { client } = shared;
       const name = `ledger-${type}`;
       const sent: string[] = [];
       const groupOf = (body: string): string => `account-${Number(body) % 8}`;
@@ -163,7 +163,7 @@ for (const type of ['FIFO', 'MIXED_FIFO'] as const)
 test.serial(
   'a topic that was recreated elsewhere keeps its backlog, and nothing processed is redelivered',
   async (t) => {
-    const { client } = running;
+    const { client } = shared;
     await client.admin.createTopic({ name: 'events', queues: 4, brokerGroups: ['g0'] });
     await client.sendAll('events', numbers(50));
     const left = await processOnly(client, 'events', 'idle', (body) => body < '00040');
@@ -192,7 +192,7 @@ test.serial(
 );
 
 test.serial('the MQTT topic gets its retained messages back, and its sessions are listed', async (t) => {
-  const address = running.cluster.brokers[0]?.mqttAddress ?? '';
+  const address = shared.cluster.brokers[0]?.mqttAddress ?? '';
   await storeMqttState(t, address);
   t.regex(await (await remove(t, 'mqtt'))(), /1 retained message[^]*not restored: the sessions/);
   const { mqtt, take } = await connectClient(t, address);
@@ -201,7 +201,7 @@ test.serial('the MQTT topic gets its retained messages back, and its sessions ar
 });
 
 test.serial('a mistake changes nothing, and its error says what to do', async (t) => {
-  const { client } = running;
+  const { client } = shared;
   for (const name of ['gone', 'other']) {
     await client.admin.createTopic({ name });
     await client.send(name, name);
