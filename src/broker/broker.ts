@@ -252,7 +252,7 @@ export class Broker {
           configuredVoters: config.raft.join ? 0 : config.members.length,
           openPortOf: async (member) =>
             config.isRehearsal === true ? undefined : openPortOf(member, replica.transport),
-          lineage: lineage.watch(replica, watch, stack),
+          lineage: lineage.watch(replica, watch, stack, onFatal),
           formatGap: (format) => formatGap(directory.view, [config.group], format),
           truncateQueueFiles: () => truncateQueueFiles(replica.queueFiles, replica.store.state.topics),
         }),

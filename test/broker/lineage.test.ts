@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { pino } from 'pino';
 import { bootstrapProblem } from '../../src/broker/lineage/bootstrap.ts';
-import { refuseCopy } from '../../src/broker/lineage/copies.ts';
+import { refuseCopy, watchForOriginal } from '../../src/broker/lineage/copies.ts';
 import type { Description } from '../../src/broker/lineage/describe.ts';
 import { LineageWatch, type WatchDeps } from '../../src/broker/lineage/lineage-watch.ts';
 import type { HistoryState } from '../../src/broker/lineage/surroundings.ts';
@@ -29,7 +29,16 @@ function configOf(...sets: string[]): BrokerConfig {
 }
 
 function peer(state: Description['state'], more: Partial<Description> = {}): Description {
-  return { cluster: 'prod', group: 'g0', name: 'b', diskId: 'disk', state, unbound: [], ...more };
+  return {
+    cluster: 'prod',
+    group: 'g0',
+    name: 'b',
+    address: 'b:2',
+    diskId: 'disk',
+    state,
+    unbound: [],
+    ...more,
+  };
 }
 
 function listed(more: Partial<BrokerGroupInfo>, name = 'b'): BrokerGroupInfo {
@@ -179,4 +188,24 @@ test('R72 a broker remembers that its history was abandoned, until it has a lead
     t.is(restarted.problem, undefined);
     t.deepEqual(systemDisk.list(deps.home.dir), []);
   }
+});
+
+test('R71 a copy that starts together with its original stops once the original responds', async (t) => {
+  const outcome = async (late: Description): Promise<string> => {
+    const world: World = {};
+    const deps = depsOf(t, world);
+    const watch = watchForOriginal(
+      configOf(),
+      { diskId: 'disk', term, address: 'b:2' },
+      deps,
+      new AbortController().signal,
+    );
+    await pass(deps, 5);
+    world.peer = late;
+    await pass(deps, 70);
+    return (await watch)?.message ?? 'runs';
+  };
+  t.regex(await outcome(peer('data')), /already running at b:2.*--rehearsal/);
+  t.is(await outcome(peer('data', { diskId: 'other' })), 'runs');
+  t.is(await outcome(peer('data', { address: 'a:2' })), 'runs');
 });

@@ -3,6 +3,7 @@ import type { BrokerConfig } from '../../config/types.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { epochOf } from '../../raft/core/membership/recovery.ts';
 import { toTerm, type Term } from '../../raft/core/types.ts';
+import { delay } from '../../runtime/clock.ts';
 import { writeWholeDurably } from '../../runtime/disk.ts';
 import { ownAddresses } from '../discovery.ts';
 import type { LineageDeps } from './bootstrap.ts';
@@ -10,11 +11,13 @@ import type { LineageDeps } from './bootstrap.ts';
 const responseMs = 1000;
 /** Exceeds the time for which a NameServer keeps listing a broker that has died. */
 const expiryMs = 3000;
+/** How long a broker at a new address keeps looking for its original at the former one. */
+const watchMs = 60_000;
 
 export const rehearsalAdvice =
   'to rehearse on a copy of a disk, start the broker with --rehearsal, which isolates it from the cluster and the archive';
 
-interface OwnDisk {
+export interface OwnDisk {
   readonly diskId: string;
   readonly term: Term;
   /** The broker's peer address according to its log. */
@@ -40,14 +43,39 @@ export function keepRehearsalIsolated({ disk, dir }: DataDir, isRehearsal: boole
  */
 export async function refuseCopy(config: BrokerConfig, disk: OwnDisk, deps: LineageDeps): Promise<void> {
   const original = await findOriginal(config, disk, deps);
-  if (original === undefined) return;
+  if (original !== undefined) throw secondCopy(config, original);
+}
+
+/**
+ * Reports an original that was still starting during `refuseCopy`. Only the broker that has left the address in its log keeps
+ * checking, so the two never stop each other.
+ */
+export async function watchForOriginal(
+  config: BrokerConfig,
+  { diskId, address }: OwnDisk,
+  { surroundings, clock }: LineageDeps,
+  signal: AbortSignal,
+): Promise<FlotillaError | undefined> {
+  if (address === undefined || address === ownAddresses(config).peerAddress || config.isRehearsal === true)
+    return undefined;
+  for (const untilMs = clock.monotonicMs() + watchMs; clock.monotonicMs() < untilMs && !signal.aborted;) {
+    const peer = await surroundings.peer(address, responseMs);
+    // The former address may still lead to this broker, which then reports its new one.
+    if (typeof peer === 'object' && peer.diskId === diskId && peer.address === address)
+      return secondCopy(config, address);
+    await delay(clock, responseMs, signal);
+  }
+  return undefined;
+}
+
+function secondCopy(config: BrokerConfig, original: string): FlotillaError {
   const { name, dataDir } = config;
   const addresses = `give the copy its own addresses with --listen, --peer-listen and --member ${name}=PEER,CLIENT`;
   const next =
     config.isRehearsal === true
       ? addresses
       : `${rehearsalAdvice}, and ${addresses}; to move the broker instead, stop the running one and move its current data`;
-  throw new FlotillaError(
+  return new FlotillaError(
     'CONFIG_INVALID',
     `"${name}" is already running at ${original}, and ${dataDir} is a second copy of its data; ${next}`,
   );

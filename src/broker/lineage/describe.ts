@@ -10,6 +10,8 @@ const description = z.object({
   cluster: z.string(),
   group: z.string(),
   name: z.string(),
+  /** The peer address in the broker's configuration. */
+  address: z.string(),
   /** Empty until the data directory is formatted. */
   diskId: z.string(),
   /** `waiting` means that the disk is empty, and that the broker found its broker group to exist already. */

@@ -13,7 +13,7 @@ import { ownUrl } from '../archive/histories.ts';
 import { ownAddresses } from '../discovery.ts';
 import type { Replica } from '../replica/replica.ts';
 import { bootstrapProblem, type LineageDeps } from './bootstrap.ts';
-import { keepRehearsalIsolated, refuseCopy } from './copies.ts';
+import { keepRehearsalIsolated, refuseCopy, watchForOriginal, type OwnDisk } from './copies.ts';
 import { describeService, type Description } from './describe.ts';
 import { LineageWatch } from './lineage-watch.ts';
 import { surroundingsOf } from './surroundings.ts';
@@ -26,6 +26,7 @@ export class Lineage {
   readonly #deps: LineageDeps;
   #bootstrapProblem: string | undefined;
   #replica: Replica | undefined;
+  #disk: OwnDisk | undefined;
   #watch: LineageWatch | undefined;
 
   constructor(config: BrokerConfig, security: Security, logger: LogSink) {
@@ -56,18 +57,32 @@ export class Lineage {
     const { node, self } = replica;
     const { term } = node.soft;
     const address = node.config.members.find(({ id }) => id === self.id)?.address;
-    if (term > 0) await refuseCopy(config, { diskId: self.diskId, term, address }, this.#deps);
+    if (term > 0) {
+      this.#disk = { diskId: self.diskId, term, address };
+      await refuseCopy(config, this.#disk, this.#deps);
+    }
     keepRehearsalIsolated(this.#home, config.isRehearsal === true);
     if (config.isRehearsal === true)
       this.#deps.logger.warn(
         {},
-        `this broker is a rehearsal, isolated from the cluster and the archive; pass its address to every command, as in \`flotilla broker recover --group ${config.group} --namesrv ${ownAddresses(config).clientAddress}\``,
+        `this broker is a rehearsal, isolated from the cluster and the archive; pass its address to every command, beside your usual --context or TLS and credential flags, as in \`flotilla broker recover --group ${config.group} --namesrv ${ownAddresses(config).clientAddress}\``,
       );
     if (this.problem !== undefined) this.#deps.logger.warn({}, this.problem);
     return replica;
   }
 
-  watch({ node, store }: Replica, nameServers: WatchClient, stack: ResourceStack): LineageWatch {
+  watch(
+    { node, store }: Replica,
+    nameServers: WatchClient,
+    stack: ResourceStack,
+    onCopy: (error: Error) => void,
+  ): LineageWatch {
+    const abort = new AbortController();
+    stack.defer(() => abort.abort());
+    if (this.#disk !== undefined)
+      void watchForOriginal(this.#config, this.#disk, this.#deps, abort.signal).then(
+        (error) => error && onCopy(error),
+      );
     const watch = new LineageWatch(this.#config, {
       ...this.#deps,
       home: this.#home,
@@ -114,6 +129,7 @@ export class Lineage {
       cluster,
       group,
       name,
+      address: ownAddresses(this.#config).peerAddress,
       diskId: this.#replica?.self.diskId ?? '',
       state: term > 0 ? 'data' : withoutData,
       unbound: members

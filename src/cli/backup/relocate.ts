@@ -17,4 +17,8 @@ export async function relocateArchive(options: RelocateOptions): Promise<void> {
   }
   const { url } = await group.relocateArchive(options.takeOver);
   printObject(options, { group: group.name, url: url === '' ? null : url }, group.name);
+  if (url !== '')
+    note(
+      `the leader uploads what the brokers still have; if objects were lost, earlier times may no longer be restorable, so check \`flotilla backup status ${url}\``,
+    );
 }

@@ -100,7 +100,7 @@ export function leadership(facts: BrokerGroupFacts): Finding[] {
   const next =
     silent.length === 0
       ? 'all brokers are running; resolve the other findings, and read the broker logs'
-      : `start the brokers that do not respond, and read their logs; ${recoveryAdvice(group)}`;
+      : `start the brokers that do not respond, and read their logs, which show how to restore if the disks are empty; ${recoveryAdvice(group)}`;
   return [finding(facts, 'critical', [what, next])];
 }
 
