@@ -17,6 +17,9 @@ const named = /^--suites=(.*)/.exec(process.argv[2] ?? '')?.[1].split(',');
 const forAva = process.argv.slice(named === undefined ? 2 : 3);
 const root = fileURLToPath(new URL('..', import.meta.url));
 const ava = join(root, 'node_modules/ava/entrypoints/cli.mjs');
+const installed = join(root, '.build/deploy/newest-node/bin/node');
+/** The program that NEWEST_NODE names, or the one that .ci/install has installed. */
+const newestNode = process.env.NEWEST_NODE ?? (existsSync(installed) ? installed : undefined);
 const progressEveryMs = 30_000;
 const slowFileMs = 20_000;
 /** How long ava may stay silent after it has reported a timeout. It waits forever for a test thread that cannot be terminated. */
@@ -94,9 +97,10 @@ async function runStage(suite, { name, files, concurrency, sharesThreads }) {
     ? shareThreads(root, files, relative(root, join(folder, suite, name)))
     : files;
   const args = ['--concurrency', String(concurrency), ...threads];
-  // A background test may get almost no CPU time for many minutes.
+  // A background test may get almost no CPU time for many minutes. Simulations give the same results on every Node.js
+  // version, and the newest one needs much less CPU time for them.
   if (name === 'background')
-    await run(['--timeout', '90m', ...args], { priority: constants.priority.PRIORITY_LOW });
+    await run(['--timeout', '90m', ...args], { priority: constants.priority.PRIORITY_LOW, node: newestNode });
   else await run(args);
   const tookMs = performance.now() - startedMs;
   const percent = Math.round((100 * (busyMs() - busyBeforeMs)) / (tookMs * cpus().length));
@@ -136,13 +140,11 @@ async function runSuite(suite) {
   env.FLOTILLA_TEST_BUNDLES = undefined;
 }
 
-/** Runs the demo and a TLS cluster on the program that NEWEST_NODE names, or on the one that .ci/install has installed. */
+/** Runs the demo and a TLS cluster on the newest Node.js. */
 async function runOnNewestNode() {
-  const installed = join(root, '.build/deploy/newest-node/bin/node');
-  const node = process.env.NEWEST_NODE ?? (existsSync(installed) ? installed : undefined);
-  if (node === undefined)
+  if (newestNode === undefined)
     skipped.push('the tests on the newest Node.js (run .ci/install, or set NEWEST_NODE to its path)');
-  else await run(['test/cluster/process-warnings.test.ts', 'test/net/tls.test.ts'], { node });
+  else await run(['test/cluster/process-warnings.test.ts', 'test/net/tls.test.ts'], { node: newestNode });
 }
 
 function printList(heading, lines) {
