@@ -255,7 +255,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     route: TopicChangeRoute<Req, Res>,
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
-    const found = await this.#places.find(what.topic, limits, route.created !== undefined);
+    const found = await this.#findToChange(what, route, limits);
     if (found.kind !== 'done') return found;
     const place = found.value && (await this.#places.agreed(found.value));
     const groups = this.#groupsToChange(what.request, route, place);
@@ -269,6 +269,16 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const isAgain =
       place !== undefined && config !== undefined && versionOf(config) > versionOf(place.config);
     return isAgain ? this.#changeTopic(what, route, limits) : outcome;
+  }
+
+  #findToChange<Req, Res>(
+    { topic, request }: TopicRequest<Req, Res>,
+    route: TopicChangeRoute<Req, Res>,
+    limits: CallLimits,
+  ): Promise<Outcome<TopicPlace | undefined>> {
+    return route.created === undefined
+      ? this.#places.find(topic, limits)
+      : this.#places.findBeforeCreating(topic, route.placement?.(request), limits);
   }
 
   #groupsToChange<Req, Res>(

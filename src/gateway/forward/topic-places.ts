@@ -107,7 +107,23 @@ export class TopicPlaces {
    */
   async find(topic: string, limits: CallLimits, isNew = false): Promise<Outcome<TopicPlace | undefined>> {
     const known = this.known(topic);
-    if (known !== undefined) return done(known);
+    return known === undefined ? this.#query(topic, limits, isNew) : done(known);
+  }
+
+  /** Like `find`, for a topic to be created. If the view shows it in another broker group, it may just have been deleted there. */
+  async findBeforeCreating(
+    topic: string,
+    wanted: Placement | undefined,
+    limits: CallLimits,
+  ): Promise<Outcome<TopicPlace | undefined>> {
+    const known = this.known(topic);
+    if (known === undefined || wanted === undefined || wanted.groups.includes(known.group))
+      return this.find(topic, limits, true);
+    const found = await this.#query(topic, limits, true);
+    return found.kind === 'done' ? found : done(known);
+  }
+
+  async #query(topic: string, limits: CallLimits, isNew: boolean): Promise<Outcome<TopicPlace | undefined>> {
     const groups = await this.groups(limits);
     if (groups.length === 0) return groupsUnknown;
     const { calls, parts, outages } = this.#ask;

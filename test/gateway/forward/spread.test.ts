@@ -6,9 +6,14 @@ import { readMessages } from '../../../src/gateway/operations/read.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
-import { deleteTopic, describeTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
+import {
+  createTopic,
+  deleteTopic,
+  describeTopic,
+  updateTopic,
+} from '../../../src/gateway/operations/topics.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
-import { askFormerMs, versionOf, type Placement } from '../../../src/model/placement.ts';
+import { askFormerMs, placed, versionOf, type Placement } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import type { SpreadRequest } from '../../../src/store/leader/placements/spreading.ts';
 import { bodyOf, plain, receiveRequest, sendGroup } from '../../store/support.ts';
@@ -252,4 +257,12 @@ test('a dry run, or a topic that cannot be shared, changes nothing', async (t) =
   await groups.value(groups.gateway(), deleteTopic, plain.name);
   t.like(await groups.request(groups.gateway(), spreadTopic, overBoth), { code: 'TOPIC_NOT_FOUND' });
   t.like(await groups.request(groups.gateway(), send, sendGroup({ id: 'a' })), { code: 'TOPIC_NOT_FOUND' });
+});
+
+test('a deleted topic is recreated in another broker group while the view still shows it', async (t) => {
+  await using groups = await TopicGroups.with(plain);
+  const gateway = groups.gateway();
+  await groups.value(gateway, deleteTopic, plain.name);
+  await groups.value(gateway, createTopic, { ...plain, placement: placed(['g1'], 1) });
+  t.deepEqual(placementIn(groups, 'g1')?.groups, ['g1']);
 });
