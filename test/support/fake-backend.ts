@@ -129,6 +129,10 @@ export class FakeBackend implements ClusterBackend {
     return methods[name]?.(request, limits) ?? Promise.reject(new Error(`the fake has no ${name}`));
   }
 
+  describeRestore(): Promise<Outcome<never>> {
+    return Promise.resolve(refused('UNSUPPORTED', 'the fake has no archive'));
+  }
+
   lookupTopic(topic: string): Promise<Outcome<TopicConfig | undefined>> {
     return Promise.resolve(this.failures.get('lookupTopic') ?? done(this.topics.get(topic)));
   }

@@ -220,6 +220,7 @@ const groupMembers: GroupMembers = {
 const survivor: Survivor = {
   broker: 'c',
   site: 'dr',
+  archiveUrl: 'file:///archive',
   lastIndex: 7,
   lastTerm: 3,
   durableIndex: 6,
