@@ -129,10 +129,6 @@ export class FakeBackend implements ClusterBackend {
     return methods[name]?.(request, limits) ?? Promise.reject(new Error(`the fake has no ${name}`));
   }
 
-  describeRestore(): Promise<Outcome<never>> {
-    return Promise.resolve(refused('UNSUPPORTED', 'the fake has no archive'));
-  }
-
   lookupTopic(topic: string): Promise<Outcome<TopicConfig | undefined>> {
     return Promise.resolve(this.failures.get('lookupTopic') ?? done(this.topics.get(topic)));
   }
@@ -366,6 +362,8 @@ export class FakeBackend implements ClusterBackend {
   readonly listRetained = (): Promise<unknown> =>
     Promise.resolve(done({ retained: [], next: undefined, total: 0 }));
   readonly deleteRetained = this.deleteSession;
+  readonly describeRestore = (): Promise<unknown> => Promise.resolve(refused('UNSUPPORTED', 'no archive'));
+  readonly skipMissing = this.describeRestore;
   changeAccess(change: AccessChange): Promise<Outcome<null>> {
     const creates = change.kind === 'setUser' && change.sealedSecret !== undefined;
     if (!creates && !this.access.users.has(change.user))
