@@ -158,16 +158,20 @@ test('a broker group that was down receives the records later', async (t) => {
   t.deepEqual(cluster.in('g1'), cluster.logged);
 });
 
-test('an outage blocks no change, and an overflow drops failures first and reports them', async (t) => {
-  const cluster = new Cluster();
-  cluster.down.add('g0').add('g1');
-  for (let at = 0; at < backlogMax; at += 1) await cluster.change();
-  for (let at = 0; at < 5; at += 1) cluster.audit.loginFailed(from(`10.0.0.${at}`), wrongKey);
-  cluster.down.clear();
-  await eventually(() => cluster.in('g0', { action: 'audit.gap' }).length > 0);
-  t.is(cluster.in('g0', { outcome: 'done' }).length, backlogMax);
-  t.like(cluster.in('g0', { action: 'audit.gap' }), [{ suppressed: 5 }]);
-});
+// It runs alone, because its loop blocks the timers of concurrent tests.
+test.serial(
+  'an outage blocks no change, and an overflow drops failures first and reports them',
+  async (t) => {
+    const cluster = new Cluster();
+    cluster.down.add('g0').add('g1');
+    for (let at = 0; at < backlogMax; at += 1) await cluster.change();
+    for (let at = 0; at < 5; at += 1) cluster.audit.loginFailed(from(`10.0.0.${at}`), wrongKey);
+    cluster.down.clear();
+    await eventually(() => cluster.in('g0', { action: 'audit.gap' }).length > 0);
+    t.is(cluster.in('g0', { outcome: 'done' }).length, backlogMax);
+    t.like(cluster.in('g0', { action: 'audit.gap' }), [{ suppressed: 5 }]);
+  },
+);
 
 test('before data format 6, records go only to the process log, and the listing says so', async (t) => {
   const cluster = new Cluster();
