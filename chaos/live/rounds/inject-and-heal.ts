@@ -4,6 +4,7 @@ import type { FaultEffect } from '../../host/fault.ts';
 import type { RunRandom } from '../../history/random.ts';
 import { seconds } from '../../report/format.ts';
 import type { FaultTargets } from '../deployment/deployment.ts';
+import { homeSite, remoteSite } from '../deployment/local-sites.ts';
 import { waitUntilHealthy } from '../watch/convergence.ts';
 import { statuses, waitForLeader } from '../watch/leadership.ts';
 import { beginFault, faultFor, faultOn, recoveryMs, settleMs, type RoundContext } from '../round.ts';
@@ -78,11 +79,22 @@ export async function awaitRecovery({ deployment, probe }: RoundContext): Promis
   await deployment.restore();
   await deployment.ready({ timeoutMs: recoveryMs });
   const readyAt = performance.now();
-  const last = await waitUntilHealthy(probe, { timeoutMs: recoveryMs });
+  const standbys = await standbysOf({ deployment, probe });
+  const last = await waitUntilHealthy(probe, { timeoutMs: recoveryMs, standbys });
   const recovery = `recovered after ${seconds(performance.now() - healedAt)}`;
   return last === undefined
     ? recovery
     : `${recovery}, ready after ${seconds(readyAt - healedAt)}; last wait: ${last}`;
+}
+
+async function standbysOf({
+  deployment: { sites },
+  probe,
+}: Pick<RoundContext, 'deployment' | 'probe'>): Promise<readonly string[]> {
+  if (sites === undefined) return [];
+  const leader = await waitForLeader(probe, { timeoutMs: recoveryMs });
+  const isHome = sites.brokersAt(homeSite).some(({ name }) => name === leader.name);
+  return sites.brokersAt(isHome ? remoteSite : homeSite).map(({ name }) => name);
 }
 
 /** Chooses the victim. A simultaneous fault hits the first of the others. */

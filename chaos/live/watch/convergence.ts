@@ -3,12 +3,13 @@ import { waitFor } from '../../host/wait.ts';
 import type { BrokerStatus } from '../../../src/model/brokers.ts';
 
 /**
- * Waits until every replica is a voter with no missing entries and has applied everything committed before the call.
+ * Waits until every replica has no missing entries and has applied everything committed before the call. The standbys must be
+ * learners, and all others voters.
  * @returns the last reason for waiting
  */
 export async function waitUntilHealthy(
   probe: Replicas,
-  { timeoutMs }: { timeoutMs: number },
+  { timeoutMs, standbys = [] }: { timeoutMs: number; standbys?: readonly string[] },
 ): Promise<string | undefined> {
   const committed = Math.max(0, ...(await statuses(probe)).map(({ commitIndex }) => commitIndex));
   let reasons: readonly string[] = [];
@@ -18,7 +19,7 @@ export async function waitUntilHealthy(
     async () => {
       const all = await Promise.all(probe.names.map(async (name) => probe.status(name)));
       reasons = all.flatMap((status, at) =>
-        whatIsMissing(status, committed).map((why) => `${probe.names[at]} ${why}`),
+        whatIsMissing(status, committed, standbys).map((why) => `${probe.names[at]} ${why}`),
       );
       last = reasons[0] ?? last;
       return reasons.length === 0;
@@ -28,12 +29,17 @@ export async function waitUntilHealthy(
   return last;
 }
 
-function whatIsMissing(status: BrokerStatus | undefined, committed: number): readonly string[] {
+function whatIsMissing(
+  status: BrokerStatus | undefined,
+  committed: number,
+  standbys: readonly string[],
+): readonly string[] {
   if (status === undefined) return ['does not respond'];
   const { ready, membership, damagedRanges, faulty, seeding, appliedIndex } = status;
+  const role = standbys.includes(status.name) ? 'learner' : 'voter';
   return [
     ...(ready ? [] : ['is not ready']),
-    ...(membership === 'voter' ? [] : [`is ${membership}, not a voter`]),
+    ...(membership === role ? [] : [`is ${membership}, not a ${role}`]),
     ...(faulty || damagedRanges > 0 ? ['has missing or damaged entries'] : []),
     ...(seeding === undefined ? [] : ['is being seeded']),
     ...(appliedIndex >= committed ? [] : [`applied ${appliedIndex} of ${committed} entries`]),
