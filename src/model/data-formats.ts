@@ -13,7 +13,8 @@ import { isOrdered, namesRetention, type TopicRetentionChange, type TopicType } 
  * 7. Queue files, a first offset for each queue, and segments that end early. Retention and backlog limits per topic, and
  * dead-letter retention, idle expiry and pausing per consumer group. Read-only broker groups. JMS message groups.
  * Acknowledgements of ranges. Sites. The archive. Users with an old secret key or with none, and rules about subjects.
- * 8. The features below that name it.
+ * 8. Topic restores, queues inherited from a decommissioned broker group, topics bound to one broker group, and messages
+ * that are archived again in a later history.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.

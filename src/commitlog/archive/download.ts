@@ -11,7 +11,7 @@ import type { Base } from './objects.ts';
 import { periodsText, surveyHistory } from './survey.ts';
 
 /** An entry that claims to be this much newer than its object was stored by a wrong clock. Stores refuse requests beyond this skew. */
-const clockSkewMaxMs = 15 * 60_000;
+export const clockSkewMaxMs: number = 15 * 60_000;
 /** Limits the work that a killed download loses. */
 const checkpointEvery = { objects: 256, bytes: 256 * 1024 * 1024 } as const;
 const wrongClock =

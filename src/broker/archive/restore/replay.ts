@@ -1,4 +1,5 @@
 import type { ArchiveFolder, BaseObject } from '../../../commitlog/archive/folder.ts';
+import { clockSkewMaxMs } from '../../../commitlog/archive/download.ts';
 import { LogChain } from '../../../commitlog/archive/log-chain.ts';
 import type { Base } from '../../../commitlog/archive/objects.ts';
 import { stateHeaderBytes } from '../../../commitlog/floor/boundary-states.ts';
@@ -10,9 +11,6 @@ import { Pacer } from '../../../runtime/pacer.ts';
 import { decodeImage } from '../../../store/checkpoint/state-image.ts';
 import type { LeaderContext } from '../context.ts';
 import { ReplayedState, type TopicSnapshot } from './topic-snapshot.ts';
-
-/** An entry that claims to be this much newer than its object was stored by a wrong clock. */
-const clockSkewMaxMs = 15 * 60_000;
 
 export interface RestoreContext extends Pick<LeaderContext, 'clock' | 'store' | 'session' | 'signal'> {
   readonly folderOf: (history: ArchivedHistory) => ArchiveFolder;
