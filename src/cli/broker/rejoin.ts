@@ -108,7 +108,7 @@ async function forkOf(
       `broker group "${group}" was not recovered without it, so nothing is lost; start the broker as it is`,
     );
   }
-  return relatedFork(remote, epoch, flushMark);
+  return await relatedFork(remote, epoch, flushMark);
 }
 
 async function relatedFork(
