@@ -23,7 +23,7 @@ import { EveryGroup, type Change } from './every-group.ts';
 import { PartCalls } from './parts.ts';
 import { SharedTopics } from './shared-topics.ts';
 import { SliceSends } from './slice-sends.ts';
-import { groupsUnknown, placementOf, TopicPlaces, type TopicPlace } from './topic-places.ts';
+import { isMissing, groupsUnknown, placementOf, TopicPlaces, type TopicPlace } from './topic-places.ts';
 import { homeFirst, ownersOf, versionOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { ClusterView } from '../../model/cluster.ts';
@@ -177,7 +177,12 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const placement = place?.config.placement;
     if (placement === undefined || shared === undefined)
       return this.#onTopic(what, place?.group, limits, shared);
-    return this.#shared.call(what, { route: shared, placement }, limits);
+    return this.#shared.call(what, { route: shared, placement }, limits).then((outcome) => {
+      if (!isMissing(outcome)) return outcome;
+      return this.#places
+        .findRecreated(what.topic, placement, limits)
+        .then((found) => (found === undefined ? outcome : this.#onPlace(what, found, limits, shared)));
+    });
   }
 
   /** Routes a request to all broker groups of a topic, and repeats it if the result names more of them (`SharedPartsRoute.config`). */

@@ -123,6 +123,18 @@ export class TopicPlaces {
     return found.kind === 'done' ? found : done(known);
   }
 
+  /** Finds a topic that its broker groups no longer have, if it was recreated in another one and the view does not show that yet. */
+  async findRecreated(
+    topic: string,
+    { groups }: Placement,
+    limits: CallLimits,
+  ): Promise<TopicPlace | undefined> {
+    if (this.#deps.view().groups.every(({ name }) => groups.includes(name))) return undefined;
+    const found = await this.#query(topic, limits, true);
+    const place = found.kind === 'done' ? found.value : undefined;
+    return place === undefined || groups.includes(place.group) ? undefined : place;
+  }
+
   async #query(topic: string, limits: CallLimits, isNew: boolean): Promise<Outcome<TopicPlace | undefined>> {
     const groups = await this.groups(limits);
     if (groups.length === 0) return groupsUnknown;

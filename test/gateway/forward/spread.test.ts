@@ -266,3 +266,10 @@ test('a deleted topic is recreated in another broker group while the view still 
   await groups.value(gateway, createTopic, { ...plain, placement: placed(['g1'], 1) });
   t.deepEqual(placementIn(groups, 'g1')?.groups, ['g1']);
 });
+
+test('a gateway with a stale view sends to a topic that was recreated in another broker group', async (t) => {
+  await using groups = await TopicGroups.with({ ...plain, placement: placed(['g0'], 1) });
+  await groups.value(groups.gateway(), deleteTopic, plain.name);
+  await groups.value(groups.gateway(), createTopic, { ...plain, placement: placed(['g1'], 2) });
+  t.is((await sendAll(groups, groups.gateway(), specs(4))).length, 4);
+});
