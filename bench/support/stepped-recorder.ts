@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { HistoryRecorder, type RecorderDeps } from '../../src/broker/history/recorder.ts';
+import { HistoryRecorder, type RecorderDeps } from '../../src/broker/time-series/recorder.ts';
 import { mergeHistory } from '../../src/client/admin/merge-history.ts';
 import { allRights } from '../../src/gateway/access/rights.ts';
 import { DurationHistogram } from '../../src/metrics/duration-histogram.ts';

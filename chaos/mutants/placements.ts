@@ -134,7 +134,7 @@ export const placementMutants: readonly Mutant[] = [
     bug: '-',
     name: 'broker group never retires',
     rule: 'reference/placement.md',
-    file: 'src/broker/migrator.ts',
+    file: 'src/broker/reconcilers/migrator.ts',
     old: '!(isRetired || session.remains.isOver)',
     new: '!(isRetired && session.remains.isOver)',
   },

@@ -5,7 +5,7 @@ export const queueFileMutants: readonly Mutant[] = [
     bug: '-',
     name: 'a segment is deleted before the names of its queue files are synced',
     rule: 'S29',
-    file: 'src/broker/queue-files/segment-copier.ts',
+    file: 'src/broker/storage/queue-files/segment-copier.ts',
     old: 'return trySync(queueFiles);',
     new: 'return true;',
   },

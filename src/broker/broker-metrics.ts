@@ -11,7 +11,7 @@ import type { GroupMember } from '../model/members.ts';
 import { membersWithLag } from './members/member-lag.ts';
 import type { Replica } from './replica/replica.ts';
 import { observeArchive } from './archive/archive-metrics.ts';
-import { observeUsage } from './usage/usage-metrics.ts';
+import { observeUsage } from './storage/usage/usage-metrics.ts';
 
 interface BrokerParts {
   readonly replica: Replica<GrpcTransport>;

@@ -3,7 +3,7 @@ import type { BrokerStatistics } from '../fronts/front-host.ts';
 import { TrafficHistory } from '../metrics/traffic-history.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { systemDisk } from '../runtime/disk.ts';
-import { LogHistory } from '../store/history/log-history.ts';
+import { LogHistory } from '../store/search/log-history.ts';
 import type { Replica } from './replica/replica.ts';
 
 /** Starts to collect the statistics that RocketMQ's administration tools request from a broker. */

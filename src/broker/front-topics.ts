@@ -12,7 +12,7 @@ import { claimsTopic } from '../model/sessions/claims.ts';
 import { frontProblem } from '../model/front-topics.ts';
 import type { TopicConfig, TopicStatus } from '../model/topics.ts';
 import type { Clock } from '../runtime/clock.ts';
-import type { LeaderSession } from '../store/leader/session.ts';
+import type { LeaderSession } from '../store/leader/leader.ts';
 import { sessionTopicProblem } from '../store/leader/sessions/topic-check.ts';
 
 interface RepairDeps {

@@ -1,7 +1,7 @@
 import { claimsTopic } from '../model/sessions/claims.ts';
 import { encodeStaleIds, maxPacketId, sessionField } from '../model/mqtt/session-fields.ts';
 import type { Random } from '../runtime/random.ts';
-import type { ArchiveTable } from './archive-table.ts';
+import type { ArchiveTable } from './archive/archive-table.ts';
 import { encodeCommand } from './commands/commands.ts';
 import type { BeginHistoryCommand, RestoredArchive } from './commands/recovery.ts';
 import type { QueueProgress } from './consumers/progress.ts';

@@ -7,7 +7,7 @@ import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { StateFile, type StateSnapshot } from './checkpoint/checkpoint.ts';
 import { incompleteQueue } from './checkpoint/completeness.ts';
 import type { SessionOptions } from './leader/context.ts';
-import { LeaderSession } from './leader/session.ts';
+import { LeaderSession } from './leader/leader.ts';
 import { defaultLimits, type StoreLimits } from './limits.ts';
 import { QueueReader } from './queues/queue-reader.ts';
 import { Discards } from './retention/discards.ts';

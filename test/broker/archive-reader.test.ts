@@ -4,7 +4,7 @@ import { ArchiveReader } from '../../src/broker/archive/archive-reader.ts';
 import { Archives } from '../../src/broker/archive/archives.ts';
 import type { ObjectStore, StoredObject } from '../../src/runtime/object-store.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
-import { sendPack } from '../store/history/support.ts';
+import { sendPack } from '../store/search/support.ts';
 import { plain, World } from '../store/support.ts';
 
 const history = { id: 'first', url: 'file:///a', cluster: 'prod', group: 'g0', isOwned: true };

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { DiskSpace, makeRoom } from '../../src/broker/replica/disk-space.ts';
+import { DiskSpace, makeRoom } from '../../src/broker/storage/space/disk-space.ts';
 import { silentSink } from '../../src/commitlog/log-sink.ts';
 import { systemDisk, type Disk } from '../../src/runtime/disk.ts';
 import { FakeClock } from '../support/fake-clock.ts';

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { budgetOf } from '../../src/broker/replica/disk-budget.ts';
-import { combineDisks, GroupSpace } from '../../src/broker/replica/group-space.ts';
-import { DiscardLog } from '../../src/broker/usage/discard-log.ts';
-import { Forecast } from '../../src/broker/usage/forecast.ts';
+import { budgetOf } from '../../src/broker/storage/space/disk-budget.ts';
+import { combineDisks, GroupSpace } from '../../src/broker/storage/space/group-space.ts';
+import { DiscardLog } from '../../src/broker/storage/usage/discard-log.ts';
+import { Forecast } from '../../src/broker/storage/usage/forecast.ts';
 import { silentSink } from '../../src/commitlog/log-sink.ts';
 import type { DiskReport } from '../../src/raft/core/disk-report.ts';
 import { Discards } from '../../src/store/retention/discards.ts';

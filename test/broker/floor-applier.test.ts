@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { FloorApplier } from '../../src/broker/retention/floor-applier.ts';
+import { FloorApplier } from '../../src/broker/storage/retention/floor-applier.ts';
 import { silentSink } from '../../src/commitlog/log-sink.ts';
 import { toIndex, toTerm, type Index } from '../../src/raft/core/types.ts';
 import { ReplicatedState } from '../../src/store/state.ts';

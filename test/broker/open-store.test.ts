@@ -18,7 +18,7 @@ import { dataFormats } from '../../src/model/data-formats.ts';
 import { toIndex, toTerm } from '../../src/raft/core/types.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
-import type { LeaderSession } from '../../src/store/leader/session.ts';
+import type { LeaderSession } from '../../src/store/leader/leader.ts';
 import { openLevelDb } from '../../src/store/checkpoint/state-db.ts';
 import { LogDriver, logOptions, segmentBytes, tempDir } from '../commitlog/helpers.ts';
 import { nothingListed, plain, sendGroup } from '../store/support.ts';

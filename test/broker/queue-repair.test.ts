@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
-import { QueueRepair } from '../../src/broker/queue-repair/queue-repair.ts';
-import { caughtUp } from '../../src/broker/queue-repair/repaired-replica.ts';
-import { truncateQueueFiles } from '../../src/broker/queue-repair/truncate.ts';
+import { QueueRepair } from '../../src/broker/storage/queue-repair/queue-repair.ts';
+import { caughtUp } from '../../src/broker/storage/queue-repair/repaired-replica.ts';
+import { truncateQueueFiles } from '../../src/broker/storage/queue-repair/truncate.ts';
 import { silentSink } from '../../src/commitlog/log-sink.ts';
 import { queueFilePath } from '../../src/commitlog/queue-files/queue-file.ts';
 import { RemoteFiles } from '../../src/commitlog/queue-transfer/remote-files.ts';

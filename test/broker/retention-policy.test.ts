@@ -1,12 +1,12 @@
 import test from 'ava';
-import { ClockFence } from '../../src/broker/retention/clock-fence.ts';
+import { ClockFence } from '../../src/broker/storage/retention/clock-fence.ts';
 import {
   nextFloor,
   nextMove,
   noConsumerBudget,
   type MoveView,
   type RetentionView,
-} from '../../src/broker/retention/retention-policy.ts';
+} from '../../src/broker/storage/retention/retention-policy.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
 
 const segmentBytes = 100;

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Retention } from '../../src/broker/retention/retention.ts';
+import { Retention } from '../../src/broker/storage/retention/retention.ts';
 import { silentSink, type LogSink } from '../../src/commitlog/log-sink.ts';
 import { DurationHistogram } from '../../src/metrics/duration-histogram.ts';
 import { toIndex, toTerm, type Index } from '../../src/raft/core/types.ts';

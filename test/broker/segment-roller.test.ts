@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
-import { nextMove } from '../../src/broker/retention/retention-policy.ts';
-import { segmentLimits, volumeWarning } from '../../src/broker/segments/segment-limits.ts';
-import { SegmentRoller } from '../../src/broker/segments/segment-roller.ts';
+import { nextMove } from '../../src/broker/storage/retention/retention-policy.ts';
+import { segmentLimits, volumeWarning } from '../../src/broker/storage/segments/segment-limits.ts';
+import { SegmentRoller } from '../../src/broker/storage/segments/segment-roller.ts';
 import { done } from '../../src/errors/outcome.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { toIndex } from '../../src/raft/core/types.ts';

@@ -11,7 +11,7 @@ import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import { messageType } from '../../src/model/message/fields.ts';
 import type { Reply } from '../../src/store/api.ts';
-import type { LeaderSession } from '../../src/store/leader/session.ts';
+import type { LeaderSession } from '../../src/store/leader/leader.ts';
 import { copyThroughImage } from '../store/state-dump.ts';
 import { later, plain, receiveRequest, sendGroup } from '../store/support.ts';
 

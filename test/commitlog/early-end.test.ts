@@ -9,7 +9,7 @@ import { dataFormats } from '../../src/model/data-formats.ts';
 import type { LogPart } from '../../src/model/log-copy.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
 import type { BatchInfo } from '../../src/raft/driver/raft-log.ts';
-import { LogHistory } from '../../src/store/history/log-history.ts';
+import { LogHistory } from '../../src/store/search/log-history.ts';
 import { eventually } from '../gateway/wait.ts';
 import { flip } from './damage.ts';
 import { draft, initialConfig, LogDriver, logOptions, onDisk, tempDir } from './helpers.ts';

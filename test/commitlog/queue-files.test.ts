@@ -1,7 +1,7 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { Stream } from '../../chaos/sim/choices.ts';
-import { redundantFiles } from '../../src/broker/queue-files/compaction.ts';
+import { redundantFiles } from '../../src/broker/storage/queue-files/compaction.ts';
 import {
   checkedBlocks,
   decodeTable,

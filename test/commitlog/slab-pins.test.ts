@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { batchHeader } from '../../src/commitlog/format/layout.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
-import { LogHistory } from '../../src/store/history/log-history.ts';
+import { LogHistory } from '../../src/store/search/log-history.ts';
 import { isReleased } from '../support/slabs.ts';
 import { draft, LogDriver, logOptions, record, tempDir } from './helpers.ts';
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { SteadyClock } from '../../src/runtime/steady-clock.ts';
+import { SteadyClock } from '../../src/runtime/step-filtered-clock.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 
 const hourMs = 3_600_000;

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { lastStepOf, mergeHistory } from '../../src/client/admin/merge-history.ts';
 import { ClusterEvents } from '../../src/model/cluster-events.ts';
-import { SeriesTable } from '../../src/broker/history/series-table.ts';
+import { SeriesTable } from '../../src/broker/time-series/series-table.ts';
 import type { BrokerGroupInfo, BrokerInfo, ClusterView } from '../../src/model/cluster.ts';
 import type { BrokerHistory } from '../../src/model/history.ts';
 

@@ -10,7 +10,7 @@ import type { AckRequest, AckResult, Delivery, ReceiveRequest } from '../../src/
 import { decodeCommand, type Command } from '../../src/store/commands/commands.ts';
 import { messagesIn } from '../../src/store/messages/runs.ts';
 import { QueueProgress } from '../../src/store/consumers/progress.ts';
-import { sendPack } from './history/support.ts';
+import { sendPack } from './search/support.ts';
 import { copyThroughImage, dumpState, imageOf } from './state-dump.ts';
 import { plain, receiveRequest, World } from './support.ts';
 

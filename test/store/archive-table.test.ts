@@ -2,7 +2,7 @@ import test from 'ava';
 import type { Reply } from '../../src/store/api.ts';
 import type { ArchiveCommand } from '../../src/store/commands/archive.ts';
 import { decodeCommand, encodeCommand } from '../../src/store/commands/commands.ts';
-import { sendPack } from './history/support.ts';
+import { sendPack } from './search/support.ts';
 import { copyThroughImage, dumpState } from './state-dump.ts';
 import { plain, receiveRequest, World } from './support.ts';
 

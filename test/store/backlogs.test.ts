@@ -1,7 +1,7 @@
 import test from 'ava';
 import * as fc from 'fast-check';
-import { ExpiringLetters } from '../../src/broker/usage/expiring-letters.ts';
-import { measureOlder } from '../../src/broker/usage/older-sizes.ts';
+import { ExpiringLetters } from '../../src/broker/storage/usage/expiring-dead-letters.ts';
+import { measureOlder } from '../../src/broker/storage/usage/older-sizes.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import { messageView } from '../../src/model/message/message-record.ts';

@@ -2,9 +2,9 @@ import test from 'ava';
 import type { TopicConfig } from '../../src/model/topics.ts';
 import { readMqttMessages } from '../../src/model/mqtt/records.ts';
 import type { ReadMessagesResult } from '../../src/store/api.ts';
-import { listEntry } from '../../src/store/history/listing.ts';
-import type { RecordIndex } from '../../src/store/history/log-finder.ts';
-import { lookedUp, openWorld, send, sendPack } from './history/support.ts';
+import { listEntry } from '../../src/store/search/listing.ts';
+import type { RecordIndex } from '../../src/store/search/log-finder.ts';
+import { lookedUp, openWorld, send, sendPack } from './search/support.ts';
 import { plain, type World } from './support.ts';
 
 const topic: TopicConfig = { ...plain, queues: 1, index: 'levels' };

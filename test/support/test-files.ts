@@ -29,7 +29,7 @@ const patterns: readonly (readonly [Suite, RegExp])[] = [
   ['smoke', /^test\/(cli\/tutorial|chaos\/(runs|sim)\/smoke)\.test/],
   ['simulation', background],
   ['system', /\.long\.test\.ts$|^test\/(cluster|deploy|chaos\/(host|runs)|cli\/(local|service))\//],
-  ['integration', /^test\/(broker\/history|model\/filter|proto\/(admin|remoting))/],
+  ['integration', /^test\/(broker\/time-series|model\/filter|proto\/(admin|remoting))/],
   [
     'core',
     /^test\/(raft|commitlog|store|gateway\/(forward|operations)|broker|namesrv|contracts|scenarios|failover)\//,

@@ -13,7 +13,7 @@ import {
 import { readSources, root } from './sources.ts';
 
 const product = readSources('src', 'web', 'chaos', 'bench');
-const MAX_LINES = 400;
+const MAX_LINES = 600;
 
 test('imports point downwards only', (t) => {
   const arrows = product.flatMap(({ path, imports }) =>

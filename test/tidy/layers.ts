@@ -143,7 +143,7 @@ export function impurities(code: string): readonly string[] {
 }
 
 const simulated =
-  /^src\/(raft\/driver|commitlog|store|gateway\/(forward|operations))\/|^src\/gateway\/view\/(directory|routes)\.ts$|^src\/broker\/(members|replica|retention)\/|^src\/broker\/local-view\.ts$/;
+  /^src\/(raft\/driver|commitlog|store|gateway\/(forward|operations))\/|^src\/gateway\/view\/(directory|routes)\.ts$|^src\/broker\/(members|replica|storage\/(retention|space))\/|^src\/broker\/local-view\.ts$/;
 /** The files that are bound to the real machine: the network, the writer thread and its owner, and the directory locks. */
 const machineBound =
   /^src\/(raft\/driver\/transport\/(grpc-transport|peer-link|link|fetch-client|fetch-service)|commitlog\/(write\/(writer-thread|log-writer)|open\/(dir-lock|kernel-lock))|gateway\/forward\/(grpc-streams|service))\.ts$/;

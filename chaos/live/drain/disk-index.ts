@@ -1,7 +1,7 @@
 import { inspectLog } from '../../../src/commitlog/offline/inspect.ts';
 import { verifyLog } from '../../../src/commitlog/offline/verify.ts';
 import { systemDisk } from '../../../src/runtime/disk.ts';
-import { IndexCheck } from '../../../src/store/history/index-check.ts';
+import { IndexCheck } from '../../../src/store/search/index-check.ts';
 
 /** The result of verifying a stopped broker's message index. */
 interface DiskIndex {

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { MemberAdmin } from '../../../src/broker/members/member-admin.ts';
-import { truncateQueueFiles } from '../../../src/broker/queue-repair/truncate.ts';
+import { truncateQueueFiles } from '../../../src/broker/storage/queue-repair/truncate.ts';
 import { Replica } from '../../../src/broker/replica/replica.ts';
 import { refused } from '../../../src/errors/outcome.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { inlineWriter } from '../platform/inline-writer.ts';
 import type { RetentionSettings } from '../../../src/config/types.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
-import type { BrokerGroupLeader } from '../../../src/store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../../src/store/leader/leader.ts';
 import type { Choices, Stream } from '../choices.ts';
 import { Incarnation, type EventLoop } from '../event-loop.ts';
 import { Hardware, SimClock, withoutSkips } from '../platform/sim-clock.ts';

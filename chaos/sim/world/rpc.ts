@@ -1,6 +1,6 @@
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Reply } from '../../../src/store/api.ts';
-import type { BrokerGroupLeader } from '../../../src/store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../../src/store/leader/leader.ts';
 import type { EventLoop } from '../event-loop.ts';
 import type { Choices } from '../choices.ts';
 import type { SimNetwork } from '../platform/sim-network.ts';

@@ -1,4 +1,4 @@
-import type { BrokerGroupLeader } from '../../../src/store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../../src/store/leader/leader.ts';
 import type { EventLoop } from '../event-loop.ts';
 
 /**

@@ -5,7 +5,7 @@ import type { ArchiveStatus } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import { unlessRefusedSync } from '../../runtime/disk-error.ts';
-import type { LeaderSession } from '../../store/leader/session.ts';
+import type { LeaderSession } from '../../store/leader/leader.ts';
 import type { ArchiveReader } from './archive-reader.ts';
 import type { ArchiveDeps, LeaderContext } from './context.ts';
 import { FollowerCheck } from './follower-check.ts';

@@ -12,7 +12,7 @@ import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Random } from '../../runtime/random.ts';
 import type { ArchiveCommand } from '../../store/commands/archive.ts';
-import type { LeaderSession } from '../../store/leader/session.ts';
+import type { LeaderSession } from '../../store/leader/leader.ts';
 import type { Store } from '../../store/store.ts';
 import type { Archives } from './archives.ts';
 

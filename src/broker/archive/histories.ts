@@ -5,7 +5,7 @@ import type { ArchivedHistory } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import { epochOf } from '../../raft/core/membership/recovery.ts';
-import type { ArchiveTable } from '../../store/archive-table.ts';
+import type { ArchiveTable } from '../../store/archive/archive-table.ts';
 import { commit, type LeaderContext } from './context.ts';
 
 /** Returns the history to upload to, and begins one if the log has none. @throws FlotillaError if the operator must act */

@@ -9,7 +9,7 @@ import { archiveProblem } from '../../model/archive.ts';
 import type { Index } from '../../raft/core/types.ts';
 import { delay } from '../../runtime/clock.ts';
 import { Pacer } from '../../runtime/pacer.ts';
-import { caughtUp } from '../queue-repair/repaired-replica.ts';
+import { caughtUp } from '../storage/queue-repair/repaired-replica.ts';
 import { Confirmation } from './confirmation.ts';
 import type { ArchiveDeps } from './context.ts';
 import { chooseEvictions, spareBytes, type DiskView, type LocalCopy } from './eviction-policy.ts';

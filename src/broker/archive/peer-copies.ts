@@ -1,7 +1,7 @@
 import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { peerFiles } from '../queue-repair/peer-files.ts';
-import { repairPeers } from '../queue-repair/repaired-replica.ts';
+import { peerFiles } from '../storage/queue-repair/peer-files.ts';
+import { repairPeers } from '../storage/queue-repair/repaired-replica.ts';
 import type { ArchiveDeps } from './context.ts';
 
 /**

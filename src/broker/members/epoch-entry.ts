@@ -4,7 +4,7 @@ import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
-import { truncateQueueFiles } from '../queue-repair/truncate.ts';
+import { truncateQueueFiles } from '../storage/queue-repair/truncate.ts';
 import { decodeVerdict, encodeQuery, verdictBytes, type ChainedLog } from './epoch-verdict.ts';
 
 const retryMs = 200;

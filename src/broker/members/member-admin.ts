@@ -1,7 +1,7 @@
 import type { BrokerConfig } from '../../config/types.ts';
 import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import type { CallLimits } from '../../gateway/call-limits.ts';
-import { formatObstacle } from '../../gateway/admin/format-obstacle.ts';
+import { formatObstacle } from '../../gateway/admin/format-problem.ts';
 import type { MemberService } from '../../gateway/admin/members.ts';
 import { isDrained } from '../../raft/core/membership/config-stack.ts';
 import type { GroupConfig, Member, NodeId } from '../../raft/core/types.ts';

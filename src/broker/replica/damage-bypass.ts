@@ -6,9 +6,9 @@ import type { NodeId } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { LeaderSession } from '../../store/leader/session.ts';
-import { peerFiles } from '../queue-repair/peer-files.ts';
-import { repairPeers } from '../queue-repair/repaired-replica.ts';
+import type { LeaderSession } from '../../store/leader/leader.ts';
+import { peerFiles } from '../storage/queue-repair/peer-files.ts';
+import { repairPeers } from '../storage/queue-repair/repaired-replica.ts';
 import type { Seeder, SnapshotSource } from './seeder.ts';
 
 interface StalledReplica {

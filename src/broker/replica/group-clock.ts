@@ -6,8 +6,8 @@ import type { GroupConfig, Message, NodeId } from '../../raft/core/types.ts';
 import type { RaftNodeDeps } from '../../raft/driver/node-setup.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import { withWallTime, type Clock } from '../../runtime/clock.ts';
-import { SteadyClock } from '../../runtime/steady-clock.ts';
-import type { LeaderSession } from '../../store/leader/session.ts';
+import { SteadyClock } from '../../runtime/step-filtered-clock.ts';
+import type { LeaderSession } from '../../store/leader/leader.ts';
 import type { Store } from '../../store/store.ts';
 import { correctionMsMin } from '../../store/timeline.ts';
 

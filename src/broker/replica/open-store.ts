@@ -13,17 +13,17 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
-import { LogHistory } from '../../store/history/log-history.ts';
-import type { IndexSettings } from '../../store/history/listing.ts';
-import { MessageIndex } from '../../store/history/message-index.ts';
+import { LogHistory } from '../../store/search/log-history.ts';
+import type { IndexSettings } from '../../store/search/listing.ts';
+import { MessageIndex } from '../../store/search/message-index.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import { Store } from '../../store/store.ts';
 import { SkippedRecords } from '../../store/replay/skipped-records.ts';
 import { toIndex } from '../../raft/core/types.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
-import { fetchFloorSnapshot } from '../scrub/peer-snapshot.ts';
-import { evictedRuns, readerBelowFloor, type ArchivedRead } from '../queue-files/below-floor.ts';
+import { fetchFloorSnapshot } from '../storage/scrub/peer-snapshot.ts';
+import { evictedRuns, readerBelowFloor, type ArchivedRead } from '../storage/queue-files/below-floor.ts';
 
 export interface OpenStoreOptions {
   readonly disk: Disk;

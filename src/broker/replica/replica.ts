@@ -15,7 +15,7 @@ import { fetchBytesMax, type FetchRequest, type Transport } from '../../raft/dri
 import { withWallTime, type Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
-import type { LeaderSession } from '../../store/leader/session.ts';
+import type { LeaderSession } from '../../store/leader/leader.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import type { Store } from '../../store/store.ts';
 import type { OpenObjectStore } from '../../runtime/object-store.ts';
@@ -27,15 +27,15 @@ import { openReplicaLog, type LogConfig } from './open-log.ts';
 import { openMessageIndex, openStore } from './open-store.ts';
 import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import { GroupClock } from './group-clock.ts';
-import { makeRoom } from './disk-space.ts';
+import { makeRoom } from '../storage/space/disk-space.ts';
 import { bindDisks, keepDisksBound, type DiskBindingDeps } from '../members/disk-binding.ts';
 import { StoreStateMachine } from './store-state-machine.ts';
 import { EpochEntry } from '../members/epoch-entry.ts';
 import { handOver } from '../members/hand-over.ts';
 import type { MemberMode } from '../../model/members.ts';
 import { membershipOf, modeOf, standsBy, type Membership } from '../members/membership.ts';
-import { QueueRepair } from '../queue-repair/queue-repair.ts';
-import { repairedReplica, repairPeers } from '../queue-repair/repaired-replica.ts';
+import { QueueRepair } from '../storage/queue-repair/queue-repair.ts';
+import { repairedReplica, repairPeers } from '../storage/queue-repair/repaired-replica.ts';
 import { serveFetch } from './serve-fetch.ts';
 import { raftNodeOptions } from './raft-options.ts';
 import { ReplicaSabotage } from './sabotage.ts';
@@ -43,7 +43,7 @@ import { startStorageServices, type StorageServices } from './storage-services.t
 import { Seeder, type SeedProgress } from './seeder.ts';
 import type { OnPhase } from '../startup.ts';
 import { SuccessorCheck } from '../members/successor-check.ts';
-import type { MessageIndex } from '../../store/history/message-index.ts';
+import type { MessageIndex } from '../../store/search/message-index.ts';
 
 const handOverMs = 2000;
 

@@ -8,7 +8,7 @@ import { toIndex, type Append, type CommitRule, type Index } from '../../raft/co
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { SendRequest } from '../../store/api.ts';
-import type { LeaderSession } from '../../store/leader/session.ts';
+import type { LeaderSession } from '../../store/leader/leader.ts';
 import { SessionExpiry } from '../../store/leader/sessions/expiry.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { Store } from '../../store/store.ts';

@@ -4,7 +4,7 @@ import { buggify } from '../../marks/buggify.ts';
 import { fetchBytesMax, type FetchRequest } from '../../raft/driver/transport/transport.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import { judgeEntry } from '../members/epoch-verdict.ts';
-import type { QueueRepair } from '../queue-repair/queue-repair.ts';
+import type { QueueRepair } from '../storage/queue-repair/queue-repair.ts';
 
 const shortFetchBytes = 64;
 

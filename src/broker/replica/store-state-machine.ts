@@ -1,14 +1,14 @@
-import type { GroupSpace } from './group-space.ts';
+import type { GroupSpace } from '../storage/space/group-space.ts';
 import type { DiskFullLevel, Index, ProposalRefusal, SoftState } from '../../raft/core/types.ts';
 import type { BatchDraft, BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { StateMachine } from '../../raft/driver/state-machine.ts';
 import type { ErrorCode } from '../../errors/codes.ts';
 import { DurationHistogram } from '../../metrics/duration-histogram.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
-import type { RecordIndex } from '../../store/history/log-finder.ts';
+import type { RecordIndex } from '../../store/search/log-finder.ts';
 import { LeaderClock } from '../../store/leader/leader-time.ts';
 import type { ConfirmLeadership } from '../../store/leader/reads.ts';
-import type { LeaderSession } from '../../store/leader/session.ts';
+import type { LeaderSession } from '../../store/leader/leader.ts';
 import type { Store } from '../../store/store.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { InvariantError, toError } from '../../errors/flotilla-error.ts';

@@ -1,7 +1,7 @@
 import { isName } from '../../config/keys.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { formatObstacle } from '../../gateway/admin/format-obstacle.ts';
+import { formatObstacle } from '../../gateway/admin/format-problem.ts';
 import { addressFault, callFault, usualSpelling } from '../../net/address.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';

@@ -1,6 +1,6 @@
 import { removalObstacle } from '../../broker/members/removal-risk.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { formatObstacle } from '../../gateway/admin/format-obstacle.ts';
+import { formatObstacle } from '../../gateway/admin/format-problem.ts';
 import type { GroupMember, GroupMembers, MemberMode, RemoveOptions } from '../../model/members.ts';
 
 /** One step of a plan that changes a broker group: either a request to the group's leader, or a wait. */

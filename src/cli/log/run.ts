@@ -11,7 +11,7 @@ import { verifyLog } from '../../commitlog/offline/verify.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { systemDisk } from '../../runtime/disk.ts';
-import { IndexCheck, type IndexReport } from '../../store/history/index-check.ts';
+import { IndexCheck, type IndexReport } from '../../store/search/index-check.ts';
 import { safeFor } from '../shared/escape.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';

@@ -4,7 +4,7 @@ import type { MigrateOptions } from './options.ts';
 import { Copier } from './copier.ts';
 import { Meter } from './meter.ts';
 import { withMigration } from './migration.ts';
-import { repeat } from './repeat.ts';
+import { repeat } from './retry.ts';
 import { noteFindings, refuseProblems, survey } from './survey.ts';
 
 /** Copies the backlog and then new messages. It does not change the RocketMQ cluster. */

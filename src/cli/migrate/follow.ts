@@ -6,7 +6,7 @@ import { Forwarder } from './forwarder.ts';
 import { Meter } from './meter.ts';
 import { withMigration, type Migration } from './migration.ts';
 import { describePending, pendingOf } from './pending.ts';
-import { repeat } from './repeat.ts';
+import { repeat } from './retry.ts';
 import { refuseProblems, survey, type Survey } from './survey.ts';
 
 /** How often `follow` counts the pending messages and looks for new retry and dead-letter topics. */

@@ -17,7 +17,7 @@ import { Meter } from './meter.ts';
 import { withMigration, type Migration } from './migration.ts';
 import { describePending, pendingOf } from './pending.ts';
 import { positionOf, type QueuePosition } from './positions.ts';
-import { repeat } from './repeat.ts';
+import { repeat } from './retry.ts';
 import { queueName, type SourceCluster } from './source.ts';
 import { groupsOf, noteFindings, refuseProblems, survey, type MovingTopic, type Survey } from './survey.ts';
 

@@ -3,7 +3,7 @@ import { done, refused, type Checked } from '../../errors/outcome.ts';
 import type { AccessRule } from '../../model/access.ts';
 import { sessionOwner, type PasswordHash } from '../../model/devices.ts';
 import type { User } from '../../store/settings/access-codec.ts';
-import type { DeviceRow, DeviceTable } from '../../store/device-table.ts';
+import type { DeviceRow, DeviceTable } from '../../store/devices/device-table.ts';
 import type { GatewayLogger } from '../logger.ts';
 import { wrongPassword } from './authenticator.ts';
 import { keylessLogin, type Login, type UserSource } from './login.ts';

@@ -89,7 +89,7 @@ export class EveryGroup {
 
 /**
  * Whether a new leader of this broker group fetches any missed changes to cluster-wide settings, which requires data format 3.
- * See `src/broker/settings-reconciler.ts`.
+ * See `src/broker/reconcilers/settings-reconciler.ts`.
  */
 export function catchesUp(group: BrokerGroupInfo): boolean {
   return formatOf(group) >= dataFormats.spread;

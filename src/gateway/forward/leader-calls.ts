@@ -1,7 +1,7 @@
 import { sendToQueue } from '../operations/classic-queues.ts';
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import type { Scheduled } from '../../runtime/clock.ts';
-import type { BrokerGroupLeader } from '../../store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../store/leader/leader.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { heldBytes } from '../operations/operation.ts';

@@ -1,5 +1,5 @@
 import type { Outcome } from '../../errors/outcome.ts';
-import type { BrokerGroupLeader } from '../../store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../store/leader/leader.ts';
 import { noticeCode, type LeaderHint } from './frames.ts';
 import { ForwardLink, type LinkReply } from './link.ts';
 import type { AnyOperation } from '../operations/operation.ts';

@@ -1,7 +1,7 @@
 import type { Refusals } from '../../metrics/refusals.ts';
 import type { MemoryBudget } from '../../net/memory/budget.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { BrokerGroupLeader } from '../../store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../store/leader/leader.ts';
 import type { LeaderHint } from './frames.ts';
 import type { Dial } from './streams.ts';
 

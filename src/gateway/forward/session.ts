@@ -2,7 +2,7 @@ import { refused, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { isSmall } from '../../net/memory/admission.ts';
-import type { BrokerGroupLeader } from '../../store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../store/leader/leader.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { operationsByCode } from '../operations/by-code.ts';
 import type { AnyOperation } from '../operations/operation.ts';

@@ -2,7 +2,7 @@ import type { ErrorCode } from '../../errors/codes.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import type { Reader, Writer } from '../../bytes/bytes.ts';
 import type { Delivery, GiveBackRequest, ReceiveRequest } from '../../store/api.ts';
-import type { LeaderRequest } from '../../store/leader/session.ts';
+import type { LeaderRequest } from '../../store/leader/leader.ts';
 import type { Placement } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 

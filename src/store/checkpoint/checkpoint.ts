@@ -8,7 +8,7 @@ import { decodeGroup, encodeGroup } from '../settings/groups.ts';
 import type { DedupWindow } from '../messages/dedup-window.ts';
 import { blockSlots } from '../delays-and-transactions/pending-messages.ts';
 import { QueueProgress } from '../consumers/progress.ts';
-import type { EncodedRows } from '../sessions/row-table.ts';
+import type { EncodedRows } from '../row-table.ts';
 import { markAllRowsDirty, rowTables } from '../sessions/session-state.ts';
 import type { OpenStateDb, StateDb, StateWrite } from './state-db.ts';
 import type { ReplicatedState } from '../state.ts';

@@ -15,7 +15,7 @@ import type { ClientLiveness } from './leases/clients.ts';
 import type { Avoidance } from './send/avoidance.ts';
 import type { FirstEnds } from './waiting-receives/first-ends.ts';
 import type { WorkQueue } from './work-queue.ts';
-import type { RecordIndex } from '../history/log-finder.ts';
+import type { RecordIndex } from '../search/log-finder.ts';
 import type { ConfirmLeadership, ReadProcessor } from './reads.ts';
 import type { PassedBarriers } from './waiting-receives/passed-barriers.ts';
 import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';

@@ -4,7 +4,7 @@ import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import { FilterSyntaxError } from '../../model/filter/syntax-error.ts';
 import { epochOf } from '../../raft/core/membership/recovery.ts';
 import type { ReadMessagesRequest, ReadMessagesResult, Reply } from '../api.ts';
-import type { SearchedStore } from '../history/search.ts';
+import type { SearchedStore } from '../search/search.ts';
 import { QueueReader } from '../queues/queue-reader.ts';
 import { ScanCache } from '../queues/scan-cache.ts';
 import type { TopicState } from '../topics/topics.ts';

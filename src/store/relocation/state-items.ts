@@ -4,7 +4,7 @@ import { Reader, Writer } from '../../bytes/bytes.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { notInQueue } from '../api.ts';
 import { QueueProgress } from '../consumers/progress.ts';
-import type { OwnerTable } from '../owner-table.ts';
+import type { OwnerTable } from '../owners/owner-table.ts';
 import type { SessionState } from '../sessions/session-state.ts';
 import { deletionKey } from '../topics/topic-incarnations.ts';
 import type { TopicTable } from '../topics/topic-table.ts';

@@ -1,5 +1,5 @@
 import type { RetainedCommand } from '../commands/sessions.ts';
-import { RowTable } from './row-table.ts';
+import { RowTable } from '../row-table.ts';
 import { retainedFormat, type RetainedRow } from '../codecs/session-rows.ts';
 import { SortedNames } from './sorted-names.ts';
 import { Usage } from '../../model/quotas.ts';

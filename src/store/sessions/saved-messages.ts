@@ -1,6 +1,6 @@
 import { savedFormat, sweepFormat, type SavedRow, type SweepRow } from '../codecs/session-rows.ts';
 import type { SweepCommand } from '../commands/sweeps.ts';
-import { RowTable } from './row-table.ts';
+import { RowTable } from '../row-table.ts';
 
 /** Copies of the messages that sessions still need below their topic's sweep offset (S40). */
 export class SavedMessages extends RowTable<SavedRow> {

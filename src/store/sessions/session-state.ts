@@ -1,11 +1,11 @@
 import { Writer, type Reader } from '../../bytes/bytes.ts';
 import { notInQueue } from '../api.ts';
-import type { ArchiveTable } from '../archive-table.ts';
+import type { ArchiveTable } from '../archive/archive-table.ts';
 import type { DedupWindow } from '../messages/dedup-window.ts';
 import { pinsTopic, type SessionCommand } from '../commands/sessions.ts';
-import type { RelocationTable } from '../relocation-table.ts';
+import type { RelocationTable } from '../relocation/relocation-table.ts';
 import type { RetainedTable } from './retained-table.ts';
-import type { EncodedRows } from './row-table.ts';
+import type { EncodedRows } from '../row-table.ts';
 import type { SessionTable } from './session-table.ts';
 
 /** The parts of the replicated state that session commands change. */

@@ -6,7 +6,7 @@ import type {
   SessionRowCommand,
   SessionUpdate,
 } from '../commands/sessions.ts';
-import { RowTable } from './row-table.ts';
+import { RowTable } from '../row-table.ts';
 import { SavedMessages } from './saved-messages.ts';
 import { markFormat, sessionFormat, topicFormat, type SessionRow } from '../codecs/session-rows.ts';
 import { Usage } from '../../model/quotas.ts';

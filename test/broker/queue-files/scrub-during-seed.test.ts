@@ -1,5 +1,5 @@
 import test from 'ava';
-import { scrubConsumeQueues } from '../../../src/broker/scrub/consume-queues.ts';
+import { scrubConsumeQueues } from '../../../src/broker/storage/scrub/consume-queues.ts';
 import { ConsumeQueues } from '../../../src/commitlog/queues/consume-queues.ts';
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';

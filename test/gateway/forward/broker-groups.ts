@@ -1,11 +1,11 @@
 import { credentials } from '@grpc/grpc-js';
 import type { ExecutionContext } from 'ava';
-import { SettingsReconciler } from '../../../src/broker/settings-reconciler.ts';
+import { SettingsReconciler } from '../../../src/broker/reconcilers/settings-reconciler.ts';
 import { systemPlatform } from '../../../src/gateway/forward/grpc-streams.ts';
 import { Router } from '../../../src/gateway/forward/router.ts';
 import type { BrokerGroupInfo } from '../../../src/model/cluster.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
-import type { BrokerGroupLeader } from '../../../src/store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../../src/store/leader/leader.ts';
 import { World } from '../../store/support.ts';
 
 /** Real leaders of several broker groups in this process, and gateways that reach them without a network. */

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { PlacementReconciler } from '../../../src/broker/placement-reconciler.ts';
+import { PlacementReconciler } from '../../../src/broker/reconcilers/placement-reconciler.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { askFormerMs, ownersOf, type Placement } from '../../../src/model/placement.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';

@@ -7,7 +7,7 @@ import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { AccessChange } from '../../../src/store/settings/access-codec.ts';
 import { AccessTable } from '../../../src/store/settings/access.ts';
 import { tombstoneOf } from '../../../src/store/settings/device-record.ts';
-import { DeviceTable, tombstonesPerBucket } from '../../../src/store/device-table.ts';
+import { DeviceTable, tombstonesPerBucket } from '../../../src/store/devices/device-table.ts';
 import { partOf } from '../../../src/store/settings/record-sums.ts';
 import type { ReplicatedState } from '../../../src/store/state.ts';
 import { copyThroughImage, dumpState } from '../../store/state-dump.ts';

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { steadyMs } from '../../../src/broker/placement-reconciler.ts';
+import { steadyMs } from '../../../src/broker/reconcilers/placement-reconciler.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { receive } from '../../../src/gateway/operations/receive.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';

@@ -7,7 +7,7 @@ import type * as api from '../../../src/store/api.ts';
 import type { GroupChange } from '../../../src/store/settings/group-settings.ts';
 import { GroupTable } from '../../../src/store/settings/groups.ts';
 import { parseHandle } from '../../../src/store/consumers/handle.ts';
-import type { BrokerGroupLeader, LeaderRequest } from '../../../src/store/leader/session.ts';
+import type { BrokerGroupLeader, LeaderRequest } from '../../../src/store/leader/leader.ts';
 import { checkMessages } from '../../../src/store/leader/send/send-checks.ts';
 import { TopicState } from '../../../src/store/topics/topics.ts';
 import { messageRecord } from '../../../src/model/message/message-record.ts';

@@ -17,7 +17,7 @@ import { ReplicatedState } from '../../../src/store/state.ts';
 import { bodyOf, receiveRequest, sendGroup } from '../../store/support.ts';
 import { commitOf, orders, Scene } from './relocation-scene.ts';
 import { openJoinedGroups, setMode } from './topic-groups.ts';
-import { retainedRanges } from '../../../src/broker/queue-files/segment-copier.ts';
+import { retainedRanges } from '../../../src/broker/storage/queue-files/segment-copier.ts';
 import { Reader, Writer } from '../../../src/bytes/bytes.ts';
 import { leftLines } from '../../../src/cli/cluster/remains.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';

@@ -8,7 +8,7 @@ import type { BrokerGroupInfo } from '../../../src/model/cluster.ts';
 import { placed, sliceCount } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import type { Delivery, ReceiveRequest } from '../../../src/store/api.ts';
-import type { BrokerGroupLeader } from '../../../src/store/leader/session.ts';
+import type { BrokerGroupLeader } from '../../../src/store/leader/leader.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World, type MessageSpec } from '../../store/support.ts';
 import { FakeLeader } from './fake-leader.ts';
 import { FakeView, until, within } from './harness.ts';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { ExecutionContext } from 'ava';
-import { relocate } from '../../../src/broker/relocator.ts';
+import { relocate } from '../../../src/broker/reconcilers/relocator.ts';
 import { unknown } from '../../../src/errors/outcome.ts';
 import type { Router } from '../../../src/gateway/forward/router.ts';
 import { commit } from '../../../src/gateway/operations/commit.ts';

@@ -1,8 +1,8 @@
 import { performance } from 'node:perf_hooks';
 import { credentials } from '@grpc/grpc-js';
 import type { ExecutionContext } from 'ava';
-import { Migrator } from '../../../src/broker/migrator.ts';
-import { PlacementReconciler } from '../../../src/broker/placement-reconciler.ts';
+import { Migrator } from '../../../src/broker/reconcilers/migrator.ts';
+import { PlacementReconciler } from '../../../src/broker/reconcilers/placement-reconciler.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import { systemPlatform } from '../../../src/gateway/forward/grpc-streams.ts';
 import type { Router } from '../../../src/gateway/forward/router.ts';

@@ -2,7 +2,7 @@ import test from 'ava';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { classicLimits } from '../../../src/model/classic/queues.ts';
 import type { World } from '../support.ts';
-import { trace } from '../history/support.ts';
+import { trace } from '../search/support.ts';
 import {
   classicWorld,
   commit,

@@ -3,7 +3,7 @@ import { classicContent } from '../../../src/model/classic/content.ts';
 import { classicLimits, type PullRequest, type PullResult } from '../../../src/model/classic/queues.ts';
 import { pullFromFollower } from '../../../src/store/queues/queue-scan.ts';
 import { FifoGroups, inQueue } from '../fifo-groups.ts';
-import { sendPack } from '../history/support.ts';
+import { sendPack } from '../search/support.ts';
 import { sendGroup, type World } from '../support.ts';
 import {
   classicWorld,

@@ -9,7 +9,7 @@ import { messageView } from '../../../src/model/message/message-record.ts';
 import { deadLetterReason } from '../../../src/store/messages/dead-letter.ts';
 import { deadLetterOfRetry } from '../../../src/store/messages/retry-copy.ts';
 import { decodeMessage } from '../../support/decode-message.ts';
-import { bodiesOf } from '../history/support.ts';
+import { bodiesOf } from '../search/support.ts';
 import {
   classicWorld,
   contentOf,

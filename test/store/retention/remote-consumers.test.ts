@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Trimmer } from '../../../src/broker/retention/trimmer.ts';
+import { Trimmer } from '../../../src/broker/storage/retention/trimmer.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { placed } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Trimmer } from '../../../src/broker/retention/trimmer.ts';
+import { Trimmer } from '../../../src/broker/storage/retention/trimmer.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
 import { settled } from '../../../src/model/placement.ts';

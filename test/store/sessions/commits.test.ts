@@ -5,7 +5,7 @@ import type { Outcome } from '../../../src/errors/outcome.ts';
 import { commit } from '../../../src/gateway/operations/commit.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
 import type { CommitRequest, Delivery, Reply } from '../../../src/store/api.ts';
-import type { LeaderSession } from '../../../src/store/leader/session.ts';
+import type { LeaderSession } from '../../../src/store/leader/leader.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from '../support.ts';
 
 const ref = { group: 'workers', topic: plain.name };

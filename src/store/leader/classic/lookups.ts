@@ -6,7 +6,7 @@ import type { QueueFacts, QueueQuery } from '../../../model/classic/queues.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
-import { LogHistory } from '../../history/log-history.ts';
+import { LogHistory } from '../../search/log-history.ts';
 import { PackedRecords } from '../../messages/packed-records.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
 import { QueueSearch } from '../../queues/queue-search.ts';

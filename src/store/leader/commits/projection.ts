@@ -1,5 +1,5 @@
 import { sessionLimits } from '../../../model/sessions/session.ts';
-import type { RowTable } from '../../sessions/row-table.ts';
+import type { RowTable } from '../../row-table.ts';
 import type { RetainedRow, RowKey, SessionRow } from '../../codecs/session-rows.ts';
 import type { SessionState } from '../../sessions/session-state.ts';
 import type { TopicState } from '../../topics/topics.ts';

@@ -46,7 +46,7 @@ export interface Survivors {
  * Keeps FIFO topics in order when their queues move to another broker group. The new owner requests the queues' end offsets from
  * the former owner, and accepts messages only after the response. The new owner then sets an ordering barrier: a consumer group
  * receives no new messages until it has consumed the former owner's queues up to the end offsets. The new owner polls the former
- * owner for each consumer group's progress (`src/broker/barrier-poller.ts`).
+ * owner for each consumer group's progress (`src/broker/reconcilers/barrier-poller.ts`).
  */
 export class BarrierProcessor {
   /**

@@ -28,7 +28,7 @@ import { isFrontTopic } from '../../../model/front-topics.ts';
 /*
  * Placement. A topic that spans broker groups is divided into slices (hash slots), and its placement assigns each slice to one
  * broker group. Broker groups have separate Raft logs, so a move cannot be one atomic step. The topic's home commits the new
- * placement, and the home's leader then delivers it to the other broker groups (`src/broker/placement-reconciler.ts`).
+ * placement, and the home's leader then delivers it to the other broker groups (`src/broker/reconcilers/placement-reconciler.ts`).
  *
  * These invariants keep a move from losing, duplicating or reordering messages. The rule ids refer to docs/internals/rules.md.
  * - Only the home changes a placement, and only if the version that the change is based on is still current. If the home is

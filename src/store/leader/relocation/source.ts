@@ -3,7 +3,7 @@ import type { Outcome } from '../../../errors/outcome.ts';
 import { askFormerMs } from '../../../model/placement.ts';
 import type { OfferedTopic, RelocationOffer, RelocationPlan } from '../../../model/relocation.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
-import type { Relocation } from '../../relocation-table.ts';
+import type { Relocation } from '../../relocation/relocation-table.ts';
 import { encodeItems } from '../../relocation/state-items.ts';
 import { holdersOf } from '../../retention/holders.ts';
 import { minOffset } from '../../sources.ts';
@@ -27,7 +27,7 @@ const scan = {
   maxBytes: 1024 * 1024,
 } as const;
 
-/** The steps of a relocation at the broker group that gives up the topics. `src/broker/relocator.ts` drives them. */
+/** The steps of a relocation at the broker group that gives up the topics. `src/broker/reconcilers/relocator.ts` drives them. */
 export class RelocationSource {
   /** Why the relocation is not making progress, or ''. */
   problem = '';

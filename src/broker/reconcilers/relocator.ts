@@ -1,0 +1,209 @@
+import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import type { Outcome } from '../../errors/outcome.ts';
+import type { ClusterBackend } from '../../gateway/backend.ts';
+import type { Operation } from '../../gateway/operations/operation.ts';
+import { offerTopics, transferTopics } from '../../gateway/operations/relocations.ts';
+import type { RelocationPlan, RelocationStep } from '../../model/relocation.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import type { RelocationSource } from '../../store/leader/relocation/source.ts';
+import type { LeaderSession } from '../../store/leader/leader.ts';
+import { everyGroupHas } from '../../gateway/admin/wanted-groups.ts';
+import { isMissing } from '../../gateway/forward/topic-places.ts';
+import { redirectBarriers } from '../../gateway/operations/barriers.ts';
+import { describeTopic } from '../../gateway/operations/topics.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { aliasesOf } from '../../model/queue-aliases.ts';
+import { isOrdered } from '../../model/topics.ts';
+
+interface RelocatorDeps {
+  readonly clock: Clock;
+  /** The name of the local broker group. */
+  readonly group: string;
+  readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
+}
+
+interface AttemptDeps extends RelocatorDeps, Pick<LeaderSession, 'placements'> {
+  readonly isLeader: () => boolean;
+}
+
+const responseMs = 10_000;
+/** The topics are frozen once a pass over their messages has copied no more than this. */
+const caughtUpBytes = 8 * 1024 * 1024;
+/** State is sent in smaller steps than messages, because applying it takes longer. */
+const stateStepBytes = 512 * 1024;
+const never = new AbortController().signal;
+
+/** Runs one round of the leader's relocation work. Returns whether the next round is urgent, because clients are waiting. */
+export async function relocate(
+  deps: RelocatorDeps,
+  session: LeaderSession,
+  isLeader: () => boolean,
+): Promise<boolean> {
+  const { relocationSource: source } = session;
+  await session.relocationTarget.discardAbandoned();
+  await source.endCooldowns(session.letters);
+  const { target } = source;
+  try {
+    if (target !== undefined) {
+      const attempt = new Attempt({ ...deps, isLeader, placements: session.placements }, source, target);
+      await (session.brokerGroups.known.isGone(target) ? attempt.resolveWithoutTarget() : attempt.run());
+    }
+    source.problem = '';
+  } catch (error) {
+    source.problem = `topics have not moved to broker group "${target ?? ''}" yet: ${toError(error).message}`;
+  }
+  return source.frozen.length > 0;
+}
+
+/** One attempt to relocate topics. It throws at the first failure, and the next attempt keeps the messages that it has copied. */
+class Attempt {
+  readonly #deps: AttemptDeps;
+  readonly #source: RelocationSource;
+  readonly #target: string;
+  #steps = 0;
+
+  constructor(deps: AttemptDeps, source: RelocationSource, target: string) {
+    this.#deps = deps;
+    this.#source = source;
+    this.#target = target;
+  }
+
+  async run(): Promise<void> {
+    const source = this.#source;
+    if (source.frozen.length > 0) return this.#resolve();
+    const plan = await this.#offer(false);
+    if (plan.topics.length === 0) return;
+    for (let bytes = Infinity; bytes > caughtUpBytes;)
+      bytes = await this.#sendRecords(plan, source.messages());
+    // An empty step finds a target that cannot store anything, before clients have to wait.
+    await this.#step(plan, {});
+    valueOf(await source.freeze(this.#target, plan.attempt));
+    if (source.frozen.length > 0) await this.#handOver(await this.#offer(true));
+  }
+
+  /** Ends a freeze whose target has left the cluster. That target may have activated the topics and relocated them again. */
+  async resolveWithoutTarget(): Promise<void> {
+    const { backend, group } = this.#deps;
+    // No other broker group shows whether a part has moved, and keeping it loses nothing.
+    if (this.#source.frozenParts.length > 0) return void valueOf(await this.#source.thaw());
+    const others = backend.view.groups.filter(({ name }) => name !== group && name !== this.#target);
+    if (others.some(({ hasUnknownTopics }) => hasUnknownTopics === true))
+      throw interrupted('a broker group has no leader');
+    const hasMoved = this.#source.frozen.some(({ name }) => others.some(({ topics }) => topics.has(name)));
+    valueOf(await (hasMoved ? this.#source.leave() : this.#source.thaw()));
+  }
+
+  /** Ends the freeze of an interrupted attempt. After the offer, the target can no longer activate that attempt (S68). */
+  async #resolve(): Promise<void> {
+    const { isActivated } = await this.#call(offerTopics, {
+      brokerGroup: this.#target,
+      ...this.#source.offer(this.#target, false),
+    });
+    valueOf(await (isActivated ? this.#leave() : this.#source.thaw()));
+  }
+
+  async #handOver(plan: RelocationPlan): Promise<void> {
+    const source = this.#source;
+    if (plan.topics.length !== source.frozen.length) throw interrupted('it has declined a new topic');
+    await this.#sendRecords(plan, source.messages());
+    await this.#sendRecords(plan, source.pendingMessages());
+    const snapshot = source.seal(plan);
+    for (const state of chunks(snapshot.items, Math.min(plan.stepBytes, stateStepBytes)))
+      await this.#step(plan, { state });
+    if (!snapshot.isCurrent()) throw interrupted('a consumer group was deleted during the transfer');
+    await this.#step(plan, { isLast: true });
+    valueOf(await this.#leave());
+  }
+
+  /** An emptied part would open the ordering barriers that wait for it, so they are first redirected to its new queues. */
+  async #leave(): Promise<Outcome<null>> {
+    const route = { to: 'broker group', brokerGroup: () => this.#target } as const;
+    for (const part of this.#source.frozenParts) {
+      const { name: topic, type } = part.config;
+      if (!isOrdered(type)) continue;
+      const described = await this.#request({ ...describeTopic, route }, topic);
+      if (isMissing(described)) continue;
+      const { config, queues } = valueOf(described);
+      const aliases = aliasesOf(queues).filter(({ from }) => part.has(from));
+      for (const brokerGroup of this.#deps.placements.othersOf(config))
+        await this.#call(redirectBarriers, { brokerGroup, topic, aliases });
+    }
+    return this.#source.leave();
+  }
+
+  async #offer(continues: boolean): Promise<RelocationPlan> {
+    const offer = this.#source.offer(this.#target, continues);
+    if (!this.#source.isPlain(offer))
+      valueOf(everyGroupHas(dataFormats.inheritedQueues, this.#deps.backend.view));
+    const plan = await this.#call(offerTopics, { brokerGroup: this.#target, ...offer });
+    const [stuck] = this.#source.follow(this.#target, offer, plan);
+    if (stuck === undefined) return plan;
+    throw interrupted(
+      `it has already used the offsets of topic ${stuck}; let the topic's consumers catch up, or add a new broker group`,
+    );
+  }
+
+  /** Returns the size of the records. */
+  async #sendRecords(plan: RelocationPlan, batches: AsyncIterable<readonly Buffer[]>): Promise<number> {
+    const waiting: Buffer[] = [];
+    let [read, sent] = [0, 0];
+    for await (const batch of batches)
+      for (const record of batch) {
+        if (read > sent && read - sent + record.length > plan.stepBytes) {
+          await this.#step(plan, { records: waiting.splice(0) });
+          sent = read;
+          this.#source.problem = '';
+        }
+        waiting.push(record);
+        read += record.length;
+      }
+    if (read > sent) await this.#step(plan, { records: waiting });
+    return read;
+  }
+
+  #step({ attempt }: RelocationPlan, content: Partial<RelocationStep>): Promise<null> {
+    const step = { source: this.#deps.group, attempt, number: this.#steps++, records: [], isLast: false };
+    return this.#call(transferTopics, {
+      brokerGroup: this.#target,
+      state: Buffer.alloc(0),
+      ...step,
+      ...content,
+    });
+  }
+
+  async #call<Req, Res>(operation: Operation<Req, Res>, request: Req): Promise<Res> {
+    return valueOf(await this.#request(operation, request));
+  }
+
+  #request<Req, Res>(operation: Operation<Req, Res>, request: Req): Promise<Outcome<Res>> {
+    const { backend, clock, isLeader } = this.#deps;
+    if (!isLeader()) throw interrupted('this broker no longer leads its group');
+    const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
+    return backend.call(operation, request, limits);
+  }
+}
+
+/** Concatenates the items, and cuts the result into buffers of at most `bytes`. */
+function* chunks(items: Iterable<Buffer>, bytes: number): Iterable<Buffer> {
+  let chunk = Buffer.alloc(bytes);
+  let filled = 0;
+  for (const item of items)
+    for (let at = 0; at < item.length;) {
+      const copied = item.copy(chunk, filled, at);
+      at += copied;
+      filled += copied;
+      if (filled < bytes) continue;
+      yield chunk;
+      [chunk, filled] = [Buffer.alloc(bytes), 0];
+    }
+  yield chunk.subarray(0, filled);
+}
+
+function valueOf<T>(outcome: Outcome<T>): T {
+  if (outcome.kind !== 'done') throw interrupted(outcome.message);
+  return outcome.value;
+}
+
+function interrupted(reason: string): FlotillaError {
+  return new FlotillaError('CHANGE_PENDING', reason);
+}

@@ -1,0 +1,151 @@
+import { join } from 'node:path';
+import { positionName } from '../../../commitlog/format/bytes.ts';
+import { paths } from '../../../commitlog/format/paths.ts';
+import type { LogSink } from '../../../commitlog/log-sink.ts';
+import type { ConsumeQueues } from '../../../commitlog/queues/consume-queues.ts';
+import { moveAside } from '../../../commitlog/repair/set-aside.ts';
+import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
+import { delay } from '../../../runtime/clock.ts';
+import type { MessageIndex } from '../../../store/search/message-index.ts';
+import { scrubConsumeQueues } from './consume-queues.ts';
+import { repairFile, type ScrubContext } from './context.ts';
+import { scrubSmallFiles } from './small-files.ts';
+import { SnapshotScrub, type SnapshotSources } from './snapshots.ts';
+
+/** The interval between checks of the small files, and between attempts to repair a snapshot. */
+const checkMs = 10_000;
+/** The first pass waits this long, so that it does not compete with the broker's startup. */
+const firstPassMs = 3000;
+const passPauseMs = 600_000;
+/** The scrubber pauses when it has read the bytes that its rate allows in this time. */
+const turnMs = 100;
+
+interface ScrubberDeps
+  extends Pick<ScrubContext, 'disk' | 'dir' | 'clock' | 'log' | 'store'>, SnapshotSources {
+  readonly queues: ConsumeQueues;
+  readonly messageIndex: MessageIndex;
+  /** The read rate limit. If it is 0, only the snapshots that a peer, a backup or the archive needs are verified. */
+  readonly bytesPerSecond: number;
+  readonly logger: LogSink;
+  readonly onFatal: (error: Error) => void;
+}
+
+/** Verifies and repairs the files of a data directory, except for segments and queue files, which have their own scrubbers. */
+export class Scrubber implements AsyncDisposable {
+  /** The damage that was found and repaired, and the bytes that were read, since startup. */
+  readonly counters = { found: 0, repaired: 0, scrubbedBytes: 0 };
+  readonly #deps: ScrubberDeps;
+  readonly #context: ScrubContext;
+  readonly #snapshots: SnapshotScrub;
+  readonly #abort = new AbortController();
+  readonly #running: Promise<unknown>;
+  #wake = new AbortController();
+  /** The monotonic time at which the rate limit allows all bytes that have been read. */
+  #dueMs = 0;
+
+  constructor(deps: ScrubberDeps) {
+    this.#deps = deps;
+    this.#context = {
+      ...deps,
+      signal: this.#abort.signal,
+      pace: (bytes) => this.#pace(bytes),
+      onDamaged: (path) => {
+        this.counters.found += 1;
+        deps.logger.error({ path }, 'a file is damaged or missing; repairing it');
+      },
+      onRepaired: (path) => {
+        this.counters.repaired += 1;
+        deps.logger.warn({ path }, 'repaired a damaged file');
+      },
+    };
+    this.#snapshots = new SnapshotScrub(this.#context, deps);
+    deps.boundaries.onSuspect = (base) => {
+      if (this.#snapshots.suspect(base)) this.#wake.abort();
+    };
+    this.#running = Promise.all([
+      this.#watch(),
+      this.#repeat(
+        () => this.#snapshots.scrub(),
+        () => this.#scrubMessageIndex(),
+        () => this.#scrubCheckpoint(),
+      ),
+      // This pass reads the whole log, so the others must not wait for it.
+      this.#repeat(() => scrubConsumeQueues(this.#context, deps.queues)),
+    ]);
+  }
+
+  /** Describes each file that is damaged and not repaired yet. */
+  get problems(): readonly string[] {
+    return this.#snapshots.damaged.map(
+      (path) =>
+        `its state snapshot ${path} is damaged, and no other broker has supplied a copy yet; start the brokers that are down, or copy the file from a backup`,
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#abort.abort();
+    this.#wake.abort();
+    await this.#running;
+  }
+
+  async #watch(): Promise<void> {
+    const { clock, bytesPerSecond } = this.#deps;
+    for (;;) {
+      await delay(clock, checkMs, this.#wake.signal);
+      if (this.#abort.signal.aborted) return;
+      this.#wake = new AbortController();
+      if (bytesPerSecond > 0) await this.#attempt(() => scrubSmallFiles(this.#context));
+      await this.#attempt(() => this.#snapshots.repair());
+    }
+  }
+
+  async #repeat(...checks: readonly (() => Promise<void>)[]): Promise<void> {
+    const { clock, bytesPerSecond } = this.#deps;
+    const { signal } = this.#abort;
+    if (bytesPerSecond === 0) return;
+    for (let pauseMs = firstPassMs; !signal.aborted; pauseMs = passPauseMs) {
+      await delay(clock, pauseMs, signal);
+      for (const check of checks) await this.#attempt(check);
+    }
+  }
+
+  /** A failed check must not stop the broker, because it could fail on every replica. */
+  async #attempt(check: () => Promise<void>): Promise<void> {
+    const { disk, dir, logger } = this.#deps;
+    try {
+      // A repair must not write into the empty mount point of a disk that has vanished.
+      if (!this.#abort.signal.aborted && disk.exists(paths.segments(dir))) await check();
+    } catch (error) {
+      if (!this.#abort.signal.aborted)
+        logger.warn({ err: error }, 'could not verify or repair a file; the next pass retries it');
+    }
+  }
+
+  async #pace(bytes: number): Promise<void> {
+    const { clock, bytesPerSecond } = this.#deps;
+    const { signal } = this.#abort;
+    const nowMs = clock.monotonicMs();
+    this.counters.scrubbedBytes += bytes;
+    this.#dueMs = Math.max(this.#dueMs, nowMs) + (bytes / bytesPerSecond) * 1000;
+    if (this.#dueMs - nowMs >= turnMs) await delay(clock, this.#dueMs - nowMs, signal);
+    if (signal.aborted) throw new FlotillaError('CLOSED', 'the broker is stopping');
+  }
+
+  async #scrubMessageIndex(): Promise<void> {
+    const { dir, log, messageIndex } = this.#deps;
+    for (const base of [log.floor.end, ...log.boundaries().map(({ position }) => position)]) {
+      if (await messageIndex.verify(base, this.#context.pace)) continue;
+      const path = join(paths.messageIndex(dir), positionName(base));
+      await repairFile(this.#context, path, () => messageIndex.rebuild(base));
+    }
+  }
+
+  async #scrubCheckpoint(): Promise<void> {
+    const { dir, store, onFatal } = this.#deps;
+    if (await store.verifyCheckpoint(this.#context.pace)) return;
+    // The database stays closed after a failure, so the broker must restart.
+    await repairFile(this.#context, join(dir, 'state'), () =>
+      store.discardCheckpoint(() => moveAside(this.#deps, ['state'])),
+    ).catch((error: unknown) => onFatal(toError(error)));
+  }
+}

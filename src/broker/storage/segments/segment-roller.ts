@@ -1,0 +1,130 @@
+import type { CommitLog } from '../../../commitlog/commit-log.ts';
+import type { BoundaryStates } from '../../../commitlog/floor/boundary-states.ts';
+import type { LogSink } from '../../../commitlog/log-sink.ts';
+import type { RetentionSettings } from '../../../config/types.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import type { LeaderSession } from '../../../store/leader/leader.ts';
+import type { Store } from '../../../store/store.ts';
+import {
+  segmentAgeMinMs,
+  segmentLimits,
+  volumeWarning,
+  type SegmentConditions,
+  type SegmentLimits,
+} from './segment-limits.ts';
+
+const tickMs = 1000;
+
+interface SegmentRollerDeps {
+  readonly clock: Clock;
+  readonly log: Pick<CommitLog, 'entryNear' | 'floor' | 'identity' | 'placer' | 'read'>;
+  readonly store: Pick<Store, 'segmentHasMessages'>;
+  readonly boundaries: Pick<BoundaryStates, 'bytesAt'>;
+  readonly space: { readonly roomBytes: number; readonly needsCleanup: boolean };
+  readonly retention: RetentionSettings;
+  readonly logger: LogSink;
+  /** Returns the broker group's data format, or undefined if none is recorded. */
+  format(): number | undefined;
+  /** Returns undefined if this broker is not the leader. */
+  session(): Pick<LeaderSession, 'beginSegment'> | undefined;
+}
+
+interface ActiveSegment {
+  readonly base: number;
+  /** The monotonic time at which this process first saw the segment. */
+  readonly seenMs: number;
+  /** The timestamp of the segment's first entry, once it has been read. */
+  beganMs?: number | undefined;
+}
+
+/** Ends the active segment by size, by age and under disk pressure, because retention can delete only sealed segments (S37). */
+export class SegmentRoller implements Disposable {
+  readonly #deps: SegmentRollerDeps;
+  readonly #timer: Disposable;
+  readonly #warnings = new Set<string>();
+  #active: ActiveSegment | undefined;
+  #snapshotBytes = 0;
+  #busy = false;
+
+  constructor(deps: SegmentRollerDeps) {
+    this.#deps = deps;
+    this.#timer = deps.clock.every(tickMs, () => this.#tick());
+    this.#tick();
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer[Symbol.dispose]();
+  }
+
+  /** Followers also update the size limit, so that it applies to their first entries after an election. */
+  #tick(): void {
+    const { clock, log, logger } = this.#deps;
+    const { placer } = log;
+    if (this.#active?.base !== placer.activeBase)
+      this.#active = { base: placer.activeBase, seenMs: clock.monotonicMs() };
+    const conditions = this.#conditions();
+    const limits = segmentLimits(conditions);
+    placer.targetBytes = limits.bytes;
+    this.#warn(conditions);
+    if (this.#busy || this.#deps.session() === undefined || !placer.canEndEarly) return;
+    this.#busy = true;
+    this.#endIfDue(this.#active, limits)
+      .catch((error: unknown) => logger.warn({ err: error }, 'could not end the active segment'))
+      .finally(() => {
+        this.#busy = false;
+      });
+  }
+
+  #conditions(): SegmentConditions {
+    const { log, boundaries, retention, space } = this.#deps;
+    const { segmentBytes } = log.identity;
+    this.#snapshotBytes = boundaries.bytesAt(log.placer.activeBase) ?? this.#snapshotBytes;
+    return { segmentBytes, retention, roomBytes: space.roomBytes, snapshotBytes: this.#snapshotBytes };
+  }
+
+  #warn(conditions: SegmentConditions): void {
+    const { log, logger } = this.#deps;
+    const warning = volumeWarning(conditions, {
+      format: this.#deps.format(),
+      position: log.placer.activeBase,
+    });
+    if (warning === undefined || this.#warnings.has(warning)) return;
+    this.#warnings.add(warning);
+    const { roomBytes, segmentBytes, snapshotBytes } = conditions;
+    logger.warn({ roomBytes, segmentBytes, snapshotBytes }, warning);
+  }
+
+  async #endIfDue(active: ActiveSegment, limits: SegmentLimits): Promise<void> {
+    const { log, space } = this.#deps;
+    const blocksCleanup = space.needsCleanup && log.floor.end === active.base;
+    const isLarge = log.placer.activeBytes >= (blocksCleanup ? limits.bytesUnderPressure : limits.bytes);
+    if (!isLarge && !(await this.#isOld(active, limits.ageMs))) return;
+    const session = this.#deps.session();
+    if (session === undefined || log.placer.activeBase !== active.base) return;
+    log.placer.endActive();
+    // The next check repeats a proposal that failed.
+    await new Promise((resolve) => session.beginSegment(resolve));
+  }
+
+  /**
+   * A segment without messages never ends by age. Otherwise retention's own commands would keep an idle broker group writing. A
+   * wrong clock is harmless here, because ending a segment deletes nothing.
+   */
+  async #isOld(active: ActiveSegment, ageMs: number): Promise<boolean> {
+    const { clock, store } = this.#deps;
+    const observedMs = clock.monotonicMs() - active.seenMs;
+    if (observedMs < segmentAgeMinMs || !store.segmentHasMessages) return false;
+    if (observedMs >= ageMs) return true;
+    active.beganMs ??= await this.#firstTimestamp(active.base);
+    return active.beganMs !== undefined && clock.wallMs() - active.beganMs >= ageMs;
+  }
+
+  async #firstTimestamp(base: number): Promise<number | undefined> {
+    const { log } = this.#deps;
+    const first = log.entryNear(base);
+    if (first === undefined) return undefined;
+    // The log reports and repairs an unreadable entry itself.
+    const entries = await log.read(first.index, first.index, 1).catch(() => []);
+    return entries.at(0)?.storeTimestampMs;
+  }
+}

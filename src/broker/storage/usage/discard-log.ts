@@ -1,0 +1,46 @@
+import type { LogSink } from '../../../commitlog/log-sink.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import type { Discard, Discards } from '../../../store/retention/discards.ts';
+
+const intervalMs = 60_000;
+const linesMax = 50;
+const message = 'unread messages were deleted';
+
+/** Logs a reader's first discard at once, and sums its further ones for a minute. Beyond 50 readers, only a total is logged. */
+export class DiscardLog implements Disposable {
+  readonly #logger: LogSink;
+  readonly #timer: Disposable;
+  readonly #unlogged = new Map<string, Discard>();
+  #others = 0;
+
+  constructor(discards: Discards, { clock, logger }: { readonly clock: Clock; readonly logger: LogSink }) {
+    this.#logger = logger;
+    this.#timer = clock.every(intervalMs, () => this.#flush());
+    discards.onDiscard = (discard) => this.#add(discard);
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer[Symbol.dispose]();
+    this.#flush();
+  }
+
+  #add(discard: Discard): void {
+    const key = `${discard.reason} ${discard.topic} ${discard.reader}`;
+    const known = this.#unlogged.get(key);
+    if (known !== undefined) this.#unlogged.set(key, { ...known, count: known.count + discard.count });
+    else if (this.#unlogged.size >= linesMax) this.#others += discard.count;
+    else {
+      this.#unlogged.set(key, { ...discard, count: 0 });
+      this.#logger.warn({ ...discard }, message);
+    }
+  }
+
+  #flush(): void {
+    for (const discard of this.#unlogged.values())
+      if (discard.count > 0) this.#logger.warn({ ...discard }, message);
+    if (this.#others > 0)
+      this.#logger.warn({ count: this.#others }, 'unread messages of further readers were deleted');
+    this.#unlogged.clear();
+    this.#others = 0;
+  }
+}

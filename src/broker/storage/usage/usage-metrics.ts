@@ -1,0 +1,61 @@
+import type { Metrics, Sample } from '../../../metrics/metrics.ts';
+import { others } from '../../../metrics/tallies.ts';
+import type { DiskUsage, TopicHolding } from '../../../model/disk-usage.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { discardReasons } from '../../../store/retention/discards.ts';
+import type { LeaderSession } from '../../../store/leader/leader.ts';
+import type { Store } from '../../../store/store.ts';
+import { ExpiringLetters } from './expiring-dead-letters.ts';
+import type { UsageMonitor } from './usage-monitor.ts';
+import { quotaTables } from '../../../config/quotas.ts';
+
+interface UsageParts {
+  readonly replica: {
+    readonly store: Store;
+    readonly session: LeaderSession | undefined;
+    readonly usage: UsageMonitor | undefined;
+  };
+  readonly clock: Clock;
+  readonly maxSeries: number;
+}
+
+export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: UsageParts): void {
+  const letters = new ExpiringLetters(replica.store);
+  let usage: DiskUsage | undefined;
+  let expiring = 0;
+  metrics.beforeScrape(async () => {
+    usage = replica.usage?.report(Infinity);
+    // A disk error must not fail the scrape. The read path reports it.
+    expiring = replica.session === undefined ? 0 : await letters.count(clock.wallMs()).catch(() => expiring);
+  });
+  metrics.observe('flotilla_disk_held_bytes', () => heldSamples(usage?.topics ?? [], maxSeries));
+  metrics.observe('flotilla_disk_cleanup_bytes', () => usage?.cleanupBytes ?? []);
+  metrics.observe('flotilla_disk_full_in_seconds', () =>
+    usage?.fullInMs === undefined ? [] : usage.fullInMs / 1000,
+  );
+  metrics.observe(
+    'flotilla_disk_refused_topics',
+    () => usage?.topics.filter(({ isRefused }) => isRefused).length ?? 0,
+  );
+  metrics.observe('flotilla_messages_discarded_total', () =>
+    discardReasons.map((reason): Sample => [{ reason }, replica.store.discards.countOf(reason)]),
+  );
+  metrics.observe('flotilla_dead_letters_expiring', () => expiring);
+  metrics.observe('flotilla_quota_used_ratio', () =>
+    quotaTables.flatMap(
+      (table) =>
+        replica.session?.quotas.ratios(table).map(([user, ratio]): Sample => [{ table, user }, ratio]) ?? [],
+    ),
+  );
+  metrics.observe('flotilla_quota_refusals_total', () =>
+    quotaTables.map((table): Sample => [{ table }, replica.session?.quotas.refusals[table] ?? 0]),
+  );
+}
+
+function* heldSamples(topics: readonly TopicHolding[], maxSeries: number): Generator<Sample> {
+  // Sessions are not named, because a fleet would create a series for each device.
+  for (const { topic, kind, name, bytes } of topics.slice(0, maxSeries))
+    yield [{ topic, kind, holder: kind === 'session' ? '' : name }, bytes];
+  const rest = topics.slice(maxSeries).reduce((sum, { bytes }) => sum + bytes, 0);
+  if (rest > 0) yield [{ topic: others, kind: others, holder: others }, rest];
+}

@@ -1,0 +1,147 @@
+import type { CommitLog } from '../../../commitlog/commit-log.ts';
+import type { LogSink } from '../../../commitlog/log-sink.ts';
+import type { QueueFiles } from '../../../commitlog/queue-files/queue-files.ts';
+import { holderText, type DiskBudget, type DiskUsage, type TopicHolding } from '../../../model/disk-usage.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { Pacer } from '../../../runtime/pacer.ts';
+import type { Isolation } from '../../../store/leader/backlogs/isolation.ts';
+import type { LeaderSession } from '../../../store/leader/leader.ts';
+import type { Store } from '../../../store/store.ts';
+import type { TopicState } from '../../../store/topics/topics.ts';
+import { Forecast } from './forecast.ts';
+import { measureOlder } from './older-sizes.ts';
+
+const tickMs = 1000;
+/** The pause between two surveys grows with the number of topics and consumer groups, so that their cost per second stays small. */
+const pausePerTopicMs = 1;
+const pausePerGroupMs = 0.2;
+const warningIntervalMs = 60_000;
+const listedMax = 20;
+
+interface UsageDeps {
+  readonly clock: Clock;
+  readonly logger: LogSink;
+  readonly replica: {
+    readonly log: Pick<CommitLog, 'bytesBetween'>;
+    readonly store: Store;
+    readonly queueFiles: QueueFiles;
+    readonly session: LeaderSession | undefined;
+  };
+  budget(): DiskBudget;
+}
+
+/** Keeps the leader's view of who holds what up to date, and reports it to operators. */
+export class UsageMonitor implements AsyncDisposable {
+  readonly #deps: UsageDeps;
+  readonly #timer: Disposable;
+  readonly #abort = new AbortController();
+  readonly #forecast = new Forecast();
+  #running: Promise<void> | undefined;
+  #surveyed = { index: -1, atMs: -Infinity };
+  #warnedMs = -Infinity;
+
+  constructor(deps: UsageDeps) {
+    this.#deps = deps;
+    this.#timer = deps.clock.every(tickMs, () => this.#tick());
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#timer[Symbol.dispose]();
+    this.#abort.abort();
+    await this.#running;
+  }
+
+  /** Returns the topics that hold something, largest first, or undefined if this broker is not the leader. */
+  heldTopics(): readonly TopicHolding[] | undefined {
+    const isolation = this.#isolation;
+    if (isolation === undefined) return undefined;
+    const { holdings } = isolation;
+    return [...holdings.topics.keys()]
+      .flatMap((topic) => {
+        if (topic.deleted) return [];
+        const { bytes, unreadBytes, holder } = holdings.recent(topic, 2 * this.#pauseMs);
+        if (holder === undefined) return [];
+        const isRefused = isolation.culpritFor(topic) === topic;
+        return [{ topic: topic.config.name, ...holder, bytes: bytes > 0 ? bytes : unreadBytes, isRefused }];
+      })
+      .sort((a, b) => b.bytes - a.bytes);
+  }
+
+  report(topicsMax: number = listedMax): DiskUsage {
+    const { clock, replica } = this.#deps;
+    const { roomBytes, cleanupBytes } = this.#deps.budget();
+    const topics = this.heldTopics();
+    const heldBytes = this.#isolation?.holdings.bytes ?? 0;
+    return {
+      roomBytes,
+      cleanupBytes,
+      heldBytes,
+      logBytes: replica.log.bytesBetween(0, Infinity),
+      queueFileBytes: replica.queueFiles.totalBytes,
+      fullInMs: topics && this.#forecast.fullInMs(clock.monotonicMs(), cleanupBytes - heldBytes),
+      topics: topics?.slice(0, topicsMax) ?? [],
+      discards: replica.store.discards.totals.slice(-listedMax).reverse(),
+    };
+  }
+
+  get #isolation(): Isolation | undefined {
+    return this.#deps.replica.session?.sends.isolation;
+  }
+
+  get #pauseMs(): number {
+    const { live, groupRows } = this.#deps.replica.store.state.topics;
+    return Math.max(live.size * pausePerTopicMs, groupRows * pausePerGroupMs);
+  }
+
+  #tick(): void {
+    const isolation = this.#isolation;
+    if (isolation === undefined) return this.#forecast.clear();
+    if (this.#deps.clock.monotonicMs() - this.#surveyed.atMs < this.#pauseMs) return;
+    this.#running ??= this.#survey(isolation)
+      .catch((err: unknown) => this.#warn({ err }, 'the disk usage could not be measured'))
+      .finally(() => (this.#running = undefined));
+  }
+
+  async #survey(isolation: Isolation): Promise<void> {
+    const { clock, replica } = this.#deps;
+    const { holdings } = isolation;
+    const { state } = replica.store;
+    const topics = state.appliedIndex === this.#surveyed.index ? [] : [...state.topics.all()];
+    const pacer = new Pacer(clock, this.#abort.signal);
+    this.#surveyed = { index: state.appliedIndex, atMs: clock.monotonicMs() };
+    for (const topic of topics) {
+      if (!topic.deleted) await this.#measureOlder(topic, pacer);
+      await pacer.pause();
+      if (this.#isolation !== isolation) return;
+      if (!topic.deleted) holdings.measure(topic);
+    }
+    holdings.forgetDeleted();
+    const freeBytes = this.#deps.budget().cleanupBytes - holdings.bytes;
+    this.#forecast.add(clock.monotonicMs(), freeBytes);
+    if (freeBytes <= 0) this.#warnOfRefusals();
+  }
+
+  async #measureOlder(topic: TopicState, pacer: Pacer): Promise<void> {
+    try {
+      for await (const _ of measureOlder(this.#deps.replica, topic)) await pacer.pause();
+    } catch (err) {
+      this.#warn({ err, topic: topic.config.name }, 'the backlog of a topic could not be measured');
+    }
+  }
+
+  #warnOfRefusals(): void {
+    const held = this.heldTopics()?.find(({ isRefused }) => isRefused);
+    if (held === undefined) return;
+    this.#warn(
+      { topic: held.topic, holder: holderText(held), bytes: held.bytes },
+      'backlogs are filling the disk; sends to the topics that hold the most are refused',
+    );
+  }
+
+  #warn(fields: Record<string, unknown>, message: string): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (this.#abort.signal.aborted || nowMs - this.#warnedMs < warningIntervalMs) return;
+    this.#warnedMs = nowMs;
+    this.#deps.logger.warn(fields, message);
+  }
+}

@@ -1,0 +1,396 @@
+import { ClassicProcessors } from './classic/classic.ts';
+import type { ErrorCode } from '../../errors/codes.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import type { Index } from '../../raft/core/types.ts';
+import type { BatchDraft } from '../../raft/driver/raft-log.ts';
+import type { Reply } from '../api.ts';
+import { leaseLimits } from '../consumers/lease-limits.ts';
+import { AccessProcessor } from './access.ts';
+import { DeviceProcessor } from './devices.ts';
+import { AuditProcessor } from './audit.ts';
+import type { SettingsSync } from './settings-sync.ts';
+import { AckProcessor } from './leases/acks.ts';
+import { DropOldest } from './backlogs/drop-oldest.ts';
+import { fixedWork } from './command-work.ts';
+import { AutoDelete } from './idle/auto-delete.ts';
+import { OrphanedTopics } from './idle/orphaned-topics.ts';
+import { Tombstones } from './retention/tombstones.ts';
+import { TrimProcessor } from './retention/trims.ts';
+import { proposeFloor } from './floor-work.ts';
+import { BrokerGroupProcessor } from './broker-groups.ts';
+import { ConsumerGroupProcessor } from './consumer-groups.ts';
+import { MigrationProcessor } from './decommission/migrations.ts';
+import { DeadLetterMigrator } from './decommission/dead-letter-migrator.ts';
+import { RemainsProcessor } from './decommission/remains.ts';
+import type { Routed } from './relocation-gate.ts';
+import { RelocationSource } from './relocation/source.ts';
+import { RelocationTarget } from './relocation/target.ts';
+import { CheckProcessor } from './delays-and-transactions/checks.ts';
+import type { ExpiredTransaction, SessionContext, SessionOptions, StoreParts } from './context.ts';
+import { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
+import { DelayProcessor } from './delays-and-transactions/delays.ts';
+import { ExhaustedLeases } from './dead-letters/exhausted.ts';
+import { ExpiryProcessor } from './delays-and-transactions/expiries.ts';
+import { LeasesBelowFloor } from './leases/leases-below-floor.ts';
+import { MessageReads } from './message-reads.ts';
+import { RecallProcessor } from './delays-and-transactions/recalls.ts';
+import { PendingDeadLetters } from './dead-letters/pending-dead-letters.ts';
+import { RedriveProcessor } from './dead-letters/redrive.ts';
+import { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
+import { RedirectProcessor } from './send/redirects.ts';
+import { SendProcessor } from './send/sends.ts';
+import { messagesIn } from '../messages/runs.ts';
+import { GiveBackProcessor } from './give-backs.ts';
+import { LeaseCheckProcessor } from './leases/lease-checks.ts';
+import { TopicProcessor } from './topics.ts';
+import { BarrierProcessor } from './placements/barriers.ts';
+import { PlacementProcessor } from './placements/placements.ts';
+import { TopicUpdateProcessor } from './topic-updates.ts';
+import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';
+import { TransactionProcessor } from './delays-and-transactions/transactions.ts';
+import { Stalls } from './leases/stalls.ts';
+import { IdleExpiry } from './idle/idle-expiry.ts';
+import { OffsetDeletions } from './idle/offset-deletions.ts';
+import { ResetProcessor } from './resets.ts';
+import { SharedGroupProcessor } from './mqtt/shared-groups.ts';
+import { SessionProcessors } from './sessions/sessions.ts';
+import { HistoryProcessor } from './search.ts';
+import { DoubtfulLeases } from './leases/doubtful-leases.ts';
+import { SessionClocks } from './leader-time.ts';
+import type { ArchiveCommand } from '../commands/archive.ts';
+import type { Processor } from './processor.ts';
+import { createContext } from './create-context.ts';
+import { RestoreProcessor } from './restore/restores.ts';
+
+/** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
+export interface LeaderRequest<Req, Res> extends Routed<Req> {
+  readonly name: string;
+  /** Serves the request and replies exactly once. For a long-running request, returns a function that cancels it. */
+  run(leader: LeaderSession, request: Req, reply: Reply<Res>): (() => void) | void;
+}
+
+/** The interface through which gateways call a broker group's leader. The simulation and tests wrap or replace this interface. */
+export interface BrokerGroupLeader {
+  run<Req, Res>(what: LeaderRequest<Req, Res>, request: Req, reply: Reply<Res>): (() => void) | undefined;
+  /** Records that the client is connected, which extends its auto-renewed leases. The call is not replicated. */
+  clientAlive(clientId: string): void;
+  /** Records that the client has signed off. Its waiting receives end, and its auto-renewed leases expire soon afterwards. */
+  clientGone(clientId: string): void;
+  /**
+   * Reports that these clients may have missed receive responses during the last `withinMs`. The leader stops renewing the leases
+   * that it granted to them in that period. Otherwise the leased messages would stay hidden for as long as the clients are
+   * connected.
+   */
+  responsesLost(clientIds: Iterable<string>, withinMs: number): void;
+}
+
+/**
+ * Serves requests for one term of leadership. The session turns requests into drafts (log entries that have not been proposed
+ * yet), and replies when those entries are applied. The caller fetches each draft with `gather`, and must then pass it to
+ * `proposed` or `refused`. The caller must also call `applied` after the store has applied a log entry, and `resign` when
+ * leadership ends.
+ */
+export class LeaderSession implements BrokerGroupLeader {
+  readonly time: SessionContext['time'];
+  readonly sends: SendProcessor;
+  readonly redirects: RedirectProcessor;
+  readonly receives: ReceiveProcessor;
+  readonly messageReads: MessageReads;
+  readonly acks: AckProcessor;
+  readonly giveBacks: GiveBackProcessor;
+  readonly leaseChecks: LeaseCheckProcessor;
+  readonly topics: TopicProcessor;
+  readonly topicUpdates: TopicUpdateProcessor;
+  readonly placements: PlacementProcessor;
+  readonly barriers: BarrierProcessor;
+  readonly access: AccessProcessor;
+  readonly devices: DeviceProcessor;
+  readonly audit: AuditProcessor;
+  readonly settingsSync: SettingsSync;
+  readonly quotas: SessionContext['quotas'];
+  readonly brokerGroups: BrokerGroupProcessor;
+  readonly deadLetters: DeadLetterProcessor;
+  readonly consumerGroups: ConsumerGroupProcessor;
+  readonly offsetDeletions: OffsetDeletions;
+  readonly idleExpiry: IdleExpiry;
+  readonly pendingDeadLetters: PendingDeadLetters;
+  readonly redrives: RedriveProcessor;
+  readonly trims: TrimProcessor;
+  readonly resets: ResetProcessor;
+  readonly history: HistoryProcessor;
+  readonly recalls: RecallProcessor;
+  readonly transactions: TransactionProcessor;
+  readonly checks: CheckProcessor;
+  readonly migrations: MigrationProcessor;
+  readonly letters: DeadLetterMigrator;
+  readonly relocationSource: RelocationSource;
+  readonly relocationTarget: RelocationTarget;
+  readonly restores: RestoreProcessor;
+  readonly remains: RemainsProcessor;
+  readonly classic: ClassicProcessors;
+  readonly sessions: SessionProcessors;
+  readonly sharedGroups: SharedGroupProcessor;
+  /** Every processor that has a hook, in the order in which the hooks are called. */
+  readonly processors: readonly Processor[];
+  /** The processors with a `wake` hook, which is called for every log entry. */
+  readonly #wakeable: readonly Processor[];
+  readonly #clocks: SessionClocks;
+  readonly #context: SessionContext;
+  readonly #delays: DelayProcessor;
+  readonly #doubtfulLeases: DoubtfulLeases;
+
+  constructor(store: StoreParts, options: SessionOptions) {
+    store.state.touched.clear();
+    this.#clocks = new SessionClocks(options.now, store.state.lastTimestampMs);
+    this.#context = createContext(store, options, this.#clocks);
+    this.time = this.#context.time;
+    this.settingsSync = this.#context.settingsSync;
+    this.quotas = this.#context.quotas;
+    const deletedLeases = new LeasesBelowFloor(this.#context);
+    this.trims = new TrimProcessor(this.#context, (topic) => deletedLeases.scan(topic));
+    this.sends = new SendProcessor(this.#context);
+    this.redirects = new RedirectProcessor(this.sends);
+    this.acks = new AckProcessor(this.#context);
+    this.leaseChecks = new LeaseCheckProcessor(this.#context);
+    this.receives = new ReceiveProcessor(
+      this.#context,
+      options.soon,
+      ({ group, topic }, { handle, record }) => {
+        const run = { group, topic, handle, count: messagesIn(record), invisibleMs: 0, isUntouched: true };
+        this.giveBacks.giveBack(run, () => undefined);
+      },
+    );
+    this.history = new HistoryProcessor(this.#context, options);
+    this.messageReads = new MessageReads(this.#context, this.history.store);
+    this.topics = new TopicProcessor(this.#context, this.sends);
+    this.topicUpdates = new TopicUpdateProcessor(this.#context, this.sends);
+    this.placements = new PlacementProcessor(this.#context, { sends: this.sends, topics: this.topics });
+    this.barriers = new BarrierProcessor(this.#context, this.receives);
+    this.access = new AccessProcessor(this.#context);
+    this.devices = new DeviceProcessor(this.#context);
+    this.audit = new AuditProcessor(this.#context);
+    this.brokerGroups = new BrokerGroupProcessor(this.#context);
+    const processors = { sends: this.sends, acks: this.acks, topics: this.topics, receives: this.receives };
+    this.deadLetters = new DeadLetterProcessor(this.#context, processors);
+    const stalls = new Stalls(this.#context);
+    this.giveBacks = new GiveBackProcessor(this.#context, this.deadLetters, stalls);
+    const exhausted = new ExhaustedLeases(this.#context, this.deadLetters);
+    this.#context.onExhausted = (...message) => exhausted.found(...message);
+    this.consumerGroups = new ConsumerGroupProcessor(this.#context, {
+      receives: this.receives,
+      stalls,
+      soon: options.soon,
+    });
+    this.offsetDeletions = new OffsetDeletions(this.#context, this);
+    this.idleExpiry = new IdleExpiry(this.#context, this);
+    this.pendingDeadLetters = new PendingDeadLetters(this.#context);
+    this.redrives = new RedriveProcessor(this.#context, processors, this.pendingDeadLetters);
+    this.resets = new ResetProcessor(this.#context, this.receives);
+    this.#delays = new DelayProcessor(this.#context, this.sends);
+    this.recalls = new RecallProcessor(this.#delays.pending);
+    this.transactions = new TransactionProcessor(this.#context, this.sends);
+    const { pending } = this.transactions;
+    const expiries = new ExpiryProcessor(this.#context, { pending, topics: this.topics });
+    this.checks = new CheckProcessor(this.#context, { pending, expiries });
+    const kinds = [this.#delays.pending, pending];
+    this.migrations = new MigrationProcessor(this.#context, { ...processors, kinds });
+    this.relocationSource = new RelocationSource(this.#context, this, kinds);
+    this.relocationTarget = new RelocationTarget(this.#context, this);
+    this.letters = new DeadLetterMigrator(this.#context, processors);
+    this.restores = new RestoreProcessor(this.sends);
+    this.remains = new RemainsProcessor(this.#context, this);
+    this.classic = new ClassicProcessors(this.#context, this);
+    this.sessions = new SessionProcessors(this.#context, this.sends, this.history.store.pause);
+    this.sharedGroups = new SharedGroupProcessor(this.#context, this);
+    this.consumerGroups.onDeleted = (group) => this.classic.retries.groupDeleted(group);
+    this.#doubtfulLeases = new DoubtfulLeases(
+      this.#context,
+      options.ledUntilMs - leaseLimits.lostResponsesMs,
+    );
+    this.processors = [
+      // The work queue resigns first, so that receives with a lease command in flight get an unknown outcome. The remaining
+      // receives have leased nothing, so `receives` can refuse them.
+      this.#context.workQueue,
+      this.sends,
+      this.sends.isolation,
+      new DropOldest(this.#context, this.trims),
+      this.redirects,
+      this.#delays,
+      this.checks,
+      expiries,
+      this.idleExpiry,
+      this.#context.unreadable,
+      this.receives,
+      this.messageReads,
+      ...this.classic.processors,
+      ...this.sessions.processors,
+      this.sharedGroups,
+      this.barriers,
+      this.resets,
+      deletedLeases,
+      new OrphanedTopics(this.#context, this),
+      new AutoDelete(this.#context, this),
+      new Tombstones(this.#context),
+      this.#doubtfulLeases,
+      this.history,
+      this.#context.reads,
+      this.settingsSync,
+      this.time,
+    ];
+    this.#wakeable = this.processors.filter((processor) => processor.wake !== undefined);
+  }
+
+  /**
+   * The callback that the session invokes when a request is ready to be written to the log. The session's owner should then call
+   * `gather`.
+   */
+  get onWork(): () => void {
+    return this.#context.workQueue.onWork;
+  }
+  set onWork(listener: () => void) {
+    this.#context.workQueue.onWork = listener;
+  }
+  get hasWork(): boolean {
+    return this.#context.workQueue.hasWork;
+  }
+  /** The total size of the accepted requests whose log entries have not been applied yet. */
+  get pendingBytes(): number {
+    return this.#context.workQueue.pendingBytes;
+  }
+  /** The total size of the accepted requests that have not been added to a log entry yet. */
+  get waitingBytes(): number {
+    return this.#context.workQueue.waitingBytes;
+  }
+  /** The number of receive requests that wait for messages, and the number of reads that wait for a leadership confirmation. */
+  get queued(): { readonly polls: number; readonly reads: number } {
+    return { polls: this.receives.parked + this.classic.pulls.size, reads: this.#context.reads.size };
+  }
+  /** Whether to reply to sends before they are durable. Chaos tests enable this deliberate bug to prove that they catch it. */
+  get ackEarly(): boolean {
+    return this.sends.ackEarly;
+  }
+  set ackEarly(on: boolean) {
+    this.sends.ackEarly = on;
+  }
+
+  /** Called when the clients of a consumer group start to use different filters for one topic. */
+  set onConflict(listener: (conflict: SubscriptionConflict) => void) {
+    this.#context.onConflict = listener;
+  }
+  /** Called when a transaction has expired. */
+  set onExpired(listener: (expired: ExpiredTransaction) => void) {
+    this.#context.onExpired = listener;
+  }
+  /** The number of (consumer group, topic) pairs whose clients currently use different filters. */
+  get conflicts(): number {
+    return this.receives.conflicts;
+  }
+
+  /** The number of open transactions whose check is overdue because no gateway has reached their producers. */
+  get overdueChecks(): number {
+    return this.checks.overdue;
+  }
+
+  /** While this flag is set, new messages are refused. Commands that let retention free space are still accepted (S16). */
+  set diskFull(on: boolean) {
+    this.#context.diskFull = on;
+  }
+
+  /**
+   * Restricts writes while the disk is critically full (S16). Only messages below this CommitLog position may be dead-lettered,
+   * and the delivery of delayed messages pauses. Infinity lifts both restrictions.
+   */
+  set copiesBelow(position: number) {
+    this.#context.copiesBelow = position;
+  }
+
+  /**
+   * Builds the next log entry to propose from the waiting requests. `bytesMax` is the entry's approximate size limit. Returns
+   * undefined if no request is waiting, or if the previous draft has not been passed to `proposed` or `refused` yet.
+   */
+  gather(bytesMax: number): BatchDraft | undefined {
+    return this.#context.closed ? undefined : this.#context.workQueue.gather(bytesMax);
+  }
+
+  proposed(draft: BatchDraft, index: Index): void {
+    if (!this.#context.closed) this.#context.workQueue.proposed(draft, index);
+  }
+
+  refused(draft: BatchDraft, code: ErrorCode, message: string): void {
+    if (!this.#context.closed) this.#context.workQueue.refused(draft, code, message);
+  }
+
+  /** Replies to the requests in the log entries up to `index`, which the store has applied, and wakes the waiting consumers. */
+  applied(index: Index): void {
+    if (this.#context.closed) return;
+    this.#context.workQueue.applied(index);
+    const { touched } = this.#context.state;
+    const topics = [...touched];
+    touched.clear();
+    for (const topic of topics) for (const processor of this.#wakeable) processor.wake?.(topic);
+  }
+
+  /** Runs the leader's time-based work, such as expiring polls, leases and reads. Called about every 50 ms. */
+  tick(): void {
+    if (this.#context.closed) return;
+    for (const processor of this.processors) processor.tick?.();
+  }
+
+  /** Ends the session when leadership is lost. Every open request gets a reply, and the session does nothing afterwards. */
+  resign(): void {
+    if (this.#context.closed) return;
+    this.#context.closed = true;
+    for (const processor of this.processors) processor.resign?.();
+  }
+
+  run<Req, Res>(what: LeaderRequest<Req, Res>, request: Req, reply: Reply<Res>): (() => void) | undefined {
+    const { relocation } = this.#context;
+    const refusal = relocation.refusal(what, request);
+    if (refusal === undefined)
+      return what.run(this, request, relocation.guard(what, request, reply)) ?? undefined;
+    reply(refusal);
+    return undefined;
+  }
+  /**
+   * Copies the delayed and uncommitted messages below a CommitLog position to the end of the log. Replies with false if some
+   * remain below the position. Only retention calls this method.
+   */
+  storePendingAgain(below: number, reply: (done: boolean) => void): void {
+    this.#delays.pending.storeAgain(below, (isStored) => {
+      if (isStored) this.transactions.pending.storeAgain(below, reply);
+      else reply(false);
+    });
+  }
+  /** Commits a new floor, which lets every replica delete the segments below it. Only retention calls this method. */
+  advanceFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
+    proposeFloor(this.#context, this.classic.retries, floor, reply);
+  }
+  /** Like `advanceFloor`, but replicas keep the readable messages in queue files. Requires data format 7. */
+  moveFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
+    this.#context.workQueue.submit(fixedWork([{ kind: 'moveFloor', ...floor }], reply));
+  }
+  /** Writes an entry that changes no state, so that the log can start a new segment with it. */
+  beginSegment(reply: Reply<null>): void {
+    const work = fixedWork([{ kind: 'beginSegment' }], reply);
+    this.#context.workQueue.submit({ since: dataFormats.retention, ...work });
+  }
+  /** Only the broker's archiver calls this method. */
+  changeArchive(command: ArchiveCommand, reply: Reply<null>): void {
+    this.#context.workQueue.submit({ since: dataFormats.archive, ...fixedWork([command], reply) });
+  }
+  clientAlive(clientId: string): void {
+    this.#context.clients.reportedAlive(clientId, this.#context.clock());
+  }
+  clientGone(clientId: string): void {
+    this.#context.clients.gone(clientId, this.#context.clock());
+    if (!this.#context.closed) this.receives.clientGone(clientId);
+  }
+  responsesLost(clientIds: Iterable<string>, withinMs: number): void {
+    this.#doubtfulLeases.responsesLost(clientIds, withinMs);
+  }
+  /** Called when the clock has jumped forward by `byMs`. The skipped time must not count as client inactivity. */
+  clockJumped(nowMs: number, byMs: number): void {
+    this.#context.clients.clockJumped(nowMs, byMs);
+    this.#clocks.jumped(byMs);
+  }
+}
