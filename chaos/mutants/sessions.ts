@@ -123,7 +123,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'sessions of a dead holder stay connected',
     rule: 'C34',
     file: `${leader}/holders.ts`,
-    old: 'sessionTimes.holderMs <= this.#context.steadyClock()',
-    new: 'Infinity <= this.#context.steadyClock()',
+    old: 'sessionTimes.holderMs <= this.#context.elapsedMs()',
+    new: 'Infinity <= this.#context.elapsedMs()',
   },
 ];

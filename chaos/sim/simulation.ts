@@ -1,5 +1,5 @@
 import { poisonSlabs } from '../../src/bytes/slabs.ts';
-import { askFormerMs } from '../../src/model/placement.ts';
+import { moveCooldownMs } from '../../src/model/placement.ts';
 import type { Sabotage } from '../../src/config/types.ts';
 import { sessionTimes } from '../../src/model/sessions/session.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
@@ -60,7 +60,7 @@ const livenessTimeouts = 40;
 /** Extra time for things that do not depend on elections: lease expiry, restarts and polls. */
 const slackMs = 15_000;
 /** A broker group that is decommissioned during a cooldown needs a second move, which has its own cooldown. */
-const retirementMs = 2 * askFormerMs;
+const retirementMs = 2 * moveCooldownMs;
 /** The fraction of runs with a decommission that wait for the whole cooldown. */
 const fullCooldownShare = 0.2;
 const stepMs = 20;

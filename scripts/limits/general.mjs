@@ -269,7 +269,7 @@ export const generalSections = [
         traceLimits,
         { copies: 'Copies of a message that a trace follows', steps: 'Steps that a trace shows' },
       ],
-      [deadLetterLimits, { pageLetters: 'Dead letters per response' }],
+      [deadLetterLimits, { pageDeadLetters: 'Dead letters per response' }],
       [
         { auditPageMax, listedRowsMax, searches, relayedCallsMax },
         {

@@ -34,7 +34,7 @@ import { storageError } from '../runtime/disk-error.ts';
 import { openFiles } from '../runtime/open-files.ts';
 import { systemRandom } from '../runtime/random.ts';
 import { accountsOf } from './accounts.ts';
-import type { BrokerGroupLeader, LeaderSession } from '../store/leader/leader.ts';
+import type { BrokerGroupLeader, Leader } from '../store/leader/leader.ts';
 import { ExpiryConfirmer } from './reconcilers/expiry-confirmer.ts';
 import { SettingsReconciler } from './reconcilers/settings-reconciler.ts';
 import { leaderQueues, observeBroker } from './broker-metrics.ts';
@@ -155,7 +155,7 @@ export class Broker {
     const { onPhase } = startup;
     // The reconcilers are added to this array before the replica can lead, so none of them misses a leadership change.
     const reconcilers: Pick<Migrator, 'lead'>[] = [];
-    const onLeading = (session: LeaderSession | undefined): void => {
+    const onLeading = (session: Leader | undefined): void => {
       for (const reconciler of reconcilers) reconciler.lead(session);
     };
     const lineage = new Lineage(config, security, logger);

@@ -12,7 +12,7 @@ import { claimsTopic } from '../model/sessions/claims.ts';
 import { frontProblem } from '../model/front-topics.ts';
 import type { TopicConfig, TopicStatus } from '../model/topics.ts';
 import type { Clock } from '../runtime/clock.ts';
-import type { LeaderSession } from '../store/leader/leader.ts';
+import type { Leader } from '../store/leader/leader.ts';
 import { sessionTopicProblem } from '../store/leader/sessions/topic-check.ts';
 
 interface RepairDeps {
@@ -48,7 +48,7 @@ export function frontProblems(
  */
 export async function repairFrontTopic(
   deps: RepairDeps,
-  session: LeaderSession,
+  session: Leader,
   config: TopicConfig,
 ): Promise<void> {
   const { name, placement } = config;
@@ -73,7 +73,7 @@ export async function repairFrontTopic(
 
 /** Recreates the local part as a single-group topic, unless a message has arrived since `seen`. */
 async function recreate(
-  { topics, sends }: LeaderSession,
+  { topics, sends }: Leader,
   { placement: _placement, ...config }: TopicConfig,
   seen: TopicStatus | undefined,
 ): Promise<void> {

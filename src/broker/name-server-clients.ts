@@ -4,7 +4,7 @@ import type { CallLimits } from '../gateway/call-limits.ts';
 import type { ClientListing } from '../gateway/clients/client-registry.ts';
 import type { NameServerClients } from '../gateway/gateway-state.ts';
 import { openClient } from '../net/channel.ts';
-import { connectionFault } from '../net/connected.ts';
+import { connectionProblem } from '../net/connected.ts';
 import type { Dialer } from '../net/dialer.ts';
 import { adminMethod, encodeAdminRequest } from '../proto/admin-codec.ts';
 
@@ -53,7 +53,7 @@ export class NameServerClientLists implements NameServerClients, Disposable {
     const deadline = Date.now() + deadlineMs - performance.now();
     const client = this.#clients.get(address) ?? openClient(address, this.#dialer.credentials, reconnects);
     this.#clients.set(address, client);
-    const fault = await connectionFault(client, Math.min(deadline, Date.now() + connectMs));
+    const fault = await connectionProblem(client, Math.min(deadline, Date.now() + connectMs));
     if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}`);
     return new Promise((resolve) => {
       client.makeUnaryRequest(

@@ -1,4 +1,4 @@
-import { addressFault } from '../net/address.ts';
+import { addressProblem } from '../net/address.ts';
 import { ClassicError } from './classic-error.ts';
 import { type CallOptions, ClassicConnection, type ConnectionOptions } from './connection.ts';
 import type { ClassicRequest } from './request.ts';
@@ -76,7 +76,7 @@ export class ClassicClient implements Disposable {
     if (this.#isClosed) throw new ClassicError('not-sent', 'the client is closed');
     const known = this.#connections.get(address);
     if (known?.isClosed === false) return known;
-    const fault = addressFault(address);
+    const fault = addressProblem(address);
     if (fault !== undefined) throw new ClassicError('not-sent', `cannot connect to ${address}: ${fault}`);
     for (const [other, { isClosed }] of this.#connections) if (isClosed) this.#connections.delete(other);
     const connection = new ClassicConnection(address, this.#options);

@@ -2,7 +2,7 @@ import { readArchive } from './archive-config.ts';
 import { readClassic } from './classic-config.ts';
 import { neverMs } from './consumer-group-keys.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { callFault, isLoopback, splitAddress } from '../net/address.ts';
+import { callProblem, isLoopback, splitAddress } from '../net/address.ts';
 import { optionalProtocols } from '../net/optional-ports.ts';
 import { brokerKeys, type Values } from './keys.ts';
 import { resolve, settingsOf, type Sources } from './resolve.ts';
@@ -52,7 +52,7 @@ function* reachabilityWarnings({
 }: BrokerValues): Generator<string> {
   const addresses = members.flatMap(({ peerAddress, clientAddress }) => [peerAddress, clientAddress]);
   for (const [key, called] of Object.entries({ members: addresses, namesrv })) {
-    const fault = called.map(callFault).find((found) => found !== undefined);
+    const fault = called.map(callProblem).find((found) => found !== undefined);
     if (fault !== undefined) yield `${key}: ${fault}`;
   }
   const own = members.find((member) => member.name === name);

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { addressFault } from '../net/address.ts';
+import { addressProblem } from '../net/address.ts';
 import { flag, key } from './key.ts';
 
 /** The settings for classic RocketMQ clients. */
@@ -22,7 +22,7 @@ export const defaultClassicSettings: ClassicSettings = {
 const groupAddresses = z.string().transform((text, context) => {
   const entries = text.split(/[,;\s]+/).filter((entry) => entry !== '');
   for (const entry of entries) {
-    const fault = addressFault(entry.slice(entry.indexOf('=') + 1).replaceAll('{group}', 'group'));
+    const fault = addressProblem(entry.slice(entry.indexOf('=') + 1).replaceAll('{group}', 'group'));
     if (fault !== undefined) context.addIssue(`${entry}: ${fault}`);
   }
   if (entries.filter((entry) => !entry.includes('=')).length > 1)

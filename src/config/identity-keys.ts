@@ -1,9 +1,9 @@
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { didYouMean } from '../errors/nearest.ts';
-import { userNameFault, userPattern } from '../model/access.ts';
+import { userNameProblem, userPattern } from '../model/access.ts';
 import type { UserMapping } from '../model/subjects.ts';
-import { providerUrlFault } from '../net/provider-fetch.ts';
+import { providerUrlProblem } from '../net/provider-fetch.ts';
 import { certificateClaims } from '../net/socket-security.ts';
 import { expandHome } from './home-path.ts';
 import { flag, key, lowerCase } from './key.ts';
@@ -39,7 +39,7 @@ function entryOf<Shape extends z.ZodRawShape>(fields: Shape): z.ZodObject<Shape,
 
 function mappings(claim: z.ZodType<string>): z.ZodType<readonly UserMapping[]> {
   const value = z.union([text, z.boolean(), z.number()], 'expected the value of the claim').transform(String);
-  return listOf(entryOf({ claim, value, user: z.string().regex(userPattern, userNameFault('')) }));
+  return listOf(entryOf({ claim, value, user: z.string().regex(userPattern, userNameProblem('')) }));
 }
 
 const issuerFields = entryOf({
@@ -62,7 +62,7 @@ const issuerFields = entryOf({
 /** One entry of `auth.oidc`. docs/reference/authentication.md describes the fields. */
 export type IssuerSettings = Readonly<z.output<typeof issuerFields>>;
 
-function issuerFault(entry: IssuerSettings): string | undefined {
+function issuerProblem(entry: IssuerSettings): string | undefined {
   const { issuer, jwksFile, jwksUri, clientId, cliClientId = clientId, clientSecretFile } = entry;
   if (issuer.endsWith(discoveryPath))
     return `issuer must equal the tokens' iss claim; remove ${discoveryPath}`;
@@ -70,13 +70,13 @@ function issuerFault(entry: IssuerSettings): string | undefined {
   if (clientSecretFile !== undefined && clientId === undefined) return 'clientSecretFile needs clientId';
   const isDiscovered = cliClientId !== undefined || (jwksFile ?? jwksUri) === undefined;
   return [isDiscovered ? issuer : undefined, jwksUri]
-    .map((url) => (url === undefined ? undefined : providerUrlFault(url)))
+    .map((url) => (url === undefined ? undefined : providerUrlProblem(url)))
     .find((fault) => fault !== undefined);
 }
 
 const issuers = listOf(
   issuerFields.superRefine((entry, context) => {
-    const fault = issuerFault(entry);
+    const fault = issuerProblem(entry);
     if (fault !== undefined) context.addIssue(fault);
   }),
 ).refine(

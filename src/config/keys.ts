@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { defaultSite } from '../model/members.ts';
-import { addressFault, usualSpelling } from '../net/address.ts';
+import { addressProblem, usualSpelling } from '../net/address.ts';
 import { standardPorts, type OptionalProtocol } from '../net/optional-ports.ts';
 import { archiveKeys } from './archive-config.ts';
 import { avoidTable, formatAvoidTable } from './avoid-table.ts';
@@ -23,7 +23,7 @@ const NAME = z
   .regex(/^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$/, 'expected 1..63 letters, digits, ".", "_" or "-"');
 
 const ADDRESS: z.ZodType<string> = z.string().transform((text, context) => {
-  const fault = addressFault(text);
+  const fault = addressProblem(text);
   if (fault === undefined) return usualSpelling(text);
   context.addIssue(fault);
   return z.NEVER;

@@ -73,7 +73,7 @@ export interface TopicPicture {
   /** The topic's message counts and rates. Undefined if none of the topic's broker groups responded. */
   readonly traffic: TopicTraffic | undefined;
   /** The bytes of the retained messages on one replica. They are a lower bound if a broker group did not report them. */
-  readonly size?: { readonly bytes: number; readonly isLeast: boolean } | undefined;
+  readonly size?: { readonly bytes: number; readonly isLowerBound: boolean } | undefined;
 }
 
 export interface TopicList {

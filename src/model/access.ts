@@ -51,12 +51,12 @@ export function usesSecretOptions({ noSecret = false, keepOldMs = 0, dropOld = f
 }
 
 /** Returns why an update of a user's secret keys is invalid, or undefined if it is valid. */
-export function secretOptionsFault(update: UserUpdate): string | undefined {
+export function secretOptionsProblem(update: UserUpdate): string | undefined {
   const { secretKey = '', noSecret = false, keepOldMs = 0, dropOld = false } = update;
   if (noSecret && secretKey !== '') return 'specify either a new secret key or no secret key, not both';
   if (dropOld && keepOldMs > 0) return 'either keep or drop the old secret key, not both';
   if (keepOldMs > keepOldMsMax) return 'an old secret key can be kept for at most 365 days';
-  return secretKey === '' ? undefined : secretFault(secretKey);
+  return secretKey === '' ? undefined : secretProblem(secretKey);
 }
 
 /**
@@ -170,14 +170,14 @@ export const userCharsMax = 64;
 export const userPattern = new RegExp(`^[a-zA-Z0-9._-]{1,${userCharsMax}}$`);
 
 /** Returns why a user name is invalid, or undefined if it is valid. */
-export function userNameFault(name: string): string | undefined {
+export function userNameProblem(name: string): string | undefined {
   return userPattern.test(name)
     ? undefined
     : 'a user name must consist of 1 to 64 letters, digits, ".", "_" or "-"';
 }
 
 /** Returns why a secret key is invalid, or undefined if it is valid. */
-export function secretFault(secretKey: string): string | undefined {
+export function secretProblem(secretKey: string): string | undefined {
   return /^\S{16,256}$/.test(secretKey)
     ? undefined
     : 'a secret key must have 16 to 256 characters and no spaces';

@@ -129,7 +129,7 @@ function familyOf(action: string): string {
 }
 
 /** Returns what is wrong with the query, or undefined if it is valid. */
-export function auditQueryFault({
+export function auditQueryProblem({
   action,
   outcome,
   limit,

@@ -53,8 +53,8 @@ export interface DeadLetterPage {
 
 /** The limits of reading dead letters. They are documented in docs/reference/consumers.md. */
 export const deadLetterLimits = {
-  defaultLetters: 100,
-  pageLetters: 1000,
+  defaultDeadLetters: 100,
+  pageDeadLetters: 1000,
   /** The size of one response from a leader. A single larger dead letter is still returned. */
   pageBytes: 1024 * 1024,
 } as const;

@@ -54,7 +54,7 @@ export function parsePasswordHash(text: string): PasswordHash | undefined {
 }
 
 /** Returns why the credentials are invalid, or undefined if they are valid. The text never quotes them. */
-export function deviceFault({
+export function deviceProblem({
   name,
   password = '',
   passwordHash = '',
@@ -66,10 +66,10 @@ export function deviceFault({
     return 'a device needs either a password or a password hash';
   if (Buffer.byteLength(password) > passwordBytes)
     return `a password must have at most ${passwordBytes} bytes`;
-  return passwordHash === '' ? undefined : hashFault(passwordHash);
+  return passwordHash === '' ? undefined : hashProblem(passwordHash);
 }
 
-function hashFault(text: string): string | undefined {
+function hashProblem(text: string): string | undefined {
   const hash = parsePasswordHash(text);
   if (hash === undefined)
     return "the password hash is damaged or unsupported; use the password, or Mosquitto's $6$ or $7$ hash of it";

@@ -35,7 +35,7 @@ export interface Diagnostics {
 }
 
 /** Returns why the certificate is invalid at `nowMs`, or undefined if it is valid. */
-export function validityFault(
+export function validityProblem(
   { file, notBeforeMs, notAfterMs }: CertificateStatus,
   nowMs: number,
 ): string | undefined {
@@ -47,6 +47,6 @@ export function validityFault(
 }
 
 /** Returns one error message for each certificate that has expired or is not valid yet. */
-export function validityFaults(certificates: readonly CertificateStatus[]): readonly string[] {
-  return certificates.flatMap((each) => validityFault(each, Date.now()) ?? []);
+export function validityProblems(certificates: readonly CertificateStatus[]): readonly string[] {
+  return certificates.flatMap((each) => validityProblem(each, Date.now()) ?? []);
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { periodFault } from './periods.ts';
+import { periodProblem } from './periods.ts';
 import { groupOfRetries } from './resource-key.ts';
 
 /** The backoff before a failed message is redelivered, as a function of the attempt number. */
@@ -201,15 +201,15 @@ export const groupLimits = {
 } as const;
 
 /** Returns why the settings are invalid, or undefined if they are valid. */
-export function settingsFault(settings: GroupSettings): string | undefined {
+export function settingsProblem(settings: GroupSettings): string | undefined {
   return (
-    deliveryFault(settings) ??
-    periodFault('dead-letter-retention', settings.deadLetterRetentionMs) ??
-    periodFault('idle-expiry', settings.idleExpiryMs)
+    deliveryProblem(settings) ??
+    periodProblem('dead-letter-retention', settings.deadLetterRetentionMs) ??
+    periodProblem('idle-expiry', settings.idleExpiryMs)
   );
 }
 
-function deliveryFault({ maxAttempts, retry, consumeFrom }: GroupSettings): string | undefined {
+function deliveryProblem({ maxAttempts, retry, consumeFrom }: GroupSettings): string | undefined {
   if (!isWhole(maxAttempts, 1, groupLimits.attempts))
     return `max-attempts must be a whole number from 1 to ${groupLimits.attempts}`;
   if (!consumeStarts.includes(consumeFrom)) return 'consume-from must be earliest or latest';
@@ -232,7 +232,7 @@ function isWhole(value: number, least: number, most: number): boolean {
  * Returns an upper bound for a queue's lag, computed from its offsets. This is a fallback for older brokers that do not report
  * lag.
  */
-export function mostLag(queue: { readonly committedOffset: number; readonly maxOffset: number }): number {
+export function maximumLag(queue: { readonly committedOffset: number; readonly maxOffset: number }): number {
   return queue.maxOffset - queue.committedOffset;
 }
 

@@ -129,7 +129,7 @@ export function combined(measure: HistoryMeasure, a: number, b: number): number 
 }
 
 /** Returns what is wrong with a query, or undefined if it is valid. */
-export function historyQueryFault({ topic, group, sinceMs = historyMs }: HistoryQuery): string | undefined {
+export function historyQueryProblem({ topic, group, sinceMs = historyMs }: HistoryQuery): string | undefined {
   if (topic !== undefined && group !== undefined) return 'specify a topic or a consumer group, but not both';
   return sinceMs >= historyStepMs && sinceMs <= historyMs
     ? undefined

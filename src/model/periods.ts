@@ -1,13 +1,14 @@
 /** The range of a finite retention or idle expiry. */
-const periodLimits = { leastMs: 1000, mostDays: 36_500 } as const;
+const periodLimits = { minimumMs: 1000, maximumDays: 36_500 } as const;
 
 /** Returns why a retention or an idle expiry is invalid. The values 0 (the default) and Infinity are valid. */
-export function periodFault(setting: string, periodMs = 0): string | undefined {
-  const { leastMs, mostDays } = periodLimits;
-  const isInRange = Number.isInteger(periodMs) && periodMs >= leastMs && periodMs <= mostDays * 86_400_000;
+export function periodProblem(setting: string, periodMs = 0): string | undefined {
+  const { minimumMs, maximumDays } = periodLimits;
+  const isInRange =
+    Number.isInteger(periodMs) && periodMs >= minimumMs && periodMs <= maximumDays * 86_400_000;
   return isInRange || periodMs === 0 || periodMs === Infinity
     ? undefined
-    : `${setting} must be between 1 second and ${mostDays} days, in whole milliseconds, or unlimited`;
+    : `${setting} must be between 1 second and ${maximumDays} days, in whole milliseconds, or unlimited`;
 }
 
 /** Converts a period for JSON, which cannot represent Infinity. */

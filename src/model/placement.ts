@@ -15,7 +15,7 @@ export const topicQueuesMax = 1024;
  * The length of the cooldown after a topic's slices move between broker groups. During the cooldown, sends to a moved slice are
  * also checked for duplicates at the slice's former owner. No other slices of the topic may move until the cooldown ends.
  */
-export const askFormerMs = 60_000;
+export const moveCooldownMs = 60_000;
 
 /**
  * The assignment of a topic's slices (hash slots) to broker groups. The fields identify a broker group by its index in `groups`,

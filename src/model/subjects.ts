@@ -54,7 +54,7 @@ function isScalar(value: unknown): value is string | number | boolean {
 }
 
 /** Returns why a subject cannot have this name, or undefined if it can. */
-export function subjectNameFault(name: string): string | undefined {
+export function subjectNameProblem(name: string): string | undefined {
   return name === '' || Buffer.byteLength(name) > subjectLimits.nameBytes || /\p{Cc}/u.test(name)
     ? `a subject must have 1 to ${subjectLimits.nameBytes} bytes and no control characters`
     : undefined;

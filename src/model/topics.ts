@@ -1,5 +1,5 @@
 import type { MessageType } from './message/fields.ts';
-import { periodFault } from './periods.ts';
+import { periodProblem } from './periods.ts';
 import { sliceCount, topicQueuesMax, type Placement } from './placement.ts';
 import type { QueueAlias } from './queue-aliases.ts';
 
@@ -182,13 +182,13 @@ export function namesRetention(settings: TopicRetentionChange): boolean {
 }
 
 /** Returns why the retention settings are invalid, or undefined if they are valid. */
-export function retentionFault(settings: TopicRetentionChange): string | undefined {
+export function retentionProblem(settings: TopicRetentionChange): string | undefined {
   const { retentionMs, maxBacklogBytes = 0, maxBacklogMessages = 0 } = settings;
   const wrong = [maxBacklogBytes, maxBacklogMessages].find(
     (limit) => !Number.isSafeInteger(limit) || limit < 0,
   );
   return wrong === undefined
-    ? periodFault('retention', retentionMs)
+    ? periodProblem('retention', retentionMs)
     : `${wrong} is not a valid backlog limit; use a whole number, or 0 for no limit`;
 }
 

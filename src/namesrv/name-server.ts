@@ -16,7 +16,7 @@ import { Refusals } from '../metrics/refusals.ts';
 import { RpcTimes } from '../metrics/rpc-times.ts';
 import { SendTimes } from '../metrics/send-times.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
-import { callFault, joinAddress, splitAddress } from '../net/address.ts';
+import { callProblem, joinAddress, splitAddress } from '../net/address.ts';
 import { NameService } from './name-service.ts';
 import { serveAdmin } from './observe.ts';
 import { Registry } from './registry.ts';
@@ -147,7 +147,7 @@ export class NameServer implements AsyncDisposable {
       config: () => config,
       metrics,
       cluster: registry,
-      clientAddress: callFault(address) === undefined ? address : `127.0.0.1:${clientPort.port}`,
+      clientAddress: callProblem(address) === undefined ? address : `127.0.0.1:${clientPort.port}`,
       visitors: visitorsOf(config.security, security, authenticator, subjects),
       gateway,
       hosts: [listen],

@@ -10,7 +10,7 @@ const portMax = 65_535;
 const form = /^(?:\[(?<ipv6>[^[\]]+)\]|(?<host>[a-zA-Z0-9._-]+)):(?<port>\d{1,5})$/;
 
 /** Explains why the text is not a valid `host:port`, or returns undefined if it is. An IPv6 address needs brackets: `[::1]:9876`. */
-export function addressFault(text: string): string | undefined {
+export function addressProblem(text: string): string | undefined {
   if (/^\[?[0-9a-fA-F:.]*:[0-9a-fA-F:.]*%/.test(text))
     return 'an address with a zone (%) is valid on only one machine; use an address without a zone';
   if (isIPv6(text) || /^[0-9a-fA-F]*:[0-9a-fA-F:.]*:\d+$/.test(text))
@@ -26,15 +26,15 @@ export function addressFault(text: string): string | undefined {
  * Explains why the text is not a valid gRPC target, such as `host:port` or `dns:///flotilla:9876`. Returns undefined if it is
  * valid.
  */
-export function targetFault(text: string): string | undefined {
-  return /^(?:dns|ipv4|ipv6|unix):\D/.test(text) ? undefined : addressFault(text);
+export function targetProblem(text: string): string | undefined {
+  return /^(?:dns|ipv4|ipv6|unix):\D/.test(text) ? undefined : addressProblem(text);
 }
 
 /**
  * Checks that a well-formed `host:port` can be used as a destination. Returns an explanation if the host is a wildcard or the
  * port is 0, and otherwise undefined.
  */
-export function callFault(address: string): string | undefined {
+export function callProblem(address: string): string | undefined {
   const { host, port } = splitAddress(address);
   if (wildcard.test(host))
     return `${host} is a wildcard address; specify an address that other machines can connect to`;

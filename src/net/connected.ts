@@ -6,7 +6,7 @@ import { failureCause } from './channel.ts';
  * passes. A caller that connects before it sends can tell a request that was never sent from a request whose response was lost.
  * @param deadlineMs in ms since 1970
  */
-export async function connectionFault(client: Client, deadlineMs: number): Promise<string | undefined> {
+export async function connectionProblem(client: Client, deadlineMs: number): Promise<string | undefined> {
   const channel = client.getChannel();
   for (;;) {
     const state = channel.getConnectivityState(true);

@@ -1,5 +1,5 @@
 import { CallCredentials, ChannelCredentials, type experimental } from '@grpc/grpc-js';
-import { addressFault, isLoopback, joinAddress } from './address.ts';
+import { addressProblem, isLoopback, joinAddress } from './address.ts';
 
 /**
  * Plaintext credentials that connect only to this machine, so that a token never crosses a network unencrypted. They also cover the
@@ -33,5 +33,5 @@ export class LoopbackCredentials extends ChannelCredentials {
 
 /** Returns the first `host:port` that is not a loopback address. */
 export function remoteAddressIn(addresses: readonly string[]): string | undefined {
-  return addresses.find((address) => addressFault(address) === undefined && !isLoopback(address));
+  return addresses.find((address) => addressProblem(address) === undefined && !isLoopback(address));
 }

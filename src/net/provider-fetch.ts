@@ -14,7 +14,7 @@ export interface ProviderRequest {
 }
 
 /** Returns why Flotilla does not call an identity provider at this URL, or undefined if it does. */
-export function providerUrlFault(text: string): string | undefined {
+export function providerUrlProblem(text: string): string | undefined {
   if (!URL.canParse(text)) return 'expected a URL such as https://login.example.com/realms/prod';
   const { protocol, hostname, username, password } = new URL(text);
   if (username + password !== '') return "the provider's URLs must not contain credentials; use tokenFile";
@@ -28,7 +28,7 @@ export function providerUrlFault(text: string): string | undefined {
  */
 export function providerFetch(caFile?: string): (url: string, request: ProviderRequest) => Promise<Response> {
   return async (url, { method = 'GET', headers = {}, body, signal }) => {
-    const fault = providerUrlFault(url);
+    const fault = providerUrlProblem(url);
     if (fault !== undefined) throw new Error(fault);
     const ca =
       caFile === undefined ? undefined : pemOf(parseFile(caFile, await readFile(caFile), parseCertificates));

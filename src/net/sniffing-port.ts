@@ -142,8 +142,8 @@ export class SniffingPort {
    * closed, so this method reads the real cause from the socket.
    */
   #onHandshakeError(error: Error, socket: TLSSocket): void {
-    const certificateFault: unknown = socket.authorizationError;
-    const cause = handshakeCause(typeof certificateFault === 'string' ? certificateFault : error);
+    const certificateProblem: unknown = socket.authorizationError;
+    const cause = handshakeCause(typeof certificateProblem === 'string' ? certificateProblem : error);
     const advice = this.#tls.files === undefined ? generatedAdvice : '';
     socket.destroy();
     this.#reject(underlyingSocket(socket), cause + advice);

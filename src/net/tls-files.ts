@@ -2,7 +2,7 @@ import type { SecureContext } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { FlotillaError, toError } from '../errors/flotilla-error.ts';
-import { validityFaults } from '../model/diagnostics.ts';
+import { validityProblems } from '../model/diagnostics.ts';
 import { clientContext, TlsCredentials } from './tls-credentials.ts';
 import {
   parseTlsMaterial,
@@ -94,7 +94,7 @@ export class TlsFiles implements Disposable {
 
   #use(bytes: TlsBytes): void {
     const material = parseTlsMaterial(this.#options.paths, bytes);
-    const [fault] = validityFaults(material.certificates);
+    const [fault] = validityProblems(material.certificates);
     if (fault !== undefined) throw new FlotillaError('CONFIG_INVALID', fault);
     this.#bytes = bytes;
     this.#material = material;

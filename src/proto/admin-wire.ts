@@ -20,7 +20,7 @@ import {
   autoDeleteOf,
   backlogPolicies,
   changedTopic,
-  retentionFault,
+  retentionProblem,
   namesRetention,
   permissions,
   topicIndexes,
@@ -32,8 +32,8 @@ import {
   type GroupStatus,
   type RetryPolicy,
   changedSettings,
-  mostLag,
-  settingsFault,
+  maximumLag,
+  settingsProblem,
 } from '../model/groups.ts';
 import { ruleNameProblem } from '../model/mqtt/rule-names.ts';
 import {
@@ -45,7 +45,7 @@ import {
   type RuleKey,
   type UserInfo,
 } from '../model/access.ts';
-import { subjectNameFault } from '../model/subjects.ts';
+import { subjectNameProblem } from '../model/subjects.ts';
 import type { User as UserMessage, User__Output } from './gen/flotilla/v1/User.ts';
 import { defaultSite, memberModes, type GroupMember, type GroupMembers } from '../model/members.ts';
 import { consumptionStates, traceStepNames, type MessageTrace } from '../model/message-trace.ts';
@@ -170,7 +170,7 @@ function retentionFrom(message: Pick<TopicMessage, keyof TopicRetentionChange>):
   const backlogPolicy = backlogPolicies.find((policy) => policy === message.backlogPolicy);
   if (backlogPolicy !== message.backlogPolicy) throw invalid('backlog_policy must be refuse or drop-oldest');
   const retention = { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy };
-  const fault = retentionFault(retention);
+  const fault = retentionProblem(retention);
   if (fault !== undefined) throw invalid(fault);
   return namesRetention(retention) ? retention : {};
 }
@@ -182,7 +182,7 @@ function indexFrom(text: string): TopicIndex {
 }
 
 export function queueFrom(message: GroupQueue__Output): GroupStatus['queues'][number] {
-  const { topic, queueId, committedOffset, maxOffset, leased, lag = mostLag(message) } = message;
+  const { topic, queueId, committedOffset, maxOffset, leased, lag = maximumLag(message) } = message;
   return { topic, queueId, committedOffset, maxOffset, lag, leased };
 }
 
@@ -210,7 +210,7 @@ export function settingsFrom(message: GroupSettings__Output | null): GroupSettin
     { maxAttempts, consumeFrom, retry: retryFrom(message) },
     { deadLetterRetentionMs, idleExpiryMs, paused },
   );
-  const fault = settingsFault(settings);
+  const fault = settingsProblem(settings);
   if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', fault);
   return settings;
 }
@@ -236,7 +236,7 @@ function subjectRuleProblem({ effect, match, name }: RuleKey, words: readonly st
     return 'a rule for the resource subject must be a deny rule; to admit a subject, map it to the user in auth.oidc or auth.certificates, and revoke any rule that denies it';
   if (words.length > 0)
     return 'a rule for the resource subject takes no actions, because it refuses every login';
-  return name === '' && match === 'prefix' ? undefined : subjectNameFault(name);
+  return name === '' && match === 'prefix' ? undefined : subjectNameProblem(name);
 }
 
 function ruleProblem(key: RuleKey, words: readonly string[]): string | undefined {

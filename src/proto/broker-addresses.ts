@@ -1,5 +1,5 @@
 import type { Metadata } from '@grpc/grpc-js';
-import { addressFault } from '../net/address.ts';
+import { addressProblem } from '../net/address.ts';
 import { routedBrokers, type ClusterView } from '../model/cluster.ts';
 
 const key = 'flotilla-brokers';
@@ -20,5 +20,5 @@ export function advertiseBrokers(headers: Metadata, { groups }: ClusterView): vo
 
 export function brokersInHeaders(headers: Metadata): readonly string[] {
   const advertised = String(headers.get(key)[0] ?? '').split(' ', addressesMax);
-  return advertised.filter((address) => addressFault(address) === undefined);
+  return advertised.filter((address) => addressProblem(address) === undefined);
 }

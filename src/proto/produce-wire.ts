@@ -68,7 +68,7 @@ export interface ProduceHeader {
   /** True if the client guarantees that these messages have not been stored by an earlier attempt to send them. */
   readonly isFirstAttempt?: boolean | undefined;
   /** True if the request need not be atomic, so the server may store only some of its messages. @default false */
-  readonly isApart?: boolean | undefined;
+  readonly isNonAtomic?: boolean | undefined;
   /** The time at which the client sent the request, on the client's monotonic clock. @default 0, which means unknown */
   readonly sentMs?: number | undefined;
 }
@@ -80,7 +80,7 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
   let timeoutMs = 0;
   let pack: Buffer | undefined;
   let isFirstAttempt = false;
-  let isApart = false;
+  let isNonAtomic = false;
   let sentMs = 0;
   while (reader.remaining > 0) {
     const tag = reader.varint();
@@ -88,11 +88,11 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
     else if (tag === requestTag.timeoutMs) timeoutMs = reader.varint();
     else if (tag === requestTag.pack) pack = reader.bytes();
     else if (tag === requestTag.firstAttempt) isFirstAttempt = reader.varint() === 1;
-    else if (tag === requestTag.apart) isApart = reader.varint() === 1;
+    else if (tag === requestTag.apart) isNonAtomic = reader.varint() === 1;
     else if (tag === requestTag.sentMs) sentMs = reader.varint();
     else skipField(reader, tag);
   }
-  return { sequence, timeoutMs, pack, isFirstAttempt, isApart, sentMs };
+  return { sequence, timeoutMs, pack, isFirstAttempt, isNonAtomic, sentMs };
 }
 
 /**
@@ -107,7 +107,7 @@ export function produceRequestParts(header: ProduceHeader, messages: readonly Ui
   writer.varint(requestTag.sequence).varint(header.sequence);
   if (header.timeoutMs > 0) writer.varint(requestTag.timeoutMs).varint(header.timeoutMs);
   if (header.isFirstAttempt === true) writer.varint(requestTag.firstAttempt).varint(1);
-  if (header.isApart === true) writer.varint(requestTag.apart).varint(1);
+  if (header.isNonAtomic === true) writer.varint(requestTag.apart).varint(1);
   if (sentMs > 0) writer.varint(requestTag.sentMs).varint(sentMs);
   for (const message of messages) writer.varint(requestTag.message).bytes(message);
   if (pack === undefined) return [writer.finish()];

@@ -5,7 +5,7 @@ import type { Clock, Scheduled } from './clock.ts';
  * monotonic clock changes by more than this many milliseconds.
  */
 const stepMsMin = 10_000;
-/** How long `SteadyClock` ignores a forward step of the wall clock before it adopts the new time. */
+/** How long `StepFilteredClock` ignores a forward step of the wall clock before it adopts the new time. */
 const acceptAfterMs = 600_000;
 const watchMs = 1_000;
 /** Differences between clocks that are smaller than this are treated as measurement noise. */
@@ -17,7 +17,7 @@ const noiseMs = 1_000;
  * hypervisor briefly sets the leader's clock to a wrong time. A backward jump takes effect immediately, because it cannot cause
  * an early delivery and may be a correction. Time that the machine spent suspended does not count as a jump.
  */
-export class SteadyClock implements Clock {
+export class StepFilteredClock implements Clock {
   readonly #clock: Clock;
   readonly #onStep: (stepMs: number) => void;
   /**

@@ -6,8 +6,8 @@ import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { StateFile, type StateSnapshot } from './checkpoint/checkpoint.ts';
 import { incompleteQueue } from './checkpoint/completeness.ts';
-import type { SessionOptions } from './leader/context.ts';
-import { LeaderSession } from './leader/leader.ts';
+import type { LeaderOptions } from './leader/context.ts';
+import { Leader } from './leader/leader.ts';
 import { defaultLimits, type StoreLimits } from './limits.ts';
 import { QueueReader } from './queues/queue-reader.ts';
 import { Discards } from './retention/discards.ts';
@@ -303,8 +303,8 @@ export class Store implements AsyncDisposable {
   }
 
   /** Starts a leader session. The caller must first apply the term's first log entry, because only then is the state up to date. */
-  lead(options: SessionOptions): LeaderSession {
-    return new LeaderSession(this, options);
+  lead(options: LeaderOptions): Leader {
+    return new Leader(this, options);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -18,7 +18,7 @@ import { dataFormats } from '../../src/model/data-formats.ts';
 import { toIndex, toTerm } from '../../src/raft/core/types.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
-import type { LeaderSession } from '../../src/store/leader/leader.ts';
+import type { Leader } from '../../src/store/leader/leader.ts';
 import { openLevelDb } from '../../src/store/checkpoint/state-db.ts';
 import { LogDriver, logOptions, segmentBytes, tempDir } from '../commitlog/helpers.ts';
 import { nothingListed, plain, sendGroup } from '../store/support.ts';
@@ -60,7 +60,7 @@ async function close({ resources, log }: Opened): Promise<void> {
 }
 
 /** Starts a term. `settle` appends the pending commands of the session to the log and applies them. */
-function lead({ store, log }: Opened): { session: LeaderSession; settle: () => void } {
+function lead({ store, log }: Opened): { session: Leader; settle: () => void } {
   log.term += 1;
   const term = toTerm(log.term);
   store.apply(

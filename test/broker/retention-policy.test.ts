@@ -1,7 +1,7 @@
 import test from 'ava';
 import { ClockFence } from '../../src/broker/storage/retention/clock-fence.ts';
 import {
-  nextFloor,
+  nextLegacyFloor,
   nextMove,
   noConsumerBudget,
   type MoveView,
@@ -30,7 +30,7 @@ const view: RetentionView = {
 };
 
 function floorOf(change: Partial<RetentionView>, more: Partial<typeof settings> = {}): number | undefined {
-  return nextFloor({ ...settings, ...more }, { ...view, ...change })?.position;
+  return nextLegacyFloor({ ...settings, ...more }, { ...view, ...change })?.position;
 }
 
 test('nothing is deleted while no limit is reached', (t) => {

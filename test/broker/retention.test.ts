@@ -19,7 +19,7 @@ interface Past {
   readonly logger?: LogSink;
 }
 
-interface Leader {
+interface FakeLeader {
   readonly clock: FakeClock;
   readonly retention: Retention;
   /** The floors that retention proposed. */
@@ -27,7 +27,7 @@ interface Leader {
 }
 
 /** A leader of a log of six segments. */
-function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past = {}): Leader {
+function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past = {}): FakeLeader {
   const clock = new FakeClock();
   const writtenMs = clock.wallMs() - idleMs;
   const floors: number[] = [];

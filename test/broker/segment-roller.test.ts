@@ -15,7 +15,7 @@ const retention = { maxAgeMs: 72 * hourMs, maxBytes: Number.MAX_SAFE_INTEGER, mi
 const defaults = { segmentBytes: gib, retention, roomBytes: 3 * gib, snapshotBytes: 0 };
 
 /** A leader whose segments end at 8 MiB, or after one minute. */
-class Leader {
+class FakeLeader {
   readonly clock = new FakeClock();
   readonly store = { segmentHasMessages: false };
   readonly space = { roomBytes: 192 * mib, needsCleanup: false };
@@ -45,9 +45,9 @@ class Leader {
     });
   }
 
-  static async start(): Promise<Leader> {
+  static async start(): Promise<FakeLeader> {
     const config = { ...initialConfig, format: dataFormats.retention };
-    return new Leader(await new SimMachine(1).open({ segmentBytes: 64 * mib, initialConfig: config }));
+    return new FakeLeader(await new SimMachine(1).open({ segmentBytes: 64 * mib, initialConfig: config }));
   }
 
   send(bytes: number, ageMs = 0): void {
@@ -66,7 +66,7 @@ class Leader {
 }
 
 test('S37 a segment with messages ends by age, and the log then stays idle', async (t) => {
-  const leader = await Leader.start();
+  const leader = await FakeLeader.start();
   leader.send(100);
   t.is(await leader.sealedAfter(59), 0);
   t.is(await leader.sealedAfter(1), 1);
@@ -74,27 +74,27 @@ test('S37 a segment with messages ends by age, and the log then stays idle', asy
 });
 
 test("a segment's age includes the time before the broker started", async (t) => {
-  const leader = await Leader.start();
+  const leader = await FakeLeader.start();
   leader.send(100, hourMs);
   t.is(await leader.sealedAfter(9), 0);
   t.is(await leader.sealedAfter(1), 1);
 });
 
 test('a clock that was set back does not postpone the end of a segment', async (t) => {
-  const leader = await Leader.start();
+  const leader = await FakeLeader.start();
   leader.send(100);
   leader.clock.set(-hourMs);
   t.is(await leader.sealedAfter(60), 1);
 });
 
 test('a burst ends a segment by size between two checks', async (t) => {
-  const leader = await Leader.start();
+  const leader = await FakeLeader.start();
   for (let i = 0; i < 9; i++) leader.send(mib);
   t.is(await leader.sealedAfter(0), 1);
 });
 
 test('disk pressure ends a segment only if retention has no other to delete', async (t) => {
-  const leader = await Leader.start();
+  const leader = await FakeLeader.start();
   leader.send(2 * mib);
   t.is(await leader.sealedAfter(2), 0);
   leader.space.needsCleanup = true;
@@ -104,7 +104,7 @@ test('disk pressure ends a segment only if retention has no other to delete', as
 });
 
 test('a volume that is too small is reported once', async (t) => {
-  const leader = await Leader.start();
+  const leader = await FakeLeader.start();
   t.deepEqual(leader.warnings, []);
   leader.space.roomBytes = 0;
   await leader.sealedAfter(3);

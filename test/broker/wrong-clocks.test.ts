@@ -11,7 +11,7 @@ import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import { messageType } from '../../src/model/message/fields.ts';
 import type { Reply } from '../../src/store/api.ts';
-import type { LeaderSession } from '../../src/store/leader/leader.ts';
+import type { Leader } from '../../src/store/leader/leader.ts';
 import { copyThroughImage } from '../store/state-dump.ts';
 import { later, plain, receiveRequest, sendGroup } from '../store/support.ts';
 
@@ -72,7 +72,7 @@ class Group {
     await this.pass(5000);
   }
 
-  async call<T>(request: (session: LeaderSession, reply: Reply<T>) => unknown): Promise<T> {
+  async call<T>(request: (session: Leader, reply: Reply<T>) => unknown): Promise<T> {
     const { session } = this.leader;
     assert(session !== undefined, 'the leader has no session');
     const outcomes: Outcome<T>[] = [];

@@ -1,14 +1,14 @@
 import test from 'ava';
-import { SteadyClock } from '../../src/runtime/step-filtered-clock.ts';
+import { StepFilteredClock } from '../../src/runtime/step-filtered-clock.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 
 const hourMs = 3_600_000;
 const tenMinutesMs = 600_000;
 
-function steady(): { machine: FakeClock; clock: SteadyClock; steps: number[]; aheadMs: () => number } {
+function steady(): { machine: FakeClock; clock: StepFilteredClock; steps: number[]; aheadMs: () => number } {
   const machine = new FakeClock();
   const steps: number[] = [];
-  const clock = new SteadyClock(machine, (stepMs) => steps.push(stepMs));
+  const clock = new StepFilteredClock(machine, (stepMs) => steps.push(stepMs));
   const beganMs = machine.wallMs();
   const aheadMs = (): number => clock.wallMs() - beganMs - machine.monotonicMs();
   return { machine, clock, steps, aheadMs };

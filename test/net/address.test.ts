@@ -1,7 +1,7 @@
 import test from 'ava';
 import {
-  addressFault,
-  callFault,
+  addressProblem,
+  callProblem,
   isLoopback,
   joinAddress,
   splitAddress,
@@ -17,7 +17,7 @@ test('host and port are split and joined again', (t) => {
     ['[::ffff:127.0.0.1]:65535', '::ffff:127.0.0.1', 65_535],
   ];
   for (const [address, host, port] of cases) {
-    t.is(addressFault(address), undefined, address);
+    t.is(addressProblem(address), undefined, address);
     t.deepEqual(splitAddress(address), { host, port });
     t.is(joinAddress({ host, port }), address);
   }
@@ -50,13 +50,13 @@ test('an invalid address is refused with the reason', (t) => {
     ['[fe80::1%eth0]:9876', /zone/],
     ['fe80::1%eth0:9876', /zone/],
   ];
-  for (const [text, reason] of cases) t.regex(addressFault(text) ?? 'no fault', reason, text);
+  for (const [text, reason] of cases) t.regex(addressProblem(text) ?? 'no fault', reason, text);
 });
 
 test('a wildcard or port 0 cannot be dialed', (t) => {
   for (const host of ['0.0.0.0', '0', '0.0', '[::]', '[::0.0.0.0]', '[::ffff:0.0.0.0]'])
-    t.regex(callFault(usualSpelling(`${host}:1`)) ?? 'no fault', /is a wildcard address/, host);
-  t.regex(callFault('host:0') ?? 'no fault', /port 0/);
+    t.regex(callProblem(usualSpelling(`${host}:1`)) ?? 'no fault', /is a wildcard address/, host);
+  t.regex(callProblem('host:0') ?? 'no fault', /port 0/);
   for (const host of [
     '10.0.0.0',
     '127.0.0.1',
@@ -66,7 +66,7 @@ test('a wildcard or port 0 cannot be dialed', (t) => {
     'b0',
     '[::ffff:10.0.0.0]',
   ])
-    t.is(callFault(usualSpelling(`${host}:10`)), undefined, host);
+    t.is(callProblem(usualSpelling(`${host}:10`)), undefined, host);
 });
 
 test('a loopback address is recognized in all its forms', (t) => {

@@ -14,7 +14,7 @@ import {
 import test, { type ExecutionContext } from 'ava';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import { channelOptions, openClient } from '../../src/net/channel.ts';
-import { connectionFault } from '../../src/net/connected.ts';
+import { connectionProblem } from '../../src/net/connected.ts';
 import { rawMethod } from '../../src/proto/frame.ts';
 import { GrpcServer } from '../../src/net/grpc-server.ts';
 import { TlsFiles } from '../../src/net/tls-files.ts';
@@ -235,7 +235,7 @@ test('a certificate is checked against the IP address that was dialed', async (t
   const { files } = await open(t, paths);
   const faultAt = async (address: string): Promise<string | undefined> => {
     const client = openClient(address, files.channelCredentials());
-    return connectionFault(client, Date.now() + 20_000).finally(() => client.close());
+    return connectionProblem(client, Date.now() + 20_000).finally(() => client.close());
   };
   t.is(await faultAt(`127.0.0.1:${port}`), undefined);
   // The same socket under an address that the certificate does not list.

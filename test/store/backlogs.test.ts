@@ -1,6 +1,6 @@
 import test from 'ava';
 import * as fc from 'fast-check';
-import { ExpiringLetters } from '../../src/broker/storage/usage/expiring-dead-letters.ts';
+import { ExpiringDeadLetters } from '../../src/broker/storage/usage/expiring-dead-letters.ts';
 import { measureOlder } from '../../src/broker/storage/usage/older-sizes.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
@@ -116,7 +116,7 @@ test('a flood of dead letters stops the topic that feeds it, and is reported bef
     await pass(world, 50);
   }
   t.regex(await send(world, 'orders', 'last'), /^DISK_FULL.* dead letters of consumer group workers/);
-  const expiring = new ExpiringLetters(world.store);
+  const expiring = new ExpiringDeadLetters(world.store);
   t.is(await expiring.count(world.nowMs + 26 * 86_400_000), 0);
   t.is(await expiring.count(world.nowMs + 28 * 86_400_000), letters);
 });

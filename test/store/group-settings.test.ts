@@ -4,7 +4,7 @@ import type { GroupChange } from '../../src/store/settings/group-settings.ts';
 import {
   retryDelayMs,
   defaultGroupSettings,
-  settingsFault,
+  settingsProblem,
   type GroupSettings,
   type GroupStatus,
   type GroupSummary,
@@ -96,7 +96,7 @@ test('settings out of range are refused', async (t) => {
     { ...custom, retry: { ...exponential, multiplier: 101 } },
   ];
   for (const settings of bad) {
-    t.not(settingsFault(settings), undefined, JSON.stringify(settings));
+    t.not(settingsProblem(settings), undefined, JSON.stringify(settings));
     t.like(await set(world, 'a', settings), { kind: 'refused', code: 'INVALID_ARGUMENT' });
   }
   t.like(await set(world, 'a b', custom), { kind: 'refused', code: 'INVALID_ARGUMENT' });

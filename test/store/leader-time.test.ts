@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { leaderTime, SessionClocks } from '../../src/store/leader/leader-time.ts';
+import { leaderTime, LeaderClocks } from '../../src/store/leader/leader-time.ts';
 
 const hourMs = 3_600_000;
 
@@ -73,12 +73,12 @@ test('R46 a step forward is followed', (t) => {
 test('the steady clock excludes every jump, including one that its own reading detects', (t) => {
   const clocks = new TwoClocks();
   const now = leaderTime(clocks, 0, (_nowMs, byMs) => session.jumped(byMs));
-  const session: SessionClocks = new SessionClocks(now, 0);
-  const startMs = session.steadyClock();
+  const session: LeaderClocks = new LeaderClocks(now, 0);
+  const startMs = session.elapsedMs();
   for (const elapsedMs of [10, 20]) {
     clocks.monotonic += 10;
     clocks.wall += 10 + hourMs;
-    t.is(session.steadyClock(), startMs + elapsedMs);
+    t.is(session.elapsedMs(), startMs + elapsedMs);
     t.is(session.clock(), clocks.wall);
   }
 });

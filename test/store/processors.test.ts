@@ -36,7 +36,7 @@ test('the processors resign once, starting with the work queue', async (t) => {
     'OpenProcessor',
     'ClientEventProcessor',
     'ResetProcessor',
-    'HistoryProcessor',
+    'SearchProcessor',
     'ReadProcessor',
     'SettingsSync',
   ]);

@@ -14,7 +14,7 @@ import type { ReceiveRequest, Reply } from '../../src/store/api.ts';
 import { fieldAt } from '../../src/model/message/record-fields.ts';
 import type { RecordIndex } from '../../src/store/search/log-finder.ts';
 import type { ConfirmLeadership } from '../../src/store/leader/reads.ts';
-import type { LeaderSession } from '../../src/store/leader/leader.ts';
+import type { Leader } from '../../src/store/leader/leader.ts';
 import type { QueueIndex } from '../../src/store/sources.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { Writer } from '../../src/bytes/bytes.ts';
@@ -151,7 +151,7 @@ export class World implements AsyncDisposable {
   readonly dir: string;
   readonly options: Partial<StoreOptions>;
   store: Store;
-  session: LeaderSession;
+  session: Leader;
   nowMs = 1_000_000;
   /** Responds when the leader session asks for a leadership confirmation. */
   confirm: ConfirmLeadership = (reply) => reply(true);
@@ -187,7 +187,7 @@ export class World implements AsyncDisposable {
     return new World({ log, queues, dir, store }, options);
   }
 
-  #lead(leaderlessMs = 0, index = nothingListed): LeaderSession {
+  #lead(leaderlessMs = 0, index = nothingListed): Leader {
     const start = singleRecordDraft(
       encodeTermStartRecord({ leader: 'broker-0', wallClockMs: this.nowMs }),
       this.nowMs,

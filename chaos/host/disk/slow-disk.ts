@@ -26,9 +26,9 @@ export function slowDisk(
       return {
         async effect() {
           const after = await syncedWrites(disk.mountPoint, group.launch);
-          const leastMs = (1000 * (trialWrites - 1)) / writesPerSecond;
+          const minimumMs = (1000 * (trialWrites - 1)) / writesPerSecond;
           return {
-            effective: after >= leastMs / 2 && after > before,
+            effective: after >= minimumMs / 2 && after > before,
             evidence: `${trialWrites} synced writes took ${after.toFixed(0)} ms, ${before.toFixed(0)} ms before`,
           };
         },

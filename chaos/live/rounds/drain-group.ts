@@ -3,7 +3,7 @@ import type { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { topicsOf } from '../../../src/client/admin/new-messages.ts';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import { modeOf, type BrokerGroupMode, type ClusterView } from '../../../src/model/cluster.ts';
-import { askFormerMs } from '../../../src/model/placement.ts';
+import { moveCooldownMs } from '../../../src/model/placement.ts';
 import { allEnded, waitFor } from '../../host/wait.ts';
 import { seconds } from '../../report/format.ts';
 import { adminOf, beginFault, recoveryMs, settleMs, type Round, type RoundContext } from '../round.ts';
@@ -12,7 +12,7 @@ import { killOneLeader } from './kill-leader.ts';
 import { awaitRecovery } from './inject-and-heal.ts';
 
 /** Timeout for a topic move, including the 60-second cooldown after its previous move. */
-export const moveMs = askFormerMs + recoveryMs;
+export const moveMs = moveCooldownMs + recoveryMs;
 /** How long the group stays drained, during a burst of sends. */
 const drainedMs = 1_000;
 /** The pause between two leader kills. */

@@ -57,7 +57,7 @@ function kindRow({ name, injected, effective, pausesMs, whyNot = '' }: FaultSumm
 }
 
 const stripWide = 170;
-const [leastMs, mostMs] = [10, 60_000];
+const [minimumMs, maximumMs] = [10, 60_000];
 const stripMarks = [
   [100, '0.1'],
   [1_000, '1'],
@@ -66,7 +66,7 @@ const stripMarks = [
 
 /** Maps a pause to a position on a logarithmic scale from 10 ms to one minute. */
 function stripX(ms: number): number {
-  const part = Math.log(Math.max(ms, leastMs) / leastMs) / Math.log(mostMs / leastMs);
+  const part = Math.log(Math.max(ms, minimumMs) / minimumMs) / Math.log(maximumMs / minimumMs);
   return 4 + Math.min(1, part) * (stripWide - 8);
 }
 

@@ -16,7 +16,7 @@ import { ForwardSession } from '../../../src/gateway/forward/session.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Operation } from '../../../src/gateway/operations/operation.ts';
 import type { Reply } from '../../../src/store/api.ts';
-import type { BrokerGroupLeader, LeaderSession } from '../../../src/store/leader/leader.ts';
+import type { BrokerGroupLeader, Leader } from '../../../src/store/leader/leader.ts';
 import type { EventLoop, Incarnation } from '../event-loop.ts';
 import type { SimClock } from '../platform/sim-clock.ts';
 import type { SimNameServer } from '../platform/sim-name-server.ts';
@@ -139,7 +139,7 @@ export class SimGateway {
   }
 
   /** Called with the session when the broker becomes leader, and with undefined when it steps down. */
-  lead(session: LeaderSession | undefined): void {
+  lead(session: Leader | undefined): void {
     for (const reconciler of this.#reconcilers) reconciler.lead(session);
   }
 

@@ -1,4 +1,4 @@
-import { askFormerMs } from '../../../src/model/placement.ts';
+import { moveCooldownMs } from '../../../src/model/placement.ts';
 import type { SimCluster } from './cluster.ts';
 import type { SimHistory } from './history.ts';
 import { repeat } from './repeat.ts';
@@ -29,7 +29,7 @@ export function skipCooldowns(cluster: SimCluster, fromUs: number): () => void {
     leader?.run(() => {
       const placements = leader.replica?.session?.placements;
       for (const { config } of placements?.moving() ?? [])
-        if (placements?.cooldownElapsedMs(config) !== 0) placements?.advanceCooldown(config, askFormerMs);
+        if (placements?.cooldownElapsedMs(config) !== 0) placements?.advanceCooldown(config, moveCooldownMs);
     });
   });
 }

@@ -34,7 +34,7 @@ const limits: Readonly<Record<string, number>> = {
   'EventJournal.#entries': clientEventLimits.events,
   'LastEvents.#events': clientEventLimits.clients,
   // The constructor fills this list.
-  'LeaderSession.processors': 64,
+  'Leader.processors': 64,
 };
 
 const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;

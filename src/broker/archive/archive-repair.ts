@@ -8,7 +8,7 @@ import {
 import type { ArchiveFolder, Extent } from '../../commitlog/archive/folder.ts';
 import type { ArchivedRange } from '../../model/archive.ts';
 import type { BaseUploader } from './base-uploader.ts';
-import type { LeaderContext } from './context.ts';
+import type { ArchiveContext } from './context.ts';
 import type { LogUploader } from './log-uploader.ts';
 import { requireStore } from './presence.ts';
 import { Resupply } from './resupply.ts';
@@ -23,10 +23,10 @@ export interface Uploaders {
 export class ArchiveRepair {
   /** How long the listings of the last run took. */
   listingMs = 0;
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #uploaders: Uploaders;
 
-  constructor(context: LeaderContext, uploaders: Uploaders) {
+  constructor(context: ArchiveContext, uploaders: Uploaders) {
     this.#context = context;
     this.#uploaders = uploaders;
   }

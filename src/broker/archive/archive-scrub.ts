@@ -4,7 +4,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ArchivedRange } from '../../model/archive.ts';
 import type { StoredObject } from '../../runtime/object-store.ts';
 import type { Uploaders } from './archive-repair.ts';
-import type { LeaderContext } from './context.ts';
+import type { ArchiveContext } from './context.ts';
 import { Resupply } from './resupply.ts';
 
 /** A step reads this much on average, because stores charge for downloads. A smaller object counts as `objectBytesMin`. */
@@ -19,14 +19,14 @@ interface Scrubbed extends StoredObject {
 
 /** Slowly reads the objects that a restore of the latest entry needs, and replaces the damaged ones (S91). */
 export class ArchiveScrub {
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #uploaders: Uploaders;
   #objects: AsyncGenerator<Scrubbed, undefined>;
   #allowedBytes = 0;
   /** The damage that could not be repaired, in this pass and in the previous one. */
   #damage: { current?: string; previous?: string | undefined } = {};
 
-  constructor(context: LeaderContext, uploaders: Uploaders) {
+  constructor(context: ArchiveContext, uploaders: Uploaders) {
     this.#context = context;
     this.#uploaders = uploaders;
     this.#objects = this.#all();

@@ -5,9 +5,9 @@ import type { ArchiveStatus } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import { unlessRefusedSync } from '../../runtime/disk-error.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import type { ArchiveReader } from './archive-reader.ts';
-import type { ArchiveDeps, LeaderContext } from './context.ts';
+import type { ArchiveDeps, ArchiveContext } from './context.ts';
 import { FollowerCheck } from './follower-check.ts';
 import { ownUrl, relocate } from './histories.ts';
 import { LeaderArchive } from './leader-archive.ts';
@@ -25,7 +25,7 @@ export class Archiver implements AsyncDisposable {
   readonly #reader: ArchiveReader;
   readonly #followerCheck: FollowerCheck;
   #abort = new AbortController();
-  #context: LeaderContext | undefined;
+  #context: ArchiveContext | undefined;
   #run: LeaderArchive | undefined;
   #copies: LocalCopies | undefined;
   #ended: Promise<unknown> = Promise.resolve();
@@ -51,7 +51,7 @@ export class Archiver implements AsyncDisposable {
   }
 
   /** Called with the new session when the replica becomes the leader, and with undefined when it steps down. */
-  lead(session: LeaderSession | undefined): void {
+  lead(session: Leader | undefined): void {
     this.#abort.abort();
     this.#context = this.#run = undefined;
     if (session === undefined || this.#isClosed) return;

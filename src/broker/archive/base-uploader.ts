@@ -9,7 +9,7 @@ import { delay } from '../../runtime/clock.ts';
 import { Pacer } from '../../runtime/pacer.ts';
 import { topicsOfImage } from '../../store/checkpoint/state-image.ts';
 import { minOffset } from '../../store/sources.ts';
-import { commit, type LeaderContext } from './context.ts';
+import { commit, type ArchiveContext } from './context.ts';
 import type { LogUploader } from './log-uploader.ts';
 import { uploadFolder } from './presence.ts';
 
@@ -18,7 +18,7 @@ const pollMs = 100;
 
 /** Whenever the floor has moved, uploads the new queue files, and then a base for that floor (S75). */
 export class BaseUploader {
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #history: ArchivedHistory;
   readonly #folder: ArchiveFolder;
   readonly #log: LogUploader;
@@ -28,7 +28,7 @@ export class BaseUploader {
   #isIncomplete = false;
   #needsRenewal = false;
 
-  constructor(context: LeaderContext, history: ArchivedHistory, log: LogUploader) {
+  constructor(context: ArchiveContext, history: ArchivedHistory, log: LogUploader) {
     this.#context = context;
     this.#history = history;
     this.#folder = uploadFolder(context, history);

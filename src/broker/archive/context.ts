@@ -12,7 +12,7 @@ import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Random } from '../../runtime/random.ts';
 import type { ArchiveCommand } from '../../store/commands/archive.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import type { Store } from '../../store/store.ts';
 import type { Archives } from './archives.ts';
 
@@ -41,8 +41,8 @@ export const noArchive: ArchiveDeps['settings'] = {
 };
 
 /** What the archive's tasks share during one term of leadership. */
-export interface LeaderContext extends ArchiveDeps {
-  readonly session: LeaderSession;
+export interface ArchiveContext extends ArchiveDeps {
+  readonly session: Leader;
   /** Aborts when the leadership ends. */
   readonly signal: AbortSignal;
   readonly counters: { uploadedBytes: number; failures: number };
@@ -66,7 +66,7 @@ export function untilAborted<T>(signal: AbortSignal, start: (reply: (value: T) =
 }
 
 /** Resolves when the command has been applied. */
-export async function commit({ session, signal }: LeaderContext, command: ArchiveCommand): Promise<void> {
+export async function commit({ session, signal }: ArchiveContext, command: ArchiveCommand): Promise<void> {
   const outcome = await untilAborted<Outcome<null>>(signal, (reply) => session.changeArchive(command, reply));
   if (outcome.kind !== 'done')
     throw new FlotillaError(outcome.kind === 'refused' ? outcome.code : 'OUTCOME_UNKNOWN', outcome.message);

@@ -6,10 +6,10 @@ import { dataFormats } from '../../model/data-formats.ts';
 import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import { epochOf } from '../../raft/core/membership/recovery.ts';
 import type { ArchiveTable } from '../../store/archive/archive-table.ts';
-import { commit, type LeaderContext } from './context.ts';
+import { commit, type ArchiveContext } from './context.ts';
 
 /** Returns the history to upload to, and begins one if the log has none. @throws FlotillaError if the operator must act */
-export async function openHistory(context: LeaderContext): Promise<ArchivedHistory> {
+export async function openHistory(context: ArchiveContext): Promise<ArchivedHistory> {
   const { store, settings, log, logger } = context;
   const { url } = settings;
   const { current } = store.state.archive;
@@ -35,7 +35,7 @@ export function ownUrl({ current, histories }: ArchiveTable): string | undefined
   return (current ?? histories.findLast(({ isOwned }) => isOwned))?.url;
 }
 
-function requireFormat({ node }: LeaderContext): void {
+function requireFormat({ node }: ArchiveContext): void {
   if (formatOf(node.config) < dataFormats.archive)
     throw new FlotillaError(
       'CHANGE_REFUSED',
@@ -44,14 +44,14 @@ function requireFormat({ node }: LeaderContext): void {
 }
 
 /** The id starts with the time, so that listings are in order. It is random, because two restores of one backup share an epoch (S76). */
-function newId({ clock, random, node, sabotage }: LeaderContext): string {
+function newId({ clock, random, node, sabotage }: ArchiveContext): string {
   if (sabotage.includes('archive-id-is-epoch')) return `epoch-${epochOf(node.soft.term)}`;
   const time = new Date(clock.wallMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   return `${time}-${random.nextU32().toString(16).padStart(8, '0')}`;
 }
 
 /** Returns the histories with this broker group's name that belong to another cluster, which may still be running. */
-export async function rivalsAt(context: LeaderContext, url: string): Promise<ArchivedHistory[]> {
+export async function rivalsAt(context: ArchiveContext, url: string): Promise<ArchivedHistory[]> {
   const { store, archives, log, signal } = context;
   const { clusterId, groupId } = log.identity;
   const rivals: ArchivedHistory[] = [];
@@ -69,7 +69,7 @@ export function rivalsText(rivals: readonly ArchivedHistory[]): string {
 }
 
 /** Marks the histories that this one has taken over, so that their brokers stop if they are still running (S79). */
-export async function supersedeEarlier({ store, archives, log, signal }: LeaderContext): Promise<void> {
+export async function supersedeEarlier({ store, archives, log, signal }: ArchiveContext): Promise<void> {
   for (const history of store.state.archive.histories) {
     if (!history.isOwned || history.id === store.state.archive.current?.id) continue;
     const folder = archives.folderOf(history);
@@ -83,7 +83,7 @@ export async function supersedeEarlier({ store, archives, log, signal }: LeaderC
  * the broker group only reads them.
  * @throws FlotillaError CHANGE_REFUSED
  */
-export async function relocate(context: LeaderContext, takesOver: boolean): Promise<void> {
+export async function relocate(context: ArchiveContext, takesOver: boolean): Promise<void> {
   const { store, archives, settings, signal } = context;
   const { url } = settings;
   const { archive } = store.state;
@@ -117,7 +117,7 @@ export async function relocate(context: LeaderContext, takesOver: boolean): Prom
 }
 
 async function relocated(
-  { archives, settings, signal }: LeaderContext,
+  { archives, settings, signal }: ArchiveContext,
   history: ArchivedHistory,
 ): Promise<ArchivedHistory> {
   const { url } = settings;

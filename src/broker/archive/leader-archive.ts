@@ -6,7 +6,7 @@ import { delay } from '../../runtime/clock.ts';
 import { ArchiveRepair } from './archive-repair.ts';
 import { ArchiveScrub } from './archive-scrub.ts';
 import { BaseUploader } from './base-uploader.ts';
-import type { LeaderContext } from './context.ts';
+import type { ArchiveContext } from './context.ts';
 import { openHistory, rivalsAt, rivalsText, supersedeEarlier } from './histories.ts';
 import { LogUploader } from './log-uploader.ts';
 import { requireStore, uploadFolder } from './presence.ts';
@@ -42,7 +42,7 @@ const tasks = {
 
 /** Runs the archive's tasks for one term of leadership. Each retries on its own, and no send ever waits for one. */
 export class LeaderArchive {
-  readonly context: LeaderContext;
+  readonly context: ArchiveContext;
   /** Resolves when all tasks have ended after the signal's abort. */
   readonly ended: Promise<unknown>;
   readonly #problems = new Map<keyof typeof tasks, string>();
@@ -51,7 +51,7 @@ export class LeaderArchive {
   readonly #sinceMs: number;
   #log: LogUploader | undefined;
 
-  constructor(context: LeaderContext) {
+  constructor(context: ArchiveContext) {
     this.context = context;
     this.#sinceMs = context.clock.monotonicMs();
     this.ended = Promise.all([

@@ -4,7 +4,7 @@ import type { LogEnd } from '../../commitlog/read/log-facts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { toIndex, type Index } from '../../raft/core/types.ts';
 import { delay } from '../../runtime/clock.ts';
-import { commit, untilAborted, type LeaderContext } from './context.ts';
+import { commit, untilAborted, type ArchiveContext } from './context.ts';
 
 export const logObjectBytes: number = 8 * 1024 * 1024;
 const uploadsMax = 4;
@@ -22,7 +22,7 @@ interface Upload {
 export class LogUploader {
   /** The position from which the archived log is known to have no gap. */
   gaplessFrom = 0;
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #folder: ArchiveFolder;
   #archived: LogEnd | undefined;
   /** When the oldest entry that awaits its upload was stored, even if a gap has since skipped it. */
@@ -30,7 +30,7 @@ export class LogUploader {
   /** When the latest upload started, on the monotonic clock. */
   #startedMs = -Infinity;
 
-  constructor(context: LeaderContext, folder: ArchiveFolder) {
+  constructor(context: ArchiveContext, folder: ArchiveFolder) {
     this.#context = context;
     this.#folder = folder;
   }

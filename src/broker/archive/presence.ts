@@ -1,7 +1,7 @@
 import { ArchiveFolder } from '../../commitlog/archive/folder.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ArchivedHistory } from '../../model/archive.ts';
-import type { ArchiveDeps, LeaderContext } from './context.ts';
+import type { ArchiveDeps, ArchiveContext } from './context.ts';
 
 /** Returns the history whose folder must exist at this broker's URL: the current one, or the one that a new history will continue. */
 export function expectedHistory({
@@ -22,7 +22,7 @@ export function folderUrl({ url, cluster, group, id }: ArchivedHistory): string 
  * upload everything again (S90).
  * @throws FlotillaError CONFIG_INVALID if the store is not the one in which the history began
  */
-export async function requireStore(context: LeaderContext): Promise<void> {
+export async function requireStore(context: ArchiveContext): Promise<void> {
   const { store, archives, signal } = context;
   const history = expectedHistory(context);
   if (history === undefined) return;
@@ -37,13 +37,13 @@ export async function requireStore(context: LeaderContext): Promise<void> {
 }
 
 /** Makes the store count as the right one, even if it is empty. */
-export async function acceptStore(context: LeaderContext): Promise<void> {
+export async function acceptStore(context: ArchiveContext): Promise<void> {
   const history = expectedHistory(context);
   if (history !== undefined) await context.archives.folderOf(history).mark(context.signal);
 }
 
 /** Returns the current history's folder, in which an upload succeeds only if the store is in place both before and after it. */
-export function uploadFolder(context: LeaderContext, history: ArchivedHistory): ArchiveFolder {
+export function uploadFolder(context: ArchiveContext, history: ArchivedHistory): ArchiveFolder {
   const objects = context.archives.storeAt(history.url);
   return new ArchiveFolder(
     {

@@ -6,7 +6,7 @@ import type { ArchivedRange } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import { toIndex } from '../../raft/core/types.ts';
-import { commit, type LeaderContext } from './context.ts';
+import { commit, type ArchiveContext } from './context.ts';
 import { logObjectBytes } from './log-uploader.ts';
 import { fetchCopies } from './peer-copies.ts';
 
@@ -19,10 +19,10 @@ export class Resupply {
   readonly keys = new Set<string>();
   /** Whether messages of another history now belong to the current one. */
   hasRearchived = false;
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #folder: ArchiveFolder;
 
-  constructor(context: LeaderContext, folder: ArchiveFolder) {
+  constructor(context: ArchiveContext, folder: ArchiveFolder) {
     this.#context = context;
     this.#folder = folder;
   }

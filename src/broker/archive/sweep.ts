@@ -1,12 +1,12 @@
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
 import { compareBases, deleteObsolete } from '../../commitlog/archive/obsolete.ts';
-import type { LeaderContext } from './context.ts';
+import type { ArchiveContext } from './context.ts';
 
 /**
  * Deletes what the newest base before the restore window does not need, also from the histories that were taken over (S78). The
  * window must have passed on the store's clock too, so that one wrong clock cannot shorten it.
  */
-export async function deleteExpired(context: LeaderContext, folder: ArchiveFolder): Promise<void> {
+export async function deleteExpired(context: ArchiveContext, folder: ArchiveFolder): Promise<void> {
   const { clock, store, log, archives, settings, sabotage, signal } = context;
   const storeNowMs = (await folder.writtenMs('head', signal)) ?? -Infinity;
   const object = (await folder.bases(signal))

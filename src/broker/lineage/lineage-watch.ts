@@ -2,7 +2,7 @@ import { paths, type DataDir } from '../../commitlog/format/paths.ts';
 import type { BrokerConfig } from '../../config/types.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import {
-  abandonedObstacle,
+  abandonedMemberProblem,
   abandonedProblem,
   archiveCheckPending,
   rejoinSteps,
@@ -72,7 +72,7 @@ export class LineageWatch implements Disposable {
 
   /** Returns why the broker group should not be recovered on this broker. */
   recoveryProblem(): string | undefined {
-    if (this.#isAbandoned) return abandonedObstacle;
+    if (this.#isAbandoned) return abandonedMemberProblem;
     if (this.#hasHadLeader) return undefined;
     const next = `${rehearsalAdvice}; in a real disaster, stop the old brokers first, or pass --force`;
     const leader = this.#deps.listing()?.leader ?? this.#config.name;

@@ -1,7 +1,7 @@
 import type { BrokerConfig } from '../../config/types.ts';
 import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import type { CallLimits } from '../../gateway/call-limits.ts';
-import { formatObstacle } from '../../gateway/admin/format-problem.ts';
+import { formatProblem } from '../../gateway/admin/format-problem.ts';
 import type { MemberService } from '../../gateway/admin/members.ts';
 import { isDrained } from '../../raft/core/membership/config-stack.ts';
 import type { GroupConfig, Member, NodeId } from '../../raft/core/types.ts';
@@ -12,7 +12,7 @@ import { changeRefusals, transferRefusals } from './member-refusals.ts';
 import { membersWithLag, type LagSources } from './member-lag.ts';
 import { groupMembers } from './member-status.ts';
 import { recoverAlone, survivorOf, type RecoveryDeps } from './recovery.ts';
-import { removalObstacle } from './removal-risk.ts';
+import { removalProblem } from './removal-risk.ts';
 import type {
   GroupMembers,
   MemberMode,
@@ -116,7 +116,7 @@ export class MemberAdmin implements MemberService {
     const removed = this.#member(name);
     if (removed === undefined) return this.#noMember(name);
     if (options.keepAsLearner === true && removed.role === 'learner') return this.members();
-    const obstacle = removalObstacle(groupMembers(this.group, this.#deps), name, options);
+    const obstacle = removalProblem(groupMembers(this.group, this.#deps), name, options);
     if (obstacle !== undefined) return refused('CHANGE_REFUSED', obstacle);
     const members = this.#config.members.filter((member) => member.id !== name);
     const outcome = await this.#change(`removing "${name}"`, { members }, limits);
@@ -136,7 +136,7 @@ export class MemberAdmin implements MemberService {
     const member = this.#member(name);
     if (member === undefined) return this.#noMember(name);
     if ((member.mode ?? 'open') === mode) return this.members();
-    const obstacle = mode === 'open' ? undefined : this.#modeObstacle();
+    const obstacle = mode === 'open' ? undefined : this.#modeProblem();
     if (obstacle !== undefined)
       return refused('CHANGE_REFUSED', `cannot set "${name}" to ${mode}: ${obstacle}`);
     const members = this.#config.members.map((each) => (each === member ? inMode(each, mode) : each));
@@ -147,7 +147,7 @@ export class MemberAdmin implements MemberService {
     if (!this.#leads) return this.#notLeader();
     const members = groupMembers(this.group, this.#deps);
     if (members.format >= format) return done(members);
-    const obstacle = formatObstacle(members, format);
+    const obstacle = formatProblem(members, format);
     if (obstacle !== undefined) return refused('CHANGE_REFUSED', obstacle);
     return this.#change(`upgrading to data format ${format}`, { format }, limits);
   }
@@ -164,12 +164,12 @@ export class MemberAdmin implements MemberService {
    * Returns an error message if a member or a NameServer runs a release that does not support draining a broker. NameServers are
    * checked because an old one would keep routing clients to the drained broker.
    */
-  #modeObstacle(): string | undefined {
+  #modeProblem(): string | undefined {
     const members = groupMembers(this.group, this.#deps);
     const { spread } = dataFormats;
     if (members.format >= spread) return this.#deps.formatGap(spread);
     return (
-      formatObstacle(members, spread) ??
+      formatProblem(members, spread) ??
       `the broker group uses data format ${members.format}, but format ${spread} is required; run \`flotilla cluster finalize-upgrade --group ${this.group}\` first`
     );
   }

@@ -58,7 +58,7 @@ export async function survivorOf(deps: RecoveryDeps, options: RecoverOptions = {
     announcedIndex: node.leaderCommit,
     newestMs: newest?.storeTimestampMs,
     voters: voters.map((member) => ({ name: member.id, answers: answers(member, deps) })),
-    obstacle: obstacleOf(deps) ?? (await outsideObstacle(deps, options)),
+    obstacle: obstacleOf(deps) ?? (await outsideProblem(deps, options)),
     archiveUrl: deps.lineage?.takenArchive ?? '',
   };
 }
@@ -74,8 +74,8 @@ export async function recoverAlone(
   options: RecoverOptions = {},
 ): Promise<Outcome<Survivor>> {
   const { node, self, clock } = deps;
-  const earlierObstacle = await prepare(deps, options);
-  const obstacle = obstacleOf(deps) ?? earlierObstacle;
+  const earlierProblem = await prepare(deps, options);
+  const obstacle = obstacleOf(deps) ?? earlierProblem;
   const { config } = node.status();
   const seat = config.members.find(({ id }) => id === self.id);
   if (obstacle !== undefined || seat === undefined)
@@ -131,16 +131,16 @@ function keptMembers(config: GroupConfig, self: RecoveryDeps['self']): readonly 
 
 /** Prepares the disk for a recovery, or returns the reason to refuse the recovery. */
 async function prepare(deps: RecoveryDeps, options: RecoverOptions): Promise<string | undefined> {
-  const outside = await outsideObstacle(deps, options);
+  const outside = await outsideProblem(deps, options);
   const obstacle = obstacleOf(deps) ?? outside;
   if (obstacle === undefined) await deps.truncateQueueFiles?.();
   return obstacle;
 }
 
 /** Returns a reason to refuse the recovery that Raft cannot see. The operator can override each of them. */
-async function outsideObstacle(deps: RecoveryDeps, options: RecoverOptions): Promise<string | undefined> {
+async function outsideProblem(deps: RecoveryDeps, options: RecoverOptions): Promise<string | undefined> {
   return (
-    (await openPortsObstacle(deps, options)) ??
+    (await openPortsProblem(deps, options)) ??
     (options.force === true ? undefined : deps.lineage?.recoveryProblem())
   );
 }
@@ -159,7 +159,7 @@ function obstacleOf(deps: RecoveryDeps): string | undefined {
  * Returns a reason to refuse the recovery if a majority of the voters still accepts TCP connections. Those voters are running,
  * even if Raft cannot reach them because of a problem such as an expired certificate.
  */
-async function openPortsObstacle(
+async function openPortsProblem(
   deps: RecoveryDeps,
   { ignoreOpenPorts }: RecoverOptions,
 ): Promise<string | undefined> {

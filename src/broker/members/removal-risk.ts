@@ -12,7 +12,7 @@ function margin(voters: readonly GroupMember[]): number {
 }
 
 /** Returns the reason why the member cannot be removed from the broker group now, or undefined if the removal is allowed. */
-export function removalObstacle(
+export function removalProblem(
   { members }: GroupMembers,
   name: string,
   { force }: RemoveOptions,

@@ -6,7 +6,7 @@ import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { QueueEnd } from '../../store/codecs/queue-ends.ts';
 import { highestEnds } from '../../store/topics/ordering-barriers.ts';
 import type { MovedQueues, Survivors } from '../../store/leader/placements/barriers.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 
 interface BarrierPollerDeps {
   readonly clock: Clock;
@@ -42,7 +42,7 @@ const never = new AbortController().signal;
  */
 export class BarrierPoller {
   readonly #deps: BarrierPollerDeps;
-  #session: LeaderSession | undefined;
+  #session: Leader | undefined;
   readonly #inFlight = new Set<string>();
   readonly #pauses = new Set<Scheduled>();
 
@@ -51,7 +51,7 @@ export class BarrierPoller {
   }
 
   /** Starts polling when this broker becomes leader. The caller passes undefined to stop polling when the broker steps down. */
-  lead(session: LeaderSession | undefined): void {
+  lead(session: Leader | undefined): void {
     this.#session = session;
     this.#inFlight.clear();
     for (const pause of this.#pauses) pause[Symbol.dispose]();
@@ -65,7 +65,7 @@ export class BarrierPoller {
   }
 
   /** Repeats `step` until it returns false. Does nothing if a polling loop with the same key (`what`) is already running. */
-  #poll(session: LeaderSession, what: string, step: () => Promise<boolean>): void {
+  #poll(session: Leader, what: string, step: () => Promise<boolean>): void {
     if (session !== this.#session || this.#inFlight.has(what)) return;
     this.#inFlight.add(what);
     void this.#repeat(session, step).finally(() => {
@@ -73,7 +73,7 @@ export class BarrierPoller {
     });
   }
 
-  async #repeat(session: LeaderSession, step: () => Promise<boolean>): Promise<void> {
+  async #repeat(session: Leader, step: () => Promise<boolean>): Promise<void> {
     for (let waitMs: number = pauseMs.least; await step();) {
       if (session !== this.#session) return;
       await this.#pause(waitMs);
@@ -96,7 +96,7 @@ export class BarrierPoller {
    * Fetches the end offsets that the topic's moved queues had on their former broker groups, and records the offsets in the log.
    * Returns false if there was nothing to fetch.
    */
-  async #takeQueues({ barriers }: LeaderSession, topic: string): Promise<boolean> {
+  async #takeQueues({ barriers }: Leader, topic: string): Promise<boolean> {
     const queries = barriers.arriving(topic);
     await Promise.all(
       queries.map(async (query) => {
@@ -138,7 +138,7 @@ export class BarrierPoller {
     );
   }
 
-  async #openBarriers({ barriers }: LeaderSession, topic: string, group: string): Promise<boolean> {
+  async #openBarriers({ barriers }: Leader, topic: string, group: string): Promise<boolean> {
     const queries = barriers.queries(topic, group);
     await Promise.all(
       queries.map(async (query) => {

@@ -7,7 +7,7 @@ import type { GroupTopic } from '../../model/groups.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { ExpiryVerdict } from '../../store/leader/idle/idle-expiry.ts';
 import type { ConsumersByTopic } from '../../store/leader/retention/remote-consumers.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 
 interface Deps {
   readonly clock: Clock;
@@ -28,7 +28,7 @@ export class ExpiryConfirmer implements Disposable {
   }
 
   /** The caller passes undefined when the broker steps down. */
-  lead(session: LeaderSession | undefined): void {
+  lead(session: Leader | undefined): void {
     for (const call of this.#calls) call.abort();
     if (session === undefined) return;
     session.idleExpiry.confirm = (offsets) =>

@@ -6,7 +6,7 @@ import { mark } from '../../marks/marks.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { SendRequest } from '../../store/api.ts';
 import { unversioned } from '../../store/settings/version.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import { relocate } from './relocator.ts';
 
 interface MigratorDeps {
@@ -16,7 +16,7 @@ interface MigratorDeps {
   readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
 }
 
-interface Parcel {
+interface MigrationBatch {
   readonly brokerGroup: string;
   readonly request: SendRequest;
 }
@@ -38,7 +38,7 @@ const never = new AbortController().signal;
  */
 export class Migrator implements Disposable {
   readonly #deps: MigratorDeps;
-  #session: LeaderSession | undefined;
+  #session: Leader | undefined;
   #timer: Scheduled | undefined;
   #isRetirementAnnounced = false;
 
@@ -47,7 +47,7 @@ export class Migrator implements Disposable {
   }
 
   /** Starts migrating when this broker becomes leader. The caller passes undefined to stop when the broker steps down. */
-  lead(session: LeaderSession | undefined): void {
+  lead(session: Leader | undefined): void {
     this.#timer?.[Symbol.dispose]();
     this.#session = session;
     this.#isRetirementAnnounced = false;
@@ -60,7 +60,7 @@ export class Migrator implements Disposable {
     this.lead(undefined);
   }
 
-  async #round(session: LeaderSession): Promise<void> {
+  async #round(session: Leader): Promise<void> {
     const isUrgent = await relocate(this.#deps, session, () => session === this.#session);
     const others = this.#deps.backend.view.groups.filter(
       (other) => other.name !== this.#deps.group && hasLeader(other),
@@ -79,7 +79,7 @@ export class Migrator implements Disposable {
    * repeats the notification, because the previous leader may have reached only some broker groups. The local brokers become idle
    * as soon as their own log records the departure, even if other broker groups have not recorded it yet.
    */
-  async #retire(session: LeaderSession): Promise<void> {
+  async #retire(session: Leader): Promise<void> {
     const { group: name, backend, clock } = this.#deps;
     const isRetired = session.brokerGroups.known.modeOf(name) === 'retired';
     if (this.#isRetirementAnnounced || !(isRetired || session.remains.isOver)) return;
@@ -89,13 +89,13 @@ export class Migrator implements Disposable {
   }
 
   /** Moves one batch of delayed messages and open transactions to other broker groups. Returns whether anything was moved. */
-  async #migratePending(session: LeaderSession, others: readonly string[]): Promise<boolean> {
+  async #migratePending(session: Leader, others: readonly string[]): Promise<boolean> {
     const { migrations } = session;
     await migrations.begin(others);
     const parcels = await migrations.parcels(others);
     const arrived = await Promise.all(
       parcels.map(async (parcel) => {
-        const isThere = await this.#migrateParcel(session, parcel);
+        const isThere = await this.#migrateBatch(session, parcel);
         if (!isThere) return false;
         mark('waitingCarried');
         await migrations.end(parcel);
@@ -105,16 +105,16 @@ export class Migrator implements Disposable {
     return arrived.includes(true);
   }
 
-  async #migrateDeadLetters(session: LeaderSession, others: readonly string[]): Promise<boolean> {
+  async #migrateDeadLetters(session: Leader, others: readonly string[]): Promise<boolean> {
     const batch = await session.letters.next(others);
     if (batch === undefined) return false;
-    const arrived = await Promise.all(batch.parcels.map((parcel) => this.#migrateParcel(session, parcel)));
+    const arrived = await Promise.all(batch.parcels.map((parcel) => this.#migrateBatch(session, parcel)));
     if (arrived.includes(false)) return false;
     await batch.end();
     return true;
   }
 
-  async #migrateParcel(session: LeaderSession, parcel: Parcel): Promise<boolean> {
+  async #migrateBatch(session: Leader, parcel: MigrationBatch): Promise<boolean> {
     if (session !== this.#session) return false;
     const problem = await this.#deliver(parcel);
     session.remains.problem = problem ?? '';
@@ -122,7 +122,7 @@ export class Migrator implements Disposable {
   }
 
   /** Sends messages to another broker group. Returns undefined if that broker group stored them, and an error message otherwise. */
-  async #deliver({ brokerGroup, request }: Parcel): Promise<string | undefined> {
+  async #deliver({ brokerGroup, request }: MigrationBatch): Promise<string | undefined> {
     const { backend, clock } = this.#deps;
     const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
     const outcome = await backend.call(acceptMigrated, { ...request, brokerGroup }, limits);

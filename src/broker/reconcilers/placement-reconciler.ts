@@ -2,13 +2,13 @@ import type { ClusterBackend } from '../../gateway/backend.ts';
 import { hasLeader } from '../../gateway/forward/every-group.ts';
 import { takePlacement } from '../../gateway/operations/placements.ts';
 import { formatOf } from '../../gateway/view/formats.ts';
-import { askFormerMs, homeOf, settled, versionOf } from '../../model/placement.ts';
+import { moveCooldownMs, homeOf, settled, versionOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { Situation } from '../../store/leader/placements/dealing.ts';
 import type { PlacedTopic } from '../../store/leader/placements/placements.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import { BarrierPoller } from './barrier-poller.ts';
 import { repairFrontTopic } from '../front-topics.ts';
 
@@ -48,7 +48,7 @@ type DeliveryResult = 'done' | 'failed' | 'away';
 export class PlacementReconciler implements Disposable {
   readonly #deps: PlacementReconcilerDeps;
   readonly #barriers: BarrierPoller;
-  #session: LeaderSession | undefined;
+  #session: Leader | undefined;
   #timer: Scheduled | undefined;
   /** The newest placement version that this leader has delivered to the other broker groups, keyed by topic. */
   readonly #delivered = new Map<string, number>();
@@ -69,7 +69,7 @@ export class PlacementReconciler implements Disposable {
   }
 
   /** Starts reconciling when this broker becomes leader. The caller passes undefined to stop when the broker steps down. */
-  lead(session: LeaderSession | undefined): void {
+  lead(session: Leader | undefined): void {
     this.#timer?.[Symbol.dispose]();
     this.#session = session;
     this.#delivered.clear();
@@ -85,7 +85,7 @@ export class PlacementReconciler implements Disposable {
     this.lead(undefined);
   }
 
-  async #round(session: LeaderSession): Promise<void> {
+  async #round(session: Leader): Promise<void> {
     await forEach(session.placements.moving(), (topic) => this.#follow(session, topic));
     session.barriers.openGone();
     await forEach(session.placements.spreadFrontTopics(), (config) =>
@@ -107,7 +107,7 @@ export class PlacementReconciler implements Disposable {
    * `consumers` list is safe, because consumer groups start at the first message of a topic's new queues, and retention keeps
    * those queues until the move is complete.
    */
-  async #fetch(session: LeaderSession): Promise<void> {
+  async #fetch(session: Leader): Promise<void> {
     const { groups } = this.#deps.backend.view;
     const led = new Set(groups.filter(hasLeader).map(({ name }) => name));
     for (const { topics } of groups)
@@ -125,7 +125,7 @@ export class PlacementReconciler implements Disposable {
    * Sends the final placement of each completed slice move to the broker groups that missed it. A broker group misses a placement
    * if it has no leader when the move ends, or if it is created later under the name of a lost broker group.
    */
-  async #deliverMissed(session: LeaderSession): Promise<void> {
+  async #deliverMissed(session: Leader): Promise<void> {
     const shown = new Map(this.#deps.backend.view.groups.map(({ name, topics }) => [name, topics]));
     for (const { brokerGroup, topic } of session.placements.missed(shown))
       await this.#deliverTo(brokerGroup, topic);
@@ -136,7 +136,7 @@ export class PlacementReconciler implements Disposable {
    * because producers are blocked until all of those broker groups have applied the placement. This leader therefore sends the
    * placement itself, even if the placement names another broker group as the topic's home.
    */
-  async #redistribute(session: LeaderSession, config: TopicConfig, situation: Situation): Promise<void> {
+  async #redistribute(session: Leader, config: TopicConfig, situation: Situation): Promise<void> {
     if (session !== this.#session || !(await this.#hasArrived(session, config))) return;
     const topic = await new Promise<PlacedTopic | undefined>((resolve) =>
       session.placements.rebalance(config, situation, (outcome) =>
@@ -151,13 +151,13 @@ export class PlacementReconciler implements Disposable {
    * needed before the next move, because a previous home may have been lost while it was sending the placement. A broker group
    * that skipped a placement would take over queues without fetching their end offsets from the former owner.
    */
-  async #hasArrived({ placements }: LeaderSession, config: TopicConfig): Promise<boolean> {
+  async #hasArrived({ placements }: Leader, config: TopicConfig): Promise<boolean> {
     if ((config.placement?.formerOwners.length ?? 0) === 0) return true;
     const outcomes = await this.#deliver({ config, consumers: [] }, placements.othersOf(config));
     return outcomes.every((outcome) => outcome === 'done') && placements.hasTaken(config.name);
   }
 
-  #situation({ brokerGroups: { known } }: LeaderSession): Situation {
+  #situation({ brokerGroups: { known } }: Leader): Situation {
     const { backend, clock } = this.#deps;
     const nowMs = clock.monotonicMs();
     const led = new Set<string>();
@@ -181,7 +181,7 @@ export class PlacementReconciler implements Disposable {
    * cooldown has passed, also marks the move as complete.
    * @param isNew whether this leader has just decided the placement
    */
-  async #follow(session: LeaderSession, topic: PlacedTopic, isNew = false): Promise<void> {
+  async #follow(session: Leader, topic: PlacedTopic, isNew = false): Promise<void> {
     const { name, placement } = topic.config;
     if (session !== this.#session || placement === undefined) return;
     const home = homeOf(placement);
@@ -197,7 +197,7 @@ export class PlacementReconciler implements Disposable {
       if (outcomes.every((outcome) => outcome === 'done') && session.placements.hasTaken(name))
         this.#delivered.set(name, placement.version);
     }
-    if (!isHome || this.#countCooldown(session, topic.config) < askFormerMs) return;
+    if (!isHome || this.#countCooldown(session, topic.config) < moveCooldownMs) return;
     // Deliver the placement again, so that consumer groups created since the move also start consuming the topic's new queues.
     // Broker groups without a leader are skipped.
     const end = { ...topic, config: { ...topic.config, placement: settled(placement) } };
@@ -215,13 +215,13 @@ export class PlacementReconciler implements Disposable {
    * Each leader starts from the value in the log and adds the time measured by its own monotonic clock. No period is counted
    * twice and no wall clock is involved, so the cooldown can end late but never early.
    */
-  #countCooldown({ placements }: LeaderSession, config: TopicConfig): number {
+  #countCooldown({ placements }: Leader, config: TopicConfig): number {
     const { name } = config;
     const version = versionOf(config);
     const nowMs = this.#deps.clock.monotonicMs();
     const recordedMs = placements.cooldownElapsedMs(config);
     const cooldown = this.#cooldowns.get(name);
-    if (cooldown?.version === version && recordedMs < askFormerMs) {
+    if (cooldown?.version === version && recordedMs < moveCooldownMs) {
       const elapsedMs = nowMs - cooldown.sinceMs;
       placements.advanceCooldown(config, elapsedMs);
       return elapsedMs;

@@ -6,7 +6,7 @@ import { offerTopics, transferTopics } from '../../gateway/operations/relocation
 import type { RelocationPlan, RelocationStep } from '../../model/relocation.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { RelocationSource } from '../../store/leader/relocation/source.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import { everyGroupHas } from '../../gateway/admin/wanted-groups.ts';
 import { isMissing } from '../../gateway/forward/topic-places.ts';
 import { redirectBarriers } from '../../gateway/operations/barriers.ts';
@@ -22,7 +22,7 @@ interface RelocatorDeps {
   readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
 }
 
-interface AttemptDeps extends RelocatorDeps, Pick<LeaderSession, 'placements'> {
+interface AttemptDeps extends RelocatorDeps, Pick<Leader, 'placements'> {
   readonly isLeader: () => boolean;
 }
 
@@ -36,7 +36,7 @@ const never = new AbortController().signal;
 /** Runs one round of the leader's relocation work. Returns whether the next round is urgent, because clients are waiting. */
 export async function relocate(
   deps: RelocatorDeps,
-  session: LeaderSession,
+  session: Leader,
   isLeader: () => boolean,
 ): Promise<boolean> {
   const { relocationSource: source } = session;

@@ -5,7 +5,7 @@ import type { Placed } from '../../gateway/operations/operation.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import { unversioned } from '../../store/settings/version.ts';
 import type { RecordResponse, RecordQuery } from '../../store/leader/settings-sync.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import { compareDevices } from '../../gateway/operations/devices.ts';
 import { formatOf } from '../../gateway/view/formats.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
@@ -35,7 +35,7 @@ const never = new AbortController().signal;
  */
 export class SettingsReconciler implements Disposable {
   readonly #deps: SettingsReconcilerDeps;
-  #session: LeaderSession | undefined;
+  #session: Leader | undefined;
   #timer: Scheduled | undefined;
 
   constructor(deps: SettingsReconcilerDeps) {
@@ -43,7 +43,7 @@ export class SettingsReconciler implements Disposable {
   }
 
   /** Starts syncing when this broker becomes leader. The caller passes undefined to stop when the broker steps down. */
-  lead(session: LeaderSession | undefined): void {
+  lead(session: Leader | undefined): void {
     this.#timer?.[Symbol.dispose]();
     this.#session = session;
     if (session === undefined) return;
@@ -55,7 +55,7 @@ export class SettingsReconciler implements Disposable {
     this.lead(undefined);
   }
 
-  async #round(session: LeaderSession): Promise<void> {
+  async #round(session: Leader): Promise<void> {
     const isOver = session.settingsSync.isOff || this.#deps.knowsOthers();
     if (isOver) await this.#catchUp(session);
     if (session !== this.#session) return;
@@ -63,7 +63,7 @@ export class SettingsReconciler implements Disposable {
     this.#timer = this.#deps.clock.after(isOver ? everyMs : retryMs, () => void this.#round(session));
   }
 
-  async #catchUp(session: LeaderSession): Promise<void> {
+  async #catchUp(session: Leader): Promise<void> {
     if (session.settingsSync.isOff) return;
     session.devices.deleteOrphans();
     const { group, backend } = this.#deps;
@@ -87,7 +87,7 @@ export class SettingsReconciler implements Disposable {
    * Fetches from another broker group the settings changes that this one lacks, and applies them. Returns false if a request
    * failed.
    */
-  async #takeFrom(brokerGroup: string, session: LeaderSession): Promise<boolean> {
+  async #takeFrom(brokerGroup: string, session: Leader): Promise<boolean> {
     const { backend, clock } = this.#deps;
     for (let part: number | undefined = 0; part !== undefined && session === this.#session;) {
       const { sums, hasMqttRules, hasPeriods } = session.settingsSync;
@@ -102,7 +102,7 @@ export class SettingsReconciler implements Disposable {
   }
 
   /** Like `#takeFrom`, for the devices. It applies them in batches, so that a large fleet does not delay other requests. */
-  async #takeDevices(other: BrokerGroupInfo, session: LeaderSession): Promise<boolean> {
+  async #takeDevices(other: BrokerGroupInfo, session: Leader): Promise<boolean> {
     if (!session.settingsSync.hasPeriods || formatOf(other) < dataFormats.retention) return true;
     const { backend, clock } = this.#deps;
     const { devices } = session;
@@ -127,7 +127,7 @@ export class SettingsReconciler implements Disposable {
  * Adds another broker group to the cluster's list of broker groups, in case that broker group disappears before it adds itself.
  * The new entry has no version, so any explicit change overrides it.
  */
-function noteGroup(name: string, { brokerGroups }: LeaderSession): Promise<void> {
+function noteGroup(name: string, { brokerGroups }: Leader): Promise<void> {
   const record = { name, deleted: false, mode: 'open', stamp: unversioned } as const;
   return new Promise((resolve) => brokerGroups.adopt(record, () => resolve()));
 }
@@ -137,7 +137,7 @@ function noteGroup(name: string, { brokerGroups }: LeaderSession): Promise<void>
  * refused change is fetched again in the next sync.
  */
 async function take(
-  { access, consumerGroups, brokerGroups }: LeaderSession,
+  { access, consumerGroups, brokerGroups }: Leader,
   changes: RecordResponse,
 ): Promise<void> {
   await Promise.all([

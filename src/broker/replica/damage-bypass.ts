@@ -6,7 +6,7 @@ import type { NodeId } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import { peerFiles } from '../storage/queue-repair/peer-files.ts';
 import { repairPeers } from '../storage/queue-repair/repaired-replica.ts';
 import type { Seeder, SnapshotSource } from './seeder.ts';
@@ -15,7 +15,7 @@ interface StalledReplica {
   readonly log: CommitLog;
   readonly node: RaftNode;
   readonly transport: Pick<Transport, 'fetch' | 'reachable'>;
-  readonly session: LeaderSession | undefined;
+  readonly session: Leader | undefined;
 }
 
 interface DamageBypassDeps {

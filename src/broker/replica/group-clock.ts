@@ -6,8 +6,8 @@ import type { GroupConfig, Message, NodeId } from '../../raft/core/types.ts';
 import type { RaftNodeDeps } from '../../raft/driver/node-setup.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import { withWallTime, type Clock } from '../../runtime/clock.ts';
-import { SteadyClock } from '../../runtime/step-filtered-clock.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import { StepFilteredClock } from '../../runtime/step-filtered-clock.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import type { Store } from '../../store/store.ts';
 import { correctionMsMin } from '../../store/timeline.ts';
 
@@ -26,7 +26,7 @@ interface Reading {
 interface ClockedReplica {
   readonly node: Pick<RaftNode, 'config' | 'format' | 'soft'>;
   readonly store: Pick<Store, 'state'>;
-  readonly session: Pick<LeaderSession, 'time'> | undefined;
+  readonly session: Pick<Leader, 'time'> | undefined;
 }
 
 /**
@@ -38,7 +38,7 @@ export class GroupClock implements Disposable {
   /** A clock whose wall time is the broker group's time. */
   readonly clock: Clock;
   readonly #system: Clock;
-  readonly #own: SteadyClock;
+  readonly #own: StepFilteredClock;
   readonly #watch: Disposable;
   readonly #replica: () => ClockedReplica;
   readonly #readings = new Map<NodeId, Reading>();
@@ -51,7 +51,7 @@ export class GroupClock implements Disposable {
   constructor(system: Clock, logger: LogSink, replica: () => ClockedReplica) {
     this.#system = system;
     this.#replica = replica;
-    this.#own = new SteadyClock(system, (stepMs) =>
+    this.#own = new StepFilteredClock(system, (stepMs) =>
       logger.warn(
         { stepMs },
         'the system clock jumped; if it jumped forward, delayed messages follow the old time for ten minutes',

@@ -15,7 +15,7 @@ import { fetchBytesMax, type FetchRequest, type Transport } from '../../raft/dri
 import { withWallTime, type Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import type { Store } from '../../store/store.ts';
 import type { OpenObjectStore } from '../../runtime/object-store.ts';
@@ -69,7 +69,7 @@ interface ReplicaDeps<T extends Transport> {
   readonly onFatal: (error: Error) => void;
   readonly onPhase?: OnPhase;
   /** Called with the new leader session when this broker becomes leader, and with undefined when it steps down. */
-  readonly onLeading?: (session: LeaderSession | undefined) => void;
+  readonly onLeading?: (session: Leader | undefined) => void;
 }
 
 interface ReplicaConfig
@@ -239,7 +239,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   }
 
   /** The session that serves requests on the leader. Undefined on a follower, and until a new leader has applied all older entries. */
-  get session(): LeaderSession | undefined {
+  get session(): Leader | undefined {
     return this.#parts.state.session;
   }
 
@@ -365,7 +365,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   }
 }
 
-function reportLeading(logger: LogSink, session: LeaderSession | undefined): void {
+function reportLeading(logger: LogSink, session: Leader | undefined): void {
   logger.info({ leading: session !== undefined }, session === undefined ? 'no longer leading' : 'leading');
   if (session !== undefined)
     session.onConflict = (conflict) =>

@@ -8,7 +8,7 @@ import { toIndex, type Append, type CommitRule, type Index } from '../../raft/co
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { SendRequest } from '../../store/api.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import { SessionExpiry } from '../../store/leader/sessions/expiry.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { Store } from '../../store/store.ts';
@@ -74,7 +74,7 @@ export class ReplicaSabotage {
   }
 
   /** Injects the test bug `pack-count-off-by-one`: the leader stores each pack with a message count that is one too low. */
-  #miscount({ sends }: Pick<LeaderSession, 'sends'>): void {
+  #miscount({ sends }: Pick<Leader, 'sends'>): void {
     if (!this.#config.sabotage.includes('pack-count-off-by-one')) return;
     const send = sends.send.bind(sends);
     sends.send = (request, reply) => send(isPack(request.records) ? withoutLast(request) : request, reply);
@@ -106,7 +106,7 @@ export class ReplicaSabotage {
   }
 }
 
-type SessionParts = Pick<LeaderSession, 'classic' | 'moveFloor' | 'sends' | 'sessions'>;
+type SessionParts = Pick<Leader, 'classic' | 'moveFloor' | 'sends' | 'sessions'>;
 
 /** A mark trails the deliveries by a second or two, so a smaller error would have no effect at the rate of a chaos run. */
 const markAheadBy = 500;

@@ -10,7 +10,7 @@ import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import type { Store } from '../../store/store.ts';
 import type { Archiver } from '../archive/archiver.ts';
 import type { DiskView } from '../archive/eviction-policy.ts';
@@ -41,7 +41,7 @@ interface ServedReplica {
   readonly queueRepair: QueueRepair;
   readonly node: RaftNode;
   readonly transport: Transport;
-  readonly session: LeaderSession | undefined;
+  readonly session: Leader | undefined;
 }
 
 interface StorageDeps {

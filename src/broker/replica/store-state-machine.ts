@@ -8,7 +8,7 @@ import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { RecordIndex } from '../../store/search/log-finder.ts';
 import { LeaderClock } from '../../store/leader/leader-time.ts';
 import type { ConfirmLeadership } from '../../store/leader/reads.ts';
-import type { LeaderSession } from '../../store/leader/leader.ts';
+import type { Leader } from '../../store/leader/leader.ts';
 import type { Store } from '../../store/store.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { InvariantError, toError } from '../../errors/flotilla-error.ts';
@@ -39,7 +39,7 @@ interface StoreStateMachineOptions {
   /** Called when the leader has queued new writes. The Raft node must then collect them by calling `gather`. */
   onWork(): void;
   /** Called with the new leader session when this broker starts to serve as leader, and with undefined when it stops. */
-  onLeading(session: LeaderSession | undefined): void;
+  onLeading(session: Leader | undefined): void;
 }
 
 /**
@@ -66,7 +66,7 @@ export class StoreStateMachine implements StateMachine {
   #newest: { readonly madeMs: number; readonly appliedMs: number };
   /** The log index and proposal time of each batch that this leader has proposed but not yet committed, oldest first. */
   readonly #inFlight: { readonly index: Index; readonly proposedMs: number }[] = [];
-  #session: LeaderSession | undefined;
+  #session: Leader | undefined;
   #sessionTerm = -1;
   #ticker: Scheduled | undefined;
 
@@ -79,7 +79,7 @@ export class StoreStateMachine implements StateMachine {
     };
   }
 
-  get session(): LeaderSession | undefined {
+  get session(): Leader | undefined {
     return this.#session;
   }
 
@@ -193,7 +193,7 @@ export class StoreStateMachine implements StateMachine {
     this.#options.onLeading(session);
   }
 
-  #tick(session: LeaderSession): void {
+  #tick(session: Leader): void {
     const { level: own, oldestEnd } = this.#options.disk();
     const level = own === 'none' ? (this.space?.level ?? own) : own;
     if (this.space !== undefined) session.sends.isolation.disk = this.space.load;

@@ -1,5 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { deviceFault, type DeviceCredentials } from '../../model/devices.ts';
+import { deviceProblem, type DeviceCredentials } from '../../model/devices.ts';
 
 /** Returns the credentials on a line, the reason why the line is invalid, or undefined if it has no content. */
 type LineParser = (line: string) => DeviceCredentials | string | undefined;
@@ -65,7 +65,7 @@ function credentialsOf(name: string, secret: string, passwordHash = ''): DeviceC
   if (secret.includes('\n')) return 'the password contains a line break; check its quotes';
   const isHash = passwordHash === '' && hashPrefix.test(secret);
   const device = { name, password: isHash ? '' : secret, passwordHash: isHash ? secret : passwordHash };
-  return deviceFault(device) ?? device;
+  return deviceProblem(device) ?? device;
 }
 
 /** Returns the parser for the rows below `header`, or undefined if that line is not a header. */

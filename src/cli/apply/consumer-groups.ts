@@ -10,7 +10,7 @@ import {
   changedSettings,
   defaultGroupSettings,
   needsRetentionFormat,
-  settingsFault,
+  settingsProblem,
   type GroupSettings,
   type GroupSummary,
 } from '../../model/groups.ts';
@@ -68,7 +68,7 @@ export async function planGroups(planning: Planning, declarations: Declarations<
     const change = { deadLetterRetentionMs: deadLetterRetention, idleExpiryMs: idleExpiry, ...others };
     const current = await admin.groupSettings(name);
     const wanted = changedSettings(current, change);
-    const fault = settingsFault(wanted);
+    const fault = settingsProblem(wanted);
     if (fault !== undefined) throw invalid(fault);
     if (needsRetentionFormat(wanted)) throwIfRefused(everyGroupHas(dataFormats.retention, view));
     warnOfOmitted(planning, declaration, groupSettings(defaultGroupSettings), groupSettings(current));

@@ -6,10 +6,10 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import {
   effects,
   patternOf,
-  secretFault,
-  secretOptionsFault,
+  secretProblem,
+  secretOptionsProblem,
   shadowedNotice,
-  userNameFault,
+  userNameProblem,
   type AccessRule,
   type UserInfo,
 } from '../../model/access.ts';
@@ -51,7 +51,7 @@ export async function planUsers(planning: Planning, declarations: Declarations<U
   const caller = await callerOf(planning);
   const changes = await planEach(planning, declarations, (declaration): UserChange => {
     const { name, spec } = declaration;
-    const fault = userNameFault(name);
+    const fault = userNameProblem(name);
     if (fault !== undefined) throw invalid(fault);
     if (name === fileAdministrator) throw invalid(shadowedNotice(name));
     const current = users.find((user) => user.name === name);
@@ -63,8 +63,8 @@ export async function planUsers(planning: Planning, declarations: Declarations<U
       );
     warnOfOmitted(planning, declaration, summaryOf(newUser), summaryOf(wanted));
     const secrets = { secretKey: readSecret(declaration), keepOldMs: spec.keepOld };
-    const secretsFault = secretOptionsFault({ ...wanted, ...secrets });
-    if (secretsFault !== undefined) throw invalid(secretsFault);
+    const secretsProblem = secretOptionsProblem({ ...wanted, ...secrets });
+    if (secretsProblem !== undefined) throw invalid(secretsProblem);
     return { current, wanted, ...secrets };
   });
   const matching = await matchingSecrets(admin, changes);
@@ -106,7 +106,7 @@ function readSecret({ name, spec, directory }: Declaration<UserSpec>): string | 
   const path = resolve(directory, expandHome(spec.secretFile));
   const text = decodeText(readFile(path, 'secretFile'), path).trim();
   const secret = text.startsWith(`${name}:`) ? text.slice(name.length + 1) : text;
-  const fault = secretFault(secret);
+  const fault = secretProblem(secret);
   if (fault !== undefined) throw invalid(`${path}: ${fault}`);
   return secret;
 }

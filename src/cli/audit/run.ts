@@ -67,5 +67,5 @@ export async function listAuditRecords(options: AuditOptions): Promise<void> {
   printList(options, { rows, columns: shown, name: ({ id }) => id });
   if (next !== '') note('Older records match too. To list them, raise --limit or use --until.');
   if (outdated.length > 0) note(outdatedNotice(outdated));
-  missing.demandNone();
+  missing.throwIfAny();
 }

@@ -2,7 +2,7 @@ import { listClients } from '../../client/admin/connected-clients.ts';
 import { consumedText, type ConnectedClient } from '../../model/clients.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { formatOf, printList, type OutputOptions } from '../shared/format.ts';
-import { demandComplete } from '../shared/missing-parts.ts';
+import { requireComplete } from '../shared/missing-parts.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { askerOf } from './ask-broker.ts';
 
@@ -53,5 +53,5 @@ export async function clusterClients(options: ClusterOptions & OutputOptions & F
     ],
     name: ({ id }) => id,
   });
-  demandComplete(missing);
+  requireComplete(missing);
 }

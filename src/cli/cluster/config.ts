@@ -4,7 +4,7 @@ import { missingText } from '../../client/admin/survey.ts';
 import { disagreeing } from '../../model/settings.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
-import { demandComplete } from '../shared/missing-parts.ts';
+import { requireComplete } from '../shared/missing-parts.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { several } from '../shared/table.ts';
 import { askerOf } from './ask-broker.ts';
@@ -36,7 +36,7 @@ function printDifferences({ brokers, differences, missing }: BrokerConfigs, opti
     note(
       `found no differences on ${several(brokers.length, 'broker')}; run \`flotilla cluster config BROKER\` to see all keys`,
     );
-  demandComplete(missing);
+  requireComplete(missing);
 }
 
 function printSettings(configs: BrokerConfigs, broker: string, options: OutputOptions): void {

@@ -5,7 +5,7 @@ import type { ConnectedClient, ConnectionName } from '../../model/clients.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { escapeLine } from '../shared/escape.ts';
 import { printList, type OutputOptions } from '../shared/format.ts';
-import { demandComplete } from '../shared/missing-parts.ts';
+import { requireComplete } from '../shared/missing-parts.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { askerOf } from './ask-broker.ts';
 
@@ -39,7 +39,7 @@ export async function disconnectClient(client: string, options: DisconnectOption
     ],
     name: ({ address }) => address,
   });
-  if (!closed.some(({ address }) => address === client)) demandComplete(missing);
+  if (!closed.some(({ address }) => address === client)) requireComplete(missing);
 }
 
 /** An address takes precedence, because a client can choose any id, including another client's address. */

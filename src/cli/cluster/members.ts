@@ -1,8 +1,8 @@
 import { isName } from '../../config/keys.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { formatObstacle } from '../../gateway/admin/format-problem.ts';
-import { addressFault, callFault, usualSpelling } from '../../net/address.ts';
+import { formatProblem } from '../../gateway/admin/format-problem.ts';
+import { addressProblem, callProblem, usualSpelling } from '../../net/address.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printList, printObject, type OutputOptions } from '../shared/format.ts';
@@ -72,7 +72,7 @@ function printMembers(options: OutputOptions, groups: readonly GroupMembers[]): 
 /** Prints a hint for each broker group that could switch to a newer data format. */
 function noteUpgrades(groups: readonly GroupMembers[]): void {
   for (const group of groups)
-    if (group.format < newest && formatObstacle(group, newest) === undefined)
+    if (group.format < newest && formatProblem(group, newest) === undefined)
       note(
         `broker group "${group.group}" uses data format ${group.format}, and all members support format ${newest}; to switch, run \`flotilla cluster finalize-upgrade --group ${group.group}\``,
       );
@@ -88,7 +88,7 @@ export async function listMembers(options: BrokerGroupOptions & OutputOptions): 
   }
   printMembers(options, groups);
   noteUpgrades(groups);
-  missing.demandNone();
+  missing.throwIfAny();
 }
 
 async function runningGroups(
@@ -144,7 +144,7 @@ export function printSteps(options: OutputOptions, steps: readonly Step[]): void
 /** Validates a member's name and address, and returns the normalized address. @throws FlotillaError USAGE */
 function checkMember(name: string, address: string): string {
   if (!isName(name)) throw new FlotillaError('USAGE', `"${name}" is not a valid broker name`);
-  const fault = addressFault(address) ?? callFault(address);
+  const fault = addressProblem(address) ?? callProblem(address);
   if (fault !== undefined)
     throw new FlotillaError('USAGE', `"${address}" is not a valid peer address: ${fault}`);
   return usualSpelling(address);

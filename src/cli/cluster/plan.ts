@@ -1,6 +1,6 @@
-import { removalObstacle } from '../../broker/members/removal-risk.ts';
+import { removalProblem } from '../../broker/members/removal-risk.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { formatObstacle } from '../../gateway/admin/format-problem.ts';
+import { formatProblem } from '../../gateway/admin/format-problem.ts';
 import type { GroupMember, GroupMembers, MemberMode, RemoveOptions } from '../../model/members.ts';
 
 /** One step of a plan that changes a broker group: either a request to the group's leader, or a wait. */
@@ -97,7 +97,7 @@ export function planShrink(
   name: string,
   { force = false }: Partial<RemoveOptions>,
 ): readonly Step[] {
-  const obstacle = removalObstacle(group, name, { force });
+  const obstacle = removalProblem(group, name, { force });
   if (obstacle !== undefined) throw new FlotillaError('CHANGE_REFUSED', obstacle);
   return planRemove(group, name);
 }
@@ -150,7 +150,7 @@ const modeActions = { open: 'undrain', drained: 'drain', closed: 'turn-away' } a
 
 export function planFinalize(group: GroupMembers, format: number): readonly Step[] {
   if (group.format >= format) return [];
-  const obstacle = formatObstacle(group, format);
+  const obstacle = formatProblem(group, format);
   if (obstacle !== undefined) throw new FlotillaError('CHANGE_REFUSED', obstacle);
   return [{ action: 'finalize', format }];
 }

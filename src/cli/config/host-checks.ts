@@ -8,11 +8,11 @@ import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { Security } from '../../gateway/access/security.ts';
 import { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import { isLoopback, joinAddress, splitAddress } from '../../net/address.ts';
-import { validityFaults } from '../../model/diagnostics.ts';
+import { validityProblems } from '../../model/diagnostics.ts';
 import { Listener } from '../../net/listener.ts';
 import { parseCertificates } from '../../net/pem.ts';
 import { systemDisk } from '../../runtime/disk.ts';
-import { issuerFileFaults } from './issuer-files.ts';
+import { issuerFileProblems } from './issuer-files.ts';
 
 /**
  * Loads the key and certificate files in the same way as a server does at startup. In addition, rejects expired certificates and
@@ -21,8 +21,8 @@ import { issuerFileFaults } from './issuer-files.ts';
 export async function checkSecurity(settings: SecuritySettings): Promise<void> {
   await using stack = new ResourceStack();
   const security = await Security.open(settings, { stack, isOffline: true });
-  const issuerFaults = await Promise.all((settings.auth?.issuers ?? []).map(issuerFileFaults));
-  const [fault] = [...validityFaults(security.certificates), ...issuerFaults.flat()];
+  const issuerProblems = await Promise.all((settings.auth?.issuers ?? []).map(issuerFileProblems));
+  const [fault] = [...validityProblems(security.certificates), ...issuerProblems.flat()];
   if (fault !== undefined) throw invalid(fault);
 }
 

@@ -6,7 +6,7 @@ import { parseCertificates } from '../../net/pem.ts';
 import { parseFile } from '../../net/tls-material.ts';
 
 /** Returns one message for each of an issuer's files that cannot be used. It does not contact the issuer. */
-export async function issuerFileFaults(settings: IssuerSettings): Promise<readonly string[]> {
+export async function issuerFileProblems(settings: IssuerSettings): Promise<readonly string[]> {
   const checks: readonly (readonly [
     'caFile' | 'jwksFile' | 'tokenFile' | 'clientSecretFile',
     (path: string) => Promise<unknown>,

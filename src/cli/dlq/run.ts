@@ -37,7 +37,7 @@ export async function listDeadLetters(options: ClusterOptions & OutputOptions): 
     ],
     name: ({ group }) => group,
   });
-  missing.demandNone();
+  missing.throwIfAny();
 }
 
 /** Returns a callback that prints the progress at most once a second. */
@@ -65,7 +65,7 @@ export async function redrive(group: string, options: RedriveOptions): Promise<v
   const missing = new MissingGroups();
   await withAdmin(options, async (admin) => {
     const queues = (await admin.listDeadLetters(missing.note)).filter((queue) => queue.group === group);
-    if (queues.length === 0) missing.demandNone();
+    if (queues.length === 0) missing.throwIfAny();
     if (queues.length === 0)
       throw new FlotillaError(
         'GROUP_NOT_FOUND',
@@ -86,7 +86,7 @@ export async function redrive(group: string, options: RedriveOptions): Promise<v
       report(group, counts, options);
     }
   });
-  return missing.demandNone();
+  return missing.throwIfAny();
 }
 
 function report(group: string, counts: RedriveCounts, options: RedriveOptions): void {

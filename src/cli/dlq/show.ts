@@ -42,5 +42,5 @@ export async function showDeadLetters(group: string, options: ShowOptions): Prom
     note(`the group has ${page.total} dead letters; continue with --after ${page.next}`);
   const missing = new MissingGroups();
   missing.note(page.missing);
-  missing.demandNone();
+  missing.throwIfAny();
 }

@@ -70,7 +70,7 @@ export async function listGroups(
     ],
     name: ({ group }) => group,
   });
-  missing.demandNone();
+  missing.throwIfAny();
 }
 
 function shown(settings: GroupSettings): Readonly<Record<string, unknown>> {
@@ -148,7 +148,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
       deadLetters,
     };
     printObject(options, { ...status, ...missing.shown }, group);
-    return missing.demandNone();
+    return missing.throwIfAny();
   }
   if (format === 'table') {
     const [left, inHand] = [lag, leased].map((sum) => missing.atLeast(count(sum)));
@@ -176,7 +176,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     ],
     name: ({ topic, queueId }) => `${topic}/${queueId}`,
   });
-  return missing.demandNone();
+  return missing.throwIfAny();
 }
 
 /** The result only adds a note, so a failed lookup must not prevent the update. */
@@ -258,7 +258,7 @@ export async function deleteGroup(
   const status = await withAdmin(options, (admin) => admin.describeGroup(group, missing.note));
   const queues = status.queues.filter(({ topic }) => only === undefined || topic === only);
   if (only !== undefined && queues.length === 0) {
-    missing.demandNone();
+    missing.throwIfAny();
     throw new FlotillaError(
       'GROUP_NOT_FOUND',
       `consumer group ${group} has no progress on topic ${only}; list its topics with \`flotilla group describe ${group}\``,

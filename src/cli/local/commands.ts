@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from 'commander';
-import { addressFault, callFault, joinAddress } from '../../net/address.ts';
+import { addressProblem, callProblem, joinAddress } from '../../net/address.ts';
 import type { CliCommand } from '../shared/command.ts';
 import { collect, durationOption, wholeNumber } from '../shared/options.ts';
 
@@ -17,7 +17,7 @@ function ownHost(text: string): string {
   const host = text.replace(/^\[(.*)\]$/, '$1');
   if (isIP(host) === 0) throw new InvalidArgumentError('expected an IP address, for example ::1');
   const address = joinAddress({ host, port: 1 });
-  const fault = addressFault(address) ?? callFault(address);
+  const fault = addressProblem(address) ?? callProblem(address);
   if (fault !== undefined) throw new InvalidArgumentError(fault);
   return host;
 }

@@ -111,7 +111,7 @@ async function receiveAll(topic: string, group: string, options: ConsumeOptions)
     summary(counts, group, failed);
   }
   if (follow || signal.aborted || counts.acknowledged >= max) return;
-  (await missingGroups(flotilla, topic, timeoutMs)).demandNone();
+  (await missingGroups(flotilla, topic, timeoutMs)).throwIfAny();
 }
 
 /** Prints a note when receives start to fail, and another when they succeed again. */

@@ -1,4 +1,4 @@
-import { tagFilterFault } from '../../client/arguments/tag-filter.ts';
+import { tagFilterProblem } from '../../client/arguments/tag-filter.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { note } from '../shared/format.ts';
 
@@ -21,7 +21,7 @@ export function checkFilterFlags(filter: string | undefined, sql: string | undef
   if (sql?.trim() === '')
     throw new FlotillaError('INVALID_ARGUMENT', '--sql: expected a condition such as "price > 20"');
   if (filter === undefined) return;
-  const fault = tagFilterFault(filter, sqlFlag);
+  const fault = tagFilterProblem(filter, sqlFlag);
   if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', `--filter${fault}`);
   const tag = filter
     .split('||')

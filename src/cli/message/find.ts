@@ -151,5 +151,5 @@ function reportRest({ next, missing: silent }: FoundMessages): void {
   if (next !== undefined) note(`there may be more results: continue with --after ${next}`);
   const missing = new MissingGroups();
   missing.note(silent);
-  missing.demandNone();
+  missing.throwIfAny();
 }

@@ -13,7 +13,7 @@ import { getClusterInfo, getRoute } from '../../classic-client/requests/routes.t
 import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { toolsGroup } from '../../gateway/classic/names.ts';
-import { addressFault } from '../../net/address.ts';
+import { addressProblem } from '../../net/address.ts';
 import { parseCertificates, pemOf } from '../../net/pem.ts';
 import { parseFile } from '../../net/tls-material.ts';
 import { responseCodes } from '../../proto/remoting/codes.ts';
@@ -246,7 +246,7 @@ function failure(message: string, cause: unknown): unknown {
 function clientOptions({ from, fromCa, fromCredentials, timeout }: MigrateOptions): ClassicClientOptions {
   const nameServers = listed(from);
   for (const address of nameServers.length > 0 ? nameServers : ['']) {
-    const fault = addressFault(address);
+    const fault = addressProblem(address);
     if (fault !== undefined) throw new FlotillaError('USAGE', `--from: "${address}": ${fault}`);
   }
   return {

@@ -2,7 +2,7 @@ import { formatDuration } from '../../config/units.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { AdminClient } from '../../client/admin/admin-client.ts';
 import type { ConnectOptions } from '../../client/connect/connect-options.ts';
-import { targetFault } from '../../net/address.ts';
+import { targetProblem } from '../../net/address.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { ClusterAccess } from './cluster-access.ts';
 import { chosenContext, currentContext, readContext, type Context } from './contexts.ts';
@@ -30,7 +30,7 @@ export function clusterAddresses(options: Target): readonly string[] {
   const source = options.namesrv === undefined ? 'FLOTILLA_NAMESRV' : '--namesrv';
   const addresses = texts.flatMap((text) => text.split(/[,;\s]+/)).filter((address) => address !== '');
   for (const address of addresses) {
-    const fault = targetFault(address);
+    const fault = targetProblem(address);
     if (fault !== undefined) throw new FlotillaError('USAGE', `${source}: "${address}": ${fault}`);
   }
   if (addresses.length > 0) return addresses;

@@ -7,7 +7,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
  * caller must print its results first.
  * @throws FlotillaError with the code of the first missing part
  */
-export function demandComplete(missing: readonly MissingPart[]): void {
+export function requireComplete(missing: readonly MissingPart[]): void {
   const [first] = missing;
   if (first !== undefined)
     throw new FlotillaError(first.code, `the result is incomplete: ${missingText(missing)}`);

@@ -27,7 +27,7 @@ export class MissingGroups {
    * caller must print its results first.
    * @throws FlotillaError NO_LEADER
    */
-  demandNone(): void {
+  throwIfAny(): void {
     if (this.names.length === 0) return;
     const groups = this.names.join(', ');
     throw new FlotillaError('NO_LEADER', `broker group ${groups} has no leader, so its data is not included`);

@@ -1,5 +1,5 @@
 import { dataFormats } from '../../model/data-formats.ts';
-import { abandonedObstacle } from '../../model/lineage.ts';
+import { abandonedMemberProblem } from '../../model/lineage.ts';
 import type { GroupMembers } from '../../model/members.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { planPromote, type Step } from '../cluster/plan.ts';
@@ -37,7 +37,11 @@ export function decide({ survivors, members }: GroupState, site: string): Decisi
       ? respondingMajority(survivor, survivors)
       : `"${survivor.broker}" has the site's most complete log, but ${survivor.obstacle}`;
   if (why === undefined) return { action: 'recover', survivor };
-  return { action: 'refuse', why, mayBeStale: ![undefined, abandonedObstacle].includes(survivor.obstacle) };
+  return {
+    action: 'refuse',
+    why,
+    mayBeStale: ![undefined, abandonedMemberProblem].includes(survivor.obstacle),
+  };
 }
 
 /** Repeats `plan` while its refusal may be stale, so that a failover directly after the loss of a site succeeds. */

@@ -27,7 +27,7 @@ export function votersFor(brokers: number): number {
 export function planSwitch(group: GroupMembers, site: string, { force }: { force: boolean }): SwitchPlan {
   const here = group.members.filter((member) => member.site === site);
   const others = group.members.filter((member) => member.site !== site);
-  const obstacle = siteObstacle(group, site) ?? (force ? undefined : sizeObstacle(group, here));
+  const obstacle = siteProblem(group, site) ?? (force ? undefined : sizeProblem(group, here));
   if (obstacle !== undefined) throw refusal(group, site, obstacle);
   const wanted = votersFor(here.length);
   const promoted = here
@@ -86,7 +86,7 @@ function demotion({ name, address }: GroupMember): Step {
   return { action: 'demote', member: name, address };
 }
 
-function siteObstacle({ group, format, members }: GroupMembers, site: string): string | undefined {
+function siteProblem({ group, format, members }: GroupMembers, site: string): string | undefined {
   if (format < dataFormats.sites)
     return `it uses data format ${format}, but format ${dataFormats.sites} is required; run \`flotilla cluster finalize-upgrade --group ${group}\` first`;
   const sites = [...new Set(members.map((member) => member.site))];
@@ -94,7 +94,7 @@ function siteObstacle({ group, format, members }: GroupMembers, site: string): s
   return `it has no broker there${didYouMean(site, sites) || `; its sites are ${sites.join(', ')}`}`;
 }
 
-function sizeObstacle({ members }: GroupMembers, here: readonly GroupMember[]): string | undefined {
+function sizeProblem({ members }: GroupMembers, here: readonly GroupMember[]): string | undefined {
   const voters = members.filter(isVoter);
   const leaving = voters.filter((voter) => !here.includes(voter));
   // An even number is rounded down, because an interrupted switch can leave an extra voter. Two old voters still hold two copies.

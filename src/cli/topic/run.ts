@@ -190,7 +190,7 @@ export async function listTopics(options: ClusterOptions & OutputOptions): Promi
     ],
     name: (topic) => topic.name,
   });
-  missing.demandNone();
+  missing.throwIfAny();
 }
 
 type QueueRange = TopicStatus['queues'][number];
@@ -232,7 +232,7 @@ export async function describeTopic(name: string, options: ClusterOptions & Outp
       },
       name,
     );
-    missing.demandNone();
+    missing.throwIfAny();
     return;
   }
   const { type, permission, placement } = status.config;
@@ -260,7 +260,7 @@ export async function describeTopic(name: string, options: ClusterOptions & Outp
     ],
     name: (queue) => String(queue.queueId),
   });
-  missing.demandNone();
+  missing.throwIfAny();
 }
 
 /** Describes a topic's MQTT sessions and retained messages. It omits those that the server or the user cannot list. */

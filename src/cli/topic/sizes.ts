@@ -4,7 +4,7 @@ import { holderText, type TopicHolding } from '../../model/disk-usage.ts';
 import { askerOf } from '../cluster/ask-broker.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { printList, type OutputOptions } from '../shared/format.ts';
-import { demandComplete } from '../shared/missing-parts.ts';
+import { requireComplete } from '../shared/missing-parts.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { bytes, count, type Column } from '../shared/table.ts';
 
@@ -34,7 +34,7 @@ export async function topicSizes(
     ],
     name: ({ name }) => name,
   });
-  demandComplete(sizes.missing);
+  requireComplete(sizes.missing);
 }
 
 function heldText(held: TopicHolding): string {

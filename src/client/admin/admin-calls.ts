@@ -3,7 +3,7 @@ import { errorCodes, type ErrorCode } from '../../errors/codes.ts';
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { openClient } from '../../net/channel.ts';
-import { connectionFault } from '../../net/connected.ts';
+import { connectionProblem } from '../../net/connected.ts';
 import { plainDialer, type Dialer } from '../../net/dialer.ts';
 import { relayPath, relayTargetHeader } from '../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
@@ -223,17 +223,17 @@ export class AdminCalls implements Disposable {
     const isFallback = at >= clients.length - (this.#options.fallbacks ?? 0);
     const connectMs = isFallback ? headStartMs : connectMaxMs;
     const connectByMs = isLast ? untilMs : Math.min(untilMs, Date.now() + connectMs);
-    let relayFault = '';
+    let relayProblem = '';
     for await (const relay of relays?.insteadOf({ address, client }, connectByMs) ?? []) {
       const outcome = await this.#send(relay, call, untilMs, address);
       if (outcome.kind !== 'refused' || outcome.code !== 'UNREACHABLE') {
         this.#options.onRelay?.(relay.address);
         return outcome;
       }
-      relayFault = `; relaying through ${relay.address} also failed: ${outcome.message}`;
+      relayProblem = `; relaying through ${relay.address} also failed: ${outcome.message}`;
     }
-    const fault = await unlessAborted(connectionFault(client, connectByMs), this.#options.signal);
-    if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}${relayFault}`);
+    const fault = await unlessAborted(connectionProblem(client, connectByMs), this.#options.signal);
+    if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}${relayProblem}`);
     return this.#send({ address, client }, call, untilMs);
   }
 

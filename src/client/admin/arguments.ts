@@ -196,7 +196,7 @@ export const redriveOneRequest = options<RedriveOne>('redriveOne', {
 export const readDeadLettersRequest = options<ReadDeadLetters>('readDeadLetters', {
   group: named('a consumer group'),
   order: optional(oneOf('newest', 'oldest')),
-  max: optional(whole(1, deadLetterLimits.pageLetters)),
+  max: optional(whole(1, deadLetterLimits.pageDeadLetters)),
   after: optional(text),
 });
 

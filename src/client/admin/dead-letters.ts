@@ -26,7 +26,7 @@ const busyPauseMs = 50;
  * @throws FlotillaError GROUP_NOT_FOUND, UNSUPPORTED if a leader runs an older release
  */
 export async function readDeadLetters(client: Client, request: ReadDeadLetters): Promise<DeadLetters> {
-  const { group, order = 'newest', max = deadLetterLimits.defaultLetters, after = '' } = request;
+  const { group, order = 'newest', max = deadLetterLimits.defaultDeadLetters, after = '' } = request;
   const missing: string[] = [];
   const all = await client.listDeadLetters((names) => void missing.push(...names));
   const queues = all.filter((queue) => queue.group === group);

@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import {
   deviceBatches,
-  deviceFault,
+  deviceProblem,
   type DeviceCounts,
   type DeviceCredentials,
   type DeviceInfo,
@@ -24,7 +24,7 @@ export async function importDevices(
 ): Promise<DeviceCounts> {
   const names = new Set<string>();
   for (const [at, device] of devices.entries()) {
-    const fault = names.has(device.name) ? 'an earlier device has the same name' : deviceFault(device);
+    const fault = names.has(device.name) ? 'an earlier device has the same name' : deviceProblem(device);
     if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', `devices[${at}]: ${fault}`);
     names.add(device.name);
   }

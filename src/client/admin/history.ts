@@ -3,7 +3,7 @@ import { didYouMean } from '../../errors/nearest.ts';
 import { absentMembers, type BrokerInfo, type ClusterView } from '../../model/cluster.ts';
 import {
   historyMs,
-  historyQueryFault,
+  historyQueryProblem,
   type BrokerHistory,
   type History,
   type HistoryQuery,
@@ -57,7 +57,7 @@ export async function clusterHistory(
   ask: QueryBroker,
   query: HistoryQuery,
 ): Promise<History> {
-  const fault = historyQueryFault(query);
+  const fault = historyQueryProblem(query);
   if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', fault);
   const { brokers, unrelated } = historySources(view, query);
   const results = await Promise.all(

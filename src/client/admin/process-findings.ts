@@ -1,5 +1,5 @@
 import {
-  validityFault,
+  validityProblem,
   type CertificateStatus,
   type Diagnostics,
   type IssuerStatus,
@@ -68,7 +68,8 @@ export function expiryText({ file, notAfterMs }: CertificateStatus, nowMs: numbe
 export function certificateProblem(certificate: CertificateStatus, nowMs: number): Problem | undefined {
   const { notBeforeMs, notAfterMs } = certificate;
   const isOverdue = notAfterMs - nowMs < Math.min(14 * dayMs, (notAfterMs - notBeforeMs) / 4);
-  const what = validityFault(certificate, nowMs) ?? (isOverdue ? expiryText(certificate, nowMs) : undefined);
+  const what =
+    validityProblem(certificate, nowMs) ?? (isOverdue ? expiryText(certificate, nowMs) : undefined);
   return what === undefined ? undefined : [what, renew];
 }
 

@@ -1,5 +1,5 @@
 import type { Client } from '@grpc/grpc-js';
-import { connectionFault } from '../../net/connected.ts';
+import { connectionProblem } from '../../net/connected.ts';
 
 /** A gRPC client and the address that it connects to. */
 export interface Link {
@@ -32,7 +32,7 @@ export class Relays implements Disposable {
    */
   async *insteadOf(direct: Link, deadlineMs: number): AsyncGenerator<Link> {
     const startMs = Math.min(deadlineMs, Date.now() + headStartMs);
-    if (this.#links === undefined && (await connectionFault(direct.client, startMs)) === undefined) return;
+    if (this.#links === undefined && (await connectionProblem(direct.client, startMs)) === undefined) return;
     if (this.#isClosed) return;
     this.#links ??= this.#addresses.map((address) => ({ address, client: this.#open(address) }));
     let untried = this.#links.filter(({ address }) => address !== direct.address);
@@ -54,7 +54,7 @@ export class Relays implements Disposable {
 function firstConnected(links: readonly Link[], deadlineMs: number): Promise<Link | undefined> {
   return new Promise((resolve) => {
     const attempts = links.map(async (link) => {
-      if ((await connectionFault(link.client, deadlineMs)) === undefined) resolve(link);
+      if ((await connectionProblem(link.client, deadlineMs)) === undefined) resolve(link);
     });
     void Promise.allSettled(attempts).then(() => resolve(undefined));
   });

@@ -13,7 +13,7 @@ const separator = /\s*[,;]\s*|\s+OR\s+|\s*\|\s*/;
  */
 export const tagFilter: Rule = (value) => {
   if (typeof value !== 'string') return expected('tags, or { sql }', () => false)(value);
-  return tagFilterFault(value, (sql) => `{ sql: ${JSON.stringify(sql)} }`);
+  return tagFilterProblem(value, (sql) => `{ sql: ${JSON.stringify(sql)} }`);
 };
 
 /** Formats an SQL condition for an error message, in the syntax that the user should type: an SDK option or a command-line flag. */
@@ -23,7 +23,7 @@ type SqlSyntax = (sql: string) => string;
  * Returns error text that describes the likely mistake in a tag filter, or undefined if the filter looks correct. The text begins
  * with a colon, so that the caller can append it to the option's name.
  */
-export function tagFilterFault(value: string, asSql: SqlSyntax): string | undefined {
+export function tagFilterProblem(value: string, asSql: SqlSyntax): string | undefined {
   const advice = ['', '*'].includes(value.trim()) ? undefined : adviceFor(value, asSql);
   return advice === undefined
     ? undefined

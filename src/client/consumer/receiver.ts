@@ -76,13 +76,13 @@ export class Receiver<Out> {
     const { max = receiveMax, signal, timeoutMs = defaultTimeoutMs } = options;
     const { hooks, identity } = this.#session;
     const remainingMs = (): number => Math.max(0, Math.ceil(untilMs - performance.now()));
-    const mostMs = this.#polled.length === 1 ? waitMaxMs.oneTopic : waitMaxMs.severalTopics;
+    const maximumMs = this.#polled.length === 1 ? waitMaxMs.oneTopic : waitMaxMs.severalTopics;
     const attemptId = randomUUID();
     let lastRefusal: Refusal | undefined;
     const attempt = async (limits: AttemptLimits): Promise<Outcome<readonly DeliveredRun[]>> => {
       const call = {
         batchSize: Math.min(receiveMax, max),
-        waitMs: Math.min(mostMs, remainingMs()),
+        waitMs: Math.min(maximumMs, remainingMs()),
         attemptId,
       };
       const outcome = await receiveMessages(subscription, call, limits);

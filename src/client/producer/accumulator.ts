@@ -117,7 +117,7 @@ export class Accumulator implements Disposable {
       open: (isWhole) =>
         type === undefined
           ? packs.next()
-          : new SingleContent(topic, { type, isApart: type === 'FIFO' && !isWhole }),
+          : new SingleContent(topic, { type, isNonAtomic: type === 'FIFO' && !isWhole }),
       leaders,
       owners: () => this.#connection.ownersOf(topic),
       send: (frame) => this.#send(frame, type),

@@ -38,7 +38,7 @@ export class PackContent implements Content {
   readonly knowsIds = false;
   readonly type = 'NORMAL';
   readonly mayBeDuplicate = false;
-  readonly isApart = false;
+  readonly isNonAtomic = false;
   readonly topic: string;
   readonly #chooseSlice: (() => number) | undefined;
   #writer: PackWriter | undefined;
@@ -179,16 +179,16 @@ export class SingleContent implements Content {
   readonly topic: string;
   readonly type: MessageType;
   mayBeDuplicate = false;
-  readonly isApart: boolean;
+  readonly isNonAtomic: boolean;
   readonly #messages: Buffer[] = [];
   readonly #ids: string[] = [];
   readonly #groups: (string | undefined)[] = [];
   #size = 0;
 
-  constructor(topic: string, { type, isApart }: Pick<FrameBytes, 'type' | 'isApart'>) {
+  constructor(topic: string, { type, isNonAtomic }: Pick<FrameBytes, 'type' | 'isNonAtomic'>) {
     this.topic = topic;
     this.type = type;
-    this.isApart = isApart;
+    this.isNonAtomic = isNonAtomic;
   }
 
   get count(): number {

@@ -146,10 +146,10 @@ export class TopicReader<Out> implements Reader<Out> {
   async pull(from: Position, options: PullOptions = {}): Promise<readonly Message<Out>[]> {
     expect('from', from, position);
     expect('options', options, pullOptions);
-    const { max = pullMessages, waitMs: mostMs = 0, signal, timeoutMs } = options;
+    const { max = pullMessages, waitMs: maximumMs = 0, signal, timeoutMs } = options;
     using linked = this.#link(signal);
     const limits = { signal: linked.signal, timeoutMs };
-    const untilMs = performance.now() + mostMs;
+    const untilMs = performance.now() + maximumMs;
     let at: QueuePosition = { queueId: from.queueId, queueOffset: from.offset };
     for (;;) {
       const remainingMs = Math.max(0, Math.min(waitMs, Math.ceil(untilMs - performance.now())));
@@ -262,10 +262,10 @@ export class TopicReader<Out> implements Reader<Out> {
     if (open.length === 0) return undefined;
     // One request can cover at most `topicQueuesMax` queues.
     const calls = Math.ceil(open.length / topicQueuesMax);
-    const mostMs = calls === 1 ? waitMs : shortWaitMs;
+    const maximumMs = calls === 1 ? waitMs : shortWaitMs;
     const wanted = {
       positions: this.#inTurn(open, calls),
-      waitMs: follow && empty >= calls - 1 ? mostMs : 0,
+      waitMs: follow && empty >= calls - 1 ? maximumMs : 0,
     };
     return this.#request(wanted, options);
   }

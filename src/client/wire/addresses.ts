@@ -1,5 +1,5 @@
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
-import { targetFault } from '../../net/address.ts';
+import { targetProblem } from '../../net/address.ts';
 
 const defaultAddress = '127.0.0.1:9876';
 
@@ -19,7 +19,7 @@ export async function clientPorts(
   );
   const addresses = [...new Set(lists.flat())];
   for (const address of addresses) {
-    const fault = targetFault(address);
+    const fault = targetProblem(address);
     if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', `address "${address}": ${fault}`);
   }
   if (addresses.length > 0) return addresses;

@@ -5,9 +5,9 @@ import { status } from '@grpc/grpc-js';
 import { errorCodes } from '../../errors/codes.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Failure, type Outcome } from '../../errors/outcome.ts';
-import { addressFault } from '../../net/address.ts';
+import { addressProblem } from '../../net/address.ts';
 import { brokersInHeaders } from '../../proto/broker-addresses.ts';
-import { connectionFault } from '../../net/connected.ts';
+import { connectionProblem } from '../../net/connected.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Hooks } from '../arguments/options.ts';
@@ -187,7 +187,7 @@ export class ClusterConnection implements Disposable {
     const connection = (this.#connection ??= this.#dial(this.#spare.next() ?? this.#turnOf));
     const startMs = Date.now();
     const deadlineMs = Math.min(untilMs, startMs + this.#connectTime.ms);
-    const fault = await connectionFault(connection.client, deadlineMs);
+    const fault = await connectionProblem(connection.client, deadlineMs);
     if (signal?.aborted === true) return refused('UNREACHABLE', 'the call was aborted');
     if (fault !== undefined) {
       if (this.#connection === connection) {
@@ -213,10 +213,10 @@ export class ClusterConnection implements Disposable {
     const left = this.#connection;
     const nowMs = performance.now();
     if (left === undefined || left.address === address || nowMs < this.#moveMs) return false;
-    if (addressFault(address) !== undefined) return false;
+    if (addressProblem(address) !== undefined) return false;
     this.#moveMs = nowMs + stayMs;
     const connection = this.#dial(address);
-    const fault = await connectionFault(connection.client, Date.now() + moveMaxMs);
+    const fault = await connectionProblem(connection.client, Date.now() + moveMaxMs);
     if (fault !== undefined || this.#connection !== left) {
       connection.close();
       return false;

@@ -50,7 +50,7 @@ export async function retry<T>(
     if (signal?.aborted === true) throw aborted(failure, signal);
     if (!(await shouldRetry(code, outcome.message))) throw failure;
     const pause = Math.min(pauseMs.last, pauseMs.first * 2 ** (count - 1));
-    if (Date.now() + pause + leastMs(code) >= untilMs) throw failure;
+    if (Date.now() + pause + minimumMs(code) >= untilMs) throw failure;
     hooks.repeated?.({ call, code, reason: outcome.message, attempt: count });
     await sleep(pause, signal);
   }
@@ -80,7 +80,7 @@ function aborted(failure: FlotillaError, { reason }: AbortSignal): unknown {
  * except after QUOTA_EXCEEDED. The cluster holds an over-quota send for up to 1 s, so a retry with less time would time out with
  * an unknown outcome.
  */
-function leastMs(code: ErrorCode): number {
+function minimumMs(code: ErrorCode): number {
   return code === 'QUOTA_EXCEEDED' ? 1200 : 0;
 }
 

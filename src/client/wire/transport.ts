@@ -1,5 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { addressFault } from '../../net/address.ts';
+import { addressProblem } from '../../net/address.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { TlsCredentials } from '../../net/tls-credentials.ts';
 
@@ -21,5 +21,5 @@ export function mayUseLanes(
   { credentials, transport = defaultTransport() }: Dialer,
 ): boolean {
   const canDial = credentials instanceof TlsCredentials || !credentials._isSecure();
-  return transport === 'auto' && canDial && addressFault(address) === undefined;
+  return transport === 'auto' && canDial && addressProblem(address) === undefined;
 }

@@ -95,7 +95,7 @@ export class LoginRoutes implements Disposable {
       return this.#forward(`${root}/login?${new URLSearchParams({ next }).toString()}`);
     const short = next.length <= nextCharsMax ? next : localPath(null);
     const started =
-      login.subjectObstacle ??
+      login.subjectProblem ??
       (await singleSignOn.start(request, { issuer, next: short, redirectUri: root + callbackPath }));
     if (started.kind !== 'done') return this.#refuse(request, next, started);
     return this.#forward(started.value.url, { 'set-cookie': started.value.cookie });

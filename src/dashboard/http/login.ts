@@ -42,7 +42,7 @@ export class Login {
   }
 
   /** Why the dashboard cannot act for the holders of tokens and certificates, or undefined if it can. */
-  get subjectObstacle(): VisitorRefusal | undefined {
+  get subjectProblem(): VisitorRefusal | undefined {
     const { subjects, addresses } = this.#deps;
     return subjects?.mayCallRemotely === true || addresses().every(isLoopback) ? undefined : plaintextCalls;
   }
@@ -64,7 +64,7 @@ export class Login {
   /** Authenticates the connection's client certificate. Returns undefined if it has none. */
   byCertificate(request: IncomingMessage): Admission<Identified> | undefined {
     const certificate = securityOf(request.socket)?.certificate;
-    const login = certificate && (this.subjectObstacle ?? this.#deps.subjects?.byCertificate(certificate));
+    const login = certificate && (this.subjectProblem ?? this.#deps.subjects?.byCertificate(certificate));
     if (certificate === undefined || login === undefined) return undefined;
     if (login.kind === 'done') {
       const { rights, forward } = login.value;

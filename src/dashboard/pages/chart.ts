@@ -23,7 +23,7 @@ const height = 500;
 const tableRowsMax = 12;
 const ticksMax = 5;
 const tickMinutes = [1, 2, 5, 10, 15];
-const markLetters = { election: 'E', drain: 'D', failure: '' } as const;
+const markDeadLetters = { election: 'E', drain: 'D', failure: '' } as const;
 
 /**
  * Renders a line chart as SVG, with a legend and a table as text alternatives. The chart needs no script. `web/charts.ts` adds a
@@ -125,7 +125,7 @@ function marks(frame: Frame): Content {
   return events.map(({ atMs, brokerGroup, kind, text }) => {
     if (kind === 'change' || atMs <= (timesMs[0] ?? 0) - historyStepMs) return undefined;
     const x = `${percentOf(atMs, frame)}%`;
-    return markup`<g class="mark ${kind}" data-at="${atMs}"><title>${brokerGroup}: ${text}</title><line x1="${x}" x2="${x}" y2="100%"/><text x="${x}" y="-4">${markLetters[kind]}</text></g>`;
+    return markup`<g class="mark ${kind}" data-at="${atMs}"><title>${brokerGroup}: ${text}</title><line x1="${x}" x2="${x}" y2="100%"/><text x="${x}" y="-4">${markDeadLetters[kind]}</text></g>`;
   });
 }
 

@@ -115,10 +115,10 @@ ${charts}
 }
 
 function figureOf({ silent, queues }: Pick<ConsumerGroupDetails, 'silent' | 'queues'>): Markup {
-  const isLeast = silent.length > 0;
+  const isLowerBound = silent.length > 0;
   const total = queues.reduce((sum, queue) => sum + queue.lag, 0);
   const leased = queues.reduce((sum, queue) => sum + queue.leased, 0);
-  return markup`<p class="figure">Lag: <strong>${atLeast(count(total), isLeast)}</strong> ${total === 1 ? 'message' : 'messages'}, ${atLeast(count(leased), isLeast)} of them in flight</p>`;
+  return markup`<p class="figure">Lag: <strong>${atLeast(count(total), isLowerBound)}</strong> ${total === 1 ? 'message' : 'messages'}, ${atLeast(count(leased), isLowerBound)} of them in flight</p>`;
 }
 
 function clientsOf(subscriptions: readonly Subscription[], silent: readonly string[]): Content {

@@ -37,7 +37,7 @@ const keys: SortKeys<ConsumerGroupPicture> = {
  * @param silent broker groups whose leader did not respond
  */
 function columnsOf(silent: readonly string[]): readonly Column<ConsumerGroupPicture>[] {
-  const isLeast = (): boolean => silent.length > 0;
+  const isLowerBound = (): boolean => silent.length > 0;
   return [
     {
       header: 'Consumer group',
@@ -46,7 +46,7 @@ function columnsOf(silent: readonly string[]): readonly Column<ConsumerGroupPict
       cell: ({ group, topicNames }) => groupLink(group, topicNames),
       wraps: true,
     },
-    { header: 'Lag', sort: 'lag', value: ({ lag }) => lag, isLeast },
+    { header: 'Lag', sort: 'lag', value: ({ lag }) => lag, isLowerBound },
     {
       header: 'Dead letters',
       sort: 'dead',
@@ -55,18 +55,18 @@ function columnsOf(silent: readonly string[]): readonly Column<ConsumerGroupPict
         deadLetters === 0
           ? 0
           : markup`<a class="fault" href="${deadLettersPath(group)}">${count(deadLetters)}</a>`,
-      isLeast,
+      isLowerBound,
     },
-    { header: 'Lag time', sort: 'time', value: timeOf, isLeast },
-    { header: 'Trend', sort: 'trend', value: (group) => (isLeast() ? undefined : trendOf(group)) },
+    { header: 'Lag time', sort: 'time', value: timeOf, isLowerBound },
+    { header: 'Trend', sort: 'trend', value: (group) => (isLowerBound() ? undefined : trendOf(group)) },
     {
       header: 'Consumed per second',
       sort: 'out',
       value: ({ outRate }) => outRate,
       cell: ({ outRate }) => rate(outRate ?? 0),
-      isLeast,
+      isLowerBound,
     },
-    { header: 'Topics', sort: 'topics', value: ({ topics }) => topics, isLeast },
+    { header: 'Topics', sort: 'topics', value: ({ topics }) => topics, isLowerBound },
   ];
 }
 

@@ -71,11 +71,11 @@ export function redriveOnePage({ group, position }: RedriveOne, plan: DeadLetter
     isLive: isUnknown,
     isMiss: isUnknown,
     main: markup`<p class="path"><a href="${path}">Dead letters of ${group}</a></p><h1>Redrive ${position}</h1>
-${plan instanceof FlotillaError ? noResponse(plan, 'The change cannot be previewed') : letterEffect(path, plan)}`,
+${plan instanceof FlotillaError ? noResponse(plan, 'The change cannot be previewed') : deadLetterEffect(path, plan)}`,
   };
 }
 
-function letterEffect(path: string, letter: DeadLetter): Markup {
+function deadLetterEffect(path: string, letter: DeadLetter): Markup {
   const { id, originalTopic, storedAt, attempts, body, bodyError } = letter;
   const facts = factList([
     ['Message id', messageLink({ id })],

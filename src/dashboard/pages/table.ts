@@ -15,7 +15,7 @@ export interface Column<T> {
   /** Renders the cell's content. @default renders the result of `value` */
   readonly cell?: (row: T) => Content;
   /** Returns whether the row's number is only a lower bound because some broker groups did not respond. If so, the cell shows "≥". */
-  readonly isLeast?: (row: T) => boolean;
+  readonly isLowerBound?: (row: T) => boolean;
   /** Omits thousands separators, so that the number can be copied into a command. */
   readonly isPlain?: true;
   /** Allows long text to wrap. @default a single line */
@@ -49,10 +49,10 @@ export function table<T>(rows: readonly T[], { columns, id, query }: TableOption
   return markup`<div class="table" tabindex="0" role="group" aria-label="Table"><table><thead><tr>${head}</tr></thead><tbody>${body}</tbody></table></div>`;
 }
 
-function cellOf<T>({ value, cell, isLeast, isPlain }: Column<T>, row: T): Content {
+function cellOf<T>({ value, cell, isLowerBound, isPlain }: Column<T>, row: T): Content {
   return known(value(row), (present) => {
     const text = typeof present === 'number' ? (isPlain === true ? plain : count)(present) : present;
-    return atLeast(cell === undefined ? text : cell(row), isLeast?.(row));
+    return atLeast(cell === undefined ? text : cell(row), isLowerBound?.(row));
   });
 }
 
@@ -118,9 +118,9 @@ ${total > 0 && markup`<p class="pages">${atLeast(several(total, noun), isPartial
 
 /** Exports all rows as a CSV file. */
 export function exported<T>(rows: readonly T[], columns: readonly Column<T>[], name: string): Download {
-  const textOf = ({ value, isLeast }: Column<T>, row: T): string => {
+  const textOf = ({ value, isLowerBound }: Column<T>, row: T): string => {
     const present = value(row);
-    return present === undefined ? '' : `${isLeast?.(row) === true ? '≥ ' : ''}${present}`;
+    return present === undefined ? '' : `${isLowerBound?.(row) === true ? '≥ ' : ''}${present}`;
   };
   const lines = rows.map((row) => columns.map((column) => textOf(column, row)));
   const body = csvOf([columns.map(({ header }) => header), ...lines]);

@@ -22,7 +22,7 @@ import { exported, hrefOf, listTable, table, type Column } from './table.ts';
 import { atLeast, factList, known, missingPart, moment, rate } from './words.ts';
 
 const nameOf = ({ config }: TopicPicture): string => config.name;
-const isLeast = ({ silent }: TopicPicture): boolean => silent.length > 0;
+const isLowerBound = ({ silent }: TopicPicture): boolean => silent.length > 0;
 const placeOf = ({ brokerGroups }: TopicPicture): string => brokerGroups.join(', ');
 
 /** Whether the topic is one that the brokers create for their own use. */
@@ -45,7 +45,7 @@ function outRateOf({ traffic }: TopicPicture): number | undefined {
  * lag is unknown, because a leader did not respond and the other leaders reported no consumer group.
  */
 function largestLagOf(topic: TopicPicture): number | undefined {
-  const none = isLeast(topic) ? undefined : 0;
+  const none = isLowerBound(topic) ? undefined : 0;
   return topic.traffic && (topic.traffic.groups[0]?.lag ?? none);
 }
 
@@ -77,29 +77,29 @@ const columns: readonly Column<TopicPicture>[] = [
     sort: 'in',
     value: ({ traffic }) => traffic?.inRate,
     cell: ({ traffic }) => rate(traffic?.inRate ?? 0),
-    isLeast,
+    isLowerBound,
   },
   {
     header: 'Consumed per second',
     sort: 'out',
     value: outRateOf,
     cell: (topic) => rate(outRateOf(topic) ?? 0),
-    isLeast,
+    isLowerBound,
   },
-  { header: 'Stored', sort: 'stored', value: ({ traffic }) => traffic?.stored, isLeast },
+  { header: 'Stored', sort: 'stored', value: ({ traffic }) => traffic?.stored, isLowerBound },
   {
     header: 'Size',
     sort: 'size',
     value: ({ size }) => size?.bytes,
     cell: ({ size }) => bytes(size?.bytes ?? 0),
-    isLeast: ({ size }) => size?.isLeast === true,
+    isLowerBound: ({ size }) => size?.isLowerBound === true,
   },
   {
     header: 'Largest lag',
     sort: 'lag',
     value: largestLagOf,
     cell: worstGroup,
-    isLeast,
+    isLowerBound,
   },
   { header: 'Broker group', sort: 'place', value: placeOf },
 ];
@@ -158,10 +158,10 @@ export function topicPage(topic: TopicDetails, mayChange: boolean, history: Hist
     ['Type', type],
     ['Permission', permission],
     [brokerGroups.length > 1 ? 'Broker groups' : 'Broker group', placeOf(topic)],
-    ['Sent per second', known(traffic?.inRate, (sent) => atLeast(rate(sent), isLeast(topic)))],
-    ['Stored', known(traffic?.stored, (stored) => atLeast(count(stored), isLeast(topic)))],
-    ['Size', known(topic.size, (size) => atLeast(bytes(size.bytes), size.isLeast))],
-    ['Pending messages', known(pending, (waiting) => atLeast(count(waiting), isLeast(topic)))],
+    ['Sent per second', known(traffic?.inRate, (sent) => atLeast(rate(sent), isLowerBound(topic)))],
+    ['Stored', known(traffic?.stored, (stored) => atLeast(count(stored), isLowerBound(topic)))],
+    ['Size', known(topic.size, (size) => atLeast(bytes(size.bytes), size.isLowerBound))],
+    ['Pending messages', known(pending, (waiting) => atLeast(count(waiting), isLowerBound(topic)))],
     ['Retention', known(settings, ({ retentionMs }) => formatPeriod(retentionMs))],
     ['Backlog limit', known(settings, backlogLimit)],
     [
@@ -205,12 +205,12 @@ ${placement && placementSection(placement, type)}
                   value: ({ group }) => group,
                   cell: ({ group }) => groupLink(group, [name]),
                 },
-                { header: 'Lag', value: ({ lag }) => lag, isLeast: () => isLeast(topic) },
+                { header: 'Lag', value: ({ lag }) => lag, isLowerBound: () => isLowerBound(topic) },
                 {
                   header: 'Consumed per second',
                   value: ({ outRate }) => outRate,
                   cell: ({ outRate }) => rate(outRate ?? 0),
-                  isLeast: () => isLeast(topic),
+                  isLowerBound: () => isLowerBound(topic),
                 },
               ],
             }),

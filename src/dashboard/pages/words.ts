@@ -22,9 +22,9 @@ export function rate(perSecond: number): string {
   return perSecond > 0 && perSecond < 10 ? perSecond.toFixed(1) : count(perSecond);
 }
 
-/** Prefixes a sum with "≥" if `isLeast` is true, which marks the sum as a lower bound. */
-export function atLeast(sum: Content, isLeast: boolean | undefined): Content {
-  return isLeast === true ? markup`≥ ${sum}` : sum;
+/** Prefixes a sum with "≥" if `isLowerBound` is true, which marks the sum as a lower bound. */
+export function atLeast(sum: Content, isLowerBound: boolean | undefined): Content {
+  return isLowerBound === true ? markup`≥ ${sum}` : sum;
 }
 
 /**

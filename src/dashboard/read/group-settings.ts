@@ -5,7 +5,7 @@ import {
   changedSettings,
   classicNotice,
   consumeStarts,
-  settingsFault,
+  settingsProblem,
   type GroupSettings,
   type GroupSettingsChange,
 } from '../../model/groups.ts';
@@ -54,7 +54,7 @@ export async function planSettings(
   const typed = { ...before, ...Object.fromEntries(form) };
   try {
     const after = changedSettings(settings, changeIn(form));
-    const fault = settingsFault(after);
+    const fault = settingsProblem(after);
     return { ...plan, after: fault === undefined ? fieldsOf(after) : typed, fault };
   } catch (error) {
     return { ...plan, after: typed, fault: asFlotillaError(error).message };

@@ -44,7 +44,7 @@ function pictureOf(
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
   return {
     config,
-    size: sizes.length === 0 ? undefined : { bytes, isLeast: sizes.length < brokerGroups.length },
+    size: sizes.length === 0 ? undefined : { bytes, isLowerBound: sizes.length < brokerGroups.length },
     brokerGroups,
     silent: brokerGroups.filter((group) => silent.includes(group)),
     traffic: topics.get(name),

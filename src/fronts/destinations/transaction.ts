@@ -33,7 +33,7 @@ const timedOut = refused(
   'TRANSACTION_INVALID',
   'the transaction was rolled back because it was open for longer than consumerGroups.ackTimeout; commit sooner, or raise that setting',
 );
-const repeatedId = refused(
+const duplicateId = refused(
   'INVALID_ARGUMENT',
   'the transaction was rolled back because two of its messages have the same _AMQ_DUPL_ID; give each message its own value',
 );
@@ -76,7 +76,7 @@ export class OpenTransaction implements Transaction {
   add(topic: string, { content, envelope }: Storable, bytes: number): Checked<null> {
     if (this.#refusal !== undefined) return this.#refusal;
     if (this.#sends === transactionMessages || this.#bytes + bytes > transactionBytes) return tooLarge;
-    if (content.id !== undefined && this.#messageIds.has(content.id)) return repeatedId;
+    if (content.id !== undefined && this.#messageIds.has(content.id)) return duplicateId;
     if (!memoryBudget.tryAdd('transactions', bytes)) return brokerFull;
     if (content.id !== undefined) this.#messageIds.add(content.id);
     const encoder = this.#encoders.get(topic) ?? new RecordEncoder(topic);

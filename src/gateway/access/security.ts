@@ -6,7 +6,7 @@ import type { AuthSettings, Sabotage, SecuritySettings } from '../../config/type
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import { ConnectionLog, type Connection } from '../../net/connection-log.ts';
-import { validityFaults, type CertificateStatus, type Diagnostics } from '../../model/diagnostics.ts';
+import { validityProblems, type CertificateStatus, type Diagnostics } from '../../model/diagnostics.ts';
 import { plainDialer, signingDialer, type Dialer } from '../../net/dialer.ts';
 import { SniffingPort, type PortTls } from '../../net/sniffing-port.ts';
 import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
@@ -122,7 +122,7 @@ export class Security {
       connections,
       logger,
     });
-    for (const fault of validityFaults(security.certificates))
+    for (const fault of validityProblems(security.certificates))
       logger?.error(`${fault}; TLS connections fail until the file is replaced`);
     return security;
   }

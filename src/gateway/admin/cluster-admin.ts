@@ -1,5 +1,5 @@
 import { done, mapDone, refused, unknown, type Outcome } from '../../errors/outcome.ts';
-import { isExtendedRule, secretOptionsFault, type UserInfo, type UserUpdate } from '../../model/access.ts';
+import { isExtendedRule, secretOptionsProblem, type UserInfo, type UserUpdate } from '../../model/access.ts';
 import type { AuditPage, AuditQuery } from '../../model/audit.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -90,7 +90,7 @@ export class ClusterAdmin {
     const { name: user, administrator, enabled, keepOldMs = 0, dropOld = false } = update;
     const { secrets } = this.#state.local;
     if (secrets === undefined) return authDisabled;
-    const fault = secretOptionsFault(update);
+    const fault = secretOptionsProblem(update);
     if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
     const users = keepOldMs > 0 || dropOld ? await this.#users(limits) : done([]);
     if (users.kind !== 'done') return users;

@@ -1,7 +1,7 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import {
-  deviceFault,
+  deviceProblem,
   deviceLimits,
   parsePasswordHash,
   type DeviceCounts,
@@ -90,7 +90,7 @@ function invalidNames(names: readonly string[]): Refusal | undefined {
 
 function invalidDevice(devices: readonly DeviceCredentials[]): Refusal | undefined {
   for (const [at, device] of devices.entries()) {
-    const fault = deviceFault(device);
+    const fault = deviceProblem(device);
     if (fault !== undefined) return refused('INVALID_ARGUMENT', `devices[${at}]: ${fault}`);
   }
   return undefined;

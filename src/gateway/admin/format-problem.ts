@@ -1,7 +1,7 @@
 import type { GroupMembers } from '../../model/members.ts';
 
 /** Explains why a broker group cannot use a data format yet and what to do. Returns undefined if all members support the format. */
-export function formatObstacle({ group, members }: GroupMembers, format: number): string | undefined {
+export function formatProblem({ group, members }: GroupMembers, format: number): string | undefined {
   const behind = members.filter(({ knownFormat = 0 }) => knownFormat < format);
   // Report the leader first, because an outdated leader does not know which formats the other members support.
   const member = behind.find(({ leads }) => leads) ?? behind[0];

@@ -1,6 +1,6 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import { actions } from '../../model/access.ts';
-import { historyQueryFault, type BrokerHistory, type HistoryQuery } from '../../model/history.ts';
+import { historyQueryProblem, type BrokerHistory, type HistoryQuery } from '../../model/history.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import { noReplica } from './local-replica.ts';
 
@@ -16,7 +16,7 @@ export function readHistory(
   query: HistoryQuery,
 ): Outcome<BrokerHistory> {
   const { topic, group } = query;
-  const fault = historyQueryFault(query);
+  const fault = historyQueryProblem(query);
   if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
   const refusal =
     (topic === undefined ? undefined : authorize(rights, actions, 'topic', topic)) ??

@@ -40,7 +40,7 @@ export async function importMessages(
   const mode = importModes.find((known) => known === request.mode);
   if (mode === undefined)
     return refused('INVALID_ARGUMENT', `the mode must be one of ${importModes.join(', ')}`);
-  const fault = requestFault(request, mode);
+  const fault = requestProblem(request, mode);
   if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
   const group = groupOfRetries(topic) ?? groupOfDeadLetters(topic);
   if (group !== undefined) return importFailed(backend, group, request, limits);
@@ -70,7 +70,7 @@ function recordsOf({ topic, mode, messages }: MessageImport, config: TopicConfig
   );
 }
 
-function requestFault({ topic, offset, messages }: MessageImport, mode: ImportMode): string | undefined {
+function requestProblem({ topic, offset, messages }: MessageImport, mode: ImportMode): string | undefined {
   if (offset > importOffsetMax) return `the offset must not exceed ${importOffsetMax}`;
   if (mode !== 'append' && (groupOfRetries(topic) ?? groupOfDeadLetters(topic)) !== undefined)
     return 'retries and dead letters require the mode append';
@@ -78,13 +78,13 @@ function requestFault({ topic, offset, messages }: MessageImport, mode: ImportMo
   if (messages.length > sizes.messagesPerRequest)
     return `a request must not have more than ${sizes.messagesPerRequest} messages`;
   for (const [index, message] of messages.entries()) {
-    const fault = messageFault(message, mode);
+    const fault = messageProblem(message, mode);
     if (fault !== undefined) return `message ${index} ${fault}`;
   }
   return undefined;
 }
 
-function messageFault(
+function messageProblem(
   { body, properties, bornHost, bornMs, source }: ImportedMessage,
   mode: ImportMode,
 ): string | undefined {

@@ -1,6 +1,6 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import {
-  auditQueryFault,
+  auditQueryProblem,
   isProvisional,
   newestFirst,
   type AuditPage,
@@ -25,7 +25,7 @@ export async function listAuditRecords(
   { partial, ...query }: AuditQuery & { readonly partial: boolean },
   limits: CallLimits,
 ): Promise<Outcome<Parts<AuditPage>>> {
-  const fault = auditQueryFault(query);
+  const fault = auditQueryProblem(query);
   if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
   const { view } = backend;
   if (!isComplete(view)) return groupsUnknown;

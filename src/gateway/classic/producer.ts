@@ -14,7 +14,7 @@ import { readAt, sendToQueue } from '../operations/classic-queues.ts';
 import { recall } from '../operations/send.ts';
 import { createTopic } from '../operations/topics.ts';
 import { endTransaction } from '../operations/transactions.ts';
-import { sendApart } from '../send/send-apart.ts';
+import { sendNonAtomic } from '../send/send-apart.ts';
 import { traceTopic } from './names.ts';
 import { handlingIn, prepareSend, type ClassicSend } from './prepare.ts';
 import { holderOf, partsOf } from './routes.ts';
@@ -138,7 +138,7 @@ export class ClassicProducer {
     const count = messages.length;
     if (isKeyed)
       return mapDone(
-        await sendApart(backend, { topic, records, count }, limits),
+        await sendNonAtomic(backend, { topic, records, count }, limits),
         ({ queueIds, queueOffsets }) => ({
           brokerGroup,
           key,

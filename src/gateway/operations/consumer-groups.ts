@@ -33,7 +33,7 @@ import {
   type GroupStatus,
   type GroupPart,
   type GroupSummary,
-  mostLag,
+  maximumLag,
   type QueueStall,
   type Subscription,
 } from '../../model/groups.ts';
@@ -120,7 +120,7 @@ export const describeGroup: Operation<string, GroupStatus> = {
       // Older brokers do not report each queue's lag, so estimate it from the offsets.
       const queues = decoded.map((queue) => ({
         ...queue,
-        lag: reader.remaining === 0 ? mostLag(queue) : reader.varint(),
+        lag: reader.remaining === 0 ? maximumLag(queue) : reader.varint(),
       }));
       const stalls = queueStalls.read(reader, brokerGroup);
       return { group, queues, subscriptions, settings, ...(stalls && { stalls }) };

@@ -25,7 +25,7 @@ const incomplete = unknown('not all messages were stored; retry with the same me
  * Sends FIFO messages whose queues may belong to different broker groups, with one request per broker group. The messages are
  * therefore not stored atomically.
  */
-export async function sendApart(
+export async function sendNonAtomic(
   backend: Pick<ClusterBackend, 'view' | 'call'>,
   request: SendRequest,
   limits: CallLimits,

@@ -13,7 +13,7 @@ import { prepareEncoded } from '../validate/prepare-encoded.ts';
 import { prepareRequest, type Prepared, type PreparedMessages } from '../validate/prepare.ts';
 import { Rejected, validated } from '../validate/rejected.ts';
 import { parseMessageHandle } from '../message-handle.ts';
-import { sendApart } from './send-apart.ts';
+import { sendNonAtomic } from './send-apart.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { hasJmsGroup } from '../../model/message/jms-group.ts';
 import { formatGap } from '../view/formats.ts';
@@ -26,7 +26,7 @@ interface SendOptions {
    */
   readonly checksIds?: boolean;
   /** Whether the messages may be stored non-atomically, which lets a FIFO request span several broker groups. @default false */
-  readonly isApart?: boolean;
+  readonly isNonAtomic?: boolean;
 }
 
 interface TransactionEnd {
@@ -97,8 +97,8 @@ export class Sender {
     if ((types & (types - 1)) !== 0) return Promise.resolve(severalTypes);
     const request =
       options.checksIds === true ? { topic, records, count, checksIds: true } : { topic, records, count };
-    return options.isApart === true
-      ? sendApart(backend, request, limits)
+    return options.isNonAtomic === true
+      ? sendNonAtomic(backend, request, limits)
       : backend.call(send, request, limits);
   }
 

@@ -60,7 +60,7 @@ function check(name: string, charsMax: number): string | undefined {
  * Explains why a namespace is invalid, or returns undefined if it is valid. A namespace must not contain `%`, because keys have
  * the form `namespace%name`, and two different resources could otherwise have the same key.
  */
-function namespaceFault(namespace: string): string | undefined {
+function namespaceProblem(namespace: string): string | undefined {
   if (namespace === '') return undefined;
   const fault = namespace.includes('%') ? 'contains %' : check(namespace, topicCharsMax);
   return fault === undefined ? undefined : `has a namespace that ${fault}`;
@@ -84,7 +84,7 @@ export function topicKey(resource: ResourceName | null | undefined, namespace: s
   const effective = namespaceOf(resource, namespace);
   const fault =
     check(name, topicCharsMax) ??
-    namespaceFault(effective) ??
+    namespaceProblem(effective) ??
     (systemTopics.has(name) || name.startsWith('rmq_sys_') ? 'is reserved for the system' : undefined);
   if (fault !== undefined) throw new Rejected('topicName', `topic name ${fault}: ${shorten(name)}`);
   return resourceKey({ namespace: effective, name });
@@ -100,7 +100,7 @@ export function groupKey(resource: ResourceName | null | undefined, namespace: s
   const group = resourceKey({ namespace: effective, name });
   const fault =
     check(name, groupCharsMax) ??
-    namespaceFault(effective) ??
+    namespaceProblem(effective) ??
     (topicFolder(deadLetterKey(group)).length > fileNameBytesMax
       ? 'is too long to form its dead-letter topic name, which includes the namespace (each % or | counts as three characters)'
       : undefined) ??

@@ -9,7 +9,7 @@ export interface TopicChanges {
 }
 
 /**
- * The target number of topics in each page (hash bucket) of a `TopicTable`. The table is rebuilt once its pages average more than
+ * The target number of topics in each page (hash bucket) of a `TopicView`. The table is rebuilt once its pages average more than
  * twice this number.
  */
 const pageSize = 64;
@@ -18,7 +18,7 @@ const pageSize = 64;
  * An immutable map of topics, divided into pages by a hash of the topic name. A change creates a new table that shares all
  * untouched pages with the old table, so changes and diffs stay cheap as the number of topics grows.
  */
-class TopicTable implements ReadonlyMap<string, TopicConfig> {
+class TopicView implements ReadonlyMap<string, TopicConfig> {
   readonly size: number;
   readonly pages: readonly Topics[];
 
@@ -61,7 +61,7 @@ function sizeOf(pages: readonly Topics[]): number {
 }
 
 function pagesOf(topics: Topics): readonly Topics[] {
-  return topics instanceof TopicTable ? topics.pages : [topics];
+  return topics instanceof TopicView ? topics.pages : [topics];
 }
 
 /**
@@ -71,12 +71,12 @@ function pagesOf(topics: Topics): readonly Topics[] {
 function joined(pages: readonly Topics[]): Topics {
   const size = sizeOf(pages);
   const [first = noTopics] = pages;
-  if (size <= 2 * pageSize * pages.length) return pages.length > 1 ? new TopicTable(pages) : first;
+  if (size <= 2 * pageSize * pages.length) return pages.length > 1 ? new TopicView(pages) : first;
   const count = 2 ** Math.ceil(Math.log2(size / pageSize));
   const more = Array.from({ length: count }, () => new Map<string, TopicConfig>());
   for (const page of pages)
     for (const topic of page.values()) more[pageOf(topic.name, count)]?.set(topic.name, topic);
-  return new TopicTable(more);
+  return new TopicView(more);
 }
 
 /** Returns the index of a topic's page by hashing its name with FNV-1a. `pages` must be a power of two. */

@@ -1,5 +1,5 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
-import { userNameFault } from '../../model/access.ts';
+import { userNameProblem } from '../../model/access.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { sortedUsers } from '../settings/access.ts';
 import { formatOfChange, type AccessChange } from '../settings/access-codec.ts';
@@ -16,7 +16,7 @@ import {
 import type { AccessSnapshot, Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import { commandWork, fixedWork } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import { noFormat, noVersions, notLeader } from './refusals.ts';
 
 const changeBytes = 1024;
@@ -25,9 +25,9 @@ type NewChange = Exclude<AccessChange, { kind: 'adoptUser' }>;
 
 /** Handles changes to users and their access rules. */
 export class AccessProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 
@@ -98,7 +98,7 @@ export class AccessProcessor {
   #problem(change: NewChange): Outcome<never> | undefined {
     const { state, limits } = this.#context;
     const { users } = state.access;
-    const fault = userNameFault(change.user);
+    const fault = userNameProblem(change.user);
     if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
     const gap = this.#formatGap(formatOfChange(change));
     if (gap !== undefined) return gap;

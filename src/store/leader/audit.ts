@@ -3,13 +3,13 @@ import type { AuditQuery, AuditRecord } from '../../model/audit.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Reply } from '../api.ts';
 import { fixedWork } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 
 /** Stores and lists audit records. */
 export class AuditProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

@@ -5,7 +5,7 @@ import { compareVersions, unversioned } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import { commandWork } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import { lastOpen, noFormat, noVersions, notLeader } from './refusals.ts';
 
 const recordBytes = 256;
@@ -16,11 +16,11 @@ const recordBytes = 256;
  * broker groups copy that record when they sync their settings.
  */
 export class BrokerGroupProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** The names of the broker groups for which a change to a mode other than `open` is in flight. */
   readonly #closing = new Set<string>();
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

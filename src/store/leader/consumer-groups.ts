@@ -9,14 +9,14 @@ import { changeNeedsRetentionFormat, type GroupChange } from '../settings/group-
 import { changeOf, recordOf } from '../settings/groups.ts';
 import type { Discard } from '../retention/discards.ts';
 import { commandWork } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import { offsetsKey } from './deletions.ts';
 import { groupLag, groupQueues, subscriptionsOf } from './group-queues.ts';
 import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
 import type { Stalls } from './leases/stalls.ts';
 import { migrationGroup } from './decommission/dead-letter-migrator.ts';
 import { noFormat, noVersions, notLeader } from './refusals.ts';
-import { type GroupSettings, type GroupStatus, type GroupPart, settingsFault } from '../../model/groups.ts';
+import { type GroupSettings, type GroupStatus, type GroupPart, settingsProblem } from '../../model/groups.ts';
 
 const groupPattern = /^[%|a-zA-Z0-9_-]{1,255}$/;
 /** How many consumer groups `list` processes before it yields to the event loop, so that a long list does not block other requests. */
@@ -33,12 +33,12 @@ interface Parts {
 export class ConsumerGroupProcessor {
   /** Called when the deletion of a consumer group has been applied. */
   onDeleted: (group: string) => void = () => undefined;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #receives: ReceiveProcessor;
   readonly #stalls: Stalls;
   readonly #soon: (run: () => void) => void;
 
-  constructor(context: SessionContext, { receives, stalls, soon }: Parts) {
+  constructor(context: LeaderContext, { receives, stalls, soon }: Parts) {
     this.#context = context;
     this.#receives = receives;
     this.#stalls = stalls;
@@ -168,7 +168,7 @@ export class ConsumerGroupProcessor {
     const { state, limits } = this.#context;
     if (!groupPattern.test(group)) return refused('INVALID_ARGUMENT', `invalid consumer group name ${group}`);
     if (change.kind !== 'set') return this.#inUse(group);
-    const fault = settingsFault(change.settings);
+    const fault = settingsProblem(change.settings);
     if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
     const { configured } = state.groups;
     if (configured.size < limits.maxConfiguredGroups || configured.has(group)) return undefined;

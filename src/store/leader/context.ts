@@ -34,7 +34,7 @@ export interface ExpiredTransaction {
   readonly keptIn: string;
 }
 
-export interface SessionOptions {
+export interface LeaderOptions {
   readonly confirm: ConfirmLeadership;
   readonly term: Term;
   /** Returns the data format that the broker group uses. Every broker in the broker group can read this format. */
@@ -64,7 +64,7 @@ export interface StoreParts {
 }
 
 /** The state that all request processors share during one leader session, which lasts for one Raft term. */
-export interface SessionContext extends StoreParts {
+export interface LeaderContext extends StoreParts {
   readonly term: Term;
   readonly workQueue: WorkQueue;
   readonly clients: ClientLiveness;
@@ -89,7 +89,7 @@ export interface SessionContext extends StoreParts {
    * Returns `clock` without its forward jumps during this term. Use it to measure inactivity and latency. Never write its values
    * to the log or compare them with replicated times.
    */
-  readonly steadyClock: () => number;
+  readonly elapsedMs: () => number;
   /** Set when the leader resigns. Every later request is refused. */
   closed: boolean;
   readonly relocation: RelocationGate;

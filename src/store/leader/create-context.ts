@@ -3,13 +3,13 @@ import { ClientTable } from './classic/client-table.ts';
 import { Deletions } from './deletions.ts';
 import { SettingsSync } from './settings-sync.ts';
 import { ClientLiveness } from './leases/clients.ts';
-import type { SessionContext, SessionOptions, StoreParts } from './context.ts';
+import type { LeaderContext, LeaderOptions, StoreParts } from './context.ts';
 import { WorkQueue } from './work-queue.ts';
 import { ReadProcessor } from './reads.ts';
 import { FirstEnds } from './waiting-receives/first-ends.ts';
 import { PassedBarriers } from './waiting-receives/passed-barriers.ts';
 import { Avoidance } from './send/avoidance.ts';
-import type { SessionClocks } from './leader-time.ts';
+import type { LeaderClocks } from './leader-time.ts';
 import { StoreTime } from './store-time.ts';
 import { Quotas } from './quotas.ts';
 import { RelocationGate } from './relocation-gate.ts';
@@ -18,9 +18,9 @@ import { UnreadableRanges } from './unreadable-ranges.ts';
 /** Creates the state that the processors of a new leader session share. */
 export function createContext(
   store: StoreParts,
-  options: SessionOptions,
-  { clock, steadyClock }: SessionClocks,
-): SessionContext {
+  options: LeaderOptions,
+  { clock, elapsedMs }: LeaderClocks,
+): LeaderContext {
   const { state, limits, log, queues, groupName, refusals, traffic } = store;
   const { term, confirm, format, wall = { wallMs: clock, offsetMs: 0 } } = options;
   const { maxPendingBytes } = limits;
@@ -42,17 +42,17 @@ export function createContext(
     workQueue,
     clients,
     classicClients: new ClientTable(clock),
-    classicActivity: new ClassicActivity(steadyClock),
+    classicActivity: new ClassicActivity(elapsedMs),
     reads,
     settingsSync,
     quotas: new Quotas(state, limits.quotas),
     firstEnds: new FirstEnds(state.topics.all(), clock()),
-    avoidance: new Avoidance(limits.avoid, steadyClock),
-    unreadable: new UnreadableRanges(queues, steadyClock),
+    avoidance: new Avoidance(limits.avoid, elapsedMs),
+    unreadable: new UnreadableRanges(queues, elapsedMs),
     barriers: new PassedBarriers(state, clock),
     format,
     clock,
-    steadyClock,
+    elapsedMs,
     time,
     closed: false,
     relocation: new RelocationGate(state, groupName, format),

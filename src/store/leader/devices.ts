@@ -6,7 +6,7 @@ import { encodeCommand } from '../commands/commands.ts';
 import { isTombstone, supersedes, tombstoneOf, type DeviceRecord } from '../settings/device-record.ts';
 import { partCount } from '../settings/record-sums.ts';
 import { commandWork } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 
 type Records = readonly DeviceRecord[];
 
@@ -46,10 +46,10 @@ const rowsPerResponse = 2000;
 
 /** Reads and changes the credentials of MQTT devices. */
 export class DeviceProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   #isDeletingOrphans = false;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

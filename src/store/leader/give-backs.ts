@@ -10,7 +10,7 @@ import { addNumber } from '../../model/number-ranges.ts';
 import type { Lease, QueueProgress } from '../consumers/progress.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { commandWork } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import type { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
 import { notLeader, overloaded } from './refusals.ts';
 import { checkInvisible, deadHandle, isLive, wakeReceives } from './leases/acks.ts';
@@ -40,11 +40,11 @@ interface Terms {
  * If the consumer never started to process the messages, the delivery does not count as an attempt.
  */
 export class GiveBackProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #deadLetters: DeadLetterProcessor;
   readonly #stalls: Stalls;
 
-  constructor(context: SessionContext, deadLetters: DeadLetterProcessor, stalls: Stalls) {
+  constructor(context: LeaderContext, deadLetters: DeadLetterProcessor, stalls: Stalls) {
     this.#context = context;
     this.#deadLetters = deadLetters;
     this.#stalls = stalls;

@@ -3,15 +3,11 @@ import { unacknowledged } from '../queues/backlog.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import { minOffset } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import type { GroupStatus, Subscription } from '../../model/groups.ts';
 
 /** Returns a consumer group's progress on each queue of a topic. */
-export function groupQueues(
-  context: SessionContext,
-  topic: TopicState,
-  group: string,
-): GroupStatus['queues'] {
+export function groupQueues(context: LeaderContext, topic: TopicState, group: string): GroupStatus['queues'] {
   return topic.queueIds.map((queueId) => {
     const progress = topic.progress(group, queueId);
     const kept = minOffset(topic, context.queues, queueId);
@@ -27,7 +23,7 @@ export function groupQueues(
 }
 
 /** Counts the messages of a topic that the consumer group has not acknowledged. */
-export function groupLag({ queues }: SessionContext, topic: TopicState, group: string): number {
+export function groupLag({ queues }: LeaderContext, topic: TopicState, group: string): number {
   if (!topic.groups.has(group)) return 0;
   return topic.queueIds.reduce((sum, queueId) => sum + unacknowledged(queues, topic, { group, queueId }), 0);
 }
@@ -36,11 +32,7 @@ export function groupLag({ queues }: SessionContext, topic: TopicState, group: s
  * Counts a consumer group's unexpired leases on one queue. A crashed consumer's leases therefore count only until they expire.
  * @param kept the queue's first retained offset; leases below this offset are ignored
  */
-function countLiveLeases(
-  { clients, clock }: SessionContext,
-  { leases }: QueueProgress,
-  kept: number,
-): number {
+function countLiveLeases({ clients, clock }: LeaderContext, { leases }: QueueProgress, kept: number): number {
   const nowMs = clock();
   let count = 0;
   for (const [offset, lease] of leases)
@@ -50,7 +42,7 @@ function countLiveLeases(
 
 /** Returns the filters of a consumer group's connected clients, both gRPC and classic. */
 export function subscriptionsOf(
-  context: SessionContext,
+  context: LeaderContext,
   receives: ReceiveProcessor,
   group: string,
 ): readonly Subscription[] {

@@ -103,8 +103,8 @@ export class LeaderClock implements WallTime {
   }
 }
 
-/** Derives the two clocks of a `SessionContext` from the leader's time. */
-export class SessionClocks {
+/** Derives the two clocks of a `LeaderContext` from the leader's time. */
+export class LeaderClocks {
   readonly #now: () => number;
   #lastMs: number;
   #jumpedMs = 0;
@@ -120,7 +120,7 @@ export class SessionClocks {
     return this.#lastMs;
   };
 
-  readonly steadyClock = (): number => {
+  readonly elapsedMs = (): number => {
     // Read the clock first, because that may detect a jump, which changes `#jumpedMs`.
     const nowMs = this.clock();
     return nowMs - this.#jumpedMs;

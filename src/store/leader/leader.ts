@@ -26,7 +26,7 @@ import type { Routed } from './relocation-gate.ts';
 import { RelocationSource } from './relocation/source.ts';
 import { RelocationTarget } from './relocation/target.ts';
 import { CheckProcessor } from './delays-and-transactions/checks.ts';
-import type { ExpiredTransaction, SessionContext, SessionOptions, StoreParts } from './context.ts';
+import type { ExpiredTransaction, LeaderContext, LeaderOptions, StoreParts } from './context.ts';
 import { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
 import { DelayProcessor } from './delays-and-transactions/delays.ts';
 import { ExhaustedLeases } from './dead-letters/exhausted.ts';
@@ -54,9 +54,9 @@ import { OffsetDeletions } from './idle/offset-deletions.ts';
 import { ResetProcessor } from './resets.ts';
 import { SharedGroupProcessor } from './mqtt/shared-groups.ts';
 import { SessionProcessors } from './sessions/sessions.ts';
-import { HistoryProcessor } from './search.ts';
+import { SearchProcessor } from './search.ts';
 import { DoubtfulLeases } from './leases/doubtful-leases.ts';
-import { SessionClocks } from './leader-time.ts';
+import { LeaderClocks } from './leader-time.ts';
 import type { ArchiveCommand } from '../commands/archive.ts';
 import type { Processor } from './processor.ts';
 import { createContext } from './create-context.ts';
@@ -66,7 +66,7 @@ import { RestoreProcessor } from './restore/restores.ts';
 export interface LeaderRequest<Req, Res> extends Routed<Req> {
   readonly name: string;
   /** Serves the request and replies exactly once. For a long-running request, returns a function that cancels it. */
-  run(leader: LeaderSession, request: Req, reply: Reply<Res>): (() => void) | void;
+  run(leader: Leader, request: Req, reply: Reply<Res>): (() => void) | void;
 }
 
 /** The interface through which gateways call a broker group's leader. The simulation and tests wrap or replace this interface. */
@@ -90,8 +90,8 @@ export interface BrokerGroupLeader {
  * `proposed` or `refused`. The caller must also call `applied` after the store has applied a log entry, and `resign` when
  * leadership ends.
  */
-export class LeaderSession implements BrokerGroupLeader {
-  readonly time: SessionContext['time'];
+export class Leader implements BrokerGroupLeader {
+  readonly time: LeaderContext['time'];
   readonly sends: SendProcessor;
   readonly redirects: RedirectProcessor;
   readonly receives: ReceiveProcessor;
@@ -107,7 +107,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly devices: DeviceProcessor;
   readonly audit: AuditProcessor;
   readonly settingsSync: SettingsSync;
-  readonly quotas: SessionContext['quotas'];
+  readonly quotas: LeaderContext['quotas'];
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
   readonly consumerGroups: ConsumerGroupProcessor;
@@ -117,7 +117,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly redrives: RedriveProcessor;
   readonly trims: TrimProcessor;
   readonly resets: ResetProcessor;
-  readonly history: HistoryProcessor;
+  readonly history: SearchProcessor;
   readonly recalls: RecallProcessor;
   readonly transactions: TransactionProcessor;
   readonly checks: CheckProcessor;
@@ -134,14 +134,14 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly processors: readonly Processor[];
   /** The processors with a `wake` hook, which is called for every log entry. */
   readonly #wakeable: readonly Processor[];
-  readonly #clocks: SessionClocks;
-  readonly #context: SessionContext;
+  readonly #clocks: LeaderClocks;
+  readonly #context: LeaderContext;
   readonly #delays: DelayProcessor;
   readonly #doubtfulLeases: DoubtfulLeases;
 
-  constructor(store: StoreParts, options: SessionOptions) {
+  constructor(store: StoreParts, options: LeaderOptions) {
     store.state.touched.clear();
-    this.#clocks = new SessionClocks(options.now, store.state.lastTimestampMs);
+    this.#clocks = new LeaderClocks(options.now, store.state.lastTimestampMs);
     this.#context = createContext(store, options, this.#clocks);
     this.time = this.#context.time;
     this.settingsSync = this.#context.settingsSync;
@@ -160,7 +160,7 @@ export class LeaderSession implements BrokerGroupLeader {
         this.giveBacks.giveBack(run, () => undefined);
       },
     );
-    this.history = new HistoryProcessor(this.#context, options);
+    this.history = new SearchProcessor(this.#context, options);
     this.messageReads = new MessageReads(this.#context, this.history.store);
     this.topics = new TopicProcessor(this.#context, this.sends);
     this.topicUpdates = new TopicUpdateProcessor(this.#context, this.sends);

@@ -8,7 +8,7 @@ import type { SearchedStore } from '../search/search.ts';
 import { QueueReader } from '../queues/queue-reader.ts';
 import { ScanCache } from '../queues/scan-cache.ts';
 import type { TopicState } from '../topics/topics.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import { IndexedRead } from './mqtt/indexed-read.ts';
 import { isSequential, ReadScan, type ReadTarget } from './read-scan.ts';
 import { noTopic, notLeader, unreadable } from './refusals.ts';
@@ -34,7 +34,7 @@ interface Read extends ReadTarget, ParkedRequest {
  * the request waits for new messages until its poll timeout.
  */
 export class MessageReads {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #searched: SearchedStore;
   readonly #reader: QueueReader;
   readonly #filters = new FilterCache();
@@ -42,7 +42,7 @@ export class MessageReads {
   /** The cache of the scan that finished last. The reader's next request usually starts in the entries that it holds. */
   #spareCache: ScanCache | undefined;
 
-  constructor(context: SessionContext, searched: SearchedStore) {
+  constructor(context: LeaderContext, searched: SearchedStore) {
     this.#searched = searched;
     this.#context = context;
     this.#reader = new QueueReader(context);

@@ -6,12 +6,12 @@ import { encodeCommand } from '../commands/commands.ts';
 import type { OwnerRow } from '../commands/owners.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { addRecord } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import type { Work } from './work-queue.ts';
 
 /** Returns a refusal if a consumer group is new to the topic and exceeds a quota. It reserves nothing. */
 export function newGroupRefusal(
-  { quotas }: SessionContext,
+  { quotas }: LeaderContext,
   topic: TopicState,
   group: string,
   user: string,
@@ -28,10 +28,10 @@ export function newGroupRefusal(
 export class QuotaAdmission {
   /** The latest refusal. */
   refusal: Refusal | undefined;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #reserved: (readonly [QuotaTable, OwnerRow])[] = [];
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

@@ -1,6 +1,6 @@
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import { askFormerMs } from '../../model/placement.ts';
+import { moveCooldownMs } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 
 /**
@@ -83,7 +83,7 @@ export function lastOpen(name: string): Outcome<never> {
  */
 export function cooldownRefusal({ name, placement }: TopicConfig, nowMs: number): Outcome<never> | undefined {
   if (placement === undefined || placement.formerOwners.length === 0) return undefined;
-  const leftMs = Math.min(askFormerMs, placement.version + askFormerMs - nowMs) + settlingMs;
+  const leftMs = Math.min(moveCooldownMs, placement.version + moveCooldownMs - nowMs) + settlingMs;
   const why =
     leftMs > 0
       ? `less than a minute ago; try again in ${Math.ceil(leftMs / 1000)} s`

@@ -9,7 +9,7 @@ import type { QueueProgress } from '../consumers/progress.ts';
 import { minOffset } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { addRecord, commandWork } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import { addBeginning, beginsAtTheEnd } from './waiting-receives/begin-work.ts';
 import type { ReceiveProcessor, Reservation } from './waiting-receives/receive-processor.ts';
 import { notLeader, noTopic, overloaded } from './refusals.ts';
@@ -44,14 +44,14 @@ const reserved = refused('CHANGE_PENDING', 'another reset of the consumer group 
  * therefore first blocks receives and lease changes, and then waits for the log entries in flight.
  */
 export class ResetProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #receives: ReceiveProcessor;
   /** The resets that are waiting for receive requests in progress to finish. */
   readonly #waiting = new Set<Reset>();
   /** The resets that are applied but still block receives on their queues, to give consumers time to drop prefetched messages. */
   readonly #fenced = new Set<{ readonly untilMs: number; readonly end: () => void }>();
 
-  constructor(context: SessionContext, receives: ReceiveProcessor) {
+  constructor(context: LeaderContext, receives: ReceiveProcessor) {
     this.#context = context;
     this.#receives = receives;
   }

@@ -18,7 +18,7 @@ import { LogFinder, type RecordIndex } from '../search/log-finder.ts';
 import { LogHistory } from '../search/log-history.ts';
 import { Search, type SearchedStore } from '../search/search.ts';
 import { Trace } from '../search/trace.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 
 /** The maximum number of concurrent message searches and traces. Each of them may read a large part of the log from disk. */
 export const inFlightMax = 16;
@@ -27,14 +27,14 @@ const busy = refused('OVERLOADED', `the leader is already running ${inFlightMax}
 const resigned = new FlotillaError('NOT_LEADER', 'this broker no longer leads its group');
 
 /** Serves operators' message searches, traces and listings of delayed messages from the log. */
-export class HistoryProcessor {
+export class SearchProcessor {
   readonly store: SearchedStore;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #inFlight = new Set<AbortController>();
 
   /** @param soon yields to the event loop and then calls its argument */
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     { index, soon }: { readonly index: RecordIndex; readonly soon: (run: () => void) => void },
   ) {
     const { groupName, state, log, queues, clock: nowMs } = context;

@@ -50,7 +50,7 @@ const responseBytes = 1024 * 1024;
 /** The approximate size of one consumer group record or broker group record. */
 const settingsBytes = 100;
 
-/** The part of `SessionContext` that settings sync uses. */
+/** The part of `LeaderContext` that settings sync uses. */
 interface SettingsSyncContext {
   readonly state: ReplicatedState;
   readonly groupName: string;

@@ -5,7 +5,7 @@ import { growthsMax } from '../topics/growth.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { formatProblem, topicProblem } from './topics.ts';
 import { addRecord } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import type { DraftBuilder, Work } from './work-queue.ts';
 import { noTopic, notLeader, pinnedTopic } from './refusals.ts';
 import type { SendProcessor } from './send/sends.ts';
@@ -25,10 +25,10 @@ const updateBytes = 512;
 
 /** Handles changes to topic settings. */
 export class TopicUpdateProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
 
-  constructor(context: SessionContext, sends: SendProcessor) {
+  constructor(context: LeaderContext, sends: SendProcessor) {
     this.#context = context;
     this.#sends = sends;
   }

@@ -17,7 +17,7 @@ import { unacknowledged } from '../queues/backlog.ts';
 import { minOffset } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { commandWork } from './command-work.ts';
-import type { SessionContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import { noFormat, noTopic, notLeader } from './refusals.ts';
 import type { DraftBuilder } from './work-queue.ts';
 import type { SendProcessor } from './send/sends.ts';
@@ -25,7 +25,7 @@ import {
   accepts,
   changedTopic,
   namesRetention,
-  retentionFault,
+  retentionProblem,
   type TopicChange,
   type TopicConfig,
   topicQueuesMax,
@@ -51,10 +51,10 @@ const noSettings = {
 
 /** Creates and deletes topics, and serves queries about them from the applied state. */
 export class TopicProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
 
-  constructor(context: SessionContext, sends: SendProcessor) {
+  constructor(context: LeaderContext, sends: SendProcessor) {
     this.#context = context;
     this.#sends = sends;
   }
@@ -237,13 +237,13 @@ export function topicProblem(config: TopicConfig): Outcome<never> | undefined {
         'INVALID_ARGUMENT',
         `${quota} is not a valid quota; use a whole number, or 0 for no limit`,
       );
-  const fault = retentionFault(config);
+  const fault = retentionProblem(config);
   return fault === undefined ? undefined : refused('INVALID_ARGUMENT', fault);
 }
 
 /** Returns a refusal if the broker group's data format cannot store a topic with these settings yet. */
 export function formatProblem(
-  { format, groupName }: SessionContext,
+  { format, groupName }: LeaderContext,
   settings: Omit<TopicChange, 'name'> & Pick<TopicConfig, 'autoDeleteMs'>,
 ): Outcome<never> | undefined {
   const { type, index, autoDeleteMs } = settings;

@@ -44,9 +44,9 @@ export class UnreadableRanges {
   readonly #reads = new Set<{ readonly sinceMs: number; readonly expire: () => void }>();
   #overdue = 0;
 
-  constructor(queues: QueueIndex, steadyClock: () => number) {
+  constructor(queues: QueueIndex, elapsedMs: () => number) {
     this.#queues = queues;
-    this.#clock = steadyClock;
+    this.#clock = elapsedMs;
   }
 
   get isEmpty(): boolean {

@@ -8,7 +8,7 @@ import { Timeline } from '../timeline.ts';
 
 const stepBytes = 1024 * 1024;
 /** The minimum size of a disk read. Most log entries are smaller. */
-const leastBytes = 64 * 1024;
+const minimumBytes = 64 * 1024;
 
 /** Reads the applied entries of the log by position, time or term. */
 export class LogHistory {
@@ -50,7 +50,7 @@ export class LogHistory {
     for (let from = near?.index; from !== undefined;) {
       // The distance is capped because it can include the unused positions of a segment that ended early.
       const before = Math.min(stepBytes, Math.max(0, position - (near?.position ?? 0)));
-      const entries = await this.#log.read(from, this.#applied(), before + Math.max(bytesMax, leastBytes));
+      const entries = await this.#log.read(from, this.#applied(), before + Math.max(bytesMax, minimumBytes));
       const found = entries.filter(({ offset, bytes }) => offset + bytes > position);
       const last = entries.at(-1);
       if (last === undefined) break;

@@ -25,7 +25,7 @@ test('message groups keep their order for any response order and any reported ow
   const batchQueue = new BatchQueue({
     isOrdered: true,
     room: new BufferLimit(1 << 30),
-    open: (isWhole) => new SingleContent('t', { type: 'FIFO', isApart: !isWhole }),
+    open: (isWhole) => new SingleContent('t', { type: 'FIFO', isNonAtomic: !isWhole }),
     leaders: () => 1,
     owners: () => owners,
     send: (frame) =>

@@ -7,7 +7,7 @@ import { CredentialSource } from '../../../src/client/wire/credentials/credentia
 import { explainRefusal } from '../../../src/client/wire/credentials/reauthentication.ts';
 import { TokenLifetime } from '../../../src/client/wire/credentials/token-lifetime.ts';
 import { openClient } from '../../../src/net/channel.ts';
-import { connectionFault } from '../../../src/net/connected.ts';
+import { connectionProblem } from '../../../src/net/connected.ts';
 import { LoopbackCredentials } from '../../../src/net/loopback-credentials.ts';
 
 const tokenWith = (claims: object): string =>
@@ -79,7 +79,7 @@ const own = Object.values(networkInterfaces())
   const advertised = openClient(addresses, new LoopbackCredentials());
   t.teardown(() => advertised.close());
   t.regex(
-    (await connectionFault(advertised, Date.now() + 60_000)) ?? '',
+    (await connectionProblem(advertised, Date.now() + 60_000)) ?? '',
     /not sent to another machine in plaintext/,
   );
   t.is(bytes, 0);

@@ -219,8 +219,8 @@ test.serial('a client may have several streams, to one address and to others', a
   const client = await raw().client(t, 'leader');
   const { port } = splitAddress(await raw().address('leader'));
   using sameClient = new RawClient(`localhost:${port}`, client.clientId);
-  const repeatedId = { 'x-mq-client-id': `${client.clientId}, ${client.clientId}` };
-  const streams = [client.telemetry(), client.telemetry(repeatedId), sameClient.telemetry()];
+  const duplicateId = { 'x-mq-client-id': `${client.clientId}, ${client.clientId}` };
+  const streams = [client.telemetry(), client.telemetry(duplicateId), sameClient.telemetry()];
   for (let round = 0; round < 2; round += 1)
     for (const stream of streams) await exchange(stream, producerSettings);
   t.true(streams.every(({ open }) => open));

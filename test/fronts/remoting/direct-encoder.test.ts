@@ -74,7 +74,7 @@ test('messages that need a conversion are not encoded directly', (t) => {
     longProperties: recordOf('a', { properties: { a: 'b'.repeat(32_760) } }),
     missingValue: withField(messageTag.userProperties, propertyTag.key, 1, 97),
     valueFirst: withField(messageTag.userProperties, propertyTag.value, 1, 98, propertyTag.key, 1, 97),
-    repeatedId: withField(
+    duplicateId: withField(
       messageTag.systemProperties,
       ...Buffer.alloc(120, Buffer.of(systemTag.messageId, 0)),
     ),

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { PlacementReconciler } from '../../../src/broker/reconcilers/placement-reconciler.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
-import { askFormerMs, ownersOf, type Placement } from '../../../src/model/placement.ts';
+import { moveCooldownMs, ownersOf, type Placement } from '../../../src/model/placement.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { systemClock, type Clock } from '../../../src/runtime/clock.ts';
 import { encodeImage } from '../../../src/store/checkpoint/state-image.ts';
@@ -11,7 +11,7 @@ import { openJoinedGroups, setMode, type TopicGroups } from './topic-groups.ts';
 const hourMs = 3_600_000;
 /** Each leader lasts this long, which is much shorter than a cooldown. */
 const termSeconds = 5;
-const cooldownSeconds = askFormerMs / 1000;
+const cooldownSeconds = moveCooldownMs / 1000;
 
 /** The home `g0` of a topic that `g1` now shares. Time passes only in `run`, so the speed of the machine does not matter. */
 class Home {
@@ -177,7 +177,7 @@ test('progress that arrives after its placement was replaced is ignored', async 
   const placement = home.placement;
   await home.churn(cooldownSeconds);
   await home.spreadTo('g0');
-  home.world.session.placements.advanceCooldown({ ...plain, placement }, askFormerMs);
+  home.world.session.placements.advanceCooldown({ ...plain, placement }, moveCooldownMs);
   await home.groups.settle();
   await home.churn(termSeconds);
   t.true(home.isCoolingDown);

@@ -3,7 +3,7 @@ import { forgetBrokerGroup } from '../../../src/gateway/operations/settings-sync
 import { describeRemains } from '../../../src/gateway/operations/remains.ts';
 import { recall, send } from '../../../src/gateway/operations/send.ts';
 import { describeTopic } from '../../../src/gateway/operations/topics.ts';
-import { askFormerMs, homeOf, placed } from '../../../src/model/placement.ts';
+import { moveCooldownMs, homeOf, placed } from '../../../src/model/placement.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
 import { message, plain, sendGroup } from '../../store/support.ts';
 import { openJoinedGroups, setMode, specs, type TopicGroups } from './topic-groups.ts';
@@ -17,7 +17,7 @@ function lead(t: ExecutionContext, groups: TopicGroups, ...names: readonly strin
 /** Runs the leaders and advances time through the cooldown. */
 async function later(groups: TopicGroups, so: () => boolean): Promise<void> {
   while (!so()) {
-    groups.skippedMs += askFormerMs;
+    groups.skippedMs += moveCooldownMs;
     for (let turn = 0; turn < 50; turn++) await groups.settle();
     groups.show();
   }

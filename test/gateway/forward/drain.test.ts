@@ -3,7 +3,7 @@ import { steadyMs } from '../../../src/broker/reconcilers/placement-reconciler.t
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { receive } from '../../../src/gateway/operations/receive.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
-import { askFormerMs, homeOf, ownersOf, placed, type Placement } from '../../../src/model/placement.ts';
+import { moveCooldownMs, homeOf, ownersOf, placed, type Placement } from '../../../src/model/placement.ts';
 import { plain, receiveRequest } from '../../store/support.ts';
 import { openJoinedGroups, partsOf, sendAll, setMode, specs, type TopicGroups } from './topic-groups.ts';
 
@@ -26,7 +26,7 @@ async function later(groups: TopicGroups, so: (placement: Placement) => boolean)
     .filter(([, { store }]) => store.topics.has(plain.name))
     .map(([name]) => name);
   while (!holders.every((name) => so(placementIn(groups, name)))) {
-    groups.skippedMs += askFormerMs;
+    groups.skippedMs += moveCooldownMs;
     for (let turn = 0; turn < 50; turn++) await groups.settle();
     groups.show();
   }

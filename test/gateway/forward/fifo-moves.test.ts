@@ -8,8 +8,8 @@ import { queueEnds } from '../../../src/gateway/operations/barriers.ts';
 import { growTopic, spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { ack, receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
-import { sendApart } from '../../../src/gateway/send/send-apart.ts';
-import { askFormerMs, partOfQueue, placed, slicesIn } from '../../../src/model/placement.ts';
+import { sendNonAtomic } from '../../../src/gateway/send/send-apart.ts';
+import { moveCooldownMs, partOfQueue, placed, slicesIn } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, type MessageSpec } from '../../store/support.ts';
 import { replaceLeader, sendAll, TopicGroups } from './topic-groups.ts';
@@ -75,7 +75,7 @@ test('independent messages go to their own broker groups, and the response keeps
   const gateway = groups.gateway();
   const specs = messageGroups.map((messageGroup) => inOrder(messageGroup, 0));
   const state = { isDone: false };
-  const sending = sendApart(gateway, sendGroup(...specs), limits).finally(() => (state.isDone = true));
+  const sending = sendNonAtomic(gateway, sendGroup(...specs), limits).finally(() => (state.isDone = true));
   await groups.until(() => state.isDone);
   const outcome = await sending;
   const single = await sendAll(groups, gateway, specs);
@@ -119,7 +119,7 @@ test('the other broker groups take over the queues of a permanently lost one', a
   await groups.value(groups.gateway(), spreadTopic, order);
   await groups.until(() => left.store.state.topics.get(fifo.name)?.barriers.arriving.size === 0);
   while ((left.store.topics.get(fifo.name)?.placement?.formerOwners.length ?? 0) > 0) {
-    groups.skippedMs += askFormerMs;
+    groups.skippedMs += moveCooldownMs;
     for (let turn = 0; turn < 50; turn++) await groups.settle();
   }
   groups.show();
@@ -201,7 +201,7 @@ class FifoMoves implements Disposable {
     await this.#groups.until(() => this.#open.size === 0);
     const { store } = this.#groups.world(home);
     while ((store.topics.get(fifo.name)?.placement?.formerOwners.length ?? 0) > 0) {
-      this.#groups.skippedMs += askFormerMs;
+      this.#groups.skippedMs += moveCooldownMs;
       for (let turn = 0; turn < 50; turn++) await this.#groups.settle();
     }
     for (const world of this.#groups.worlds.values()) {

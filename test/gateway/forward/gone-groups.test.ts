@@ -4,7 +4,7 @@ import { growTopic, spreadTopic, takePlacement } from '../../../src/gateway/oper
 import { send } from '../../../src/gateway/operations/send.ts';
 import { deleteTopic, describeTopic } from '../../../src/gateway/operations/topics.ts';
 import {
-  askFormerMs,
+  moveCooldownMs,
   inOrderFor,
   ownersOf,
   placed,
@@ -37,7 +37,7 @@ async function settleAt(groups: TopicGroups, ...owners: readonly string[]): Prom
   const condition = (placement: Placement | undefined): boolean =>
     placement?.formerOwners.length === 0 && ownersOf(placement).join() === owners.join();
   while (!owners.every((owner) => condition(groups.world(owner).store.topics.get(name)?.placement))) {
-    groups.skippedMs += askFormerMs;
+    groups.skippedMs += moveCooldownMs;
     for (let turn = 0; turn < 50; turn++) await groups.settle();
     groups.show();
   }

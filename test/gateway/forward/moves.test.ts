@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import test from 'ava';
 import { RunRandom } from '../../../chaos/history/random.ts';
-import { askFormerMs } from '../../../src/model/placement.ts';
+import { moveCooldownMs } from '../../../src/model/placement.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Router } from '../../../src/gateway/forward/router.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
@@ -56,7 +56,7 @@ class Moves {
     this.#open = [];
     const { store } = this.#groups.world(home);
     while ((store.topics.get(plain.name)?.placement?.formerOwners.length ?? 0) > 0) {
-      this.#groups.skippedMs += askFormerMs;
+      this.#groups.skippedMs += moveCooldownMs;
       for (let turn = 0; turn < 50; turn++) await this.#groups.settle();
     }
     this.#recent = [];

@@ -8,7 +8,7 @@ import { step } from '../../../src/gateway/operations/sessions.ts';
 import { deleteTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
-import { askFormerMs, homeOf } from '../../../src/model/placement.ts';
+import { moveCooldownMs, homeOf } from '../../../src/model/placement.ts';
 import { decodeImage, encodeImage } from '../../../src/store/checkpoint/state-image.ts';
 import { hostedPrefix } from '../../../src/store/consumers/lease-limits.ts';
 import { applyItems, encodeItems } from '../../../src/store/relocation/state-items.ts';
@@ -43,7 +43,7 @@ test('leases, commit keys, message ids and pending messages survive a relocation
   t.is(scene.target.store.state.transactions.messages.size, 1);
   await scene.round();
   t.false(scene.source.session.remains.isOver, 'gateways may still need the redirect');
-  await scene.pass(askFormerMs);
+  await scene.pass(moveCooldownMs);
   await scene.round();
   t.true(scene.source.session.remains.isOver);
 });

@@ -13,7 +13,7 @@ import {
   updateTopic,
 } from '../../../src/gateway/operations/topics.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
-import { askFormerMs, placed, versionOf, type Placement } from '../../../src/model/placement.ts';
+import { moveCooldownMs, placed, versionOf, type Placement } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import type { SpreadRequest } from '../../../src/store/leader/placements/spreading.ts';
 import { bodyOf, plain, receiveRequest, sendGroup } from '../../store/support.ts';
@@ -111,7 +111,7 @@ async function followed(t: ExecutionContext, groups: TopicGroups, config: TopicC
   t.true((placementIn(groups, 'g0')?.formerOwners.length ?? 0) > 0, 'former owners are queried');
   // The cooldown begins when the home's leader learns that all groups have the placement.
   while (placementIn(groups, 'g0')?.formerOwners.length !== 0) {
-    groups.skippedMs += askFormerMs;
+    groups.skippedMs += moveCooldownMs;
     for (let turn = 0; turn < 50; turn++) await groups.settle();
   }
   t.deepEqual(placementIn(groups, 'g1'), placementIn(groups, 'g0'));
@@ -144,7 +144,7 @@ test('a move finishes without a leaderless broker group, which catches up later'
   groups.leaderless.add('g1');
   groups.show();
   while (placementIn(groups, 'g0')?.formerOwners.length !== 0) {
-    groups.skippedMs += askFormerMs;
+    groups.skippedMs += moveCooldownMs;
     for (let turn = 0; turn < 50; turn++) await groups.settle();
   }
   t.not(placementIn(groups, 'g1')?.formerOwners.length, 0);

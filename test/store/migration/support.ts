@@ -2,7 +2,7 @@ import { placed, settled, spread, type Placement } from '../../../src/model/plac
 import type { BrokerGroupMode } from '../../../src/model/cluster.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import { unversioned } from '../../../src/store/settings/version.ts';
-import type { Parcel } from '../../../src/store/leader/decommission/migrations.ts';
+import type { MigrationBatch } from '../../../src/store/leader/decommission/migrations.ts';
 import { World } from '../support.ts';
 
 /** Broker group g0 had all slices; g1 has them now. */
@@ -32,7 +32,7 @@ async function afterwards<T>(world: World, change: Promise<T>): Promise<T> {
 }
 
 /** Starts migrating messages, and reads those in flight to the other broker group. */
-export async function parcelsOf(from: World, to = 'g1'): Promise<readonly Parcel[]> {
+export async function parcelsOf(from: World, to = 'g1'): Promise<readonly MigrationBatch[]> {
   await afterwards(from, from.session.migrations.begin([to]));
   return from.session.migrations.parcels([to]);
 }

@@ -5,7 +5,7 @@ import type { Outcome } from '../../../src/errors/outcome.ts';
 import { commit } from '../../../src/gateway/operations/commit.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
 import type { CommitRequest, Delivery, Reply } from '../../../src/store/api.ts';
-import type { LeaderSession } from '../../../src/store/leader/leader.ts';
+import type { Leader } from '../../../src/store/leader/leader.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from '../support.ts';
 
 const ref = { group: 'workers', topic: plain.name };
@@ -51,7 +51,7 @@ function codeOf(outcome: Outcome<unknown> | undefined): string | undefined {
 }
 
 /** Waits until a request that first reads a message has reached the work queue. */
-async function queued(session: LeaderSession): Promise<void> {
+async function queued(session: Leader): Promise<void> {
   while (!session.hasWork) await new Promise((resolve) => setImmediate(resolve));
 }
 

@@ -9,10 +9,10 @@ import type { RestoreSource } from '../../../model/topic-restore.ts';
 import type { BatchInfo } from '../../../raft/driver/raft-log.ts';
 import { Pacer } from '../../../runtime/pacer.ts';
 import { decodeImage } from '../../../store/checkpoint/state-image.ts';
-import type { LeaderContext } from '../context.ts';
+import type { ArchiveContext } from '../context.ts';
 import { ReplayedState, type TopicSnapshot } from './topic-snapshot.ts';
 
-export interface RestoreContext extends Pick<LeaderContext, 'clock' | 'store' | 'session' | 'signal'> {
+export interface RestoreContext extends Pick<ArchiveContext, 'clock' | 'store' | 'session' | 'signal'> {
   readonly folderOf: (history: ArchivedHistory) => ArchiveFolder;
 }
 

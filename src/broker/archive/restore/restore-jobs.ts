@@ -10,7 +10,7 @@ import type {
 import { delay } from '../../../runtime/clock.ts';
 import type { Reply } from '../../../store/api.ts';
 import type { RestoreService } from '../../../store/leader/restore/restores.ts';
-import type { LeaderContext } from '../context.ts';
+import type { ArchiveContext } from '../context.ts';
 import { inspectArchive, type Inspected } from './inspect.ts';
 import { replayTopic, type ArchivedTopic, type RestoreContext } from './replay.ts';
 import { vanished } from './source-reader.ts';
@@ -41,7 +41,7 @@ interface InspectionJob {
 /** Runs the topic restores of one term of leadership. After an election, the command's next poll starts them again. */
 export class RestoreJobs implements RestoreService {
   readonly hasArchive: boolean;
-  readonly #context: LeaderContext & RestoreContext;
+  readonly #context: ArchiveContext & RestoreContext;
   readonly #archivedIndex: () => number;
   readonly #inspections = new Set<InspectionJob>();
   readonly #copying = new Set<string>();
@@ -50,7 +50,7 @@ export class RestoreJobs implements RestoreService {
   #retry = { text: '', atMs: 0 };
 
   /** @param archive undefined if the broker group has no archive */
-  constructor(context: LeaderContext, archive: { readonly archivedIndex: number } | undefined) {
+  constructor(context: ArchiveContext, archive: { readonly archivedIndex: number } | undefined) {
     const { store, clock } = context;
     const report = (text: string): void => void (this.#retry = { text, atMs: clock.monotonicMs() });
     // The replica closes the underlying stores.

@@ -49,7 +49,7 @@ export interface RetentionView {
 }
 
 /** Returns the segment boundary below which retention should delete the log, or undefined if nothing should be deleted now. */
-export function nextFloor(settings: RetentionSettings, view: RetentionView): Boundary | undefined {
+export function nextLegacyFloor(settings: RetentionSettings, view: RetentionView): Boundary | undefined {
   const { boundaries, end, oldTo, spaceShort, segmentBytes } = view;
   const { maxBytes, minSegments } = settings;
   // The active segment and the `minSegments` before it are always kept.

@@ -5,12 +5,12 @@ import type { LogSink } from '../../../commitlog/log-sink.ts';
 import type { RetentionSettings } from '../../../config/types.ts';
 import { toIndex, type Index } from '../../../raft/core/types.ts';
 import type { Clock } from '../../../runtime/clock.ts';
-import type { LeaderSession } from '../../../store/leader/leader.ts';
+import type { Leader } from '../../../store/leader/leader.ts';
 import type { Store } from '../../../store/store.ts';
 import { oldestUnconsumed } from '../../../store/queues/unconsumed.ts';
 import { ClockFence, type Moment } from './clock-fence.ts';
 import {
-  nextFloor,
+  nextLegacyFloor,
   nextMove,
   noConsumerBudget,
   type DiskRoom,
@@ -34,9 +34,9 @@ const doubtWarningMs = 10 * minuteMs;
 /** The fraction of the disk's room that one cleanup frees, in addition to what was written since the previous one. */
 const cleanupShare = 1 / 16;
 
-interface FloorSession extends Pick<LeaderSession, 'advanceFloor' | 'moveFloor' | 'storePendingAgain'> {
+interface FloorSession extends Pick<Leader, 'advanceFloor' | 'moveFloor' | 'storePendingAgain'> {
   readonly trims: Trims;
-  readonly time: Pick<LeaderSession['time'], 'appliedMs'>;
+  readonly time: Pick<Leader['time'], 'appliedMs'>;
   readonly sessions?: { readonly backlogs: { roomBytes: number; sweep(): Promise<void> } };
 }
 
@@ -275,9 +275,9 @@ export class Retention implements Disposable {
     if (first === undefined || store.state.floor.position >= first.position) return;
     if (boundaries.length <= settings.minSegments) return;
     const view = await this.#view(boundaries, now);
-    if (nextFloor(settings, view) === undefined) return;
+    if (nextLegacyFloor(settings, view) === undefined) return;
     const oldest = await oldestUnconsumed(store, first.position);
-    const floor = nextFloor(settings, { ...view, unconsumedFrom: oldest.position });
+    const floor = nextLegacyFloor(settings, { ...view, unconsumedFrom: oldest.position });
     this.#logWait(floor === undefined ? `${oldest.group} on ${oldest.topic}` : '');
     if (floor === undefined) return;
     if (!(await storePendingAgain(session, floor.position))) return;

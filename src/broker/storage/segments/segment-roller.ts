@@ -3,7 +3,7 @@ import type { BoundaryStates } from '../../../commitlog/floor/boundary-states.ts
 import type { LogSink } from '../../../commitlog/log-sink.ts';
 import type { RetentionSettings } from '../../../config/types.ts';
 import type { Clock } from '../../../runtime/clock.ts';
-import type { LeaderSession } from '../../../store/leader/leader.ts';
+import type { Leader } from '../../../store/leader/leader.ts';
 import type { Store } from '../../../store/store.ts';
 import {
   segmentAgeMinMs,
@@ -26,7 +26,7 @@ interface SegmentRollerDeps {
   /** Returns the broker group's data format, or undefined if none is recorded. */
   format(): number | undefined;
   /** Returns undefined if this broker is not the leader. */
-  session(): Pick<LeaderSession, 'beginSegment'> | undefined;
+  session(): Pick<Leader, 'beginSegment'> | undefined;
 }
 
 interface ActiveSegment {

@@ -7,7 +7,7 @@ import type { Store } from '../../../store/store.ts';
 const warningShare = 0.9;
 
 /** Counts the pending dead letters that retention will delete soon. */
-export class ExpiringLetters {
+export class ExpiringDeadLetters {
   readonly #store: Store;
   #probes = new Map<string, QueueProbe>();
 

@@ -3,16 +3,16 @@ import { others } from '../../../metrics/tallies.ts';
 import type { DiskUsage, TopicHolding } from '../../../model/disk-usage.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { discardReasons } from '../../../store/retention/discards.ts';
-import type { LeaderSession } from '../../../store/leader/leader.ts';
+import type { Leader } from '../../../store/leader/leader.ts';
 import type { Store } from '../../../store/store.ts';
-import { ExpiringLetters } from './expiring-dead-letters.ts';
+import { ExpiringDeadLetters } from './expiring-dead-letters.ts';
 import type { UsageMonitor } from './usage-monitor.ts';
 import { quotaTables } from '../../../config/quotas.ts';
 
 interface UsageParts {
   readonly replica: {
     readonly store: Store;
-    readonly session: LeaderSession | undefined;
+    readonly session: Leader | undefined;
     readonly usage: UsageMonitor | undefined;
   };
   readonly clock: Clock;
@@ -20,7 +20,7 @@ interface UsageParts {
 }
 
 export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: UsageParts): void {
-  const letters = new ExpiringLetters(replica.store);
+  const letters = new ExpiringDeadLetters(replica.store);
   let usage: DiskUsage | undefined;
   let expiring = 0;
   metrics.beforeScrape(async () => {

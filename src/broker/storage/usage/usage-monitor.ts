@@ -5,7 +5,7 @@ import { holderText, type DiskBudget, type DiskUsage, type TopicHolding } from '
 import type { Clock } from '../../../runtime/clock.ts';
 import { Pacer } from '../../../runtime/pacer.ts';
 import type { Isolation } from '../../../store/leader/backlogs/isolation.ts';
-import type { LeaderSession } from '../../../store/leader/leader.ts';
+import type { Leader } from '../../../store/leader/leader.ts';
 import type { Store } from '../../../store/store.ts';
 import type { TopicState } from '../../../store/topics/topics.ts';
 import { Forecast } from './forecast.ts';
@@ -25,7 +25,7 @@ interface UsageDeps {
     readonly log: Pick<CommitLog, 'bytesBetween'>;
     readonly store: Store;
     readonly queueFiles: QueueFiles;
-    readonly session: LeaderSession | undefined;
+    readonly session: Leader | undefined;
   };
   budget(): DiskBudget;
 }

@@ -1,7 +1,7 @@
 import * as oidc from 'openid-client';
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { tokenTimes } from '../../../model/jwt.ts';
-import { providerFetch, providerUrlFault } from '../../../net/provider-fetch.ts';
+import { providerFetch, providerUrlProblem } from '../../../net/provider-fetch.ts';
 import { codeOf } from '../user-files.ts';
 import type { StoredLogin } from './login-file.ts';
 
@@ -30,7 +30,7 @@ export class Provider {
   /** @throws FlotillaError, as all methods do */
   static async discover(settings: Settings): Promise<Provider> {
     const { issuer, clientId, caFile } = settings;
-    const fault = providerUrlFault(issuer);
+    const fault = providerUrlProblem(issuer);
     if (fault !== undefined) throw new FlotillaError('USAGE', `cannot use the issuer ${issuer}: ${fault}`);
     const config = await explained(`discover ${issuer}`, () =>
       oidc.discovery(

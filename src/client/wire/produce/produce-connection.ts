@@ -23,7 +23,7 @@ export interface FrameBytes extends Placeable {
    */
   readonly mayBeDuplicate: boolean;
   /** True if the broker may store the messages separately. If false, it must store them atomically. */
-  readonly isApart: boolean;
+  readonly isNonAtomic: boolean;
   /** Returns each message as an encoded protobuf `Message`. */
   singles(): readonly Uint8Array[];
 }
@@ -232,7 +232,7 @@ export class ProduceConnection implements Disposable {
     );
     const timeoutMs = Math.max(1, Math.min(Math.ceil(untilMs - Date.now()), attemptMs));
     const isFirstAttempt = !frame.mayBeDuplicate && !this.#doubtful.has(frame);
-    const options = { timeoutMs, isFirstAttempt, isApart: frame.isApart };
+    const options = { timeoutMs, isFirstAttempt, isNonAtomic: frame.isNonAtomic };
     return new Promise((resolve) => {
       if (Buffer.isBuffer(parts)) stream.sendPack(parts, resolve, options);
       else

@@ -44,7 +44,7 @@ interface FrameOptions {
   /** True if the caller guarantees that no earlier attempt can have stored these messages. @default false */
   readonly isFirstAttempt?: boolean;
   /** True if the broker may store the messages separately instead of atomically. @default false */
-  readonly isApart?: boolean;
+  readonly isNonAtomic?: boolean;
 }
 
 type OnFrameOutcome = (outcome: Outcome<Places>, owners?: ProduceResult['owners']) => void;
@@ -187,7 +187,7 @@ export class ProduceStream implements AsyncDisposable {
   #enqueue(
     encode: (header: ProduceHeader) => readonly Buffer[],
     onOutcome: OnFrameOutcome,
-    { timeoutMs = this.#timeoutMs, isFirstAttempt, isApart }: FrameOptions = {},
+    { timeoutMs = this.#timeoutMs, isFirstAttempt, isNonAtomic }: FrameOptions = {},
   ): boolean {
     if (this.#broken !== undefined) {
       onOutcome(refused('UNREACHABLE', this.#broken));
@@ -199,7 +199,7 @@ export class ProduceStream implements AsyncDisposable {
     }
     const sequence = (this.#sequence += 1);
     const sentMs = performance.now();
-    const unwritten = encode({ sequence, timeoutMs, isFirstAttempt, isApart, sentMs: Math.ceil(sentMs) });
+    const unwritten = encode({ sequence, timeoutMs, isFirstAttempt, isNonAtomic, sentMs: Math.ceil(sentMs) });
     this.#waiting.set(sequence, { onOutcome, sentMs, untilMs: sentMs + timeoutMs + graceMs, unwritten });
     this.#write();
     return this.writable;

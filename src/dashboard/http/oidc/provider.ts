@@ -3,7 +3,7 @@ import * as oidc from 'openid-client';
 import type { IssuerSettings } from '../../../config/identity-keys.ts';
 import { toError } from '../../../errors/flotilla-error.ts';
 import { done, refused, type Refusal } from '../../../errors/outcome.ts';
-import { providerFetch, providerUrlFault } from '../../../net/provider-fetch.ts';
+import { providerFetch, providerUrlProblem } from '../../../net/provider-fetch.ts';
 import type { Admission } from '../../authenticators.ts';
 
 const timeoutSeconds = 5;
@@ -69,7 +69,7 @@ export class Provider {
         state,
         nonce,
       });
-      const fault = providerUrlFault(href);
+      const fault = providerUrlProblem(href);
       if (fault !== undefined) throw new Error(fault);
       return href;
     });

@@ -69,7 +69,7 @@ export class TopicWriter {
         return caller.sender.send(
           isFirstAttempt ? messages : forRetry(messages),
           { deadlineMs, signal, isFirstAttempt: isFirstAttempt && !mayBeDuplicate },
-          { isApart: true },
+          { isNonAtomic: true },
         );
       }, messages.records.length);
     let outcome = await send();

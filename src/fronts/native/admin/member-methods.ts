@@ -2,7 +2,7 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 
 import { isName } from '../../../config/keys.ts';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
-import { addressFault, callFault, usualSpelling } from '../../../net/address.ts';
+import { addressProblem, callProblem, usualSpelling } from '../../../net/address.ts';
 import type { AddMemberRequest__Output } from '../../../proto/gen/flotilla/v1/AddMemberRequest.ts';
 import type { GroupMembersResponse } from '../../../proto/gen/flotilla/v1/GroupMembersResponse.ts';
 import type { FinalizeUpgradeRequest__Output } from '../../../proto/gen/flotilla/v1/FinalizeUpgradeRequest.ts';
@@ -68,7 +68,7 @@ function addMember({ name, address }: AddMemberRequest__Output): MemberChange<Gr
     details: { address },
     async run(members, limits) {
       if (!isName(name)) return refused('INVALID_ARGUMENT', `"${name}" is not a broker name`);
-      const fault = addressFault(address) ?? callFault(address);
+      const fault = addressProblem(address) ?? callProblem(address);
       if (fault !== undefined) return refused('INVALID_ARGUMENT', `"${address}": ${fault}`);
       return membersResponse(await members.add({ name, address: usualSpelling(address) }, limits));
     },

@@ -10,7 +10,7 @@ import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts
 import type { Caller, CallLimits, Gateway } from '../../../gateway/api.ts';
 import { splitAddress } from '../../../net/address.ts';
 import { openClient } from '../../../net/channel.ts';
-import { connectionFault } from '../../../net/connected.ts';
+import { connectionProblem } from '../../../net/connected.ts';
 import type { Dialer } from '../../../net/dialer.ts';
 import { relayPath, relayTargetHeader } from '../../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../../proto/error-trailer.ts';
@@ -106,7 +106,7 @@ class Relay {
     const client = this.#clients.get(address) ?? openClient(address, this.#dialer.credentials);
     this.#clients.set(address, client);
     const deadline = Date.now() + deadlineMs - performance.now();
-    const fault = await connectionFault(client, Math.min(deadline, Date.now() + connectMaxMs));
+    const fault = await connectionProblem(client, Math.min(deadline, Date.now() + connectMaxMs));
     if (fault !== undefined) {
       this.#close(address, client);
       return refused('UNREACHABLE', `cannot connect to ${address}: ${fault}`);

@@ -153,7 +153,7 @@ export class ProduceSession {
     const limits = this.#limitsOf(header);
     const { outcome, owners }: FrameResult =
       header.pack === undefined
-        ? await this.#storeMessages(frame, header.isApart === true, limits)
+        ? await this.#storeMessages(frame, header.isNonAtomic === true, limits)
         : { outcome: await this.#storePack(header.pack, limits) };
     if (outcome.kind === 'done') unpin(frame);
     this.#frames -= 1;
@@ -183,13 +183,13 @@ export class ProduceSession {
     return done({ leader, duplicates: duplicates?.slice(0, 1), ...first });
   }
 
-  async #storeMessages(frame: Buffer, isApart: boolean, limits: CallLimits): Promise<FrameResult> {
+  async #storeMessages(frame: Buffer, isNonAtomic: boolean, limits: CallLimits): Promise<FrameResult> {
     const prepared = this.#deps.caller.sender.prepare(frame, this.#namespace);
     if (!prepared.ok) return { outcome: prepared.rejected };
     const isDelayed = prepared.types === 1 << messageType.DELAY;
     // Compute the recall handles before the send, because sending transfers ownership of the records' buffer.
     const recallHandles = isDelayed ? messageHandles(prepared.records) : undefined;
-    const outcome = mapDone(await this.#store(prepared, isApart, limits), (places) => ({
+    const outcome = mapDone(await this.#store(prepared, isNonAtomic, limits), (places) => ({
       recallHandles,
       ...places,
     }));
@@ -203,7 +203,11 @@ export class ProduceSession {
     };
   }
 
-  async #store(prepared: PreparedMessages, isApart: boolean, limits: CallLimits): Promise<Outcome<Places>> {
+  async #store(
+    prepared: PreparedMessages,
+    isNonAtomic: boolean,
+    limits: CallLimits,
+  ): Promise<Outcome<Places>> {
     const { caller } = this.#deps;
     // CLOSED makes the client retry on a new stream, which it may open with renewed credentials.
     if (caller.revocation !== undefined) return refused('CLOSED', caller.revocation.message);
@@ -217,7 +221,7 @@ export class ProduceSession {
         caller.authorize('pub', 'topic', topic) ??
         refused('INVALID_ARGUMENT', 'transactional messages must be sent with SendMessage')
       );
-    const stored = await caller.sender.send(prepared, limits, { checksIds: this.#checksIds, isApart });
+    const stored = await caller.sender.send(prepared, limits, { checksIds: this.#checksIds, isNonAtomic });
     return mapDone(stored, (places) => {
       // Clients route later sends to the leader that the response names. If the topic spans several broker groups, name the
       // leader that stored the first message.

@@ -1,8 +1,8 @@
 import { hostname, networkInterfaces } from 'node:os';
 import type { ClusterView } from '../../../model/cluster.ts';
 import {
-  addressFault,
-  callFault,
+  addressProblem,
+  callProblem,
   isLoopback,
   joinAddress,
   splitAddress,
@@ -43,7 +43,7 @@ export class AccessPoints {
     const addresses = reported
       .slice(0, addressesMax)
       .map(joinAddress)
-      .filter((address) => addressFault(address) === undefined && splitAddress(address).port > 0);
+      .filter((address) => addressProblem(address) === undefined && splitAddress(address).port > 0);
     const brokers = view.groups.flatMap((group) => group.brokers.map(({ clientAddress }) => clientAddress));
     const isInternal = await orFalseAfter(
       resolveMaxMs,
@@ -99,7 +99,7 @@ function sameLoopback(ip: string): string {
 
 /** Returns the addresses at which a port accepts connections. A wildcard stands for all IP addresses of this machine. */
 function listenAddresses(listen: string): readonly string[] {
-  if (callFault(listen) === undefined) return [listen];
+  if (callProblem(listen) === undefined) return [listen];
   const { port } = splitAddress(listen);
   const interfaces = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
   return interfaces.map(({ address: host }) => joinAddress({ host, port }));

@@ -1,7 +1,7 @@
 import { refused, type Refusal } from '../../../errors/outcome.ts';
 import {
   mappedUser,
-  subjectNameFault,
+  subjectNameProblem,
   type Claims,
   type Subject,
   type UserMapping,
@@ -49,7 +49,7 @@ export function mapSubject(
   claims: Claims,
   { users, key }: { readonly users: readonly UserMapping[]; readonly key: string },
 ): string | LoginRefusal {
-  const fault = subjectNameFault(subject.name);
+  const fault = subjectNameProblem(subject.name);
   if (fault !== undefined)
     return refused(
       'UNAUTHORIZED',

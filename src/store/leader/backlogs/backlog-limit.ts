@@ -3,7 +3,7 @@ import { holderText } from '../../../model/disk-usage.ts';
 import { bytes, count } from '../../../model/figures.ts';
 import type { Reply, SendRequest } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { reuseMs } from './holdings.ts';
 import {
   excessOf,
@@ -17,7 +17,7 @@ const sum = (offsets: readonly number[]): number => offsets.reduce((total, offse
 
 /** Enforces one topic's backlog limit under the policy `refuse`. A request is admitted whole while the backlog is below the limit. */
 export class BacklogLimit {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #topic: TopicState;
   readonly #next: readonly number[];
   readonly #queued: Amount = { messages: 0, bytes: 0 };
@@ -26,7 +26,7 @@ export class BacklogLimit {
   #measured = { index: -1, atMs: -Infinity };
 
   /** @param next the leader's live array of each queue's next offset, which includes the log entries in flight */
-  constructor(context: SessionContext, topic: TopicState, next: readonly number[]) {
+  constructor(context: LeaderContext, topic: TopicState, next: readonly number[]) {
     this.#context = context;
     this.#topic = topic;
     this.#next = next;
@@ -72,7 +72,7 @@ export class BacklogLimit {
   }
 
   #measure(): readonly ReaderBacklog[] {
-    const [index, atMs] = [this.#context.state.appliedIndex, this.#context.steadyClock()];
+    const [index, atMs] = [this.#context.state.appliedIndex, this.#context.elapsedMs()];
     if (index !== this.#measured.index && atMs - this.#measured.atMs >= reuseMs(this.#context, this.#topic)) {
       this.#backlogs = readerBacklogs(this.#context, this.#topic);
       this.#measured = { index, atMs };

@@ -1,7 +1,7 @@
 import type { QueueOffset } from '../../commands/floor.ts';
 import type { QueueUnits } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { TrimProcessor } from '../retention/trims.ts';
 import { reuseMs } from './holdings.ts';
 import {
@@ -18,13 +18,13 @@ const sweepMs = 1000;
 
 /** Deletes the oldest messages of the topics that exceed their backlog limit under the policy `drop-oldest`. */
 export class DropOldest {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #trims: TrimProcessor;
   readonly #due = new Set<TopicState>();
   readonly #running = new Set<TopicState>();
   #sweptMs = -Infinity;
 
-  constructor(context: SessionContext, trims: TrimProcessor) {
+  constructor(context: LeaderContext, trims: TrimProcessor) {
     this.#context = context;
     this.#trims = trims;
   }
@@ -34,7 +34,7 @@ export class DropOldest {
   }
 
   tick(): void {
-    const nowMs = this.#context.steadyClock();
+    const nowMs = this.#context.elapsedMs();
     if (nowMs - this.#sweptMs >= sweepMs) {
       this.#sweptMs = nowMs;
       for (const topic of this.#context.state.topics.all()) if (dropsOldest(topic)) this.#due.add(topic);

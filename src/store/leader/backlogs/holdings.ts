@@ -2,7 +2,7 @@ import type { DiskHolder } from '../../../model/disk-usage.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import { holdersOf, type HolderSource } from '../../retention/holders.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 /** `releasedBytes` decays with this time constant. */
 const releaseWindowMs = 5000;
@@ -35,13 +35,13 @@ export class Holdings {
   isArchiving: () => boolean = () => false;
   /** Returns where a queue's local copies of archived messages start. They count as held while the archive does not work. */
   copiesFrom: (topic: string, queueId: number) => number = () => Infinity;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #topics = new Map<TopicState, Measured>();
   readonly #deadLetterTopics = new Set<TopicState>();
   #bytes = 0;
   #unreadBytes = 0;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 
@@ -77,16 +77,16 @@ export class Holdings {
 
   /** Returns the topic's holding, and measures it again if it may have changed and is at least `maxAgeMs` old. */
   recent(topic: TopicState, maxAgeMs = 0): Readonly<Measured> {
-    const { state, steadyClock } = this.#context;
+    const { state, elapsedMs } = this.#context;
     const known = this.#topics.get(topic);
     if (known === undefined) return this.measure(topic);
-    const isFresh = steadyClock() - known.atMs < Math.max(maxAgeMs, reuseMs(this.#context, topic));
+    const isFresh = elapsedMs() - known.atMs < Math.max(maxAgeMs, reuseMs(this.#context, topic));
     return isFresh || known.index === state.appliedIndex ? known : this.measure(topic);
   }
 
   measure(topic: TopicState): Measured {
-    const { state, steadyClock } = this.#context;
-    const [before, atMs, { appended }] = [this.#topics.get(topic), steadyClock(), topic.bytes];
+    const { state, elapsedMs } = this.#context;
+    const [before, atMs, { appended }] = [this.#topics.get(topic), elapsedMs(), topic.bytes];
     const holding = holdingOf(this.#context, topic, this);
     const releasedBytes =
       before === undefined
@@ -126,7 +126,7 @@ export function reuseMs({ state }: HolderSource, topic: TopicState): number {
 }
 
 function holdingOf(
-  store: SessionContext,
+  store: LeaderContext,
   topic: TopicState,
   archive: Pick<Holdings, 'isArchiving' | 'copiesFrom'>,
 ): Holding {

@@ -4,7 +4,7 @@ import { holderText, releaseAdvice, unlimitedBudget, type DiskBudget } from '../
 import { bytes } from '../../../model/figures.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { Holdings } from './holdings.ts';
 import { mayNameReaders } from './reader-backlogs.ts';
 
@@ -36,14 +36,14 @@ export function allowanceOf({ roomBytes, cleanupBytes }: DiskBudget, heldBytes: 
 export class Isolation {
   readonly holdings: Holdings;
   disk: DiskLoad = { ...unlimitedBudget, dataBytes: () => 0 };
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** When each topic's latest grace period began, and the value of `TopicBytes.appended` at that time. */
   readonly #graces = new WeakMap<TopicState, { readonly sinceMs: number; readonly appended: number }>();
   #waiting: { readonly sinceMs: number; readonly floor: number } | undefined;
   /** The topics whose dead letters take more than half of the space for backlogs. */
   #flooded: readonly TopicState[] = [];
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
     this.holdings = new Holdings(context);
   }
@@ -91,7 +91,7 @@ export class Isolation {
 
   /** A topic gets another grace period only after its holders have released all that they held during the previous one. */
   #isInGrace(topic: TopicState): boolean {
-    const nowMs = this.#context.steadyClock();
+    const nowMs = this.#context.elapsedMs();
     const { bytes: held, appended } = this.holdings.recent(topic);
     const grace = this.#graces.get(topic);
     if (grace !== undefined && appended - held < grace.appended) return nowMs - grace.sinceMs < graceMs;
@@ -113,17 +113,17 @@ export class Isolation {
 
   #outrunsCleanup(): boolean {
     const { roomBytes, cleanupBytes, dataBytes } = this.disk;
-    const { workQueue, state, steadyClock, format } = this.#context;
+    const { workQueue, state, elapsedMs, format } = this.#context;
     const expectedBytes = dataBytes() + workQueue.pendingBytes;
     if (expectedBytes < roomBytes - (roomBytes - cleanupBytes) / 3) {
       this.#waiting = undefined;
       return false;
     }
     const floor = state.floor.position;
-    if (this.#waiting?.floor !== floor) this.#waiting = { sinceMs: steadyClock(), floor };
+    if (this.#waiting?.floor !== floor) this.#waiting = { sinceMs: elapsedMs(), floor };
     const isFreeable = expectedBytes - this.holdings.bytes > (roomBytes - cleanupBytes) / 8;
     return (
-      isFreeable && format() >= dataFormats.retention && steadyClock() - this.#waiting.sinceMs < cleanupWaitMs
+      isFreeable && format() >= dataFormats.retention && elapsedMs() - this.#waiting.sinceMs < cleanupWaitMs
     );
   }
 }

@@ -3,7 +3,7 @@ import type { TopicConfig } from '../../../model/topics.ts';
 import { unacknowledged } from '../../queues/backlog.ts';
 import { readersOf, type HolderSource } from '../../retention/holders.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 export interface Amount {
   messages: number;
@@ -56,6 +56,6 @@ export function readerBacklogs(store: HolderSource, topic: TopicState): readonly
 }
 
 /** Whether a refused send may name a topic's readers. In a cluster with users, the producer may have no right to see them. */
-export function mayNameReaders({ state }: SessionContext): boolean {
+export function mayNameReaders({ state }: LeaderContext): boolean {
   return state.access.users.size === 0;
 }

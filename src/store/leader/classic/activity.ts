@@ -14,9 +14,9 @@ export class ClassicActivity {
   /** When a classic consumer last pulled or committed. The key is the array that holds the group's progress on the topic. */
   readonly #lastMs = new WeakMap<TopicProgress, number>();
 
-  constructor(steadyClock: () => number) {
-    this.#clock = steadyClock;
-    this.#sinceMs = steadyClock();
+  constructor(elapsedMs: () => number) {
+    this.#clock = elapsedMs;
+    this.#sinceMs = elapsedMs();
   }
 
   isActive(topic: TopicState, group: string): boolean {

@@ -1,4 +1,4 @@
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { CheckProcessor } from '../delays-and-transactions/checks.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { ClientProcessor } from './clients.ts';
@@ -26,10 +26,10 @@ export class ClassicProcessors {
   readonly clients: ClientProcessor;
   readonly retries: RetryProcessor;
   readonly imports: ImportProcessor;
-  /** The processors that have hooks, for `LeaderSession.processors`. */
+  /** The processors that have hooks, for `Leader.processors`. */
   readonly processors: readonly Processor[];
 
-  constructor(context: SessionContext, { sends, checks, topics, migrations, receives }: Processors) {
+  constructor(context: LeaderContext, { sends, checks, topics, migrations, receives }: Processors) {
     this.sends = new QueueSends(context, sends);
     this.lookups = new LookupProcessor(context);
     this.imports = new ImportProcessor(sends, this.lookups);

@@ -13,7 +13,7 @@ import { producerGroupOf } from '../../../model/classic/content.ts';
 import { clientIdOf, userOf } from '../../../model/client-key.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import type { CheckedEntry, Reply, TransactionCheck } from '../../api.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { CheckProcessor } from '../delays-and-transactions/checks.ts';
 import { notLeader, overloaded } from '../refusals.ts';
 import { betweenPollsMs, type ClientEntry, type ClientTable, type Reporter } from './client-table.ts';
@@ -50,7 +50,7 @@ interface Call extends ParkedRequest, Pick<ClientCall, 'kind'> {
 
 /** Receives the gateways' reports of classic clients, and sends requests to those clients through their gateways. */
 export class ClientProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #table: ClientTable;
   readonly #checks: CheckProcessor;
   readonly #mailboxes = new Map<string, Mailbox>();
@@ -62,7 +62,7 @@ export class ClientProcessor {
   #isPollingChecks = false;
   #checkAtMs = 0;
 
-  constructor(context: SessionContext, checks: CheckProcessor) {
+  constructor(context: LeaderContext, checks: CheckProcessor) {
     this.#context = context;
     this.#table = context.classicClients;
     this.#checks = checks;

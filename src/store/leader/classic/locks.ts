@@ -5,7 +5,7 @@ import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
 import type { LockCommand } from '../../commands/classic.ts';
 import { lockKey } from '../../consumers/queue-locks.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { classicWork } from './write-commands.ts';
 import { QuotaAdmission } from '../quota-admission.ts';
 
@@ -23,15 +23,15 @@ const sweptMax = 256;
 export class LockProcessor {
   /** No lock counts as renewed before this time. Only the deliberate `forget-locks` bug changes it. */
   termStartMs: number;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** When each lock was last requested by its owner, by `lockKey`. */
   readonly #renewedMs = new Map<string, number>();
   #sweepAtMs: number;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
-    this.termStartMs = context.steadyClock();
-    this.#sweepAtMs = context.steadyClock() + classicLimits.lockMs;
+    this.termStartMs = context.elapsedMs();
+    this.#sweepAtMs = context.elapsedMs() + classicLimits.lockMs;
   }
 
   /** Replies with the indexes of the request's queues that the client holds afterwards. */
@@ -56,7 +56,7 @@ export class LockProcessor {
   }
 
   #acquire(queue: GroupQueue, clientId: string, admission: QuotaAdmission): LockCommand[] {
-    const { state, steadyClock } = this.#context;
+    const { state, elapsedMs } = this.#context;
     const owner = state.locks.ownerOf(queue);
     // An older release, or a broker without authentication, locks under the plain id. Its client keeps the lock when it changes brokers.
     const isSameClient = owner === clientIdOf(clientId) || clientIdOf(owner) === clientId;
@@ -64,7 +64,7 @@ export class LockProcessor {
     if (owner !== clientId && !(isFree && this.#exists(queue))) return [];
     const row = { topic: queue.topic, name: lockKey(queue), user: userOf(clientId), rows: 1 };
     if (owner === '' && !admission.admits('locks', row)) return [];
-    this.#renewedMs.set(lockKey(queue), steadyClock());
+    this.#renewedMs.set(lockKey(queue), elapsedMs());
     return owner === clientId ? [] : [{ kind: 'lock', ...queue, from: owner, to: clientId }];
   }
 
@@ -82,13 +82,13 @@ export class LockProcessor {
 
   #isExpired(key: string): boolean {
     const renewedMs = Math.max(this.#renewedMs.get(key) ?? 0, this.termStartMs);
-    return this.#context.steadyClock() - renewedMs >= classicLimits.lockMs;
+    return this.#context.elapsedMs() - renewedMs >= classicLimits.lockMs;
   }
 
   tick(): void {
-    const { state, steadyClock } = this.#context;
-    if (steadyClock() < this.#sweepAtMs) return;
-    this.#sweepAtMs = steadyClock() + sweepMs;
+    const { state, elapsedMs } = this.#context;
+    if (elapsedMs() < this.#sweepAtMs) return;
+    this.#sweepAtMs = elapsedMs() + sweepMs;
     for (const key of this.#renewedMs.keys()) if (this.#isExpired(key)) this.#renewedMs.delete(key);
     const expired = [...state.locks.all].filter(([key]) => this.#isExpired(key)).slice(0, sweptMax);
     if (expired.length === 0) return;

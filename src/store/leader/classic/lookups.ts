@@ -12,7 +12,7 @@ import { QueueReader } from '../../queues/queue-reader.ts';
 import { QueueSearch } from '../../queues/queue-search.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { migrationGroup } from '../decommission/dead-letter-migrator.ts';
 import { noTopic, notLeader, overloaded } from '../refusals.ts';
 
@@ -30,13 +30,13 @@ const noMessages = {
 
 /** Finds a message by its physical offset, and the offsets and store times of queues. */
 export class LookupProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #history: LogHistory;
   #inFlight = 0;
   /** The topic of the last message that was found below the floor. The next send-back probably names the same topic. */
   #recentTopic = '';
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
     this.#history = new LogHistory(context.log, () => context.state.appliedIndex);
   }

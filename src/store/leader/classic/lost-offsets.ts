@@ -1,6 +1,6 @@
 import type { GroupQueue } from '../../../model/classic/queues.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 /** How long after a restore or recovery the leader expects consumers with offsets of the lost history. */
 export const lostOffsetsMs = 24 * 3_600_000;
@@ -12,11 +12,11 @@ const startsMax = 100_000;
  * log has no offset of theirs. Unlike a new consumer, they commit without having queried their offset (S48).
  */
 export class LostOffsets {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** The queues on which a consumer has started at this leader. */
   readonly #started = new Set<string>();
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

@@ -13,7 +13,7 @@ import type { QueueRef } from '../../commands/leases.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import type { LookupProcessor } from './lookups.ts';
 import { LostOffsets } from './lost-offsets.ts';
@@ -48,7 +48,7 @@ function refKey({ topic, group, queueId }: QueueRef): string {
  */
 export class OffsetProcessor {
   readonly lost: LostOffsets;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #lookups: LookupProcessor;
   /** The fenced queues for which an `unfence` command is in flight. */
   readonly #unfencing = new Set<QueueProgress>();
@@ -57,7 +57,7 @@ export class OffsetProcessor {
   /** For a queue that has leases, the lowest offset that its running classic consumers have pulled. */
   readonly #replayedFrom = new WeakMap<QueueProgress, number>();
 
-  constructor(context: SessionContext, lookups: LookupProcessor) {
+  constructor(context: LeaderContext, lookups: LookupProcessor) {
     this.#context = context;
     this.#lookups = lookups;
     this.lost = new LostOffsets(context);

@@ -7,7 +7,7 @@ import type { Reply } from '../../api.ts';
 import { QueueScan } from '../../queues/queue-scan.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import { growthAhead } from '../waiting-receives/growth-ahead.ts';
 import type { OffsetProcessor } from './offsets.ts';
@@ -31,7 +31,7 @@ interface AwaitedQueue {
 
 /** Serves the pulls of classic consumers. A pull reads one queue by offset and changes no state. */
 export class PullProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #offsets: OffsetProcessor;
   readonly #filters = new FilterCache();
   readonly #parked: ParkedRequests<Pull>;
@@ -39,7 +39,7 @@ export class PullProcessor {
   readonly #awaited = new Map<string, Map<number, AwaitedQueue>>();
   #sweepAtMs = 0;
 
-  constructor(context: SessionContext, offsets: OffsetProcessor) {
+  constructor(context: LeaderContext, offsets: OffsetProcessor) {
     this.#context = context;
     this.#offsets = offsets;
     this.#parked = new ParkedRequests({

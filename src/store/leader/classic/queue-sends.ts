@@ -4,7 +4,7 @@ import { messageRecord } from '../../../model/message/message-record.ts';
 import { shareOf } from '../../../model/placement.ts';
 import { notInQueue, type Reply, type SendRequest, type SendResult } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import { pendingTypeOf } from '../send/dedup.ts';
 import type { SendProcessor } from '../send/sends.ts';
@@ -16,10 +16,10 @@ export type QueueSendRequest = Pick<SendRequest, 'topic' | 'records' | 'count' |
 
 /** Stores messages in the queue that the producer chose. Slices do not apply, because the producer also chose the broker group. */
 export class QueueSends {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
 
-  constructor(context: SessionContext, sends: SendProcessor) {
+  constructor(context: LeaderContext, sends: SendProcessor) {
     this.#context = context;
     this.#sends = sends;
   }

@@ -10,7 +10,7 @@ import { deadLetterReason, deadLetterTopicConfig } from '../../messages/dead-let
 import { deadLetterOfRetry } from '../../messages/retry-copy.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { MigrationProcessor } from '../decommission/migrations.ts';
 import { firstOffsetAhead } from '../retention/in-flight.ts';
 import type { DraftBuilder } from '../work-queue.ts';
@@ -47,7 +47,7 @@ const sweepMs = 1000;
  * original is gone.
  */
 export class RetryProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #parts: RetryParts;
   /** The consumer groups whose retries are being handed over. */
   readonly #busy = new Set<string>();
@@ -58,7 +58,7 @@ export class RetryProcessor {
   /** The lowest CommitLog position of a message that was leased again since retention last proposed a floor. */
   #lowestReopened = Infinity;
 
-  constructor(context: SessionContext, parts: RetryParts) {
+  constructor(context: LeaderContext, parts: RetryParts) {
     this.#context = context;
     this.#parts = parts;
   }

@@ -3,14 +3,14 @@ import { dataFormats } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
 import { encodeCommand, type Command } from '../../commands/commands.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 
 /** The space to reserve in a log entry for one command, which holds a topic name, a group name and up to two client ids. */
 const commandBytes = 512;
 
 /** Returns a refusal unless this broker is the leader and the broker group's data format supports classic clients. */
-export function classicRefusal({ workQueue }: SessionContext): Outcome<never> | undefined {
+export function classicRefusal({ workQueue }: LeaderContext): Outcome<never> | undefined {
   return workQueue.refusal(dataFormats.classic);
 }
 
@@ -38,6 +38,6 @@ export function classicWork({ count, build, applied, failed }: CommandWrite): Wo
 }
 
 /** Whether commands about the consumer group's progress on the topic may still be added to the log. */
-export function mayWriteProgress({ deleting }: SessionContext, topic: string, group: string): boolean {
+export function mayWriteProgress({ deleting }: LeaderContext, topic: string, group: string): boolean {
   return !deleting.topics.has(topic) && !deleting.hasOffsets(topic, group);
 }

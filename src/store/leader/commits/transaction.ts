@@ -21,7 +21,7 @@ import { newlyNeededFrom } from '../../sessions/session-needs.ts';
 import { findInIncarnation } from '../../topics/topic-incarnations.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { endingLeases } from '../leases/ending-leases.ts';
 import { SendWork } from '../send/send-work.ts';
 import type { SendProcessor } from '../send/sends.ts';
@@ -33,7 +33,7 @@ import { readMqttMessages } from '../../../model/mqtt/records.ts';
 import { userOfOwner } from '../../../model/devices.ts';
 
 export interface TransactionDeps {
-  readonly context: SessionContext;
+  readonly context: LeaderContext;
   readonly sends: SendProcessor;
   readonly projection: Projection;
   /** Called when a change to a session has been applied, with the resulting row and the previous one. */

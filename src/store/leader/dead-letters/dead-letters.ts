@@ -17,7 +17,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import { deadHandle, isLive, type AckProcessor } from '../leases/acks.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { notLeader } from '../refusals.ts';
 import { endingLeases } from '../leases/ending-leases.ts';
@@ -46,11 +46,11 @@ interface Processors {
  * acknowledges the original message.
  */
 export class DeadLetterProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #processors: Processors;
   readonly #reader: QueueReader;
 
-  constructor(context: SessionContext, processors: Processors) {
+  constructor(context: LeaderContext, processors: Processors) {
     this.#context = context;
     this.#processors = processors;
     this.#reader = new QueueReader(context);
@@ -154,7 +154,7 @@ function isGone({ leases, next }: QueueProgress, offset: number): boolean {
  */
 class DeadLetterWork implements Work {
   readonly bytes: number;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #message: DeadMessage;
   #send: SendWork | undefined;
   readonly #reply: Reply<null>;
@@ -163,7 +163,7 @@ class DeadLetterWork implements Work {
   #refusal: Outcome<SendResult> | undefined;
 
   constructor(
-    at: { readonly message: DeadMessage; readonly context: SessionContext; readonly sends: SendProcessor },
+    at: { readonly message: DeadMessage; readonly context: LeaderContext; readonly sends: SendProcessor },
     what: {
       readonly into: string;
       readonly copy: Buffer | undefined;

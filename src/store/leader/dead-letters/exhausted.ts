@@ -2,7 +2,7 @@ import { encodeCommand } from '../../commands/commands.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DeadLetterProcessor } from './dead-letters.ts';
 import { isAsSeen } from '../leases/seen-progress.ts';
 import { isOrdered } from '../../../model/topics.ts';
@@ -20,7 +20,7 @@ const leaderClientId = '';
  * lease in the log, the move is cancelled. A later ack has no effect, because it refers to a lease that has been replaced.
  */
 export class ExhaustedLeases {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #deadLetters: DeadLetterProcessor;
   readonly #inFlight = new Map<QueueProgress, Set<number>>();
   /**
@@ -30,7 +30,7 @@ export class ExhaustedLeases {
   readonly #pausedUntilMs = new WeakMap<QueueProgress, number>();
   #count = 0;
 
-  constructor(context: SessionContext, deadLetters: DeadLetterProcessor) {
+  constructor(context: LeaderContext, deadLetters: DeadLetterProcessor) {
     this.#context = context;
     this.#deadLetters = deadLetters;
   }

@@ -11,7 +11,7 @@ import type { QueueProgress } from '../../consumers/progress.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 
 /** The offsets [from, until) of a dead-letter queue. */
@@ -42,10 +42,10 @@ function leasedOffsets(progress: QueueProgress | undefined, { from, until }: Off
 
 /** Reads the dead letters that were neither redriven nor acknowledged. Reading them takes no leases. */
 export class PendingDeadLetters {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #reader: QueueReader;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
     this.#reader = new QueueReader(context);
   }
@@ -88,7 +88,7 @@ export class PendingDeadLetters {
     const from = Math.max(request.from, minOffset(topic, this.#context.queues, queueId));
     const until = Math.min(request.until, topic.maxOffset(queueId));
     const range = { from, fresh: Math.max(from, progress?.next ?? 0), until };
-    const max = Math.min(Math.max(1, request.max), deadLetterLimits.pageLetters);
+    const max = Math.min(Math.max(1, request.max), deadLetterLimits.pageDeadLetters);
     const records: Buffer[] = [];
     let bytes = 0;
     for (const offset of (isNewestFirst ? pendingOffsetsReversed : pendingOffsets)(progress, range)) {

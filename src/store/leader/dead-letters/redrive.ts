@@ -10,7 +10,7 @@ import { messageGroupHash } from '../../../model/message/record-fields.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { pendingOffsets, type OffsetRange, type PendingDeadLetters } from './pending-dead-letters.ts';
 import { deadLettersInUse, RedriveWork, type DeadLetter, type QueueOwner } from './redrive-work.ts';
@@ -65,13 +65,13 @@ export class RedriveProcessor {
    */
   deliver: (brokerGroup: string, request: SendRequest) => Promise<string | undefined> = () =>
     Promise.resolve('the target queue is in another broker group');
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
   readonly #receives: ReceiveProcessor;
   readonly #pending: PendingDeadLetters;
 
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     processors: { readonly sends: SendProcessor; readonly receives: ReceiveProcessor },
     pending: PendingDeadLetters,
   ) {

@@ -8,7 +8,7 @@ import { messageGroupHash } from '../../../model/message/record-fields.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import type { AckProcessor } from '../leases/acks.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 /**
  * The internal consumer group that the migrator uses to receive the messages of expired transactions during a decommission.
@@ -35,11 +35,11 @@ export interface DeadLetterBatch {
  * then, the lease hides the messages from other consumers, even after a leader change.
  */
 export class DeadLetterMigrator {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #processors: { readonly receives: ReceiveProcessor; readonly acks: AckProcessor };
 
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     processors: { readonly receives: ReceiveProcessor; readonly acks: AckProcessor },
   ) {
     this.#context = context;

@@ -3,7 +3,7 @@ import { messageKind, messageRecord, messageView } from '../../../model/message/
 import type { Reply, SendRequest, SendResult } from '../../api.ts';
 import { deadLetterTopicConfig } from '../../messages/dead-letter.ts';
 import { copyRoomBytes } from '../../limits.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { SendWork } from '../send/send-work.ts';
@@ -20,12 +20,12 @@ const batchBytesMax = 4 * 1024 * 1024;
  * The maximum size of one request that migrates messages to another broker group. Only a request with a single large message may
  * exceed this size. A request of this size fits in a log entry even with the smallest segment size.
  */
-const parcelBytesMax = 512 * 1024;
+const migrationBytesMax = 512 * 1024;
 /** Limits one search for messages to migrate. The search scans at most this many slots in each table of pending messages. */
 const searchedMax = 20_000;
 
 /** Delayed or uncommitted messages of one topic that are sent to another broker group in one request. */
-export interface Parcel {
+export interface MigrationBatch {
   readonly brokerGroup: string;
   /** The send request for the destination broker group. It holds the messages in the form in which their producers sent them. */
   readonly request: SendRequest;
@@ -42,14 +42,14 @@ export interface Parcel {
  * The migrations in flight are part of the replicated state, so a new leader resumes where the previous leader stopped.
  */
 export class MigrationProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #processors: { readonly sends: SendProcessor; readonly topics: TopicProcessor };
   readonly #kinds: readonly PendingRecords[];
   /** Where the next search for messages to migrate resumes. Maps each table (delayed messages or open transactions) to a slot. */
   readonly #searched = new Map<PendingRecords, number>();
 
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     parts: {
       readonly sends: SendProcessor;
       readonly topics: TopicProcessor;
@@ -86,7 +86,7 @@ export class MigrationProcessor {
    * Builds the send requests for the messages that are migrating to any of `brokerGroups`. A message whose record cannot be read
    * right now is left out.
    */
-  async parcels(brokerGroups: readonly string[]): Promise<readonly Parcel[]> {
+  async parcels(brokerGroups: readonly string[]): Promise<readonly MigrationBatch[]> {
     const byPlace = new Map<
       string,
       { readonly brokerGroup: string; readonly topic: string; list: MigratingMessage[] }
@@ -99,8 +99,8 @@ export class MigrationProcessor {
       byPlace.set(`${brokerGroup} ${topic}`, place);
       place.list.push(message);
     }
-    const parcels: Parcel[] = [];
-    const bytesMax = Math.min(parcelBytesMax, this.#context.limits.maxEntryBytes - copyRoomBytes);
+    const parcels: MigrationBatch[] = [];
+    const bytesMax = Math.min(migrationBytesMax, this.#context.limits.maxEntryBytes - copyRoomBytes);
     for (const { brokerGroup, topic, list } of byPlace.values())
       for (const messages of inParts(list, bytesMax)) {
         const read = await Promise.all(messages.map(readRecord));
@@ -113,7 +113,7 @@ export class MigrationProcessor {
   }
 
   /** Records in the log that the destination broker group has stored the messages. If the write fails, they are resent later. */
-  end({ messages }: Parcel): Promise<void> {
+  end({ messages }: MigrationBatch): Promise<void> {
     return this.#log('carried', messages);
   }
 

@@ -5,7 +5,7 @@ import { remainsLimits, type BrokerGroupRemains, type RemainingBacklog } from '.
 import type { TopicConfig } from '../../../model/topics.ts';
 import type { Reply } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { RelocationSource } from '../relocation/source.ts';
 import type { MigrationProcessor } from './migrations.ts';
@@ -24,12 +24,12 @@ interface ToLeave {
 
 /** Reports the broker group's remains: the topics and messages that block its decommission. */
 export class RemainsProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #processors: Processors;
   /** Why the most recent attempt to migrate messages to another broker group failed, or '' if it succeeded. */
   problem = '';
 
-  constructor(context: SessionContext, processors: Processors) {
+  constructor(context: LeaderContext, processors: Processors) {
     this.#context = context;
     this.#processors = processors;
   }

@@ -4,7 +4,7 @@ import { done } from '../../../errors/outcome.ts';
 import type { CheckedEntry, PollChecksRequest, Reply, TransactionCheck } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import { commandWork } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { ExpiryProcessor } from './expiries.ts';
 import type { PendingRecords, Waiting } from './pending-records.ts';
 import { notLeader } from '../refusals.ts';
@@ -41,7 +41,7 @@ interface CheckPoll extends ParkedRequest {
  * a producer whether to commit or roll back. A check counts only after the gateway reports that the check reached a producer.
  */
 export class CheckProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #pending: PendingRecords;
   readonly #expiries: ExpiryProcessor;
   readonly #polls: ParkedRequests<CheckPoll>;
@@ -61,7 +61,7 @@ export class CheckProcessor {
    */
   readonly #handed = new Map<number, { readonly slot: number; readonly untilMs: number }>();
 
-  constructor(context: SessionContext, parts: { pending: PendingRecords; expiries: ExpiryProcessor }) {
+  constructor(context: LeaderContext, parts: { pending: PendingRecords; expiries: ExpiryProcessor }) {
     this.#context = context;
     this.#pending = parts.pending;
     this.#expiries = parts.expiries;

@@ -1,5 +1,5 @@
 import { recordKind } from '../../../commitlog/format/layout.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { PendingRecords, Placement, type Waiting } from './pending-records.ts';
 import type { SendProcessor } from '../send/sends.ts';
@@ -16,14 +16,14 @@ const pauseMs = 1000;
  * message therefore enters its queue exactly once, however often the leader changes.
  */
 export class DelayProcessor {
-  readonly context: SessionContext;
+  readonly context: LeaderContext;
   readonly pending: PendingRecords;
   /** The delayed messages that this leader is moving into their queues, keyed by `Waiting.number`. */
   readonly #taken = new Map<number, Waiting>();
   #takenBytes = 0;
   #pausedUntilMs = 0;
 
-  constructor(context: SessionContext, sends: SendProcessor) {
+  constructor(context: LeaderContext, sends: SendProcessor) {
     this.context = context;
     const messages = context.state.delays;
     this.pending = new PendingRecords(context, sends, { messages, kind: recordKind.delayed });

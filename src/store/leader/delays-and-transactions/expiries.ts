@@ -6,7 +6,7 @@ import { expiredRecord, deadLetterTopicConfig } from '../../messages/dead-letter
 import { expiredTopicOf, resourceKey, type Resource } from '../../../model/resource-key.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { ExpiredTransaction, SessionContext } from '../context.ts';
+import type { ExpiredTransaction, LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { PendingRecords, Waiting } from './pending-records.ts';
 import { SendWork } from '../send/send-work.ts';
@@ -25,7 +25,7 @@ const pauseMs = 5000;
  * the transaction back and copies its message to a topic where an operator can inspect it.
  */
 export class ExpiryProcessor {
-  readonly context: SessionContext;
+  readonly context: LeaderContext;
   readonly pending: PendingRecords;
   readonly #topics: TopicProcessor;
   /** The transactions to expire and the reason for each, keyed by the message's unique number. */
@@ -34,7 +34,7 @@ export class ExpiryProcessor {
   #pausedUntilMs = 0;
   #scanAtMs = 0;
 
-  constructor(context: SessionContext, parts: { pending: PendingRecords; topics: TopicProcessor }) {
+  constructor(context: LeaderContext, parts: { pending: PendingRecords; topics: TopicProcessor }) {
     this.context = context;
     this.pending = parts.pending;
     this.#topics = parts.topics;

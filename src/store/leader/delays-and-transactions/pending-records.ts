@@ -3,7 +3,7 @@ import type { Outcome } from '../../../errors/outcome.ts';
 import type { PendingMessages } from '../../delays-and-transactions/pending-messages.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { queueOf } from '../send/tail.ts';
@@ -28,7 +28,7 @@ export interface Waiting {
  * records from the log. It also copies old records to the end of the log, so that retention can delete their segments.
  */
 export class PendingRecords {
-  readonly context: SessionContext;
+  readonly context: LeaderContext;
   readonly sends: SendProcessor;
   readonly messages: PendingMessages;
   /** Identifies (by `Waiting.number`) the pending messages that have a delivery, recall, commit, rollback or migration in flight. */
@@ -37,7 +37,7 @@ export class PendingRecords {
 
   /** @param source the pending messages and the record kind under which they are stored */
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     sends: SendProcessor,
     source: { readonly messages: PendingMessages; readonly kind: number },
   ) {

@@ -10,7 +10,7 @@ import {
 import { encodeCommand } from '../../commands/commands.ts';
 import { findInIncarnation } from '../../topics/topic-incarnations.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { EndWork } from './end-work.ts';
 import { PendingRecords, Placement } from './pending-records.ts';
 import { beingMigrated, noTopic, notLeader } from '../refusals.ts';
@@ -25,10 +25,10 @@ const unreadable = refused('STORAGE_FAILED', "the transaction's message cannot b
  * ends exactly once, however often the leader changes.
  */
 export class TransactionProcessor {
-  readonly context: SessionContext;
+  readonly context: LeaderContext;
   readonly pending: PendingRecords;
 
-  constructor(context: SessionContext, sends: SendProcessor) {
+  constructor(context: LeaderContext, sends: SendProcessor) {
     this.context = context;
     const { messages } = context.state.transactions;
     this.pending = new PendingRecords(context, sends, { messages, kind: recordKind.half });

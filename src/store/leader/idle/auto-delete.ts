@@ -1,6 +1,6 @@
 import { queueGroup } from '../../../model/jms.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { groupLag } from '../group-queues.ts';
 import { commandsInFlight } from '../retention/in-flight.ts';
 import type { SendProcessor } from '../send/sends.ts';
@@ -25,21 +25,21 @@ const deletionsPerSweep = 256;
 
 /** Deletes each topic that has been unused for its `autoDeleteMs` (S67). A new leader starts counting from zero. */
 export class AutoDelete {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #parts: Parts;
   #usages = new Map<TopicState, Usage>();
   #tableVersion = -1;
   #sweepAtMs = 0;
 
-  constructor(context: SessionContext, parts: Parts) {
+  constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
   }
 
   tick(): void {
-    const { state, steadyClock } = this.#context;
-    if (steadyClock() < this.#sweepAtMs) return;
-    this.#sweepAtMs = steadyClock() + sweepMs;
+    const { state, elapsedMs } = this.#context;
+    if (elapsedMs() < this.#sweepAtMs) return;
+    this.#sweepAtMs = elapsedMs() + sweepMs;
     if (state.topics.version !== this.#tableVersion) this.#findTopics();
     const due = [...this.#usages.keys()].filter((topic) => this.#isDue(topic));
     // If a deletion fails, the next sweep retries it.
@@ -54,7 +54,7 @@ export class AutoDelete {
   /** Restarts the idle time of a topic that has stored a message or has been recreated. */
   wake(topic: TopicState): void {
     const usage = this.#usages.get(topic);
-    if (usage !== undefined) usage.usedUntilMs = Math.max(usage.usedUntilMs, this.#context.steadyClock());
+    if (usage !== undefined) usage.usedUntilMs = Math.max(usage.usedUntilMs, this.#context.elapsedMs());
   }
 
   adopt(topic: TopicState): void {
@@ -62,11 +62,11 @@ export class AutoDelete {
   }
 
   #findTopics(): void {
-    const { state, steadyClock } = this.#context;
+    const { state, elapsedMs } = this.#context;
     const usages = new Map<TopicState, Usage>();
     for (const topic of state.topics.all())
       if (!topic.deleted && topic.config.autoDeleteMs !== undefined)
-        usages.set(topic, this.#usages.get(topic) ?? { usedUntilMs: steadyClock() });
+        usages.set(topic, this.#usages.get(topic) ?? { usedUntilMs: elapsedMs() });
     this.#usages = usages;
     this.#tableVersion = state.topics.version;
   }
@@ -84,7 +84,7 @@ export class AutoDelete {
     const usage = this.#usages.get(topic);
     const { name, autoDeleteMs = Infinity } = topic.config;
     if (usage === undefined || this.#parts.sends.topic(name) !== topic) return false;
-    const nowMs = this.#context.steadyClock();
+    const nowMs = this.#context.elapsedMs();
     const group = queueGroup(name);
     usage.usedUntilMs = Math.max(
       usage.usedUntilMs,
@@ -124,11 +124,11 @@ export class AutoDelete {
 
   /** Returns when the queue last had a consumer. */
   #receivedMs(topic: TopicState, group: string): number {
-    const { clients, clock, steadyClock } = this.#context;
+    const { clients, clock, elapsedMs } = this.#context;
     const polls = this.#parts.receives.pollQueue(topic, group);
     const isConnected = polls !== undefined && clients.isAlive(polls.lastClientId, clock());
     return isConnected || isReceiving(this.#context, topic, group, polls)
-      ? steadyClock()
+      ? elapsedMs()
       : (polls?.lastRequestMs ?? -Infinity);
   }
 }

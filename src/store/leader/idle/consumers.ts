@@ -1,10 +1,10 @@
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { PollQueue } from '../waiting-receives/waiting-receives.ts';
 
 /** Whether a receive of the consumer group is waiting on the topic, or a classic consumer subscribes to it. */
 export function isReceiving(
-  { classicClients, classicActivity }: SessionContext,
+  { classicClients, classicActivity }: LeaderContext,
   topic: TopicState,
   group: string,
   polls: PollQueue | undefined,
@@ -17,7 +17,7 @@ export function isReceiving(
 }
 
 /** Whether a connected client of the consumer group holds an unexpired lease on the topic. */
-export function isProcessing({ clients, clock }: SessionContext, topic: TopicState, group: string): boolean {
+export function isProcessing({ clients, clock }: LeaderContext, topic: TopicState, group: string): boolean {
   const nowMs = clock();
   for (const progress of topic.groups.get(group) ?? [])
     for (const [, lease] of progress?.leases ?? [])

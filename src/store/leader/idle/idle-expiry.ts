@@ -9,7 +9,7 @@ import type { Reply } from '../../api.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { fixedWork } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { migrationGroup } from '../decommission/dead-letter-migrator.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { isProcessing, isReceiving } from './consumers.ts';
@@ -56,21 +56,21 @@ const inFlightMax = 256;
 export class IdleExpiry {
   /** Confirms an expiry that involves other broker groups, and ends the JMS subscription if the consumer group belongs to one. */
   confirm: (offsets: GroupTopic) => Promise<ExpiryVerdict> = () => Promise.resolve('unconfirmed');
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #parts: Parts;
   /** A recreated consumer group has a new progress array, so it inherits no idle time. */
   #watches = new Map<TopicProgress, Watch>();
   #sweepAtMs: number | undefined;
   #inFlight = 0;
 
-  constructor(context: SessionContext, parts: Parts) {
+  constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
   }
 
   tick(): void {
-    const { state, steadyClock, format } = this.#context;
-    if (steadyClock() < (this.#sweepAtMs ?? -Infinity) || format() < dataFormats.retention) return;
+    const { state, elapsedMs, format } = this.#context;
+    if (elapsedMs() < (this.#sweepAtMs ?? -Infinity) || format() < dataFormats.retention) return;
     const watches = new Map<TopicProgress, Watch>();
     for (const group of this.#candidates())
       for (const topic of state.topics.topicsOf(group)) {
@@ -80,7 +80,7 @@ export class IdleExpiry {
         watches.set(progress, this.#watches.get(progress) ?? this.#watch(topic, group, progress));
       }
     this.#watches = watches;
-    this.#sweepAtMs = steadyClock() + sweepMs;
+    this.#sweepAtMs = elapsedMs() + sweepMs;
     for (const watch of watches.values()) this.#check(watch);
   }
 
@@ -119,7 +119,7 @@ export class IdleExpiry {
   }
 
   #watch(topic: TopicState, group: string, progress: TopicProgress): Watch {
-    const nowMs = this.#context.steadyClock();
+    const nowMs = this.#context.elapsedMs();
     const expiryMs = this.#expiryOf(topic, group);
     const activeAtMs = nowMs - recordedMs(progress);
     const notBeforeMs = activeAtMs === nowMs ? nowMs : nowMs + Math.min(graceMs, expiryMs);
@@ -137,10 +137,10 @@ export class IdleExpiry {
 
   /** Takes the consumers' latest activity into account, and returns the idle time. */
   #observe(watch: Watch): number {
-    const { clients, clock, steadyClock } = this.#context;
+    const { clients, clock, elapsedMs } = this.#context;
     const { topic, group } = watch;
     const polls = this.#parts.receives.pollQueue(topic, group);
-    const nowMs = steadyClock();
+    const nowMs = elapsedMs();
     if (polls !== undefined && polls.lastRequestMs > watch.requestMs) {
       watch.requestMs = polls.lastRequestMs;
       watch.clientId = polls.lastClientId;
@@ -154,10 +154,10 @@ export class IdleExpiry {
   #check(watch: Watch): void {
     const { topic, group, progress } = watch;
     const expiryMs = this.#expiryOf(topic, group);
-    if (expiryMs === Infinity) watch.activeAtMs = this.#context.steadyClock();
+    if (expiryMs === Infinity) watch.activeAtMs = this.#context.elapsedMs();
     const idleMs = expiryMs === Infinity ? 0 : Math.min(this.#observe(watch), expiryMs);
     if (watch.isBusy || this.#inFlight >= inFlightMax) return;
-    if (idleMs === expiryMs && this.#context.steadyClock() >= watch.notBeforeMs) return this.#expire(watch);
+    if (idleMs === expiryMs && this.#context.elapsedMs() >= watch.notBeforeMs) return this.#expire(watch);
     const unrecordedMs = idleMs - recordedMs(progress);
     if (unrecordedMs >= 0 && unrecordedMs < Math.min(expiryMs / recordsPerExpiry, recordEveryMsMax)) return;
     // Scanning the leases is too expensive for every sweep.
@@ -174,7 +174,7 @@ export class IdleExpiry {
   /** Returns whether a consumer is processing a message, which restarts the idle time. */
   #observeLeases(watch: Watch): boolean {
     const isActive = isProcessing(this.#context, watch.topic, watch.group);
-    if (isActive) watch.activeAtMs = this.#context.steadyClock();
+    if (isActive) watch.activeAtMs = this.#context.elapsedMs();
     return isActive;
   }
 
@@ -194,11 +194,11 @@ export class IdleExpiry {
     if (!this.#isDue(watch)) return;
     const { topic, group } = watch;
     const { name, placement } = topic.config;
-    watch.notBeforeMs = this.#context.steadyClock() + Math.min(graceMs, this.#expiryOf(topic, group));
+    watch.notBeforeMs = this.#context.elapsedMs() + Math.min(graceMs, this.#expiryOf(topic, group));
     const end = this.#begin(watch);
     const isAllowed = (): boolean => this.#isDue(watch);
     const finish = (verdict: ExpiryVerdict): void => {
-      if (verdict === 'active') watch.activeAtMs = this.#context.steadyClock();
+      if (verdict === 'active') watch.activeAtMs = this.#context.elapsedMs();
       if (verdict === 'expired')
         this.#parts.offsetDeletions.submit({ topic, group, reason: 'idle-expiry', isAllowed }, end);
       else end();

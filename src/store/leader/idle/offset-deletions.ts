@@ -8,7 +8,7 @@ import type { DiscardReason } from '../../retention/discards.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
 import type { ConsumerGroupProcessor } from '../consumer-groups.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { offsetsKey } from '../deletions.ts';
 import { groupLag } from '../group-queues.ts';
 import { noTopic } from '../refusals.ts';
@@ -38,10 +38,10 @@ const betweenReceivesMs = 5000;
 
 /** Deletes a consumer group's offsets on one topic, without disturbing its other topics (S23). */
 export class OffsetDeletions {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #parts: Parts;
 
-  constructor(context: SessionContext, parts: Parts) {
+  constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
   }
@@ -102,11 +102,11 @@ export class OffsetDeletions {
   }
 
   #isConsumed(topic: TopicState, group: string): boolean {
-    const { clients, clock, steadyClock } = this.#context;
+    const { clients, clock, elapsedMs } = this.#context;
     const polls = this.#parts.receives.pollQueue(topic, group);
     const isBetweenReceives =
       polls !== undefined &&
-      steadyClock() - polls.lastRequestMs < betweenReceivesMs &&
+      elapsedMs() - polls.lastRequestMs < betweenReceivesMs &&
       clients.isAlive(polls.lastClientId, clock());
     return (
       isBetweenReceives ||

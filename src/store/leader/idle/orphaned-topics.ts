@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { groupOfDeadLetters, groupOfRetries } from '../../../model/resource-key.ts';
 import { deadLetterTopicConfig } from '../../messages/dead-letter.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import type { TopicProcessor } from '../topics.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
@@ -20,20 +20,20 @@ const deletionsMax = 1000;
 
 /** Deletes the dead-letter and retry topics of consumer groups that no longer exist, once retention has emptied them. */
 export class OrphanedTopics {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #parts: Parts;
   #candidates: readonly TopicState[] = [];
   #checkAtMs = 0;
 
-  constructor(context: SessionContext, parts: Parts) {
+  constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
   }
 
   tick(): void {
-    const { state, steadyClock } = this.#context;
-    if (steadyClock() < this.#checkAtMs) return;
-    this.#checkAtMs = steadyClock() + checkIntervalMs;
+    const { state, elapsedMs } = this.#context;
+    if (elapsedMs() < this.#checkAtMs) return;
+    this.#checkAtMs = elapsedMs() + checkIntervalMs;
     // If a deletion fails, the next check retries it.
     for (const topic of this.#candidates.filter((each) => this.#isOrphaned(each)))
       this.#parts.topics.delete(

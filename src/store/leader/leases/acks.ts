@@ -9,7 +9,7 @@ import { leaseLimits } from '../../consumers/lease-limits.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { addRecord, commandWork } from '../command-work.ts';
 import { invalidResults, runsOf, type AckRun } from './ack-runs.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { notLeader, overloaded } from '../refusals.ts';
 
@@ -55,12 +55,12 @@ interface AckRange {
 
 /** Handles acks and changes to the invisible time. */
 export class AckProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** For each consumer group and queue, the batch of acks that is not in a log entry yet and can therefore accept more acks. */
   readonly #open = new Map<string, AckBatch>();
   #operations = 0;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 
@@ -199,7 +199,7 @@ export class AckProcessor {
 }
 
 /** Redelivers a queue's expired leases now. Otherwise a message that arrives before the next tick would overtake them. */
-export function wakeReceives({ state }: SessionContext, { ref }: QueueProgress): void {
+export function wakeReceives({ state }: LeaderContext, { ref }: QueueProgress): void {
   const topic = state.topics.get(ref.topic);
   if (topic !== undefined) state.touched.add(topic);
 }
@@ -238,12 +238,12 @@ function close(ack: OpenAck, failure: Outcome<never> | undefined): void {
 /** Collects the acks of one consumer group on one queue, and writes them to the log as a single command. */
 class AckBatch implements Work {
   readonly bytes = batchBytes;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #ref: QueueRef;
   readonly #gathered: (batch: AckBatch) => void;
   readonly #ranges: AckRange[] = [];
 
-  constructor(context: SessionContext, ref: QueueRef, gathered: (batch: AckBatch) => void) {
+  constructor(context: LeaderContext, ref: QueueRef, gathered: (batch: AckBatch) => void) {
     this.#context = context;
     this.#ref = ref;
     this.#gathered = gathered;

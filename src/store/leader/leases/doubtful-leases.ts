@@ -4,7 +4,7 @@ import { confirmsLeases } from '../../consumers/lease-limits.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 /**
  * The minimum interval between scans for leases whose receive responses may have been lost. It limits the cost of scanning when
@@ -20,7 +20,7 @@ const entriesMax = 1000;
  * that it did receive by confirming them (S64).
  */
 export class DoubtfulLeases {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** For each client id, the period in which the client may have missed receive responses, in ms on the leader's clock. */
   #doubts = new Map<string, { fromMs: number; toMs: number }>();
   #scannedMs = 0;
@@ -30,7 +30,7 @@ export class DoubtfulLeases {
    * @param fromMs the start of the period in which the previous leader's receive responses may have been lost; existing leases
    * that were granted at or after this time are no longer renewed
    */
-  constructor(context: SessionContext, fromMs: number) {
+  constructor(context: LeaderContext, fromMs: number) {
     this.#context = context;
     this.#scan(({ leasedAtMs }) => leasedAtMs >= fromMs);
   }

@@ -1,6 +1,6 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
 import { expiredInOrder, recheckMs } from './message-order.ts';
 import { isOrdered } from '../../../model/topics.ts';
@@ -15,7 +15,7 @@ interface Search {
  * Returns the offsets of expired leases, whose messages may be redelivered. Messages that have used all their attempts are
  * reported to `onExhausted` instead, and unreadable messages are omitted.
  */
-export function findExpiredLeases(context: SessionContext, { topic, progress, max }: Search): number[] {
+export function findExpiredLeases(context: LeaderContext, { topic, progress, max }: Search): number[] {
   const nowMs = context.clock();
   if (progress.leases.size === 0 || progress.nextExpiryMs > nowMs) return [];
   const { clients } = context;
@@ -45,7 +45,7 @@ export function findExpiredLeases(context: SessionContext, { topic, progress, ma
 }
 
 /** Clears each queue's cached time of the next lease expiry, because that time depends on which clients are connected. */
-export function forgetExpiries({ state }: SessionContext): void {
+export function forgetExpiries({ state }: LeaderContext): void {
   for (const topic of state.topics.all()) {
     for (const byQueue of topic.groups.values()) {
       for (const progress of byQueue) if (progress !== undefined) progress.nextExpiryMs = 0;

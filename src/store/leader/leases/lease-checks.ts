@@ -1,16 +1,16 @@
 import { done } from '../../../errors/outcome.ts';
 import type { AckRequest, AckResult, Reply } from '../../api.ts';
 import type { Lease } from '../../consumers/progress.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { notLeader } from '../refusals.ts';
 import { invalidResults, runsOf, type AckRun } from './ack-runs.ts';
 import { isLive } from './acks.ts';
 
 /** Serves the requests about leases that write nothing to the log. */
 export class LeaseCheckProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

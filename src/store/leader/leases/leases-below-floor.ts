@@ -3,7 +3,7 @@ import type { QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 const checkIntervalMs = 5000;
 const entriesMax = 1000;
@@ -17,11 +17,11 @@ const entriesMax = 1000;
  * New messages wait behind the ones that selectors have skipped, so a new floor, a trim or a full command starts the next scan early.
  */
 export class LeasesBelowFloor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   #scannedMs = 0;
   #scannedFloor = 0;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

@@ -3,7 +3,7 @@ import type { ReceiveRequest, Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { commandWork } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { wakeReceives } from './acks.ts';
 import { isAsSeen } from './seen-progress.ts';
 
@@ -12,7 +12,7 @@ export type LeaseOwner = Pick<ReceiveRequest, 'topic' | 'group' | 'clientId'>;
 const leasesPerCommand = 1000;
 
 /** Ends all of a client's leases in one consumer group and topic, without counting an attempt. */
-export function releaseAll(context: SessionContext, owner: LeaseOwner, reply: Reply<null>): void {
+export function releaseAll(context: LeaderContext, owner: LeaseOwner, reply: Reply<null>): void {
   const topic = context.state.topics.get(owner.topic);
   const parts = (topic?.groups.get(owner.group) ?? []).flatMap((progress) =>
     progress === undefined ? [] : partsOf(context, progress, owner.clientId),
@@ -56,7 +56,7 @@ export function releaseAll(context: SessionContext, owner: LeaseOwner, reply: Re
 
 /** Divides the client's leases in one queue into commands. Each names the lease's generation, so it cannot end a newer lease. */
 function partsOf(
-  { clients, clock }: SessionContext,
+  { clients, clock }: LeaderContext,
   progress: QueueProgress,
   clientId: string,
 ): { readonly progress: QueueProgress; readonly again: number[] }[] {

@@ -1,6 +1,6 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 /** A consumer group's progress on a queue, as the leader observed it when it prepared a command. */
 interface SeenProgress {
@@ -17,7 +17,7 @@ interface SeenProgress {
  * consumer group has since been deleted or is being deleted. After a deletion, a lease command would recreate the consumer
  * group's progress at a stale offset. The recreated progress could skip unacknowledged messages or refer to the deleted topic.
  */
-export function isAsSeen({ deleting }: SessionContext, seen: SeenProgress): boolean {
+export function isAsSeen({ deleting }: LeaderContext, seen: SeenProgress): boolean {
   const { topic, group, queueId, progress, fromNext } = seen;
   const { name } = topic.config;
   if (deleting.hasOffsets(name, group) || deleting.topics.has(name) || topic.deleted) return false;

@@ -4,7 +4,7 @@ import { noMessageGroup } from '../../consumers/lease.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 /** A message that is being retried or is overdue, and the number of FIFO messages that wait behind it. */
 interface Stalled {
@@ -16,11 +16,11 @@ interface Stalled {
 
 /** Finds the messages that hold a consumer group back, for operators who want to know why the group is behind. */
 export class Stalls {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** The error that a consumer last reported on each queue. The errors are not replicated, so a new leader starts without them. */
   readonly #errors = new WeakMap<QueueProgress, string>();
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

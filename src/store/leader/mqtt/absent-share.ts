@@ -5,7 +5,7 @@ import { encodeCommand } from '../../commands/commands.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
 import { commandBytes } from '../commits/transact.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { MessageReads } from '../message-reads.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 
@@ -24,7 +24,7 @@ interface AbsentShare {
 
 /** Advances a shared subscription to the first message that it will receive, so that it does not hold the earlier ones. */
 export async function advanceShare(
-  context: SessionContext,
+  context: LeaderContext,
   parts: AbsentShareParts,
   share: AbsentShare,
 ): Promise<void> {
@@ -64,7 +64,7 @@ export async function advanceShare(
 
 /** Returns the offset of the first unexpired message that matches, and the number of expired ones before it. */
 async function firstWaiting(
-  context: SessionContext,
+  context: LeaderContext,
   { messageReads, history }: AbsentShareParts,
   { topic, filter: expression }: AbsentShare,
   from: number,

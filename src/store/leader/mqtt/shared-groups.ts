@@ -12,7 +12,7 @@ import { decodeSubscriptions, subscriptionPages } from '../../../model/mqtt/subs
 import type { PeekRequest, Reply } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { ConsumerGroupProcessor } from '../consumer-groups.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { beginQueueGroup } from '../retention/queue-group.ts';
 import { advanceShare, type AbsentShareParts } from './absent-share.ts';
@@ -33,7 +33,7 @@ const sharePrefix = Buffer.from('$share/');
  * stored session has the subscription. An abandoned group must be deleted, because it would hold back retention forever.
  */
 export class SharedGroupProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #parts: Parts;
   /** Maps each group to its consumers, and each consumer to the time on the steady clock at which it counts as gone. */
   readonly #consumers = new Map<string, Map<string, number>>();
@@ -43,16 +43,16 @@ export class SharedGroupProcessor {
   /** The topics whose groups without a consumer are being advanced. */
   readonly #advancing = new Set<TopicState>();
 
-  constructor(context: SessionContext, parts: Parts) {
+  constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
     for (const topic of context.state.topics.all()) this.adopt(topic);
-    this.#sweepAtMs = context.steadyClock() + sharedLimits.silenceMs;
+    this.#sweepAtMs = context.elapsedMs() + sharedLimits.silenceMs;
   }
 
   /** A new leader knows only the consumers that hold leases. The consumer '' stands for the others until they have joined again. */
   adopt(topic: TopicState): void {
-    const untilMs = this.#context.steadyClock() + sharedLimits.silenceMs;
+    const untilMs = this.#context.elapsedMs() + sharedLimits.silenceMs;
     for (const group of groupsOf(topic)) {
       const consumers = new Map([['', untilMs]]);
       for (const progress of topic.groups.get(group) ?? [])
@@ -93,7 +93,7 @@ export class SharedGroupProcessor {
   }
 
   tick(): void {
-    const nowMs = this.#context.steadyClock();
+    const nowMs = this.#context.elapsedMs();
     for (const [group, consumers] of this.#consumers)
       for (const [consumer, untilMs] of consumers) if (untilMs <= nowMs) this.#remove(group, consumer);
     if (nowMs < this.#sweepAtMs) return;
@@ -124,7 +124,7 @@ export class SharedGroupProcessor {
       return reply(refused('LIMIT_EXCEEDED', text));
     }
     const consumers = this.#consumers.get(group) ?? new Map<string, number>();
-    this.#consumers.set(group, consumers.set(consumer, this.#context.steadyClock() + sharedLimits.silenceMs));
+    this.#consumers.set(group, consumers.set(consumer, this.#context.elapsedMs() + sharedLimits.silenceMs));
     this.#parts.clientAlive(consumer);
     const filter = { kind: 'mqtt', expression: parseShared(change.filter)?.filter ?? '' } as const;
     return this.#confirm(

@@ -5,7 +5,7 @@ import type { QueueEnd } from '../../codecs/queue-ends.ts';
 import { highestEnds } from '../../topics/ordering-barriers.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { growthAhead } from '../waiting-receives/growth-ahead.ts';
 import type { BarrierResponse, BarrierQuery } from '../waiting-receives/passed-barriers.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
@@ -54,10 +54,10 @@ export class BarrierProcessor {
    * offsets. It may be called repeatedly for one move.
    */
   onArriving: (topic: string) => void = () => undefined;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #receives: ReceiveProcessor;
 
-  constructor(context: SessionContext, receives: ReceiveProcessor) {
+  constructor(context: LeaderContext, receives: ReceiveProcessor) {
     this.#context = context;
     this.#receives = receives;
   }

@@ -14,7 +14,7 @@ import {
 import { growthProblem, isSharedInOrder, slicesOf, type TopicConfig } from '../../../model/topics.ts';
 import { dataFormats, formatForRetention, formatToShare } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
 import { noFormat, noTopic, notLeader, pinnedTopic, cooldownRefusal } from '../refusals.ts';
 import type { SendProcessor } from '../send/sends.ts';
@@ -70,12 +70,12 @@ export interface PlacedTopic {
 export class PlacementProcessor {
   /** Called when this broker group has committed a placement that the topic's other broker groups must receive. */
   onDecided: (topic: PlacedTopic) => void = () => undefined;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
   readonly #topics: TopicProcessor;
 
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     processors: { readonly sends: SendProcessor; readonly topics: TopicProcessor },
   ) {
     this.#context = context;

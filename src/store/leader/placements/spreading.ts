@@ -9,7 +9,7 @@ import {
   type SpreadMode,
 } from '../../../model/placement.ts';
 import { isOrdered, type TopicConfig } from '../../../model/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { cooldownRefusal, noFormat } from '../refusals.ts';
 
 /** A request to a topic's home to redistribute the topic's slices. */
@@ -60,7 +60,7 @@ function chosen({ groups, owners }: Placement, { candidates, count }: SpreadRequ
 
 /** Returns a refusal if the placement would break transactions, which need all their topics in one broker group. */
 export function bindingRefusal(
-  { state, relocation, format, groupName }: SessionContext,
+  { state, relocation, format, groupName }: LeaderContext,
   { topic, mode }: SpreadRequest,
   next: Placement,
 ): Outcome<never> | undefined {
@@ -82,7 +82,7 @@ export function bindingRefusal(
  * Limits the goal of a topic that transactions use to one broker group. The topic then does not extend to new broker groups, and
  * returns to its home if an older release has spread it.
  */
-export function confined({ state }: SessionContext, config: TopicConfig): TopicConfig {
+export function confined({ state }: LeaderContext, config: TopicConfig): TopicConfig {
   const { name, placement } = config;
   if (placement === undefined || !state.relocations.isBound(name)) return config;
   const owners = ownersOf(placement);

@@ -4,7 +4,7 @@ import { isOrdered } from '../../../model/topics.ts';
 import { unacknowledged } from '../../queues/backlog.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { subscriptionsOf } from '../group-queues.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 
@@ -12,12 +12,12 @@ const retryMs = 10_000;
 
 /** Decides which of this broker group's parts of multi-group topics move, and which broker groups inherit them. */
 export class DueParts {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #receives: ReceiveProcessor;
   /** How often targets have declined each part, and when it is offered to the next one. */
   readonly #declined = new WeakMap<TopicState, { readonly count: number; readonly untilMs: number }>();
 
-  constructor(context: SessionContext, receives: ReceiveProcessor) {
+  constructor(context: LeaderContext, receives: ReceiveProcessor) {
     this.#context = context;
     this.#receives = receives;
   }
@@ -36,11 +36,11 @@ export class DueParts {
 
   decline(topic: TopicState): void {
     const count = (this.#declined.get(topic)?.count ?? 0) + 1;
-    this.#declined.set(topic, { count, untilMs: this.#context.steadyClock() + retryMs });
+    this.#declined.set(topic, { count, untilMs: this.#context.elapsedMs() + retryMs });
   }
 
   isPostponed(topic: TopicState): boolean {
-    return (this.#declined.get(topic)?.untilMs ?? -Infinity) > this.#context.steadyClock();
+    return (this.#declined.get(topic)?.untilMs ?? -Infinity) > this.#context.elapsedMs();
   }
 
   storedIn(topic: TopicState): number {

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
-import { askFormerMs } from '../../../model/placement.ts';
+import { moveCooldownMs } from '../../../model/placement.ts';
 import type { OfferedTopic, RelocationOffer, RelocationPlan } from '../../../model/relocation.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
 import type { Relocation } from '../../relocation/relocation-table.ts';
@@ -8,7 +8,7 @@ import { encodeItems } from '../../relocation/state-items.ts';
 import { holdersOf } from '../../retention/holders.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
 import { ReadScan } from '../read-scan.ts';
 import type { SendProcessor } from '../send/sends.ts';
@@ -32,14 +32,14 @@ export class RelocationSource {
   /** Why the relocation is not making progress, or ''. */
   problem = '';
   readonly parts: DueParts;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
   readonly #kinds: readonly PendingRecords[];
   /** The next offset to copy, by topic and queue id. */
   #copied = new Map<string, Map<number, number>>();
 
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     { sends, receives }: { readonly sends: SendProcessor; readonly receives: ReceiveProcessor },
     kinds: readonly PendingRecords[],
   ) {
@@ -202,7 +202,9 @@ export class RelocationSource {
     const { state, clock, relocation } = this.#context;
     if (!relocation.isLeaving)
       for (const names of [relocation.declined, relocation.avoided, this.#copied]) names.clear();
-    const over = state.relocations.inPhase('moved').filter(({ movedMs }) => movedMs + askFormerMs <= clock());
+    const over = state.relocations
+      .inPhase('moved')
+      .filter(({ movedMs }) => movedMs + moveCooldownMs <= clock());
     if (over.length > 0 && !(relocation.isLeaving && letters.remaining > 0))
       await this.#write('endRelocation', over);
   }

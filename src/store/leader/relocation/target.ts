@@ -14,7 +14,7 @@ import { copyRoomBytes } from '../../limits.ts';
 import { messagesIn } from '../../messages/runs.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { Processor } from '../processor.ts';
 import { diskFull, overloaded } from '../refusals.ts';
 import { tooLarge } from '../send/send-checks.ts';
@@ -28,7 +28,7 @@ const stepBytesMax = 2 * 1024 * 1024;
 const abandonedMs = 60_000;
 const superseded = refused('CHANGE_PENDING', 'the transfer was interrupted, and resumes automatically');
 
-interface Leader {
+interface TargetDeps {
   readonly processors: readonly Processor[];
   readonly sends: SendProcessor;
 }
@@ -45,8 +45,8 @@ interface Attempt {
  * of a hidden copy is always current.
  */
 export class RelocationTarget {
-  readonly #context: SessionContext;
-  readonly #leader: Leader;
+  readonly #context: LeaderContext;
+  readonly #leader: TargetDeps;
   /** The only attempt of each source that may continue. An election at the target ends all attempts. */
   readonly #attempts = new Map<string, Attempt>();
   readonly #share = { held: 0 };
@@ -54,7 +54,7 @@ export class RelocationTarget {
   #isBusy = false;
   #usedMs: number | undefined;
 
-  constructor(context: SessionContext, leader: Leader) {
+  constructor(context: LeaderContext, leader: TargetDeps) {
     this.#context = context;
     this.#leader = leader;
   }
@@ -79,8 +79,8 @@ export class RelocationTarget {
   }
 
   async #discardParts(): Promise<void> {
-    const { state, steadyClock } = this.#context;
-    const isIdle = steadyClock() - (this.#usedMs ??= steadyClock()) >= abandonedMs;
+    const { state, elapsedMs } = this.#context;
+    const isIdle = elapsedMs() - (this.#usedMs ??= elapsedMs()) >= abandonedMs;
     const commands: Command[] = [];
     for (const { deleted, config, inheritance } of isIdle ? state.topics.all() : [])
       if (!deleted && inheritance.copy !== undefined && !this.#isLeaving(inheritance.copy.source))
@@ -217,8 +217,8 @@ export class RelocationTarget {
   #writeOf(step: RelocationStep, { parts }: Attempt): CopyWrite | undefined {
     const { source, records } = step;
     if (parts.length === 0) return this.#continuesCopies(step) ? { records, ends: new Map() } : undefined;
-    const { state, groupName, steadyClock } = this.#context;
-    this.#usedMs = steadyClock();
+    const { state, groupName, elapsedMs } = this.#context;
+    this.#usedMs = elapsedMs();
     // The source deletes all the attempt's parts after the activation, so none of their copies may have been discarded.
     const isIntact = parts.every(({ inheritance }) => inheritance.copy?.source === source);
     return isIntact && state.brokerGroups.modeOf(groupName) === 'open'

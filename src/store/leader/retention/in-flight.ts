@@ -3,7 +3,7 @@ import { deadLetterKey } from '../../../model/resource-key.ts';
 import { decodeCommand, hasSubject, type Command } from '../../commands/commands.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder } from '../work-queue.ts';
 
 /** The commands of each log entry by topic. An entry is decoded only if somebody asks while it is in flight. */
@@ -11,7 +11,7 @@ const scans = new WeakMap<readonly Buffer[], { scanned: number; readonly byTopic
 
 /** Returns the commands for a topic that precede the end of the draft in the log, but have not been applied yet. */
 export function commandsInFlight(
-  context: SessionContext,
+  context: LeaderContext,
   draft: DraftBuilder,
   topic: TopicState,
 ): readonly Command[] {
@@ -45,7 +45,7 @@ function topicOf(command: Command): string {
 
 /** Returns the first offset that a queue will have once the trims in flight have been applied. */
 export function firstOffsetAhead(
-  context: SessionContext,
+  context: LeaderContext,
   draft: DraftBuilder,
   topic: TopicState,
   queueId: number,

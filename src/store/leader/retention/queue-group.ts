@@ -3,7 +3,7 @@ import { queueGroup } from '../../../model/jms.ts';
 import type { Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import { admittedBegin } from '../waiting-receives/begin-work.ts';
 import { commandsInFlight } from './in-flight.ts';
@@ -14,7 +14,7 @@ import type { ByUser } from '../../../model/quotas.ts';
  * implicit, and starts only on a topic without consumer groups.
  */
 export function beginQueueGroup(
-  context: SessionContext,
+  context: LeaderContext,
   { name, isDeclared, user = '' }: ByUser<{ readonly name: string; readonly isDeclared: boolean }>,
   reply: Reply<null>,
 ): void {

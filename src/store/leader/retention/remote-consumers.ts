@@ -1,7 +1,7 @@
 import { done } from '../../../errors/outcome.ts';
 import type { Reply } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
 
 /** The consumer groups of each requested topic, in the order of the request. */
@@ -21,11 +21,11 @@ export class RemoteConsumers {
   /** Calls `list` in another broker group. Resolves to undefined if that group does not respond. */
   fetch: (brokerGroup: string, topics: readonly string[]) => Promise<ConsumersByTopic | undefined> = () =>
     Promise.resolve(undefined);
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** When each reason to wait was first seen. It contains only the reasons that the latest check found. */
   #waitsSinceMs = new Map<string, number>();
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 
@@ -42,7 +42,7 @@ export class RemoteConsumers {
    * @param isUrgent whether the disk is filling up, in which case another broker group's outage must not stop the cleanup
    */
   async check(topics: readonly TopicState[], isUrgent: boolean): Promise<ReadonlySet<TopicState>> {
-    const nowMs = this.#context.steadyClock();
+    const nowMs = this.#context.elapsedMs();
     const waits = new Map<string, number>();
     const hasWaited = (reason: string): boolean => {
       const sinceMs = this.#waitsSinceMs.get(reason) ?? nowMs;

@@ -3,7 +3,7 @@ import type { TopicConfig } from '../../../model/topics.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import { keepsTombstone } from '../../topics/start-offsets.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { commandsInFlight } from './in-flight.ts';
 
 /** The newest `kept` tombstones stay. Others stay for `minAgeMs`, because they keep late placements from recreating their topics. */
@@ -13,18 +13,18 @@ const removalsMax = 1000;
 
 /** Removes the tombstones of deleted topics, so that short-lived topics cannot grow the replicated state without bound (S28). */
 export class Tombstones {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   /** When this leader first saw each tombstone. A recreated topic has a new configuration object. */
   readonly #seenMs = new WeakMap<TopicConfig, number>();
   #checkAtMs = 0;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 
   tick(): void {
-    const { state, steadyClock, format, workQueue } = this.#context;
-    const nowMs = steadyClock();
+    const { state, elapsedMs, format, workQueue } = this.#context;
+    const nowMs = elapsedMs();
     if (nowMs < this.#checkAtMs || format() < dataFormats.retention) return;
     this.#checkAtMs = nowMs + checkIntervalMs;
     const tombstones = [...state.topics.all()]

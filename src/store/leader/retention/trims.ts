@@ -9,7 +9,7 @@ import { deadLetterRetentionOf, readersOf, type Holder } from '../../retention/h
 import { releasedTo, type TopicRelease } from '../../retention/release.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder } from '../work-queue.ts';
 import { changesSettings, commandsInFlight, firstOffsetAhead, neededAfter } from './in-flight.ts';
 import { RemoteConsumers } from './remote-consumers.ts';
@@ -34,10 +34,10 @@ interface Overtaken {
  */
 export class TrimProcessor {
   readonly remoteConsumers: RemoteConsumers;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #onTrimmed: (topic: TopicState) => void;
 
-  constructor(context: SessionContext, onTrimmed: (topic: TopicState) => void) {
+  constructor(context: LeaderContext, onTrimmed: (topic: TopicState) => void) {
     this.remoteConsumers = new RemoteConsumers(context);
     this.#context = context;
     this.#onTrimmed = onTrimmed;

@@ -23,9 +23,9 @@ export class Avoidance {
   #takenMs: number | undefined;
   #untilMs = 0;
 
-  constructor(table: AvoidTable, steadyClock: () => number) {
+  constructor(table: AvoidTable, elapsedMs: () => number) {
     this.#table = table;
-    this.#clock = steadyClock;
+    this.#clock = elapsedMs;
   }
 
   /**

@@ -8,7 +8,7 @@ import { singleIdHash } from '../../messages/packed-message.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 import { findInIncarnation } from '../../topics/topic-incarnations.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 // Deduplication. A message is identified by the hash of its topic and id. The leader detects a duplicate by looking up that hash
 // in three places: the tables of delayed and uncommitted messages, the replicated dedup window of recently stored ids, and the
@@ -26,7 +26,7 @@ export function pendingTypeOf(records: Buffer, at: number): PendingType | undefi
 }
 
 export interface DedupState {
-  readonly context: SessionContext;
+  readonly context: LeaderContext;
   /** The ids of the messages in log entries that the leader has built but not yet applied, oldest first. */
   readonly inFlight: DedupWindow;
   pendingOf(type: PendingType): PendingMessages;

@@ -2,7 +2,7 @@ import { refused, type Outcome } from '../../../errors/outcome.ts';
 import type { Refusals } from '../../../metrics/refusals.ts';
 import { shareOf } from '../../../model/placement.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 
 /**
  * A token bucket that holds one second's worth of tokens. A request is admitted while the balance is positive. If the request
@@ -45,7 +45,7 @@ export class SendQuota {
 
   constructor(
     config: TopicConfig,
-    { clock, refusals, groupName }: Pick<SessionContext, 'clock' | 'refusals' | 'groupName'>,
+    { clock, refusals, groupName }: Pick<LeaderContext, 'clock' | 'refusals' | 'groupName'>,
   ) {
     const { maxSendRate, maxSendBytes, placement } = config;
     // If the topic spans several broker groups, each gets a share of the quota in proportion to its slices.

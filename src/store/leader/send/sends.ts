@@ -6,7 +6,7 @@ import { asSingleMessages } from '../../messages/packed-message.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 import type { PendingMessages } from '../../delays-and-transactions/pending-messages.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { checkMessages, tooLarge } from './send-checks.ts';
 import { hasQuota, SendQuota } from './send-quota.ts';
 import { SlowedSends, type SlowedSend } from './slowed-sends.ts';
@@ -34,7 +34,7 @@ const maxIdsInFlight = 1 << 22;
 
 /** Validates sends and queues them for the log. Each message is assigned its queue and offset when its log entry is built. */
 export class SendProcessor implements SendHost {
-  readonly context: SessionContext;
+  readonly context: LeaderContext;
   readonly inFlight = new DedupWindow(maxIdsInFlight);
   readonly redirected: RedirectedSends;
   readonly isolation: Isolation;
@@ -52,7 +52,7 @@ export class SendProcessor implements SendHost {
   readonly #tails = new Map<string, Tail>();
   readonly #slowed: SlowedSends;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.context = context;
     this.redirected = new RedirectedSends(context.clock);
     this.isolation = new Isolation(context);

@@ -52,9 +52,8 @@ export class SessionBacklogs {
   }
 
   tick(): void {
-    const { state, steadyClock } = this.#deps.context;
-    if (state.sessions.pinned.size + this.#topics.size > 0 && steadyClock() >= this.#nextMs)
-      void this.#start();
+    const { state, elapsedMs } = this.#deps.context;
+    if (state.sessions.pinned.size + this.#topics.size > 0 && elapsedMs() >= this.#nextMs) void this.#start();
   }
 
   /** Resolves after a sweep that started after the call. */
@@ -74,7 +73,7 @@ export class SessionBacklogs {
   }
 
   async #sweepAll(): Promise<void> {
-    const { state, steadyClock } = this.#deps.context;
+    const { state, elapsedMs } = this.#deps.context;
     for (const topic of this.#topics.keys()) if (topic.deleted) this.#topics.delete(topic);
     let hasMore = false;
     for (const name of state.sessions.pinned.topics()) {
@@ -83,7 +82,7 @@ export class SessionBacklogs {
     }
     this.#nextMs = hasMore
       ? 0
-      : steadyClock() + Math.max(intervalMs, state.sessions.size * intervalMsPerSession);
+      : elapsedMs() + Math.max(intervalMs, state.sessions.size * intervalMsPerSession);
   }
 
   /** Resolves to whether the topic needs another sweep at once. */
@@ -118,11 +117,11 @@ export class SessionBacklogs {
   }
 
   #inputsOf(topic: TopicState, swept: SweptTopic): string {
-    const { state, steadyClock, copiesBelow } = this.#deps.context;
+    const { state, elapsedMs, copiesBelow } = this.#deps.context;
     const end = topic.maxOffset(topic.firstQueue);
-    if (steadyClock() >= swept.sample.atMs + stallMs) {
+    if (elapsedMs() >= swept.sample.atMs + stallMs) {
       swept.stalledBelow = swept.sample.end;
-      swept.sample = { end, atMs: steadyClock() };
+      swept.sample = { end, atMs: elapsedMs() };
     }
     const { version, saved } = state.sessions;
     const offsets = [

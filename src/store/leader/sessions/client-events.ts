@@ -10,7 +10,7 @@ import type { RowName } from '../../../model/sessions/listing.ts';
 import type { Reply } from '../../api.ts';
 import { LastEvents } from '../../sessions/event-journal.ts';
 import { textOf } from '../commits/projection.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
 const pollMsMax = 3000;
@@ -25,12 +25,12 @@ interface Poll extends ParkedRequest {
 
 /** Serves the event journal. It keeps refusals out of the log, because unauthenticated clients can cause them (S43). */
 export class ClientEventProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #polls: ParkedRequests<Poll>;
   readonly #refusals = new LastEvents();
   readonly #shares = new Map<string, { readonly cursor: EventCursor; readonly untilMs: number }>();
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
     this.#polls = new ParkedRequests({ clock: context.clock, limit: context.limits.maxParkedPolls });
   }

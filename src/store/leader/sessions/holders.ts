@@ -3,7 +3,7 @@ import type { WatchSessionsRequest, WatchSessionsResult } from '../../../model/s
 import { sessionTimes } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { textOf } from '../commits/projection.ts';
 import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
@@ -44,12 +44,12 @@ interface Holder {
 
 /** Tracks which holders are alive, and tells them through their watches which connections they must close. */
 export class Holders {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #holders = new Map<string, Holder>();
   readonly #watches: ParkedRequests<Watch>;
   #prefixes = 0;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
     this.#watches = new ParkedRequests({ clock: context.clock, limit: context.limits.maxParkedPolls });
   }
@@ -83,25 +83,25 @@ export class Holders {
 
   seen(key: HolderKey): void {
     const holder = this.#holder(key);
-    holder.seenMs = this.#context.steadyClock();
+    holder.seenMs = this.#context.elapsedMs();
     holder.activeMs = holder.seenMs;
     holder.requests += 1;
   }
 
   activity(key: HolderKey): { readonly silentMs: number; readonly requests: number } {
     const { seenMs, requests } = this.#holder(key);
-    return { silentMs: this.#context.steadyClock() - seenMs, requests };
+    return { silentMs: this.#context.elapsedMs() - seenMs, requests };
   }
 
   /** Whether the holder's sessions must be disconnected. A new leader gives every holder the full time. */
   isSilent(key: HolderKey): boolean {
-    return this.#holder(key).seenMs + sessionTimes.holderMs <= this.#context.steadyClock();
+    return this.#holder(key).seenMs + sessionTimes.holderMs <= this.#context.elapsedMs();
   }
 
   /** Returns how long a takeover waits for the holder. A holder that stopped watching a while ago would not receive the request. */
   takeoverWaitMs(key: HolderKey): number {
     const holder = this.#holder(key);
-    const idleMs = this.#watches.of(holder).size > 0 ? 0 : this.#context.steadyClock() - holder.activeMs;
+    const idleMs = this.#watches.of(holder).size > 0 ? 0 : this.#context.elapsedMs() - holder.activeMs;
     return Math.min(sessionTimes.takeoverMs, 2 * sessionTimes.takeoverMs - idleMs);
   }
 
@@ -125,8 +125,8 @@ export class Holders {
   }
 
   tick(): void {
-    const { steadyClock, state } = this.#context;
-    const nowMs = steadyClock();
+    const { elapsedMs, state } = this.#context;
+    const nowMs = elapsedMs();
     for (const watch of this.#watches.due()) this.#end(watch);
     for (const [text, { key, seenMs }] of this.#holders) {
       const isGone =
@@ -144,7 +144,7 @@ export class Holders {
     const text = textOf({ topic, name });
     const known = this.#holders.get(text);
     if (known !== undefined) return known;
-    const nowMs = this.#context.steadyClock();
+    const nowMs = this.#context.elapsedMs();
     const holder = {
       key: { topic, holder: name },
       prefix: this.#newPrefix(),
@@ -176,7 +176,7 @@ export class Holders {
 
   #end(watch: Watch): void {
     if (!this.#watches.remove(watch)) return;
-    watch.key.activeMs = this.#context.steadyClock();
+    watch.key.activeMs = this.#context.elapsedMs();
     this.#context.reads.read(watch.reply, () => this.#result(watch.request));
   }
 

@@ -13,14 +13,14 @@ import type { Reply } from '../../api.ts';
 import { oldestSession } from '../../sessions/oldest-session.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 
 /** Lists and describes sessions for operators. */
 export class SessionListing {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

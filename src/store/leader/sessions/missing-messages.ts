@@ -2,7 +2,7 @@ import { done, refused } from '../../../errors/outcome.ts';
 import type { SkipMissingRequest } from '../../../model/sessions/listing.ts';
 import type { Reply } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 
 /**
@@ -10,10 +10,10 @@ import { noTopic } from '../refusals.ts';
  * position as usual, so the permission is not replicated, and ends with the leader's term.
  */
 export class MissingMessages {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #skippedBelow = new WeakMap<TopicState, number>();
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

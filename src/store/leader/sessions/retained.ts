@@ -10,7 +10,7 @@ import type { ReadRetainedRequest, ReadRetainedResult } from '../../../model/ses
 import type { Reply } from '../../api.ts';
 import { FilterScan } from '../../sessions/filter-scan.ts';
 import type { RetainedRow } from '../../codecs/session-rows.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import { transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
@@ -40,7 +40,7 @@ interface PageQuery {
 /** Reads, lists and deletes retained messages, and removes those that have expired. */
 export class RetainedProcessor {
   readonly #deps: TransactionDeps;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   #sweepAtMs = 0;
 
   constructor(deps: TransactionDeps) {

@@ -12,7 +12,7 @@ import type { ReadMessagesRequest, Reply } from '../../api.ts';
 import type { RowKey, SessionRow } from '../../codecs/session-rows.ts';
 import { resumableFrom } from '../../sessions/oldest-session.ts';
 import { minOffset } from '../../sources.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { MessageReads } from '../message-reads.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { CommitProcessor } from '../commits/commits.ts';
@@ -51,14 +51,14 @@ export class SessionProcessors {
   readonly missing: MissingMessages;
   readonly commits: CommitProcessor;
   readonly backlogs: SessionBacklogs;
-  /** The processors that have hooks, for `LeaderSession.processors`. */
+  /** The processors that have hooks, for `Leader.processors`. */
   readonly processors: readonly Processor[];
   readonly #deps: TransactionDeps;
   readonly #opens: OpenProcessor;
   readonly #steps: StepProcessor;
   readonly #expiry: SessionExpiry;
 
-  constructor(context: SessionContext, sends: SendProcessor, pause: () => Promise<void>) {
+  constructor(context: LeaderContext, sends: SendProcessor, pause: () => Promise<void>) {
     const onChanged = (key: RowKey, row: SessionRow | undefined, old: SessionRow | undefined): void => {
       if (old !== undefined) this.backlogs.changed(old, row);
       if (row !== undefined) this.#expiry.changed(row);

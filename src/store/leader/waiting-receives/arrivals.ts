@@ -8,7 +8,7 @@ import { addNumber } from '../../../model/number-ranges.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { Allowance } from '../../queues/allowance.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { isWithheld } from './availability.ts';
 import { growthAhead } from './growth-ahead.ts';
@@ -47,11 +47,11 @@ interface Share {
  * a message one commit sooner. Any remaining messages are delivered from their queues as usual.
  */
 export class ArrivalLeases {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #table: PollTable;
   readonly #jobs: ReceiveJobs;
 
-  constructor(context: SessionContext, { table, jobs }: { table: PollTable; jobs: ReceiveJobs }) {
+  constructor(context: LeaderContext, { table, jobs }: { table: PollTable; jobs: ReceiveJobs }) {
     this.#context = context;
     this.#table = table;
     this.#jobs = jobs;

@@ -4,7 +4,7 @@ import type { Delivery, PeekResult, ReceiveRequest } from '../../api.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { Growth } from '../../topics/growth.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { unreadable } from '../refusals.ts';
 import type { UnreadableRange } from '../unreadable-ranges.ts';
 import { maxBatch } from '../../queues/allowance.ts';
@@ -21,7 +21,7 @@ export const nothing: PeekResult = { has: 'nothing', queueId: 0 };
 
 /** Whether the consumer group's receives must wait, because the group is paused or its classic consumers are running. */
 export function isWithheld(
-  { state, classicActivity }: SessionContext,
+  { state, classicActivity }: LeaderContext,
   topic: TopicState,
   group: string,
 ): boolean {
@@ -41,11 +41,11 @@ export type ReadyFor = (request: ReceiveRequest) => Ready;
 
 /** Finds the queues from which a consumer group's ordinary receives can get messages. */
 export class Availability {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #picker: Picker;
   readonly #groups: MessageGroups;
 
-  constructor(context: SessionContext, picker: Picker, groups: MessageGroups) {
+  constructor(context: LeaderContext, picker: Picker, groups: MessageGroups) {
     this.#context = context;
     this.#picker = picker;
     this.#groups = groups;
@@ -135,13 +135,15 @@ export class Availability {
   }
 
   #mayRedeliver(topic: TopicState, progress: QueueProgress | undefined, inFlight: QueueAhead): boolean {
-    return !inFlight.hasAgain && progress !== undefined && this.#picker.hasExpiredLease(topic, progress);
+    return (
+      !inFlight.hasRedeliveries && progress !== undefined && this.#picker.hasExpiredLease(topic, progress)
+    );
   }
 }
 
 /** Returns the range that holds a queue's first retained message from the offset `next` on, if that message is unreadable. */
 function unreadableAt(
-  context: SessionContext,
+  context: LeaderContext,
   topic: TopicState,
   queueId: number,
   next: number,
@@ -154,7 +156,7 @@ function unreadableAt(
 
 /** Returns the response to a receive that has timed out. A queue whose next message is unreadable must not appear empty (S30). */
 export function withoutMessages(
-  context: SessionContext,
+  context: LeaderContext,
   { topic, group }: PollQueue,
   { request }: Poll,
 ): Outcome<readonly Delivery[]> {
@@ -177,7 +179,7 @@ export function queueInTurn({ topic, rotation }: PollQueue, i: number): number {
 }
 
 /** Counts and returns the refusal of a receive that is at the lease limit. */
-export function tooManyLeases({ limits, refusals }: SessionContext, group: string): Outcome<never> {
+export function tooManyLeases({ limits, refusals }: LeaderContext, group: string): Outcome<never> {
   refusals.count('leases');
   return refused(
     'OVERLOADED',
@@ -204,7 +206,9 @@ function leastBehind({ leases }: QueueAhead): number {
 export function choose(queue: PollQueue, poll: Poll, open: ReadonlySet<number>): readonly number[] {
   const { retryQueues } = poll;
   if (retryQueues.length > 0)
-    return retryQueues.some((id) => queue.isHeld(id) || queue.ahead.of(id).hasAgain) ? [] : retryQueues;
+    return retryQueues.some((id) => queue.isHeld(id) || queue.ahead.of(id).hasRedeliveries)
+      ? []
+      : retryQueues;
   for (const queueId of open) return [queueId];
   return [];
 }

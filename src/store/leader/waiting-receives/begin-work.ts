@@ -6,14 +6,14 @@ import { isSharedGroup } from '../../../model/mqtt/shared-groups.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { Beginner } from './first-ends.ts';
 import { QuotaAdmission } from '../quota-admission.ts';
 
 /** Whether a new consumer group skips the topic's existing messages. */
 export function beginsAtTheEnd(
-  { state, groupName }: SessionContext,
+  { state, groupName }: LeaderContext,
   { topic, group, isKnownElsewhere = false, isEarly = false }: Beginner,
 ): boolean {
   if (isSharedGroup(topic.config.name, group)) return true;
@@ -48,13 +48,13 @@ export function addBeginning(
  */
 export class BeginWork implements Work {
   readonly bytes: number;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #beginner: Beginner;
   readonly #end: (refusal: Outcome<never> | undefined) => void;
 
   /** @param end called once when the work finishes; its argument is the failure, or undefined on success */
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     beginner: Beginner,
     end: (refusal: Outcome<never> | undefined) => void,
   ) {
@@ -91,7 +91,7 @@ export class BeginWork implements Work {
 
 /** Like `BeginWork`, but fails if the consumer group exceeds the quota of the broker group or of the user that starts it. */
 export function admittedBegin(
-  context: SessionContext,
+  context: LeaderContext,
   beginner: Beginner,
   user: string,
   end: (refusal: Outcome<never> | undefined) => void,

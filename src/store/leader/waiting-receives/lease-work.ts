@@ -5,7 +5,7 @@ import { leaseLimits } from '../../consumers/lease-limits.ts';
 import type { Lease } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { LeasesAhead } from './leases-ahead.ts';
 import type { Pick, Picked } from './picked.ts';
@@ -65,11 +65,11 @@ export interface LeaseEnd {
  */
 export class LeaseWork implements Work {
   readonly bytes: number;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #wanted: Wanted;
   readonly #end: LeaseEnd;
 
-  constructor(context: SessionContext, wanted: Wanted, end: LeaseEnd) {
+  constructor(context: LeaderContext, wanted: Wanted, end: LeaseEnd) {
     this.#context = context;
     this.#wanted = wanted;
     this.#end = end;

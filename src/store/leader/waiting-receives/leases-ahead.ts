@@ -15,12 +15,18 @@ export interface QueueAhead {
   /** The number of messages that the lease commands in flight deliver for the first time. */
   readonly messages: number;
   /** Whether any of the lease commands in flight redelivers messages. */
-  readonly hasAgain: boolean;
+  readonly hasRedeliveries: boolean;
   /** Whether any of the lease commands in flight leaves skipped messages for other consumers. */
   readonly hasSkipped: boolean;
 }
 
-const nothing: QueueAhead = { leases: 0, next: undefined, messages: 0, hasAgain: false, hasSkipped: false };
+const nothing: QueueAhead = {
+  leases: 0,
+  next: undefined,
+  messages: 0,
+  hasRedeliveries: false,
+  hasSkipped: false,
+};
 
 /**
  * Tracks the lease commands that one consumer group has in flight for each queue of a topic. Each command starts at the offset
@@ -108,7 +114,7 @@ function summaryOf(leases: readonly Picked[]): QueueAhead {
     leases: leases.length,
     next: leases.at(-1)?.next,
     messages: leases.reduce((sum, { picks }) => sum + newOf(picks), 0),
-    hasAgain: leases.some(({ again }) => again.length > 0),
+    hasRedeliveries: leases.some(({ again }) => again.length > 0),
     hasSkipped: leases.some(({ skipped }) => skipped !== undefined),
   };
 }

@@ -9,7 +9,7 @@ import type { ReadAhead } from '../../queues/read-ahead.ts';
 import { minOffset, type QueueUnits } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { Allowance } from '../../queues/allowance.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { findExpiredLeases } from '../leases/expired-leases.ts';
 import { growthAhead } from './growth-ahead.ts';
 import { MessageOrder, withoutOvertaking } from '../leases/message-order.ts';
@@ -44,12 +44,12 @@ export interface Source {
  * gets messages with expired leases first, and then new messages.
  */
 export class Picker {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #reader: QueueReader;
   readonly #redeliveries: Redeliveries;
   readonly #groups: MessageGroups;
 
-  constructor(context: SessionContext, groups: MessageGroups) {
+  constructor(context: LeaderContext, groups: MessageGroups) {
     this.#context = context;
     this.#groups = groups;
     this.#reader = new QueueReader(context);
@@ -85,7 +85,7 @@ export class Picker {
     const { progress } = picked;
     const { topic, allowance, ahead, groups } = source;
     const inOrder = groups?.available(allowance.messages);
-    if (progress !== undefined && !ahead.hasAgain) {
+    if (progress !== undefined && !ahead.hasRedeliveries) {
       const offsets =
         inOrder ?? findExpiredLeases(this.#context, { topic, progress, max: allowance.messages });
       if (offsets.length > 0)

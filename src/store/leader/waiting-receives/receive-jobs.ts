@@ -1,7 +1,7 @@
 import { done, type Outcome } from '../../../errors/outcome.ts';
 import type { Delivery, ReceiveRequest } from '../../api.ts';
 import { Allowance } from '../../queues/allowance.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { handleOf } from '../leases/acks.ts';
 import { UnreadableError } from '../unreadable-ranges.ts';
 import { withoutMessages } from './availability.ts';
@@ -49,10 +49,10 @@ interface JobParts {
  * messages in one log entry, and replies.
  */
 export class ReceiveJobs {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #parts: JobParts;
 
-  constructor(context: SessionContext, parts: JobParts) {
+  constructor(context: LeaderContext, parts: JobParts) {
     this.#context = context;
     this.#parts = parts;
   }

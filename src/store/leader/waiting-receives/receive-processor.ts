@@ -10,7 +10,7 @@ import type {
 import { FilterCache, type CompiledFilter } from '../../../model/filter/filter-cache.ts';
 import { FilterSyntaxError } from '../../../model/filter/syntax-error.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import type { SessionContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { SelectiveReceives, selectorProblem } from './selectors/selective-receives.ts';
 import { ArrivalLeases } from './arrivals.ts';
 import {
@@ -49,7 +49,7 @@ export interface Reservation {
 
 /** Handles receive requests. Each request waits until messages are available or its deadline passes. */
 export class ReceiveProcessor {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #groups: MessageGroups;
   readonly #picker: Picker;
   readonly #table = new PollTable();
@@ -61,7 +61,7 @@ export class ReceiveProcessor {
 
   /** @param giveBack ends the lease on a delivery whose receive was cancelled while the lease command was in flight */
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     soon: (run: () => void) => void,
     giveBack: (request: ReceiveRequest, delivery: Delivery) => void,
   ) {
@@ -168,7 +168,7 @@ export class ReceiveProcessor {
     else this.#noteFilter(queue, { filter: filter.canonical, clientId: request.clientId });
     queue.lastUsedMs = nowMs;
     queue.lastClientId = request.clientId;
-    queue.lastRequestMs = this.#context.steadyClock();
+    queue.lastRequestMs = this.#context.elapsedMs();
     queue.isEarly ||= request.isEarly === true;
     const drains = isDraining(request);
     queue.hasDrains ||= drains;

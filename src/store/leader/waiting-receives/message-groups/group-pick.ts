@@ -7,7 +7,7 @@ import type { ReceiveRequest } from '../../../api.ts';
 import { noMessageGroup } from '../../../consumers/lease.ts';
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
-import type { SessionContext } from '../../context.ts';
+import type { LeaderContext } from '../../context.ts';
 import type { Picked } from '../picked.ts';
 import type { PollQueue } from '../waiting-receives.ts';
 import type { GroupPlan } from './group-plan.ts';
@@ -33,7 +33,7 @@ export function groupOfRecord({ config }: TopicState, record: Buffer): number {
 
 /** Decides which messages of one queue a sticky receive takes. The caller must pass the messages in offset order. */
 export class GroupPick {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #receiver: Receiver;
   readonly #plan: GroupPlan | undefined;
   /** Whether this receive takes each unowned group that it has reached. */
@@ -44,7 +44,7 @@ export class GroupPick {
   /** How many more messages may wait for other consumers. */
   #room: number;
 
-  constructor(context: SessionContext, receiver: Receiver, plan: GroupPlan | undefined) {
+  constructor(context: LeaderContext, receiver: Receiver, plan: GroupPlan | undefined) {
     this.#context = context;
     this.#receiver = receiver;
     this.#plan = plan;

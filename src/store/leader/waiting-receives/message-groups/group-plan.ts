@@ -1,7 +1,7 @@
 import { noMessageGroup, type Lease } from '../../../consumers/lease.ts';
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
-import type { SessionContext } from '../../context.ts';
+import type { LeaderContext } from '../../context.ts';
 import { maxAttemptsOf } from '../../leases/attempt-limit.ts';
 import { recheckMs } from '../../leases/message-order.ts';
 
@@ -23,7 +23,7 @@ export class GroupPlan {
   readonly available: number[] = [];
   /** The offsets of the grouped messages whose leases expired while a consumer held them. */
   readonly abandoned: number[] = [];
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #progress: QueueProgress;
   /** The keys are signed, because V8 would allocate a number for each lookup of a hash above 2^31. */
   readonly #groups = new Map<number, GroupState>();
@@ -34,7 +34,7 @@ export class GroupPlan {
   readonly #nowMs: number;
   #validUntilMs: number;
 
-  constructor(context: SessionContext, topic: TopicState, progress: QueueProgress) {
+  constructor(context: LeaderContext, topic: TopicState, progress: QueueProgress) {
     this.#context = context;
     this.#progress = progress;
     this.#changes = progress.leases.changes;

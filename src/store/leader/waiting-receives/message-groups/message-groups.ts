@@ -5,7 +5,7 @@ import type { ReceiveRequest } from '../../../api.ts';
 import { isHosted } from '../../../consumers/lease-limits.ts';
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
-import type { SessionContext } from '../../context.ts';
+import type { LeaderContext } from '../../context.ts';
 import { isEarlierBatch } from '../../leases/clients.ts';
 import type { Poll, PollQueue } from '../waiting-receives.ts';
 import { GroupPick } from './group-pick.ts';
@@ -23,10 +23,10 @@ import { GroupPlan } from './group-plan.ts';
 
 /** Applies the rules of message groups to the receives of sticky consumers. */
 export class MessageGroups {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   #plans = new WeakMap<QueueProgress, GroupPlan>();
 
-  constructor(context: SessionContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

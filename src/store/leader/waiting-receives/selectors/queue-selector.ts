@@ -1,7 +1,7 @@
 import { refused, type Outcome } from '../../../../errors/outcome.ts';
 import type { MessageFilter } from '../../../../model/filter/message-filter.ts';
 import type { ReceiveRequest } from '../../../api.ts';
-import type { SessionContext } from '../../context.ts';
+import type { LeaderContext } from '../../context.ts';
 import { maxAttemptsOf } from '../../leases/attempt-limit.ts';
 import { Allowance } from '../../../queues/allowance.ts';
 import { tooManyLeases } from '../availability.ts';
@@ -35,7 +35,7 @@ export interface Wanted {
 
 /** Selects the messages of one queue for a consumer group's selective receives. */
 export class QueueSelector {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #queue: PollQueue;
   readonly #window: SelectorWindow;
   readonly #index: SelectorIndex;
@@ -43,7 +43,7 @@ export class QueueSelector {
   #stalled = { end: -1, sinceMs: 0 };
 
   constructor(
-    context: SessionContext,
+    context: LeaderContext,
     queue: PollQueue,
     queueId: number,
     { groups, ...hooks }: ScanHooks & { readonly groups: MessageGroups },

@@ -3,7 +3,7 @@ import { dataFormats } from '../../../../model/data-formats.ts';
 import { isOrdered } from '../../../../model/topics.ts';
 import type { ReceiveRequest } from '../../../api.ts';
 import type { TopicState } from '../../../topics/topics.ts';
-import type { SessionContext } from '../../context.ts';
+import type { LeaderContext } from '../../context.ts';
 import { findingOf, isWithheld, nothing, queueInTurn } from '../availability.ts';
 import type { Peek } from '../notified-receivers.ts';
 import type { ReceiveJobs } from '../receive-jobs.ts';
@@ -33,7 +33,7 @@ interface Parts {
 
 /** Returns a refusal if the request is selective and the topic or the data format does not support that. */
 export function selectorProblem(
-  { format, groupName }: SessionContext,
+  { format, groupName }: LeaderContext,
   { isSelective }: ReceiveRequest,
   { config }: TopicState,
 ): Outcome<never> | undefined {
@@ -52,11 +52,11 @@ export function selectorProblem(
 
 /** Serves the waiting receives and peeks that have a selector. */
 export class SelectiveReceives {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #parts: Parts;
   readonly #selectors = new WeakMap<PollQueue, Map<number, QueueSelector>>();
 
-  constructor(context: SessionContext, parts: Parts) {
+  constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
   }

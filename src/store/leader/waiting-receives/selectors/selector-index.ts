@@ -5,7 +5,7 @@ import { PropertyReader } from '../../../../model/filter/properties.ts';
 import { jmsProperty } from '../../../../model/filter/selector.ts';
 import { groupOfDeadLetters } from '../../../../model/resource-key.ts';
 import { QueueReader } from '../../../queues/queue-reader.ts';
-import type { SessionContext } from '../../context.ts';
+import type { LeaderContext } from '../../context.ts';
 import { unreadable } from '../../refusals.ts';
 import { UnreadableError, type UnreadableRange } from '../../unreadable-ranges.ts';
 import type { SelectorWindow } from './selector-window.ts';
@@ -50,7 +50,7 @@ export interface ScanHooks {
  * a summary of each message that it has read, so a new selector for a correlation id reads only the messages with that id.
  */
 export class SelectorIndex {
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #window: SelectorWindow;
   readonly #hooks: ScanHooks;
   readonly #reader: QueueReader;
@@ -64,7 +64,7 @@ export class SelectorIndex {
   #remainingBytes = turnBytes;
   #nextExpiryMs = Infinity;
 
-  constructor(context: SessionContext, window: SelectorWindow, hooks: ScanHooks) {
+  constructor(context: LeaderContext, window: SelectorWindow, hooks: ScanHooks) {
     this.#context = context;
     this.#window = window;
     this.#hooks = hooks;

@@ -1,7 +1,7 @@
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import { minOffset } from '../../../sources.ts';
 import type { TopicState } from '../../../topics/topics.ts';
-import type { SessionContext } from '../../context.ts';
+import type { LeaderContext } from '../../context.ts';
 import type { UnreadableRange } from '../../unreadable-ranges.ts';
 import type { PollQueue } from '../waiting-receives.ts';
 
@@ -13,12 +13,12 @@ export class SelectorWindow {
   readonly topic: TopicState;
   readonly queueId: number;
   readonly progress: QueueProgress | undefined;
-  readonly #context: SessionContext;
+  readonly #context: LeaderContext;
   readonly #name: { readonly topic: string; readonly queueId: number };
   readonly #group: string;
   readonly #rewinds: number | undefined;
 
-  constructor(context: SessionContext, { topic, group }: PollQueue, queueId: number) {
+  constructor(context: LeaderContext, { topic, group }: PollQueue, queueId: number) {
     this.#context = context;
     this.#name = { topic: topic.config.name, queueId };
     this.#group = group;
