@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { crc32, foldBytesMin, foldingCrc32 } from '../../src/bytes/crc32.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? Date.now() % 2 ** 31);
 test.before((t) => t.log(`seed ${seed}`));
 
 const source = createHash('shake128', { outputLength: 1 << 19 })

@@ -1,15 +1,15 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { asset, loadService } from '../../src/proto/loader.ts';
 import { choices, encodeSomehow } from '../support/legal-encodings.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, target) => asset(`proto/${target}`);
 root.loadSync('apache/rocketmq/v2/service.proto');
 const service = loadService('apache/rocketmq/v2/service.proto', 'apache.rocketmq.v2.MessagingService');
 
-const seed = Number(process.env['FUZZ_SEED'] ?? Date.now() % 2 ** 31);
 test.before((t) => t.log(`seed ${seed}`));
 
 const name = fc.stringMatching(/^[a-z]{1,9}$/);

@@ -1,9 +1,9 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { InputBuffer } from '../../src/bytes/input-buffer.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
-const runs = { seed: Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31)), numRuns: 200 };
+const runs = { seed, numRuns: 200 };
 const chunks = fc.uint8Array({ max: 15, maxLength: 40, size: 'max' }).map((bytes) => Buffer.from(bytes));
 const steps = fc.record({ chunk: chunks, frameBytes: fc.nat(100), delimiter: fc.nat(15), count: fc.nat(50) });
 

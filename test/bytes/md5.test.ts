@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { md5 } from '../../src/bytes/md5.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? Date.now() % 2 ** 31);
 test.before((t) => t.log(`seed ${seed}`));
 
 function hex(digest: Uint8Array): string {

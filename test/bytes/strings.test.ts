@@ -1,6 +1,6 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { Reader, Writer } from '../../src/bytes/bytes.ts';
+import * as fc from '../support/fast-check.ts';
 
 const text = fc.oneof(
   ...(['binary-ascii', 'binary'] as const).map((unit) => fc.string({ unit, maxLength: 200, size: 'max' })),

@@ -10,12 +10,12 @@ import { corruptorsOfKinds } from './support/corrupt-kinds.ts';
 import { corruptorsOfMqtt, mqttHistory } from './support/mqtt.ts';
 import { corruptorsOfProcessing, processingHistory } from './support/processing.ts';
 import { ReferenceModel } from './support/model.ts';
+import { seed as firstSeed } from '../support/seed.ts';
 
 const limits: RunLimits = { maxUnavailableMs: 60_000, minFaults: 0, minAcknowledged: 1, minReplicas: 3 };
 /** The number of histories of each kind. Set CHAOS_TEST_HISTORIES for more. */
 const histories = Number(process.env['CHAOS_TEST_HISTORIES'] ?? 250);
 const steps = 60;
-const firstSeed = Number(process.env['CHAOS_TEST_SEED'] ?? Date.now() % 1_000_000);
 
 function legalHistory(random: RunRandom): HistoryEvent[] {
   return withClassicClients(new ReferenceModel(random).run(steps), random);
@@ -27,7 +27,7 @@ function historyFor(corruptor: Corruptor, random: RunRandom): HistoryEvent[] {
 }
 
 test('legal histories pass all checks', (t) => {
-  t.log(`CHAOS_TEST_SEED=${firstSeed}`);
+  t.log(`TEST_SEED=${firstSeed}`);
   for (let seed = firstSeed; seed < firstSeed + histories; seed++) {
     const report = [legalHistory, mqttHistory, processingHistory]
       .map((generate) => judgeHistory(generate(new RunRandom(seed)), limits))
@@ -61,7 +61,7 @@ test('every check detects a corrupted history', (t) => {
 for (const corruptor of all) {
   const { id, name } = corruptor;
   test(`check ${id} always notices when ${name}`, (t) => {
-    t.log(`CHAOS_TEST_SEED=${firstSeed}`);
+    t.log(`TEST_SEED=${firstSeed}`);
     const check = checks.find((candidate) => candidate.id === id) ?? t.fail(`there is no check ${id}`);
     let corrupted = 0;
     for (let seed = firstSeed; seed < firstSeed + histories; seed++) {

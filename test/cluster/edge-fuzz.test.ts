@@ -1,7 +1,5 @@
-import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import * as fc from 'fast-check';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { faultOf } from '../gateway/edge/judge.ts';
@@ -12,8 +10,9 @@ import { message } from '../support/messages.ts';
 import { RawClient, receiveOf } from '../support/raw/client.ts';
 import { within } from '../support/wait.ts';
 import { splitAddress } from '../../src/net/address.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
 const factor = Number(process.env['FUZZ_RUNS'] ?? 1);
 test.before((t) => t.log(`seed ${seed}`));
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { decodeConfigRecord, encodeConfigRecord } from '../../src/commitlog/format/record.ts';
 import type { GroupConfig } from '../../src/raft/core/types.ts';
+import * as fc from '../support/fast-check.ts';
 
 const text = fc.string({ minLength: 1, maxLength: 20 });
 const drained = { mode: 'drained' } as const;

@@ -1,7 +1,8 @@
-import * as fc from 'fast-check';
 import { toIndex } from '../../src/raft/core/types.ts';
 import { draft, LogDriver, tempDir } from './helpers.ts';
 import { testWithEachWriter } from './writers.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
 type Step =
   | { readonly kind: 'append'; readonly bytes: number; readonly times: number }
@@ -41,7 +42,6 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 testWithEachWriter(
   'any sequence of appends, truncations, reads and restarts keeps the log equal to a plain list',
   async (t, logOptions) => {
-    const seed = Number(process.env['TEST_SEED'] ?? Date.now() % 1_000_000);
     t.log(`seed ${seed}`);
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 25 }), async (steps) => {

@@ -1,11 +1,11 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { hash } from 'node:crypto';
 import { ConsumeQueues } from '../../src/commitlog/queues/consume-queues.ts';
 import { PackWriter } from '../../src/model/message/pack/pack-writer.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
 import { onDisk, tempDir } from './helpers.ts';
 import { messageRecord, messageView } from '../../src/model/message/message-record.ts';
+import * as fc from '../support/fast-check.ts';
 
 const unitsPerFile = 10;
 const queueId = 1;

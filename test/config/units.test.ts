@@ -1,7 +1,7 @@
 import test from 'ava';
-import { assert, nat, property } from 'fast-check';
 import { durationMs } from '../../src/client/admin/retry-list.ts';
 import { formatBytes, formatDuration, parseBytes, parseDuration } from '../../src/config/units.ts';
+import { assert, nat, property } from '../support/fast-check.ts';
 
 test('durations and sizes have a unit', (t) => {
   t.is(parseDuration('250ms'), 250);

@@ -1,9 +1,9 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { encodeAckResponse } from '../../src/fronts/rocketmq5/receive/ack-response.ts';
 import { okStatus } from '../../src/fronts/rocketmq5/status.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import { loadService } from '../../src/proto/loader.ts';
+import * as fc from '../support/fast-check.ts';
 
 const { AckMessage } = loadService('apache/rocketmq/v2/service.proto', 'apache.rocketmq.v2.MessagingService');
 const status = fc.oneof(

@@ -1,9 +1,9 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import { decodeAckRequest, decodeReceiveRequest } from '../../src/fronts/rocketmq5/receive/requests.ts';
 import { Rejected } from '../../src/gateway/validate/rejected.ts';
 import { loadService } from '../../src/proto/loader.ts';
+import * as fc from '../support/fast-check.ts';
 
 const service = loadService('apache/rocketmq/v2/service.proto', 'apache.rocketmq.v2.MessagingService');
 const { AckMessage, ReceiveMessage } = service;

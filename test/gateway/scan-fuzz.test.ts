@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { prepareRequest } from '../../src/gateway/validate/prepare.ts';
 import { prepareMessages } from '../support/prepare-messages.ts';
@@ -15,6 +14,8 @@ import {
 } from '../../src/model/message/record-fields.ts';
 import { choices, encodeSomehow } from '../support/legal-encodings.ts';
 import { messageRecord } from '../../src/model/message/message-record.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, target) => asset(`proto/${target}`);
@@ -23,7 +24,6 @@ const Message = root.lookupType('apache.rocketmq.v2.Message');
 const SendMessageRequest = root.lookupType('apache.rocketmq.v2.SendMessageRequest');
 const ReceiveMessageResponse = root.lookupType('apache.rocketmq.v2.ReceiveMessageResponse');
 
-const seed = Number(process.env['FUZZ_SEED'] ?? Date.now() % 2 ** 31);
 const runs = { seed, numRuns: 300, errorWithCause: false };
 test.before((t) => t.log(`seed ${seed}`));
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { groupKey, topicKey, writtenName } from '../../src/gateway/validate/names.ts';
 import { destinationName, topicOfDestination } from '../../src/model/destination-names.ts';
 import { queueGroup } from '../../src/model/jms.ts';
 import { destinationHash } from '../../src/model/message/jms-envelope.ts';
+import * as fc from '../support/fast-check.ts';
 
 test('the stored form of a destination is stable', (t) => {
   for (const [name, topic] of [

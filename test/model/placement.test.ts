@@ -1,4 +1,4 @@
-import { createHash, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import test from 'ava';
 import {
   firstQueueOf,
@@ -20,6 +20,7 @@ import {
   type Placement,
 } from '../../src/model/placement.ts';
 import { DecodeError, Reader, Writer } from '../../src/bytes/bytes.ts';
+import { seed } from '../support/seed.ts';
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, at) => `g${at}`);
 const slices = Array.from({ length: sliceCount }, (_, slice) => slice);
@@ -109,7 +110,6 @@ test('a part is new while all of its slices came with the last move', (t) => {
 });
 
 test('messages spread evenly over the slices', (t) => {
-  const seed = randomInt(2 ** 40);
   t.log(`seed ${seed}`);
   const counts = slices.map(() => 0);
   for (let message = 0; message < 120_000; message++) {

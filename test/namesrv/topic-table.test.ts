@@ -3,9 +3,9 @@ import { applyTopicChanges, copyTopics, diffTopics, sameTopics } from '../../src
 import type { TopicConfig } from '../../src/model/topics.ts';
 import { SeededRandom } from '../raft/core/random.ts';
 import { topic } from './support.ts';
+import { seed } from '../support/seed.ts';
 
 test('a topic table behaves like a map under any changes', (t) => {
-  const seed = Math.floor(Math.random() * 2 ** 32);
   t.log(`seed ${seed}`);
   const random = new SeededRandom(seed);
   const live = new Map<string, TopicConfig>();

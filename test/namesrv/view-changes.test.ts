@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
 import { RunRandom } from '../../chaos/history/random.ts';
 import { applyWatchMessage, watchMessage } from '../../src/gateway/view/route-messages.ts';
@@ -8,6 +7,7 @@ import { placed, settled, slicesIn, spread, type Placement } from '../../src/mod
 import type { TopicConfig } from '../../src/model/topics.ts';
 import { watchMethod } from '../../src/proto/namesrv.ts';
 import { clusterName, topic } from './support.ts';
+import { seed } from '../support/seed.ts';
 
 const namesOf = (count: number): string[] => Array.from({ length: count }, (_, at) => `g${at}`);
 
@@ -41,7 +41,6 @@ function nextPlacement(now: Placement, names: readonly string[], random: RunRand
 
 for (const short of [true, false])
   test(`a watcher matches the NameServer view after any changes: ${short ? 'short' : 'long'} messages`, (t) => {
-    const seed = randomInt(2 ** 31);
     t.log(`seed ${seed}`);
     const random = new RunRandom(seed);
     const names = namesOf(11);

@@ -1,10 +1,11 @@
-import { hash, randomUUID } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { isIP, Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { readHead } from '../../src/net/connection-head.ts';
 import { parseProxyHeader } from '../../src/net/proxy-protocol.ts';
 import { isSubnet, subnetMatcher } from '../../src/net/subnets.ts';
+import { seed } from '../support/seed.ts';
 
 const text = (fields: string): Buffer => Buffer.from(`PROXY ${fields}\r\n`);
 const binary = (hex: string): Buffer =>
@@ -59,7 +60,6 @@ test('malformed headers are recognized', (t) => {
 });
 
 test('a damaged header never throws, and never yields an invalid address', (t) => {
-  const seed = process.env['SEED'] ?? randomUUID();
   t.log(`seed ${seed}`);
   for (let round = 0; round < 1000; round += 1)
     for (const [header] of headers) {

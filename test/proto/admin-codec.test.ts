@@ -1,10 +1,10 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { Reader } from '../../src/bytes/bytes.ts';
 import { adminMessages } from '../../src/proto/gen/admin-schema.ts';
 import { decodeMessage, encodeAdminRequest, encodeMessage } from '../../src/proto/admin-codec.ts';
 import { asset } from '../../src/proto/loader.ts';
+import * as fc from '../support/fast-check.ts';
 
 const schemas = new protobuf.Root();
 schemas.resolvePath = (_origin, target) => asset(`proto/${target}`);

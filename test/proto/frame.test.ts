@@ -1,9 +1,9 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 
 import { DecodeError, Reader, Writer } from '../../src/bytes/bytes.ts';
 import { decodeFrame, encodeFrame, finishFrame, frameWriter } from '../../src/proto/frame.ts';
 import { loadService, asset } from '../../src/proto/loader.ts';
+import * as fc from '../support/fast-check.ts';
 
 const natural = fc.maxSafeNat();
 const buffer = fc.uint8Array({ maxLength: 3000 }).map((bytes) => Buffer.from(bytes));

@@ -1,6 +1,5 @@
 import { deepStrictEqual } from 'node:assert';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { recordKind } from '../../src/commitlog/format/layout.ts';
 import { forEachRecord } from '../../src/commitlog/format/record.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
@@ -13,6 +12,7 @@ import { QueueProgress } from '../../src/store/consumers/progress.ts';
 import { sendPack } from './search/support.ts';
 import { copyThroughImage, dumpState, imageOf } from './state-dump.ts';
 import { plain, receiveRequest, World } from './support.ts';
+import * as fc from '../support/fast-check.ts';
 
 const keys = { group: 'workers', topic: plain.name };
 const large = { batchSize: 50_000, runBytes: 8 << 20 };

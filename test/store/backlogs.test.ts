@@ -1,5 +1,4 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { ExpiringDeadLetters } from '../../src/broker/storage/usage/expiring-dead-letters.ts';
 import { measureOlder } from '../../src/broker/storage/usage/older-sizes.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
@@ -9,6 +8,7 @@ import type { TopicConfig } from '../../src/model/topics.ts';
 import type { Delivery } from '../../src/store/api.ts';
 import { QueueBytes } from '../../src/store/topics/queue-bytes.ts';
 import { message, plain, receiveRequest, sendGroup, World } from './support.ts';
+import * as fc from '../support/fast-check.ts';
 
 const body = 'x'.repeat(10_000);
 const budget = { roomBytes: 1_000_000, cleanupBytes: 600_000, dataBytes: () => 0 };

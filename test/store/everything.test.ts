@@ -1,6 +1,4 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { Delivery, Reply, TransactionCheck } from '../../src/store/api.ts';
 import { minOffset } from '../../src/store/sources.ts';
 import { FakeQueues } from './fake-queues.ts';
@@ -11,8 +9,8 @@ import { messageType } from '../../src/model/message/fields.ts';
 import { acceptedTypes, type TopicConfig } from '../../src/model/topics.ts';
 import { defaultGroupSettings, type GroupSettings } from '../../src/model/groups.ts';
 import { checkReplicas, dumpState, imageOf, type StateImage } from './state-dump.ts';
-
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
 const topics: readonly TopicConfig[] = [
   { ...plain, name: 'plain', unconsumed: 'drop' },

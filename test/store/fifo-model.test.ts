@@ -1,6 +1,4 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { Delivery } from '../../src/store/api.ts';
 import { defaultLimits } from '../../src/store/limits.ts';
 import type { ReplicatedState } from '../../src/store/state.ts';
@@ -8,8 +6,9 @@ import { bodyOf, receiveRequest, sendGroup, World } from './support.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
 import { defaultGroupSettings } from '../../src/model/groups.ts';
 import { dumpState } from './state-dump.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
-const seed = randomInt(2 ** 31);
 const ordered: TopicConfig = { name: 'orders', type: 'FIFO', queues: 2, permission: 'READ_WRITE' };
 const letters = '%DLQ%workers';
 const messageGroups = ['a', 'b', 'c', 'd'];

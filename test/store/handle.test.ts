@@ -1,6 +1,6 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { formatHandle, parseHandle, type ReceiptHandle } from '../../src/store/consumers/handle.ts';
+import * as fc from '../support/fast-check.ts';
 
 const number = fc.maxSafeNat();
 const handles: fc.Arbitrary<ReceiptHandle> = fc.record({

@@ -1,13 +1,11 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { AckResult, Delivery, SendResult } from '../../src/store/api.ts';
 import { parseHandle } from '../../src/store/consumers/handle.ts';
 import { plain, receiveRequest, sendGroup, World } from './support.ts';
 import { messageView } from '../../src/model/message/message-record.ts';
 import { dumpState } from './state-dump.ts';
-
-const seed = randomInt(2 ** 31);
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
 type Step =
   | { readonly kind: 'send'; readonly ids: readonly number[] }

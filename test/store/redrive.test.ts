@@ -1,6 +1,4 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { Delivery } from '../../src/store/api.ts';
 import { originOf } from '../../src/store/messages/dead-letter.ts';
 import { PropertyReader } from '../../src/model/filter/properties.ts';
@@ -9,10 +7,11 @@ import { messageView } from '../../src/model/message/message-record.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../src/model/dead-letters.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
 import { defaultGroupSettings } from '../../src/model/groups.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
 const one: TopicConfig = { ...plain, queues: 1 };
 const letters = '%DLQ%workers';
-const seed = randomInt(2 ** 31);
 
 const send = (world: World, ...messages: MessageSpec[]) =>
   world.value((reply) => world.session.sends.send(sendGroup(...messages), reply));

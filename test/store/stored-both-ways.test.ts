@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import test from 'ava';
-import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { checkPack } from '../../src/gateway/validate/check-pack.ts';
 import { spliceMessage } from '../../src/fronts/rocketmq5/receive/splice.ts';
@@ -10,6 +9,8 @@ import { PackWriter, type PackedMessage } from '../../src/model/message/pack/pac
 import type { Delivery } from '../../src/store/api.ts';
 import { plain, receiveRequest, World } from './support.ts';
 import type { FilterExpression } from '../../src/model/filter/message-filter.ts';
+import * as fc from '../support/fast-check.ts';
+import { seed } from '../support/seed.ts';
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, target) => asset(`proto/${target}`);
@@ -84,7 +85,6 @@ const arbitrary: fc.Arbitrary<PackedMessage> = fc.record(
 );
 
 test('clients and filters see no difference between messages of packs and single ones', async (t) => {
-  const seed = Date.now() % 2 ** 31;
   t.log(`seed ${seed}`);
   const packs = fc.array(fc.array(arbitrary, { minLength: 1, maxLength: 20 }), {
     minLength: 1,

@@ -1,6 +1,6 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { Timeline } from '../../src/store/timeline.ts';
+import * as fc from '../support/fast-check.ts';
 
 const hourMs = 3_600_000;
 const startMs = 1_800_000_000_000;

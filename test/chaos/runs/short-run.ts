@@ -7,6 +7,7 @@ import type { Profile } from '../../../chaos/live/profile.ts';
 import { profiles } from '../../../chaos/live/profiles.ts';
 import { runProfile, type RunResult } from '../../../chaos/live/run.ts';
 import type { WorkloadKind } from '../../../chaos/live/workloads/workload.ts';
+import { seed } from '../../support/seed.ts';
 
 interface Plan {
   /** The name of a built-in profile, or a custom profile. @default kill-leader */
@@ -30,8 +31,7 @@ export async function survive(
   { profile: wanted = 'kill-leader', minFaults = 1, cluster, ...plan }: Plan,
 ): Promise<RunResult & { readonly outDir: string }> {
   t.timeout(240_000);
-  const seed = Number(process.env['CHAOS_TEST_SEED'] ?? Date.now() % 1_000_000);
-  t.log(`CHAOS_TEST_SEED=${seed}`);
+  t.log(`TEST_SEED=${seed}`);
   const outDir = await mkdtemp(join(tmpdir(), `flotilla-${plan.workload.name}-`));
   const profile = typeof wanted === 'string' ? profiles.find(({ name }) => name === wanted) : wanted;
   if (profile === undefined) throw new Error('no such profile');

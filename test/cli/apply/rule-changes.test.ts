@@ -1,7 +1,7 @@
 import test from 'ava';
-import { assert, constantFrom, property, record, subarray, uniqueArray } from 'fast-check';
 import { ruleChanges, ruleName } from '../../../src/cli/apply/rule-changes.ts';
 import { actions, effects, matches, rulesAllow, type AccessRule } from '../../../src/model/access.ts';
+import { assert, constantFrom, property, record, subarray, uniqueArray } from '../../support/fast-check.ts';
 
 const rule = record<AccessRule>({
   effect: constantFrom(...effects),

@@ -1,9 +1,9 @@
-import { randomInt } from 'node:crypto';
 import { isDate } from 'node:util/types';
 import type { ExecutionContext } from 'ava';
-import * as fc from 'fast-check';
 import * as sdk from '../../../src/client/index.ts';
 import type { Flotilla } from '../../../src/client/index.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
 /** The values that a parameter accepts. All others must be refused. */
 type Validator = (value: unknown) => boolean;
@@ -304,7 +304,6 @@ const values = fc.oneof(fc.constantFrom<unknown>(...odd), fc.anything({ withBigI
 
 /** Checks that any invalid argument from a JavaScript caller causes a clear error and has no effect. */
 export async function refusesWrongArguments(t: ExecutionContext, flotilla: Flotilla): Promise<void> {
-  const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
   t.log(`seed ${seed}`);
   const all = [...ofProducer(flotilla), ...ofConsumers(flotilla), ...ofAdmin(flotilla), ...ofFunctions()];
   for (const { what, give, takes } of all) {

@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
 import { RunRandom } from '../../../chaos/history/random.ts';
 import { SingleContent } from '../../../src/client/producer/content.ts';
@@ -6,6 +5,7 @@ import type { Frame } from '../../../src/client/producer/frame.ts';
 import { BatchQueue } from '../../../src/client/producer/batch-queue.ts';
 import { BufferLimit } from '../../../src/client/producer/buffer-limit.ts';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
+import { seed } from '../../support/seed.ts';
 
 const placements = [
   [0, 2, 1, 2],
@@ -15,7 +15,6 @@ const placements = [
 const messageGroups = ['a', 'b', 'c', 'd', 'e', 'f'];
 
 test('message groups keep their order for any response order and any reported owners', async (t) => {
-  const seed = randomInt(2 ** 31);
   t.log(`seed ${seed}`);
   const random = new RunRandom(seed);
   const [sent, stored]: [string[], string[]] = [[], []];

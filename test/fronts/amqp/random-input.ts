@@ -1,9 +1,8 @@
 import type { ExecutionContext } from 'ava';
 import { SeededRandom } from '../../raft/core/random.ts';
+import { seed } from '../../support/seed.ts';
 
-/** Set FLOTILLA_FUZZ_SEED to test other input. */
 export function seeded(t: ExecutionContext): SeededRandom {
-  const seed = Number(process.env['FLOTILLA_FUZZ_SEED'] ?? 1);
   t.log(`seed ${seed}`);
   return new SeededRandom(seed);
 }

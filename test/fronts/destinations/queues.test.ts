@@ -1,11 +1,11 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { HeldPorts } from '../../../src/local-cluster/ports.ts';
 import { within } from '../../support/wait.ts';
 import { root, startBroker } from '../broker.ts';
 import { RawClient } from '../mqtt/raw-client.ts';
 import { StompClient } from '../stomp/client.ts';
 import { codeOf, Front, messageOf, named, numbered, sharedGateway, valueOf, waitMs } from './support.ts';
+import * as fc from '../../support/fast-check.ts';
 
 const setUp = sharedGateway(true);
 const MiB = 1024 * 1024;

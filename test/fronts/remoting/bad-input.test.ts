@@ -1,9 +1,7 @@
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import * as fc from 'fast-check';
 import { rawRequest, type ClassicRequest } from '../../../src/classic-client/request.ts';
 import {
   getMaxOffset,
@@ -21,8 +19,9 @@ import { encodeCommand, type Command } from '../../../src/proto/remoting/command
 import { FrameReader } from '../../../src/proto/remoting/frame-reader.ts';
 import { within } from '../../support/wait.ts';
 import { startBroker } from './support.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
 const { flotilla, peer, port } = await startBroker();
 const { call } = peer();
 const ready = { topic: 'ready', queueId: 0, producerGroup: 'p' };
@@ -121,7 +120,7 @@ test.serial('an unknown request gets a clear error', async (t) => {
 });
 
 test.serial(
-  `every request with odd fields or bytes gets a response, and none is an internal error (FUZZ_SEED=${seed})`,
+  `every request with odd fields or bytes gets a response, and none is an internal error (TEST_SEED=${seed})`,
   async (t) => {
     const odd = fc.oneof(
       fc.constantFrom(

@@ -1,6 +1,5 @@
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { defaultClassicSettings } from '../../../src/config/classic-config.ts';
 import { Addresses } from '../../../src/fronts/remoting/addresses.ts';
 import { encodeDirectly } from '../../../src/fronts/remoting/consume/direct-encoder.ts';
@@ -10,6 +9,7 @@ import { messageView } from '../../../src/model/message/message-record.ts';
 import { encodeMessages } from '../../../src/proto/remoting/message.ts';
 import { recordOf } from '../../store/classic/support.ts';
 import { message } from '../../store/support.ts';
+import * as fc from '../../support/fast-check.ts';
 
 const deliveries = new Deliveries(
   { clusterName: 'shop', groups: [] },

@@ -1,12 +1,12 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { FrameError, type Frame, type Version } from '../../../src/fronts/stomp/frame.ts';
 import { limits } from '../../../src/fronts/stomp/limits.ts';
 import { Parser } from '../../../src/fronts/stomp/parser.ts';
 import { frame } from './client.ts';
 import { Scripted } from './scripted.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = Number(process.env['FLOTILLA_FUZZ_SEED'] ?? 1);
 const numRuns = Number(process.env['FLOTILLA_FUZZ_RUNS'] ?? 400);
 
 function parse(version: Version | undefined, ...chunks: readonly string[]): readonly object[] {

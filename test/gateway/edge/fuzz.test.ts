@@ -1,14 +1,13 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { message } from '../../support/messages.ts';
 import { call, receive, startGateway, type TestGateway } from '../harness.ts';
 import { faultOf } from './judge.ts';
 import { grpcFrame, RawConnections, type RawResponse } from './raw-call.ts';
 import { requestBytes, rpcsOf, type Rpc } from './requests.ts';
 import { seeds } from './seeds.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
 /** Multiplies the default number of runs. */
 const factor = Number(process.env['FUZZ_RUNS'] ?? 1);
 test.before((t) => t.log(`seed ${seed}`));

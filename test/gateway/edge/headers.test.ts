@@ -1,8 +1,6 @@
-import { randomInt } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { logVerbosity, setLogVerbosity, status } from '@grpc/grpc-js';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { message } from '../../support/messages.ts';
 import { root, signedBy, startGuarded } from '../access/support.ts';
 import { call, startGateway } from '../harness.ts';
@@ -10,8 +8,9 @@ import { faultOf } from './judge.ts';
 import { grpcFrame, RawConnections, type RawResponse } from './raw-call.ts';
 import { encode, rpcsOf, type Rpc } from './requests.ts';
 import { seeds } from './seeds.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
 const factor = Number(process.env['FUZZ_RUNS'] ?? 1);
 test.before((t) => {
   t.log(`seed ${seed}`);

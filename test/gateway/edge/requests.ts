@@ -1,6 +1,6 @@
-import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { asset } from '../../../src/proto/loader.ts';
+import * as fc from '../../support/fast-check.ts';
 
 const root = new protobuf.Root();
 root.resolvePath = (_origin, target) => asset(`proto/${target}`);

@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import test from 'ava';
 import { RunRandom } from '../../../chaos/history/random.ts';
@@ -13,6 +12,7 @@ import { moveCooldownMs, partOfQueue, placed, slicesIn } from '../../../src/mode
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, type MessageSpec } from '../../store/support.ts';
 import { replaceLeader, sendAll, TopicGroups } from './topic-groups.ts';
+import { seed } from '../../support/seed.ts';
 
 const names = ['g0', 'g1', 'g2'];
 const home = 'g0';
@@ -283,7 +283,6 @@ class FifoMoves implements Disposable {
 }
 
 test('message groups keep their order across retries, queue moves and leader changes', async (t) => {
-  const seed = randomInt(2 ** 31);
   t.log(`seed ${seed}`);
   await using groups = await TopicGroups.with(fifo, names);
   using moves = new FifoMoves(groups, new RunRandom(seed));

@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
 import { RunRandom } from '../../../chaos/history/random.ts';
 import { moveCooldownMs } from '../../../src/model/placement.ts';
@@ -10,6 +9,7 @@ import type { TopicConfig } from '../../../src/model/topics.ts';
 import type { SendResult } from '../../../src/store/api.ts';
 import { plain, sendGroup } from '../../store/support.ts';
 import { replaceLeader, TopicGroups } from './topic-groups.ts';
+import { seed } from '../../support/seed.ts';
 
 const groupNames = ['g0', 'g1', 'g2'];
 const home = 'g0';
@@ -106,7 +106,6 @@ function placeOf(outcome: Outcome<SendResult>): string {
 }
 
 test('each message is stored once across retries, slice moves and leader changes', async (t) => {
-  const seed = randomInt(2 ** 31);
   t.log(`seed ${seed}`);
   await using groups = await TopicGroups.with(plain, groupNames);
   using moves = new Moves(groups, new RunRandom(seed));

@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
 import { RunRandom } from '../../../chaos/history/random.ts';
 import { changeAccess, readAccess } from '../../../src/gateway/operations/access.ts';
@@ -13,6 +12,7 @@ import { unversioned } from '../../../src/store/settings/version.ts';
 import { plain, receiveRequest, sendGroup, type World } from '../../store/support.ts';
 import { BrokerGroups } from './broker-groups.ts';
 import { within } from './harness.ts';
+import { seed } from '../../support/seed.ts';
 
 const alice = (enabled: boolean): AccessChange => ({
   kind: 'setUser',
@@ -321,7 +321,6 @@ test('groups with an older data format keep the previous behavior', async (t) =>
 });
 
 test('all broker groups converge despite leader changes and failed requests', async (t) => {
-  const seed = randomInt(2 ** 31);
   t.log(`seed ${seed}`);
   const random = new RunRandom(seed);
   const names = ['g0', 'g1', 'g2'] as const;

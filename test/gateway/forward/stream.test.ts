@@ -1,7 +1,6 @@
 import { crc32 } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
 import { Client, credentials, Server, ServerCredentials, type ServiceError } from '@grpc/grpc-js';
-import * as fc from 'fast-check';
 
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import { FramePacker, readEntries } from '../../../src/gateway/forward/frames.ts';
@@ -21,6 +20,7 @@ import { receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { createTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
 import { clockWithoutIntervals } from '../../support/without-intervals.ts';
+import * as fc from '../../support/fast-check.ts';
 
 interface Pair {
   readonly broker: FakeBroker;

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { checkPack } from '../../../src/gateway/validate/check-pack.ts';
 import { prepareRequest } from '../../../src/gateway/validate/prepare.ts';
 import { Rejected } from '../../../src/gateway/validate/rejected.ts';
@@ -9,6 +8,7 @@ import { packColumn, packCrc, packParts, packRecord } from '../../../src/model/m
 import { PackWriter, type PackedMessage } from '../../../src/model/message/pack/pack-writer.ts';
 import { PackedRecords } from '../../../src/store/messages/packed-records.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
+import * as fc from '../../support/fast-check.ts';
 
 const nowMs = 1_790_000_000_123;
 const producer = Buffer.from('0123456789ab');

@@ -1,5 +1,5 @@
-import * as fc from 'fast-check';
 import type { Condition, Operand } from '../../../src/model/filter/sql/ast.ts';
+import * as fc from '../../support/fast-check.ts';
 
 const names = ['a', 'b', 'price', '$_x9', 'TAGS'] as const;
 const texts = fc.oneof(

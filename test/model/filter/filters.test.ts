@@ -1,6 +1,5 @@
-import { createHash, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import { prepareRequest } from '../../../src/gateway/validate/prepare.ts';
@@ -11,8 +10,9 @@ import { PropertyReader } from '../../../src/model/filter/properties.ts';
 import { FilterSyntaxError } from '../../../src/model/filter/syntax-error.ts';
 import { message, type MessageSpec } from '../../store/support.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
 test.before((t) => t.log(`seed ${seed}`));
 
 function filterOf(kind: 'tag' | 'sql', expression: string): MessageFilter {

@@ -1,12 +1,11 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { compileFilter } from '../../../src/model/filter/filter-cache.ts';
 import { compileSelector } from '../../../src/model/filter/selector.ts';
 import { FilterSyntaxError } from '../../../src/model/filter/syntax-error.ts';
 import { message } from '../../store/support.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = randomInt(2 ** 31);
 const properties = {
   a: '7',
   b: '2',

@@ -1,6 +1,4 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { Condition } from '../../../src/model/filter/sql/ast.ts';
 import { compileSql } from '../../../src/model/filter/sql/compile.ts';
 import { impliedValues } from '../../../src/model/filter/sql/implied-values.ts';
@@ -10,8 +8,9 @@ import { FilterSyntaxError } from '../../../src/model/filter/syntax-error.ts';
 import { conditions, messages, tagConditions, taggedMessages } from './arbitraries.ts';
 import { meaning } from './naive.ts';
 import { print } from './print.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
 const runs = { seed, numRuns: 1000 };
 test.before((t) => t.log(`seed ${seed}`));
 

@@ -1,5 +1,4 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import {
   type Command,
   decodeCommand,
@@ -9,6 +8,7 @@ import {
 } from '../../../src/proto/remoting/command.ts';
 import { FrameReader, maxHeaderBytes } from '../../../src/proto/remoting/frame-reader.ts';
 import { commands, formatError, frameOf, hex, jsonFrame, plain, runs, seed } from './samples.ts';
+import * as fc from '../../support/fast-check.ts';
 
 test.before((t) => t.log(`seed ${seed}`));
 

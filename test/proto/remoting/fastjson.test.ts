@@ -1,7 +1,7 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { parseFastjson, QueueMap, stringifyFastjson } from '../../../src/proto/remoting/fastjson.ts';
 import { formatError, runs, seed } from './samples.ts';
+import * as fc from '../../support/fast-check.ts';
 
 test.before((t) => t.log(`seed ${seed}`));
 

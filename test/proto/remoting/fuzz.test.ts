@@ -1,6 +1,5 @@
 import { deflateSync } from 'node:zlib';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { decodeBatch, encodeBatch } from '../../../src/proto/remoting/batch.ts';
 import { decodeCommand } from '../../../src/proto/remoting/command.ts';
 import { decompressBody } from '../../../src/proto/remoting/compression.ts';
@@ -10,6 +9,7 @@ import { FrameReader } from '../../../src/proto/remoting/frame-reader.ts';
 import { decodeOffsetMessageId } from '../../../src/proto/remoting/message-id.ts';
 import { decodeMessages, encodeMessages } from '../../../src/proto/remoting/message.ts';
 import { batches, commands, compressible, frameOf, lz4Frames, messages, seed } from './samples.ts';
+import * as fc from '../../support/fast-check.ts';
 
 test.before((t) => t.log(`seed ${seed}`));
 

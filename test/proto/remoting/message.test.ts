@@ -1,5 +1,4 @@
 import test from 'ava';
-import * as fc from 'fast-check';
 import { decodeBatch, encodeBatch } from '../../../src/proto/remoting/batch.ts';
 import { delayLevelMs } from '../../../src/proto/remoting/codes.ts';
 import { formatHost, ipv4Host } from '../../../src/proto/remoting/host.ts';
@@ -11,6 +10,7 @@ import {
 import { type DecodedMessage, decodeMessages, encodeMessages } from '../../../src/proto/remoting/message.ts';
 import { decodeProperties, encodeProperties } from '../../../src/proto/remoting/properties.ts';
 import { batches, formatError, hex, messages, runs, seed } from './samples.ts';
+import * as fc from '../../support/fast-check.ts';
 
 test.before((t) => t.log(`seed ${seed}`));
 

@@ -1,10 +1,10 @@
-import { randomInt } from 'node:crypto';
-import * as fc from 'fast-check';
 import { languages } from '../../../src/proto/remoting/codes.ts';
 import { type Command, encodeCommand } from '../../../src/proto/remoting/command.ts';
 import type { DecodedMessage } from '../../../src/proto/remoting/message.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-export const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
+export { seed };
 export const runs = { seed, numRuns: 200 };
 export const formatError = { name: 'RemotingFormatError' };
 

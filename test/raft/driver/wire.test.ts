@@ -1,9 +1,9 @@
 import { crc32 } from 'node:zlib';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { InstallFloor, Message } from '../../../src/raft/core/types.ts';
 import { toIndex, toMillis, toTerm } from '../../../src/raft/core/types.ts';
 import { encodeRaftMessage, decodeRaftMessage, withFloor } from '../../../src/raft/driver/transport/wire.ts';
+import * as fc from '../../support/fast-check.ts';
 
 const link = { from: 'a', to: 'b', fromDiskId: 'disk-a' };
 const number = fc.nat({ max: Number.MAX_SAFE_INTEGER });

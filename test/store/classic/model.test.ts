@@ -1,6 +1,4 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import { classicLimits, type PullResult, type StoredOffset } from '../../../src/model/classic/queues.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
@@ -19,8 +17,9 @@ import {
   resetting,
   retryTopic,
 } from './support.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
 const topic = orders.name;
 
 const weights = {

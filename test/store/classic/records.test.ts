@@ -1,6 +1,4 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { spliceMessage } from '../../../src/fronts/rocketmq5/receive/splice.ts';
 import { checkRecords } from '../../../src/gateway/operations/records.ts';
 import { classicContent, decodeClassicFields } from '../../../src/model/classic/content.ts';
@@ -24,8 +22,9 @@ import {
   retryTopic,
   sendRecords,
 } from './support.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = Number(process.env['FUZZ_SEED'] ?? randomInt(2 ** 31));
 const letters = '%DLQ%workers';
 const redrive = { topic: letters, queueId: 0, from: 0, until: 9, max: 9, to: '', dryRun: false };
 

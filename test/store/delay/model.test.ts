@@ -1,11 +1,9 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { later, sendGroup, World } from '../support.ts';
 import { delayWorld, delivered, idHashOf } from './support.ts';
 import { dumpState } from '../state-dump.ts';
-
-const seed = randomInt(2 ** 31);
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
 type Step =
   | { readonly kind: 'send'; readonly ids: readonly number[]; readonly delayMs: number }

@@ -1,8 +1,6 @@
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
-import { randomInt } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Delivery, ReceiveRequest } from '../../../src/store/api.ts';
 import { hostedPrefix } from '../../../src/store/consumers/lease-limits.ts';
@@ -10,8 +8,9 @@ import { keys, open, tick } from '../selectors/support.ts';
 import { dumpState } from '../state-dump.ts';
 import type { World } from '../support.ts';
 import { groupOf, heldOf, requestOf, sendOf, type Held } from './support.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = randomInt(2 ** 31);
 const kinds = [
   'send',
   'send',

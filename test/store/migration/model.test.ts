@@ -1,11 +1,9 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { later, type World } from '../support.ts';
 import { delayedGroup, delivered, idHashOf } from '../delay/support.ts';
 import { groupWith, setMode } from './support.ts';
-
-const seed = randomInt(2 ** 31);
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
 type Step =
   | { readonly kind: 'send' | 'recall'; readonly id: number }

@@ -1,9 +1,8 @@
-import { createHash, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { blockSlots, PendingMessages } from '../../../src/store/delays-and-transactions/pending-messages.ts';
-
-const seed = randomInt(2 ** 31);
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
 const idOf = (number: number): Buffer => createHash('md5').update(String(number)).digest();
 

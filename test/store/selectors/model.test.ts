@@ -1,15 +1,14 @@
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
-import { randomInt } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Delivery, ReceiveRequest } from '../../../src/store/api.ts';
 import { dumpState } from '../state-dump.ts';
 import { bodyOf, receiveRequest, sendGroup, type World } from '../support.ts';
 import { ack, keys, open, selecting, tick } from './support.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = randomInt(2 ** 31);
 const kinds = [
   'send',
   'send',

@@ -1,6 +1,4 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import type { AccessRule } from '../../../src/model/access.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
 import type { AccessChange } from '../../../src/store/settings/access-codec.ts';
@@ -15,8 +13,9 @@ import {
   newestMs,
 } from '../../../src/store/settings/user-record.ts';
 import { changeOf, decodeGroup, encodeGroup, GroupTable } from '../../../src/store/settings/groups.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
-const seed = randomInt(2 ** 31);
 const groupNames = ['g0', 'g1', 'g2'] as const;
 const users = ['alice', 'bob'] as const;
 

@@ -1,14 +1,12 @@
-import { randomInt } from 'node:crypto';
 import test from 'ava';
-import * as fc from 'fast-check';
 import { recordKind } from '../../../src/commitlog/format/layout.ts';
 import type { Resolution, TransactionCheck } from '../../../src/store/api.ts';
 import { sendGroup, World } from '../support.ts';
 import { idHashOf, logged, payments, transactionWorld } from './support.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
 import { dumpState } from '../state-dump.ts';
-
-const seed = randomInt(2 ** 31);
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
 type Step =
   | { readonly kind: 'send'; readonly ids: readonly number[] }

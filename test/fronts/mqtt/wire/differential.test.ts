@@ -3,8 +3,8 @@ import { generate, parser, type Packet } from 'mqtt-packet';
 import { seededRandom } from '../../../../src/cli/local/demo/random.ts';
 import type { ClientPacket, Connect, Version } from '../../../../src/fronts/mqtt/wire/packets.ts';
 import { connectPacket, hex, MemoryLink } from './memory-link.ts';
+import { seed } from '../../../support/seed.ts';
 
-const seed = Number(process.env['FLOTILLA_FUZZ_SEED'] ?? 1);
 const rounds = 1500;
 
 /** Generates valid packets of every type that a client sends. */

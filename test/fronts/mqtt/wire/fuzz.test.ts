@@ -3,8 +3,8 @@ import { generate, type Packet } from 'mqtt-packet';
 import { seededRandom } from '../../../../src/cli/local/demo/random.ts';
 import { reason, type Version } from '../../../../src/fronts/mqtt/wire/packets.ts';
 import { acceptance, connectPacket, MemoryLink } from './memory-link.ts';
+import { seed } from '../../../support/seed.ts';
 
-const seed = Number(process.env['FLOTILLA_FUZZ_SEED'] ?? 1);
 const rounds = 600;
 
 const message = { cmd: 'publish', topic: 'site/é', dup: false, retain: true } as const;
