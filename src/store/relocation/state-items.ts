@@ -6,12 +6,14 @@ import { notInQueue } from '../api.ts';
 import { QueueProgress } from '../consumers/progress.ts';
 import type { OwnerTable } from '../owners/owner-table.ts';
 import type { SessionState } from '../sessions/session-state.ts';
+import type { RelocationTable } from './relocation-table.ts';
 import { deletionKey } from '../topics/topic-incarnations.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
 import { encodePart, isPart, stagePart } from './parts.ts';
 
 export interface TransferredState extends SessionState {
+  readonly relocations: RelocationTable;
   generation: number;
   readonly owners: OwnerTable;
   readonly topics: TopicTable;

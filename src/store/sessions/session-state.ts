@@ -3,19 +3,20 @@ import { notInQueue } from '../api.ts';
 import type { ArchiveTable } from '../archive/archive-table.ts';
 import type { DedupWindow } from '../messages/dedup-window.ts';
 import { pinsTopic, type SessionCommand } from '../commands/sessions.ts';
-import type { RelocationTable } from '../relocation/relocation-table.ts';
 import type { RetainedTable } from './retained-table.ts';
 import type { EncodedRows } from '../row-table.ts';
 import type { SessionTable } from './session-table.ts';
+
+type Rows = EncodedRows & { readonly size: number };
 
 /** The parts of the replicated state that session commands change. */
 export interface SessionState {
   readonly sessions: SessionTable;
   readonly retained: RetainedTable;
   /** Session commands do not change the next tables, but they are stored with theirs. */
-  readonly owners: EncodedRows & { readonly size: number };
-  readonly devices: EncodedRows & { readonly size: number };
-  readonly relocations: RelocationTable;
+  readonly owners: Rows;
+  readonly devices: Rows;
+  readonly relocations: Rows & { readonly transfers: Rows };
   readonly archive: ArchiveTable;
   readonly ids: DedupWindow;
 }
