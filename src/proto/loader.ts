@@ -56,11 +56,11 @@ export function loadService(
       {
         ...method,
         requestDeserialize: counting(
-          joining(method.requestDeserialize, embedded.of(method.requestType.type)),
+          joining(method.requestDeserialize, () => embedded.of(method.requestType.type)),
           () => embedded.shapeOf(method.requestType.type),
           limits[name] ?? { fields: fieldLimits.request, messages: fieldLimits.request },
         ),
-        responseDeserialize: joining(method.responseDeserialize, embedded.of(method.responseType.type)),
+        responseDeserialize: joining(method.responseDeserialize, () => embedded.of(method.responseType.type)),
       },
     ]),
   );
@@ -74,8 +74,12 @@ function loadProto(file: string): PackageDefinition {
  * Wraps a protobuf decoder so that multiple occurrences of a non-repeated message field are merged before decoding. The protobuf
  * specification requires the merge, but protobufjs does not implement it.
  */
-function joining<T>(decode: (bytes: Buffer) => T, embedded: EmbeddedMessages): (bytes: Buffer) => T {
-  return (bytes) => decode(isWhole(bytes, embedded) ? bytes : joinParts(bytes, embedded));
+function joining<T>(decode: (bytes: Buffer) => T, embeddedOf: () => EmbeddedMessages): (bytes: Buffer) => T {
+  let embedded: EmbeddedMessages | undefined;
+  return (bytes) => {
+    embedded ??= embeddedOf();
+    return decode(isWhole(bytes, embedded) ? bytes : joinParts(bytes, embedded));
+  };
 }
 
 /** Wraps a decoder so that it refuses a request with too many fields. A small request needs no check. */
