@@ -6,7 +6,7 @@ import type { NameServerClients } from '../gateway/gateway-state.ts';
 import { openClient } from '../net/channel.ts';
 import { connectionProblem } from '../net/connected.ts';
 import type { Dialer } from '../net/dialer.ts';
-import { adminMethod, encodeAdminRequest } from '../proto/admin-codec.ts';
+import { adminMethod, encodeAdminRequest, type AdminRequest } from '../proto/admin-codec.ts';
 
 const connectMs = 400;
 const reconnects = { 'grpc.initial_reconnect_backoff_ms': 50, 'grpc.max_reconnect_backoff_ms': 500 };
@@ -43,7 +43,7 @@ export class NameServerClientLists implements NameServerClients, Disposable {
   async #call<Res extends object>(
     address: string,
     name: 'ListClients' | 'Disconnect',
-    request: object,
+    request: AdminRequest<'ListClients' | 'Disconnect'>,
     { deadlineMs }: CallLimits,
   ): Promise<Outcome<Res>> {
     const method = adminMethod<Res>(name);

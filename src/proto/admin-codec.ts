@@ -12,6 +12,23 @@ import type { AdminDefinition } from './gen/flotilla/v1/Admin.ts';
  */
 export type AdminMethodName = keyof typeof adminMethods;
 
+/** A deeply read-only form of a generated message type, in which any field may be undefined. */
+export type Encodable<Message> = Message extends Uint8Array | string | number | boolean | null | undefined
+  ? Message
+  : Message extends readonly (infer Item)[]
+    ? readonly Encodable<Item>[]
+    : { readonly [Key in keyof Message]?: Encodable<Message[Key]> | undefined };
+
+/**
+ * The request of an Admin method. The encoder ignores unknown fields, so write a request as a literal argument or with
+ * `satisfies`, where the compiler rejects a misspelled field.
+ */
+export type AdminRequest<Name extends AdminMethodName> = AdminRequests[Name];
+
+type AdminRequests = {
+  [Name in AdminMethodName]: Encodable<Parameters<AdminDefinition[Name]['requestSerialize']>[0]>;
+};
+
 /** The decoded response of an Admin method. */
 export type AdminResponse<Name extends AdminMethodName> = ReturnType<
   AdminDefinition[Name]['responseDeserialize']
@@ -30,8 +47,19 @@ const wireType = { fixed64: 1, bytes: 2 } as const;
 const wholeNumbers: ReadonlySet<string> = new Set(['uint32', 'uint64']);
 
 /** Encodes the request of an Admin method. @throws FlotillaError INVALID_ARGUMENT, naming a field that has the wrong type */
-export function encodeAdminRequest(method: AdminMethodName, request: object): Buffer {
+export function encodeAdminRequest<Name extends AdminMethodName>(
+  method: Name,
+  request: AdminRequest<Name>,
+): Buffer {
   return encodeMessage(adminMethods[method][0], request);
+}
+
+/** Whether the request is encoded as a dry run, which requires that the method has a `dryRun` field. */
+export function isDryRun<Name extends AdminMethodName>(method: Name, request: AdminRequest<Name>): boolean {
+  return (
+    Reflect.get(request, 'dryRun') === true &&
+    fieldsOf(adminMethods[method][0]).some(({ name }) => name === 'dryRun')
+  );
 }
 
 /**

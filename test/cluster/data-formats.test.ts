@@ -113,7 +113,7 @@ test('format 2 data opens intact, and the older release can open it until the up
   await flotilla.send('orders', 'one more');
 
   t.deepEqual(formats(), [dataFormats.packs]);
-  await admin.finalizeUpgrade('g0', dataFormats.newest);
+  await admin.call('FinalizeUpgrade', { group: 'g0', format: dataFormats.newest });
   t.deepEqual(formats(), [dataFormats.newest]);
   t.is((await read('orders')).length, 21);
 });

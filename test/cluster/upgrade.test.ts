@@ -133,7 +133,7 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
       // The first release stored this message without an index.
       using admin = new AdminClient({ addresses: [first.clientAddress] });
       const wanted = { topic, messageId: oldest, key: '', tag: '', fromMs: 0, toMs: 0, max: 9, after: '' };
-      t.is((await admin.searchMessages(wanted)).messages.length, 1);
+      t.is((await admin.call('SearchMessages', wanted)).messages.length, 1);
       t.is((await admin.traceMessage(oldest, topic)).steps[0]?.step, 'stored');
     }
     t.deepEqual(await findDamage(cluster, cluster.brokers, { topic, acked }), []);

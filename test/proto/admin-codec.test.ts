@@ -51,10 +51,12 @@ test('admin API messages are encoded and decoded according to their schemas', (t
 
 test('a value of the wrong type is refused before it is sent', (t) => {
   for (const queues of [-1, 1.5, '8', Number.NaN])
+    // @ts-expect-error A JavaScript caller can pass any type.
     t.throws(() => encodeAdminRequest('CreateTopic', { topic: { name: 'orders', queues } }), {
       code: 'INVALID_ARGUMENT',
       message: `queues: ${queues} is not of type uint32`,
     });
+  // @ts-expect-error A JavaScript caller can pass any type.
   t.throws(() => encodeAdminRequest('DeleteTopic', { name: 7 }), {
     message: 'name: 7 is not of type string',
   });

@@ -1,9 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { ClassicClient } from '../../classic-client/client.ts';
 import { getClusterInfo } from '../../classic-client/requests/routes.ts';
-import { AdminCalls } from '../../client/admin/admin-calls.ts';
 import { AdminClient } from '../../client/admin/admin-client.ts';
-import { importMessages } from '../../client/admin/import-messages.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { ImportMode, MessageImport } from '../../model/message-import.ts';
@@ -38,7 +36,7 @@ export async function withMigration(
   // Each request in flight listens to the signal.
   setMaxListeners(0, signal);
   using source = new SourceCluster(options, signal);
-  using calls = new AdminCalls({
+  using admin = new AdminClient({
     addresses: clusterAddresses(options),
     timeoutMs: options.timeout,
     dialer: clusterDialer(options),
@@ -46,9 +44,8 @@ export async function withMigration(
     signal,
     onSilence: (reason) => note(stillTrying(options, reason)),
   });
-  const admin = new AdminClient(calls);
-  const store: Migration['store'] = (request) =>
-    importMessages(calls, { offset: 0, previousId: '', messages: [], ...request });
+  const store: Migration['store'] = async (request) =>
+    (await admin.call('ImportMessages', { offset: 0, previousId: '', messages: [], ...request })).endOffset;
   try {
     await source.connect();
     const view = await admin.clusterStatus().catch((error: unknown) => explainTarget(options, error));

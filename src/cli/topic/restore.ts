@@ -31,7 +31,7 @@ export async function restoreTopic(name: string, options: RestoreOptions): Promi
   const atMs = Math.max(0, timeOf('--at', options.at, Date.now())?.getTime() ?? 0);
   const { as: target = name, dryRun } = options;
   const isTable = formatOf(options) === 'table';
-  const request = { name, target, atMs, run: randomUUID() };
+  const request = { name, target, atMs, run: randomUUID() } satisfies RestoreTopicRequest;
   const at = new Date(atMs).toISOString();
   await withAdmin(options, async (admin) => {
     const plan = await poll(admin, { ...request, dryRun: true });
@@ -146,7 +146,8 @@ async function poll(admin: AdminClient, request: RestoreTopicRequest, plan?: Sta
       if (code === 'OVERLOADED') respondedMs = performance.now();
       // TOPIC_EXISTS means that a client has created the target just now, so the next poll adds the messages to it.
       const isTransient =
-        isUnavailable(code) || ['OVERLOADED', 'CHANGE_PENDING', 'TOPIC_EXISTS'].includes(code);
+        isUnavailable(code) ||
+        ['OUTCOME_UNKNOWN', 'OVERLOADED', 'CHANGE_PENDING', 'TOPIC_EXISTS'].includes(code);
       if (!isTransient || performance.now() - respondedMs > outageMaxMs) throw error;
       progress.show(() => `retrying: ${message}`);
       await setTimeout(retryMs);

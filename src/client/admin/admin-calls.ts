@@ -11,6 +11,7 @@ import type { CallOptions } from '../arguments/options.ts';
 import { offAbort, onAbort, sleep, unlessAborted } from '../../net/aborts.ts';
 import { explainRefusal } from '../wire/credentials/reauthentication.ts';
 import { headStartMs, Relays, type Link } from './relays.ts';
+import type { RetryKind } from './retry-kinds.ts';
 
 export interface AdminClientOptions {
   /** The client addresses of brokers or NameServers, which are tried in turn. */
@@ -49,24 +50,20 @@ export interface AdminClientOptions {
   readonly onSilence?: (reason: string) => void;
 }
 
-/** Describes whether an admin call may be retried after its request was sent but no response arrived. */
-export type RetryContext<Res> =
-  /** The call is read-only, so it is always safe to retry. */
-  | { readonly kind: 'read' }
-  /** The call makes an idempotent change, so it is safe to retry. */
-  | { readonly kind: 'change' }
-  /**
-   * The call makes an idempotent change, such as a deletion. If a retry fails with the error code `provenBy` (for example
-   * TOPIC_NOT_FOUND), an earlier attempt must have made the change. The call then succeeds and returns `value`.
-   */
-  | { readonly kind: 'change'; readonly provenBy: ErrorCode; readonly value: Res }
-  /** The call must not be retried. */
-  | { readonly kind: 'never' };
+/**
+ * If the retry of a change fails with the error code `provenBy`, such as TOPIC_NOT_FOUND for a deletion, an earlier attempt must
+ * have made the change. The call then succeeds and returns `value`.
+ */
+export interface ProofOfChange<Res> {
+  readonly provenBy: ErrorCode;
+  readonly value: Res;
+}
 
 interface Call<Res> {
   readonly method: MethodDefinition<Buffer, Res>;
   readonly request: Buffer;
-  readonly retryContext: RetryContext<Res>;
+  readonly retryKind: RetryKind;
+  readonly proof: ProofOfChange<Res> | undefined;
 }
 
 const attemptsPerAddress = 2;
@@ -147,12 +144,12 @@ export class AdminCalls implements Disposable {
         return outcome.value;
       }
       if (outcome.kind === 'unknown') {
-        progress.maybeDone ||= call.retryContext.kind !== 'read';
+        progress.maybeDone ||= call.retryKind !== 'read';
         recordRefusal(progress, refused('UNREACHABLE', outcome.message));
-        if (call.retryContext.kind === 'never') break;
+        if (call.retryKind === 'never') break;
       } else {
         recordRefusal(progress, outcome);
-        if (isFinal(progress)) return afterRefusal(call.retryContext, progress);
+        if (isFinal(progress)) return afterRefusal(call.proof, progress);
       }
     }
     throw this.#failure(progress);
@@ -312,15 +309,15 @@ function isFinal({ refusal: { code }, maybeDone }: Progress): boolean {
 /**
  * Decides the result of a call whose last attempt was refused:
  * - If no response was lost, throws the refusal.
- * - If a response was lost and the refusal proves that the earlier attempt made the change, returns `retryContext.value`.
+ * - If a response was lost and the refusal proves that the earlier attempt made the change, returns `proof.value`.
  * - Otherwise throws OUTCOME_UNKNOWN.
  */
 function afterRefusal<Res>(
-  retryContext: RetryContext<Res>,
+  proof: ProofOfChange<Res> | undefined,
   { refusal: { code, message }, maybeDone }: Progress,
 ): Res {
   if (!maybeDone) throw new FlotillaError(code, explainRefusal(message));
-  if ('provenBy' in retryContext && retryContext.provenBy === code) return retryContext.value;
+  if (proof?.provenBy === code) return proof.value;
   throw new FlotillaError(
     'OUTCOME_UNKNOWN',
     `a response was lost, and the retry failed with ${code}: ${message}`,

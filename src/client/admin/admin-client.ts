@@ -3,10 +3,11 @@ import {
   adminMethod,
   encodeAdminRequest,
   type AdminMethodName,
+  type AdminRequest,
   type AdminResponse,
 } from '../../proto/admin-codec.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
-import { AdminCalls, type AdminClientOptions, type RetryContext } from './admin-calls.ts';
+import { AdminCalls, type AdminClientOptions, type ProofOfChange } from './admin-calls.ts';
 import { usesSecretOptions } from '../../model/access.ts';
 import type { Accounts, AccessRule, RuleKey, UserInfo, UserUpdate } from '../../model/access.ts';
 import {
@@ -21,14 +22,7 @@ import {
 } from '../../model/groups.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
 import { type TopicConfig, type TopicStatus, type TopicTotal, type TopicUpdate } from '../../model/topics.ts';
-import type {
-  GroupMembers,
-  MemberMode,
-  RecoverOptions,
-  RemoveOptions,
-  Survivor,
-} from '../../model/members.ts';
-import type { MessageSearch } from '../../model/message-search.ts';
+import type { GroupMembers, RecoverOptions, RemoveOptions, Survivor } from '../../model/members.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
 import { storedMessage, type StoredMessage } from '../../model/message/stored-message.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
@@ -49,6 +43,7 @@ import {
 import { checkPeriods, checkRetention } from './retention-support.ts';
 import type { SpreadMode } from '../../model/placement.ts';
 import { withAliases } from '../../model/queue-aliases.ts';
+import { retryKindOf } from './retry-kinds.ts';
 
 export type { AdminClientOptions } from './admin-calls.ts';
 /** Runs `use` with a client that applies the given abort signal and timeout. */
@@ -77,14 +72,13 @@ export class AdminClient implements Disposable {
 
   /** @param brokerGroups a list of broker group names, `['all']`, or a count such as `['2']`. If empty, the cluster chooses. */
   async createTopic(config: TopicConfig, brokerGroups: readonly string[] = []): Promise<TopicConfig> {
-    const request = { topic: config, brokerGroups };
-    const response = await this.call('CreateTopic', request, change);
+    const response = await this.call('CreateTopic', { topic: config, brokerGroups });
     return checkRetention(config, topicFrom(response.topic));
   }
 
   /** Changes the topic settings that `update` contains, and keeps the others. Returns all of the topic's settings. */
   async updateTopic(update: TopicUpdate): Promise<TopicConfig> {
-    const response = await this.call('UpdateTopic', update, change);
+    const response = await this.call('UpdateTopic', update);
     return checkRetention(update, topicFrom(response.topic));
   }
 
@@ -98,13 +92,17 @@ export class AdminClient implements Disposable {
     dryRun: boolean,
     mode?: SpreadMode,
   ): Promise<TopicConfig> {
-    const request = { name, brokerGroups, dryRun, ...(mode && { [mode]: true }) };
-    const response = await this.call('SpreadTopic', request, change);
+    const response = await this.call('SpreadTopic', {
+      name,
+      brokerGroups,
+      dryRun,
+      ...(mode && { [mode]: true }),
+    });
     return topicFrom(response.topic);
   }
 
   async deleteTopic(name: string): Promise<void> {
-    const gone = { kind: 'change', provenBy: 'TOPIC_NOT_FOUND', value: {} } as const;
+    const gone = { provenBy: 'TOPIC_NOT_FOUND', value: {} } as const;
     await this.call('DeleteTopic', { name }, gone);
   }
 
@@ -138,8 +136,7 @@ export class AdminClient implements Disposable {
   }
 
   async setGroup(group: string, settings: GroupSettings): Promise<void> {
-    const request = { group, settings: settingsMessage(settings) };
-    checkPeriods(settings, await this.call('SetGroup', request, change));
+    checkPeriods(settings, await this.call('SetGroup', { group, settings: settingsMessage(settings) }));
   }
 
   /** Changes the given settings of a consumer group, and returns all settings. A new consumer group starts from the defaults. */
@@ -151,8 +148,8 @@ export class AdminClient implements Disposable {
 
   /** Deletes the consumer group's settings and progress, or only its progress on `topic`. Also succeeds if there are none. */
   async deleteGroup(group: string, topic?: string): Promise<void> {
-    if (topic === undefined) await this.call('DeleteGroup', { group }, change);
-    else await this.call('DeleteGroupOffsets', { group, topic }, change);
+    if (topic === undefined) await this.call('DeleteGroup', { group });
+    else await this.call('DeleteGroupOffsets', { group, topic });
   }
 
   /**
@@ -160,7 +157,7 @@ export class AdminClient implements Disposable {
    * running.
    */
   async resetGroup(reset: GroupReset): Promise<readonly ResetQueue[]> {
-    return (await this.call('ResetGroup', reset, change)).queues;
+    return (await this.call('ResetGroup', reset)).queues;
   }
 
   async listDeadLetters(onMissing?: OnMissing): Promise<readonly DeadLetterQueue[]> {
@@ -169,14 +166,7 @@ export class AdminClient implements Disposable {
 
   /** Redrives one batch of dead letters, without retries. Fails with OVERLOADED if a consumer is receiving the same dead letters. */
   async redrive(request: RedriveRequest & { readonly brokerGroup: string }): Promise<RedriveResult> {
-    return this.call('Redrive', request, { kind: 'never' });
-  }
-
-  /** Fetches one page of search results. More results may follow even if the page has fewer than `max` messages. */
-  async searchMessages(
-    search: MessageSearch & { readonly after: string },
-  ): Promise<AdminResponse<'SearchMessages'>> {
-    return this.call('SearchMessages', search);
+    return this.call('Redrive', request);
   }
 
   async traceMessage(messageId: string, topic: string): Promise<MessageTrace> {
@@ -198,11 +188,11 @@ export class AdminClient implements Disposable {
 
   /** Declares a broker group permanently lost, so that it is no longer reported as missing. Also succeeds for an unknown name. */
   async forgetBrokerGroup(name: string): Promise<void> {
-    await this.call('ForgetBrokerGroup', { name }, change);
+    await this.call('ForgetBrokerGroup', { name });
   }
 
   async setBrokerGroupMode(name: string, mode: BrokerGroupMode): Promise<void> {
-    await this.call('SetBrokerGroupMode', { name, mode }, change);
+    await this.call('SetBrokerGroupMode', { name, mode });
   }
 
   async brokerGroupRemains(name: string): Promise<BrokerGroupRemains> {
@@ -243,31 +233,15 @@ export class AdminClient implements Disposable {
     return membersFrom(await this.call('GroupMembers', { group }));
   }
 
-  async addMember(group: string, member: { name: string; address: string }): Promise<GroupMembers> {
-    return membersFrom(await this.call('AddMember', { group, ...member }, change));
-  }
-
-  async promoteMember(group: string, name: string): Promise<GroupMembers> {
-    return membersFrom(await this.call('PromoteMember', { group, name }, change));
-  }
-
   async removeMember(group: string, name: string, options: RemoveOptions): Promise<GroupMembers> {
-    const gone = { kind: 'change', provenBy: 'MEMBER_NOT_FOUND', value: undefined } as const;
+    const gone = { provenBy: 'MEMBER_NOT_FOUND', value: undefined } as const;
     const response = await this.call('RemoveMember', { group, name, ...options }, gone);
     return response === undefined ? this.groupMembers(group) : membersFrom(response);
   }
 
-  async setMemberMode(group: string, name: string, mode: MemberMode): Promise<GroupMembers> {
-    return membersFrom(await this.call('SetMemberMode', { group, name, mode }, change));
-  }
-
-  async finalizeUpgrade(group: string, format: number): Promise<GroupMembers> {
-    return membersFrom(await this.call('FinalizeUpgrade', { group, format }, change));
-  }
-
   /** Previews `recoverGroup`, and reports which data the broker would keep. This client must have only that broker's address. */
   survivor(group: string, options: RecoverOptions = {}): Promise<Survivor> {
-    return this.#recoverGroup({ group, dryRun: true, ...options }, { kind: 'read' });
+    return this.#recoverGroup({ group, dryRun: true, ...options });
   }
 
   /**
@@ -275,7 +249,7 @@ export class AdminClient implements Disposable {
    * The call is never retried.
    */
   recoverGroup(group: string, options: RecoverOptions = {}): Promise<Survivor> {
-    return this.#recoverGroup({ group, dryRun: false, ...options }, { kind: 'never' });
+    return this.#recoverGroup({ group, dryRun: false, ...options });
   }
 
   /**
@@ -283,8 +257,7 @@ export class AdminClient implements Disposable {
    * @param target the broker that should lead; by default, the most up-to-date voter
    */
   async transferLeader(group: string, target: string | undefined): Promise<string> {
-    const request = { group, target: target ?? '' };
-    const response = this.call('TransferLeader', request, { kind: 'never' });
+    const response = this.call('TransferLeader', { group, target: target ?? '' });
     return (await response).leader;
   }
 
@@ -298,23 +271,23 @@ export class AdminClient implements Disposable {
   }
 
   async setUser(user: UserUpdate): Promise<void> {
-    await this.call(usesSecretOptions(user) ? 'SetUserSecrets' : 'SetUser', user, change);
+    await this.call(usesSecretOptions(user) ? 'SetUserSecrets' : 'SetUser', user);
   }
 
   async evictUser(name: string): Promise<void> {
-    await this.call('EvictUser', { name }, change);
+    await this.call('EvictUser', { name });
   }
 
   async deleteUser(name: string): Promise<void> {
-    await this.call('DeleteUser', { name }, change);
+    await this.call('DeleteUser', { name });
   }
 
   async setRule(user: string, rule: AccessRule): Promise<void> {
-    await this.call('SetRule', { user, rule }, change);
+    await this.call('SetRule', { user, rule });
   }
 
   async deleteRule(user: string, rule: RuleKey): Promise<void> {
-    await this.call('DeleteRule', { user, rule }, change);
+    await this.call('DeleteRule', { user, rule });
   }
 
   /** Reads a queue from `offset` onward. A follower may serve the read. Returns an empty array at the end of the queue. */
@@ -337,15 +310,15 @@ export class AdminClient implements Disposable {
     return (await this.call('ReadLog', { group, ...part })).data;
   }
 
-  /** Calls a method and returns the decoded response. By default, the call counts as a read, which is safe to retry. */
+  /** Calls a method and returns the decoded response. The method's `RetryKind` decides whether a lost response causes a retry. */
   async call<Name extends AdminMethodName, Proven = never>(
     name: Name,
-    message: object,
-    retryContext: RetryContext<Proven> = { kind: 'read' },
+    message: AdminRequest<Name>,
+    proof?: ProofOfChange<Proven>,
   ): Promise<AdminResponse<Name> | Proven> {
     const request = encodeAdminRequest(name, message);
     const method = adminMethod<AdminResponse<Name> | Proven>(name);
-    return this.#calls.run({ method, request, retryContext });
+    return this.#calls.run({ method, request, retryKind: retryKindOf(name, message), proof });
   }
 
   [Symbol.dispose](): void {
@@ -354,7 +327,7 @@ export class AdminClient implements Disposable {
 
   async #callParts<Name extends PartialMethodName>(
     name: Name,
-    request: object,
+    request: AdminRequest<Name>,
     onMissing: OnMissing | undefined,
   ): Promise<AdminResponse<Name>> {
     const response = await this.call(name, { ...request, partial: onMissing !== undefined });
@@ -364,9 +337,8 @@ export class AdminClient implements Disposable {
   }
 
   async groupSettings(group: string): Promise<GroupSettings> {
-    const request = { group, settingsOnly: true };
     try {
-      return settingsFrom((await this.call('DescribeGroup', request)).settings);
+      return settingsFrom((await this.call('DescribeGroup', { group, settingsOnly: true })).settings);
     } catch (error) {
       // Older brokers ignore `settingsOnly`, and fail if the consumer group does not exist.
       if (FlotillaError.is(error, 'GROUP_NOT_FOUND')) return defaultGroupSettings;
@@ -374,17 +346,13 @@ export class AdminClient implements Disposable {
     }
   }
 
-  async #recoverGroup(
-    request: RecoverOptions & { group: string; dryRun: boolean },
-    retryContext: RetryContext<never>,
-  ): Promise<Survivor> {
-    const response = await this.call('RecoverGroup', request, retryContext);
+  async #recoverGroup(request: AdminRequest<'RecoverGroup'>): Promise<Survivor> {
+    const response = await this.call('RecoverGroup', request);
     const { newestMs, obstacle } = response;
     return { ...response, newestMs: newestMs || undefined, obstacle: obstacle || undefined };
   }
 }
 
-const change = { kind: 'change' } as const;
 const memberships = ['voter', 'learner', 'none', 'removed', 'retired'] as const;
 const roles = ['follower', 'preCandidate', 'candidate', 'leader'] as const;
 

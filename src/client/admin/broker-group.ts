@@ -5,6 +5,7 @@ import { isUnavailable } from '../../errors/retry-policy.ts';
 import type { LogExtent } from '../../model/log-copy.ts';
 import type { GroupMembers, MemberMode, RemoveOptions } from '../../model/members.ts';
 import type { AdminClient } from './admin-client.ts';
+import { membersFrom } from '../../proto/admin-wire.ts';
 
 const pauseMs = 100;
 
@@ -37,11 +38,13 @@ export class BrokerGroupClient implements Disposable {
    * already a member.
    */
   add(member: { name: string; address: string }): Promise<GroupMembers> {
-    return this.#call((leader) => leader.addMember(this.name, member));
+    return this.#call((leader) => leader.call('AddMember', { group: this.name, ...member })).then(
+      membersFrom,
+    );
   }
 
   promote(name: string): Promise<GroupMembers> {
-    return this.#call((leader) => leader.promoteMember(this.name, name));
+    return this.#call((leader) => leader.call('PromoteMember', { group: this.name, name })).then(membersFrom);
   }
 
   remove(name: string, options: RemoveOptions): Promise<GroupMembers> {
@@ -55,7 +58,9 @@ export class BrokerGroupClient implements Disposable {
   }
 
   setMode(name: string, mode: MemberMode): Promise<GroupMembers> {
-    return this.#call((leader) => leader.setMemberMode(this.name, name, mode));
+    return this.#call((leader) => leader.call('SetMemberMode', { group: this.name, name, mode })).then(
+      membersFrom,
+    );
   }
 
   logExtent(): Promise<LogExtent> {
@@ -64,13 +69,13 @@ export class BrokerGroupClient implements Disposable {
 
   /** Makes the broker group accept its leader's `archive.url`, and returns that URL. The call is idempotent. */
   relocateArchive(takeOver: boolean): Promise<{ readonly url: string }> {
-    return this.#call((leader) =>
-      leader.call('RelocateArchive', { group: this.name, takeOver }, { kind: 'change' }),
-    );
+    return this.#call((leader) => leader.call('RelocateArchive', { group: this.name, takeOver }));
   }
 
   finalizeUpgrade(format: number): Promise<GroupMembers> {
-    return this.#call((leader) => leader.finalizeUpgrade(this.name, format));
+    return this.#call((leader) => leader.call('FinalizeUpgrade', { group: this.name, format })).then(
+      membersFrom,
+    );
   }
 
   /** Transfers the broker group's leadership and returns the new leader's name. */

@@ -13,6 +13,7 @@ import { sleep } from '../../net/aborts.ts';
 import type { AdminClient } from './admin-client.ts';
 import { foundMessage } from './message-search.ts';
 import type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
+import type { AdminRequest } from '../../proto/admin-codec.ts';
 
 type Client = Pick<AdminClient, 'call' | 'listDeadLetters'>;
 
@@ -116,7 +117,14 @@ class QueueCursor {
     const range = isNewestFirst
       ? { from, until: last ?? end }
       : { from: last === undefined ? from : last + 1, until: end };
-    const request = { topic, brokerGroup, queueId, ...range, max, isNewestFirst };
+    const request = {
+      topic,
+      brokerGroup,
+      queueId,
+      ...range,
+      max,
+      isNewestFirst,
+    } satisfies AdminRequest<'ReadDeadLetters'>;
     const { records, hasMore } = await this.#client.call('ReadDeadLetters', request).catch(explained);
     this.#records = [...records];
     this.#isExhausted = !hasMore;
@@ -150,7 +158,12 @@ function deadLetterOf(brokerGroup: string, record: Buffer): DeadLetter {
  */
 export async function readDeadLetter(client: Client, group: string, position: string): Promise<DeadLetter> {
   const { offset, ...queue } = addressOf(group, position);
-  const request = { ...queue, from: offset, until: offset + 1, max: 1 };
+  const request = {
+    ...queue,
+    from: offset,
+    until: offset + 1,
+    max: 1,
+  } satisfies AdminRequest<'ReadDeadLetters'>;
   const [record] = (await client.call('ReadDeadLetters', request).catch(explained)).records;
   if (record !== undefined) return deadLetterOf(queue.brokerGroup, record);
   const text = `consumer group ${group} has no pending dead letter at ${position}; it may have been redriven already`;
@@ -166,15 +179,13 @@ export async function redriveOne(
   { group, position, to = '', dryRun = false }: RedriveOne,
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
 ): Promise<void> {
-  const request = { ...addressOf(group, position), to, dryRun };
+  const request = { ...addressOf(group, position), to, dryRun } satisfies AdminRequest<'RedriveOne'>;
   // If a retry no longer finds the dead letter, the attempt whose response was lost has redriven it.
-  const retry = dryRun
-    ? ({ kind: 'read' } as const)
-    : ({ kind: 'change', provenBy: 'MESSAGE_NOT_FOUND', value: {} } as const);
+  const proof = { provenBy: 'MESSAGE_NOT_FOUND', value: {} } as const;
   const untilMs = performance.now() + timeoutMs;
   for (;;) {
     try {
-      await client.call('RedriveOne', request, retry).catch(explained);
+      await client.call('RedriveOne', request, proof).catch(explained);
       return;
     } catch (error) {
       if (!FlotillaError.is(error, 'OVERLOADED') || performance.now() > untilMs) throw error;

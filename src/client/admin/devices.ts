@@ -15,8 +15,6 @@ interface DeviceImport {
   readonly onProgress?: (count: number) => void;
 }
 
-const change = { kind: 'change' } as const;
-
 /** Validates all devices, and then imports them in batches. */
 export async function importDevices(
   client: AdminClient,
@@ -31,7 +29,7 @@ export async function importDevices(
   let [added, replaced, unchanged] = [0, 0, 0];
   for (const batch of deviceBatches(devices)) {
     const counts = await client
-      .call('ImportDevices', { user, devices: batch, dryRun }, dryRun ? undefined : change)
+      .call('ImportDevices', { user, devices: batch, dryRun })
       .catch(failAfter(dryRun ? 0 : added + replaced, 'imported'));
     added += counts.added;
     replaced += counts.replaced;
@@ -49,8 +47,7 @@ export async function deleteDevices(
 ): Promise<number> {
   let count = 0;
   for (const names of deviceBatches([...new Set(all)]))
-    count += (await client.call('DeleteDevices', { user, names }, change).catch(failAfter(count, 'deleted')))
-      .deleted;
+    count += (await client.call('DeleteDevices', { user, names }).catch(failAfter(count, 'deleted'))).deleted;
   return count;
 }
 

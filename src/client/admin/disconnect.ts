@@ -13,7 +13,7 @@ export async function disconnect(
   requireGroups(groups);
   const send = async ({ name, clientAddress }: BrokerInfo, nameServer = ''): Promise<boolean> => {
     const response = await ask(clientAddress, (client) =>
-      client.call('Disconnect', { address, nameServer }, { kind: 'never' }).catch(asFlotillaError),
+      client.call('Disconnect', { address, nameServer }).catch(asFlotillaError),
     );
     if (response === undefined)
       throw new FlotillaError('OUTCOME_UNKNOWN', `${name} did not respond; retry the request`);

@@ -13,6 +13,7 @@ import type {
   FoundMessages,
   ListDelayed,
 } from './types/messages.ts';
+import type { AdminRequest } from '../../proto/admin-codec.ts';
 
 /** Sends the requests of a message search to the cluster, one page at a time. */
 export interface MessageSource {
@@ -46,7 +47,9 @@ async function collect(
 export function findMessages(search: FindMessages, source: MessageSource): Promise<FoundMessages> {
   const { order, sql, text, since } = search;
   if ((order ?? sql ?? text ?? since) !== undefined) return scanMessages(search, source);
-  return collect(search, source, (client, page) => client.searchMessages({ ...wantedBy(search), ...page }));
+  return collect(search, source, (client, page) =>
+    client.call('SearchMessages', { ...wantedBy(search), ...page }),
+  );
 }
 
 /** Searches a topic with the ScanMessages method, which reports its progress. */
@@ -62,7 +65,13 @@ export async function scanMessages(
   const found = await collect(search, source, async (client, page) => {
     // A response updates `latest` only for the broker groups that it covers, so an oldest-first search passes the cursor along.
     const start = newestFirst ? since : (latest ?? since);
-    const request = { search: { ...wanted, ...page }, newestFirst, sql, text, since: start };
+    const request = {
+      search: { ...wanted, ...page },
+      newestFirst,
+      sql,
+      text,
+      since: start,
+    } satisfies AdminRequest<'ScanMessages'>;
     const step = await client
       .call('ScanMessages', request)
       .catch(unsupported('set the order of a search, filter it by SQL or text, or follow a topic'));

@@ -6,6 +6,7 @@ import { expect, named, oneOf, optional, options, text, whole } from '../argumen
 import type { CallOptions } from '../arguments/options.ts';
 import type { AdminClient, CallAdmin } from './admin-client.ts';
 import type { MqttAdmin, MqttTarget, RetainedFilter, SessionFilter } from './types/mqtt.ts';
+import type { AdminRequest } from '../../proto/admin-codec.ts';
 
 const topic = optional(named('a topic'));
 const page = { topic, after: optional(text), limit: optional(whole(1, listedRowsMax)) };
@@ -15,7 +16,6 @@ const sessionFilter = options<SessionFilter>('mqtt.sessions', {
   state: optional(oneOf(...sessionStates)),
 });
 const retainedFilter = options<RetainedFilter>('mqtt.retained', { ...page, filter: optional(text) });
-const change = { kind: 'change' } as const;
 
 /** Implements `admin.mqtt`. */
 export function mqttOf(call: CallAdmin): MqttAdmin {
@@ -49,13 +49,16 @@ export function mqttOf(call: CallAdmin): MqttAdmin {
     },
     deleteSession: async (clientId, { topic: inTopic, ...limits } = {}) => {
       const request = nameOf('clientId', clientId, inTopic);
-      return (await supported(limits, (client) => client.call('DeleteSession', request, change))).existed;
+      return (await supported(limits, (client) => client.call('DeleteSession', request))).existed;
     },
     skipMissing: async (below, { topic: inTopic, ...limits } = {}) => {
       expect('below', below, whole(1, Number.MAX_SAFE_INTEGER));
       expect('options.topic', inTopic, topic);
-      const request = { below, topic: inTopic ?? defaultMqttTopic };
-      await call(limits, (client) => client.call('SkipMissingMessages', request, change));
+      const request = {
+        below,
+        topic: inTopic ?? defaultMqttTopic,
+      } satisfies AdminRequest<'SkipMissingMessages'>;
+      await call(limits, (client) => client.call('SkipMissingMessages', request));
     },
     retained: async (filter = {}, limits) => {
       expect('filter', filter, retainedFilter);
@@ -64,7 +67,7 @@ export function mqttOf(call: CallAdmin): MqttAdmin {
     },
     deleteRetained: async (name, { topic: inTopic, ...limits } = {}) => {
       const request = nameOf('name', name, inTopic);
-      return (await supported(limits, (client) => client.call('DeleteRetained', request, change))).existed;
+      return (await supported(limits, (client) => client.call('DeleteRetained', request))).existed;
     },
   };
 }
@@ -81,11 +84,17 @@ function eventsOf({
   return { ...(lastDisconnect && { lastDisconnect }), ...(lastRefusal && { lastRefusal }) };
 }
 
-function pageOf(filter: SessionFilter | RetainedFilter): object {
+function pageOf(
+  filter: SessionFilter | RetainedFilter,
+): AdminRequest<'ListSessions'> & AdminRequest<'ListRetained'> {
   return { ...filter, topic: filter.topic ?? defaultMqttTopic, limit: filter.limit ?? 100 };
 }
 
-function nameOf(argument: string, name: string, inTopic: MqttTarget['topic']): object {
+function nameOf(
+  argument: string,
+  name: string,
+  inTopic: MqttTarget['topic'],
+): AdminRequest<'DescribeSession'> {
   expect(argument, name, text);
   expect('options.topic', inTopic, topic);
   return { name, topic: inTopic ?? defaultMqttTopic };

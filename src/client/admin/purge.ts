@@ -5,6 +5,7 @@ import type { GroupStatus } from '../../model/groups.ts';
 import { countsAsLag, isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { AdminClient } from './admin-client.ts';
 import type { PurgeGroup, TopicBacklog } from './types/consumer-groups.ts';
+import type { AdminRequest } from '../../proto/admin-codec.ts';
 
 /** The dead letters of one queue that a preview has counted. */
 export type CountedQueue = Pick<DeadLetterQueue, 'brokerGroup' | 'queueId' | 'end' | 'left'>;
@@ -41,7 +42,7 @@ export async function purgeGroup(
     const queueIds = new Set(status.queues.flatMap((queue) => (queue.topic === topic ? queue.queueId : [])));
     const positions = Array.from(queueIds, (queueId) => ({ queueId, queueOffset: queueEnd }));
     const hosts = isPerBrokerGroup(topic) ? brokerGroups : [''];
-    return hosts.map((brokerGroup) => ({ group, topic, brokerGroup, positions }));
+    return hosts.map((brokerGroup): AdminRequest<'PurgeGroup'> => ({ group, topic, brokerGroup, positions }));
   });
   await purgeAll(client, requests);
   return backlogs;
@@ -69,7 +70,7 @@ export async function discardDeadLetters(
   preview: readonly CountedQueue[],
 ): Promise<number> {
   let discarded = 0;
-  const requests = [];
+  const requests: AdminRequest<'PurgeGroup'>[] = [];
   for (const { topic, brokerGroup, queueId, from, end, left } of await pendingQueues(client, group)) {
     const counted = preview.find((queue) => queue.brokerGroup === brokerGroup && queue.queueId === queueId);
     if (counted === undefined || from >= counted.end) continue;
@@ -87,11 +88,11 @@ export async function discardDeadLetters(
 }
 
 /** @throws FlotillaError OUTCOME_UNKNOWN if a request fails after another one has succeeded */
-async function purgeAll(client: AdminClient, requests: readonly object[]): Promise<void> {
+async function purgeAll(client: AdminClient, requests: readonly AdminRequest<'PurgeGroup'>[]): Promise<void> {
   let hasPurged = false;
   for (const request of requests) {
     try {
-      await client.call('PurgeGroup', request, { kind: 'change' });
+      await client.call('PurgeGroup', request);
       hasPurged = true;
     } catch (error) {
       // A broker group creates its retry topic only on demand.

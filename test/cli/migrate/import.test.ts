@@ -1,6 +1,5 @@
 import test from 'ava';
-import { AdminCalls } from '../../../src/client/admin/admin-calls.ts';
-import { importMessages } from '../../../src/client/admin/import-messages.ts';
+import { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { connect } from '../../../src/client/index.ts';
 import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import { smallSegmentBytes } from '../../../src/local-cluster/options.ts';
@@ -24,17 +23,19 @@ test('a recreated queue can start at a large offset, takes imports only at its e
   await using cluster = await LocalCluster.start({ brokers: 1, segmentBytes: smallSegmentBytes });
   const { name = '', clientAddress = '', dataDir = '' } = cluster.brokers[0] ?? {};
   await using sdk = await connect({ addresses: clientAddress, timeoutMs: 60_000 });
-  using calls = new AdminCalls({ addresses: [clientAddress], persistent: true, timeoutMs: 60_000 });
+  using importer = new AdminClient({ addresses: [clientAddress], persistent: true, timeoutMs: 60_000 });
   const [topic, base] = ['orders', 2 ** 40 + 7];
   const store = (mode: ImportMode, offset: number, ...bodies: string[]): Promise<number> =>
-    importMessages(calls, {
-      topic,
-      queueId: 0,
-      mode,
-      offset,
-      previousId: '',
-      messages: bodies.map(messageOf),
-    });
+    importer
+      .call('ImportMessages', {
+        topic,
+        queueId: 0,
+        mode,
+        offset,
+        previousId: '',
+        messages: bodies.map(messageOf),
+      })
+      .then(({ endOffset }) => endOffset);
   await sdk.admin.createTopic({ name: topic, queues: 1 });
   await sdk.send(topic, 'from the deleted topic');
   await t.throwsAsync(store('begin', base), { code: 'CHANGE_REFUSED' });

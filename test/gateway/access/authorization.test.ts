@@ -324,7 +324,7 @@ test('a search and a trace show only messages of topics that the caller may read
   };
   const wanted = { topic: '', messageId: 'm', key: '', tag: '', fromMs: 0, toMs: 0, max: 9, after: '' };
   const search = async (name: string): Promise<readonly string[]> =>
-    (await admin.searchMessages({ ...wanted, topic: name })).messages.map(({ record: found }) =>
+    (await admin.call('SearchMessages', { ...wanted, topic: name })).messages.map(({ record: found }) =>
       messageView.topic(found, 0),
     );
   t.deepEqual(await search(''), ['orders']);
@@ -341,7 +341,7 @@ test('a search and a trace show only messages of topics that the caller may read
   await t.throwsAsync(admin.call('ScanMessages', {}), { code: 'INVALID_ARGUMENT' });
   await t.throwsAsync(admin.traceMessage('m', 'secrets'), { code: 'FORBIDDEN' });
   using unknownUser = adminOf(gateway, keys('mallory'));
-  await t.throwsAsync(unknownUser.searchMessages(wanted), { code: 'UNAUTHORIZED' });
+  await t.throwsAsync(unknownUser.call('SearchMessages', wanted), { code: 'UNAUTHORIZED' });
   await t.throwsAsync(unknownUser.traceMessage('m', ''), { code: 'UNAUTHORIZED' });
 });
 

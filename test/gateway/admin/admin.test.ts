@@ -13,6 +13,7 @@ import { messageRecord } from '../../../src/model/message/message-record.ts';
 import type { GroupMembers, Survivor } from '../../../src/model/members.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
+import { membersFrom } from '../../../src/proto/admin-wire.ts';
 
 const brokerStatus: BrokerStatus = {
   name: 'a',
@@ -263,11 +264,17 @@ test('members are listed and changed, with all details known to the leader', asy
   const requests: unknown[] = [];
   const admin = client(t, await serve(t, replica, memberService(requests)));
   t.deepEqual(await admin.groupMembers('g0'), groupMembers);
-  t.deepEqual(await admin.addMember('g0', { name: 'b', address: 'h:1' }), groupMembers);
-  t.deepEqual(await admin.promoteMember('g0', 'b'), groupMembers);
+  t.deepEqual(
+    membersFrom(await admin.call('AddMember', { group: 'g0', name: 'b', address: 'h:1' })),
+    groupMembers,
+  );
+  t.deepEqual(membersFrom(await admin.call('PromoteMember', { group: 'g0', name: 'b' })), groupMembers);
   await admin.removeMember('g0', 'b', { force: true });
-  t.deepEqual(await admin.setMemberMode('g0', 'b', 'drained'), groupMembers);
-  t.deepEqual(await admin.finalizeUpgrade('g0', 2), groupMembers);
+  t.deepEqual(
+    membersFrom(await admin.call('SetMemberMode', { group: 'g0', name: 'b', mode: 'drained' })),
+    groupMembers,
+  );
+  t.deepEqual(membersFrom(await admin.call('FinalizeUpgrade', { group: 'g0', format: 2 })), groupMembers);
   t.is(await admin.transferLeader('g0', undefined), 'best');
   t.is(await admin.transferLeader('g0', 'c'), 'c');
   t.deepEqual(requests, [
@@ -304,11 +311,18 @@ test('a log is described and read by its broker group only', async (t) => {
 test('a refused membership change reports the reason', async (t) => {
   const requests: unknown[] = [];
   const admin = client(t, await serve(t, replica, memberService(requests)));
-  await t.throwsAsync(admin.promoteMember('g0', 'c'), { code: 'CHANGE_PENDING', message: /catching up/ });
+  await t.throwsAsync(admin.call('PromoteMember', { group: 'g0', name: 'c' }), {
+    code: 'CHANGE_PENDING',
+    message: /catching up/,
+  });
   await t.throwsAsync(admin.transferLeader('g0', 'x'), { code: 'OUTCOME_UNKNOWN' });
   await t.throwsAsync(admin.groupMembers('g1'), { code: 'INVALID_ARGUMENT', message: /group "g0"/ });
-  await t.throwsAsync(admin.addMember('g0', { name: 'a b', address: 'h:1' }), { code: 'INVALID_ARGUMENT' });
-  await t.throwsAsync(admin.addMember('g0', { name: 'b', address: 'h' }), { code: 'INVALID_ARGUMENT' });
+  await t.throwsAsync(admin.call('AddMember', { group: 'g0', name: 'a b', address: 'h:1' }), {
+    code: 'INVALID_ARGUMENT',
+  });
+  await t.throwsAsync(admin.call('AddMember', { group: 'g0', name: 'b', address: 'h' }), {
+    code: 'INVALID_ARGUMENT',
+  });
   await t.throwsAsync(client(t, await serve(t)).groupMembers('g0'), { code: 'INVALID_ARGUMENT' });
   const follower: MemberService = {
     ...memberService(requests),

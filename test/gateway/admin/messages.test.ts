@@ -51,7 +51,7 @@ test('messages are searched for in all broker groups, by time and page by page',
   const pages: string[] = [];
   let after = '';
   do {
-    const { messages, next, missing } = await admin.searchMessages({ ...wanted, after });
+    const { messages, next, missing } = await admin.call('SearchMessages', { ...wanted, after });
     pages.push(messages.map((found) => found.brokerGroup + storedMessage(found.record).messageId).join());
     t.deepEqual(missing, []);
     after = next;
@@ -60,8 +60,10 @@ test('messages are searched for in all broker groups, by time and page by page',
   const begin = { position: 0, passed: 0 };
   t.deepEqual(leaders[1]?.searches[0], { brokerGroup: 'g1', wanted, from: begin });
   for (const bad of ['g0', 'g0:1', 'g0:x:1'])
-    await t.throwsAsync(admin.searchMessages({ ...wanted, after: bad }), { code: 'INVALID_ARGUMENT' });
-  await t.throwsAsync(admin.searchMessages({ ...wanted, topic: 'none', after: '' }), {
+    await t.throwsAsync(admin.call('SearchMessages', { ...wanted, after: bad }), {
+      code: 'INVALID_ARGUMENT',
+    });
+  await t.throwsAsync(admin.call('SearchMessages', { ...wanted, topic: 'none', after: '' }), {
     code: 'TOPIC_NOT_FOUND',
   });
 });
@@ -76,7 +78,7 @@ test.serial('a broker group that is down is named when it may have messages of t
   const { admin, leaders } = await twoGroups(t, { view, led: ['g0'] });
   leaders[0]?.found.push({ position: 1, record: stored('a', 1) });
   const wanted = { messageId: 'a', key: '', tag: '', fromMs: 0, toMs: 0, max: 2, after: '' };
-  const found = await withServerDeadline(2000, () => admin.searchMessages({ ...wanted, topic: 't' }));
+  const found = await withServerDeadline(2000, () => admin.call('SearchMessages', { ...wanted, topic: 't' }));
   t.like(found, { messages: [{ brokerGroup: 'g0' }], missing: ['g1'] });
 });
 

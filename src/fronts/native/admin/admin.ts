@@ -13,6 +13,7 @@ import { mqttMethods } from './mqtt-methods.ts';
 import { topicMethods } from './topic-methods.ts';
 import { userMethods } from './user-methods.ts';
 import { fieldLimits } from '../../../bytes/request-reader.ts';
+import type { AdminHandlers } from './handlers.ts';
 
 /** The smallest embedded message of an import is a property, which counts as three fields. */
 const importLimits = { fields: fieldLimits.batch, messages: Math.ceil(fieldLimits.batch / 3) };
@@ -34,6 +35,6 @@ export function createAdminService(gateway: Gateway): FrontService {
       ...identityMethods(gateway),
       ...mqttMethods(gateway),
       ...auditMethods(gateway),
-    },
+    } satisfies AdminHandlers,
   };
 }

@@ -1,4 +1,3 @@
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
 import { formatOf, type ClusterQueries, type Gateway } from '../../../gateway/api.ts';
 import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';
@@ -11,8 +10,21 @@ import { historyMessage } from '../../../proto/history-wire.ts';
 import type { ReadLogRequest__Output } from '../../../proto/gen/flotilla/v1/ReadLogRequest.ts';
 import type { RelocateArchiveRequest__Output } from '../../../proto/gen/flotilla/v1/RelocateArchiveRequest.ts';
 import { modeOf, type ClusterView } from '../../../model/cluster.ts';
+import type { AdminHandlers } from './handlers.ts';
 
-export function clusterMethods(gateway: Gateway): UntypedServiceImplementation {
+type ClusterMethod =
+  | 'ClusterStatus'
+  | 'ForgetBrokerGroup'
+  | 'SetBrokerGroupMode'
+  | 'BrokerGroupRemains'
+  | 'BrokerStatus'
+  | 'History'
+  | 'NameServerStatus'
+  | 'DescribeLog'
+  | 'RelocateArchive'
+  | 'ReadLog';
+
+export function clusterMethods(gateway: Gateway): AdminHandlers<ClusterMethod> {
   return {
     ClusterStatus: unaryMethod(gateway, ({ topics }) => done(clusterStatus(topics.visibleView()))),
     ForgetBrokerGroup: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>

@@ -1,4 +1,3 @@
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone, type Outcome } from '../../../errors/outcome.ts';
 import {
   offsetDetails,
@@ -22,8 +21,22 @@ import type { RedriveRequest__Output } from '../../../proto/gen/flotilla/v1/Redr
 import type { RedriveResponse } from '../../../proto/gen/flotilla/v1/RedriveResponse.ts';
 import type { ResetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/ResetGroupRequest.ts';
 import type { SetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/SetGroupRequest.ts';
+import type { AdminHandlers } from './handlers.ts';
 
-export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
+type GroupMethod =
+  | 'DescribeGroup'
+  | 'ListGroups'
+  | 'SetGroup'
+  | 'DeleteGroup'
+  | 'DeleteGroupOffsets'
+  | 'ResetGroup'
+  | 'PurgeGroup'
+  | 'ListDeadLetters'
+  | 'ReadDeadLetters'
+  | 'RedriveOne'
+  | 'Redrive';
+
+export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
   return {
     DescribeGroup: unaryMethod<DescribeGroupRequest__Output, DescribeGroupResponse>(
       gateway,

@@ -1,11 +1,12 @@
-import type { sendUnaryData, UntypedServiceImplementation } from '@grpc/grpc-js';
+import type { sendUnaryData } from '@grpc/grpc-js';
 import { done } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/api.ts';
 import type { ListLoginProvidersResponse } from '../../../proto/gen/flotilla/v1/ListLoginProvidersResponse.ts';
 import type { WhoAmIResponse } from '../../../proto/gen/flotilla/v1/WhoAmIResponse.ts';
 import { unaryMethod } from '../unary-method.ts';
+import type { AdminHandlers } from './handlers.ts';
 
-export function identityMethods(gateway: Gateway): UntypedServiceImplementation {
+export function identityMethods(gateway: Gateway): AdminHandlers<'WhoAmI' | 'ListLoginProviders'> {
   return {
     WhoAmI: unaryMethod<unknown, WhoAmIResponse>(gateway, (caller) => {
       const { user, subject } = caller;

@@ -1,12 +1,14 @@
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/api.ts';
 import type { DisconnectRequest__Output } from '../../../proto/gen/flotilla/v1/DisconnectRequest.ts';
 import type { ListClientsRequest__Output } from '../../../proto/gen/flotilla/v1/ListClientsRequest.ts';
 import type { TopicSizesRequest__Output } from '../../../proto/gen/flotilla/v1/TopicSizesRequest.ts';
 import { unaryMethod } from '../unary-method.ts';
+import type { AdminHandlers } from './handlers.ts';
 
-export function inventoryMethods(gateway: Gateway): UntypedServiceImplementation {
+type InventoryMethod = 'ListClients' | 'Disconnect' | 'TopicSizes' | 'BrokerConfig';
+
+export function inventoryMethods(gateway: Gateway): AdminHandlers<InventoryMethod> {
   return {
     ListClients: unaryMethod(gateway, ({ inventory }, query: ListClientsRequest__Output, limits) =>
       inventory.clients(query, limits),

@@ -1,5 +1,3 @@
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
-
 import { isName } from '../../../config/keys.ts';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
 import { addressProblem, callProblem, usualSpelling } from '../../../net/address.ts';
@@ -17,6 +15,7 @@ import type { CallLimits, ClusterChange, Gateway, MemberService } from '../../..
 import { memberModes, type GroupMembers } from '../../../model/members.ts';
 import { administratorMethod, unaryMethod } from '../unary-method.ts';
 import type { handleUnaryCall } from '@grpc/grpc-js';
+import type { AdminHandlers } from './handlers.ts';
 
 interface GroupRequest {
   readonly group: string;
@@ -29,7 +28,17 @@ interface MemberChange<Res> extends Pick<ClusterChange<Res>, 'action' | 'details
   readonly run: (members: MemberService, limits: CallLimits) => Promise<Outcome<Res>>;
 }
 
-export function memberMethods(gateway: Gateway): UntypedServiceImplementation {
+type MemberMethod =
+  | 'GroupMembers'
+  | 'AddMember'
+  | 'PromoteMember'
+  | 'RemoveMember'
+  | 'SetMemberMode'
+  | 'FinalizeUpgrade'
+  | 'RecoverGroup'
+  | 'TransferLeader';
+
+export function memberMethods(gateway: Gateway): AdminHandlers<MemberMethod> {
   return {
     GroupMembers: administratorMethod(gateway, async (admin, { group }: GroupRequest) => {
       const members = admin.membersOf(group);

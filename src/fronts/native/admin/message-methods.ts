@@ -1,4 +1,3 @@
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone, refused } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/api.ts';
 import { unaryMethod } from '../unary-method.ts';
@@ -9,8 +8,12 @@ import type { ScanMessagesRequest__Output } from '../../../proto/gen/flotilla/v1
 import type { SearchMessagesRequest__Output } from '../../../proto/gen/flotilla/v1/SearchMessagesRequest.ts';
 import type { SearchMessagesResponse } from '../../../proto/gen/flotilla/v1/SearchMessagesResponse.ts';
 import type { TraceMessageRequest__Output } from '../../../proto/gen/flotilla/v1/TraceMessageRequest.ts';
+import type { AdminHandlers } from './handlers.ts';
 
-export function messageMethods(gateway: Gateway): UntypedServiceImplementation {
+type MessageMethod =
+  'SearchMessages' | 'ScanMessages' | 'ListDelayedMessages' | 'TraceMessage' | 'ImportMessages' | 'ReadQueue';
+
+export function messageMethods(gateway: Gateway): AdminHandlers<MessageMethod> {
   return {
     SearchMessages: unaryMethod<SearchMessagesRequest__Output, SearchMessagesResponse>(
       gateway,

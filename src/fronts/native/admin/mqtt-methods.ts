@@ -1,12 +1,20 @@
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/api.ts';
 import type { RowName, SkipMissingRequest } from '../../../model/sessions/listing.ts';
 import type { ListRetainedRequest__Output } from '../../../proto/gen/flotilla/v1/ListRetainedRequest.ts';
 import type { ListSessionsRequest__Output } from '../../../proto/gen/flotilla/v1/ListSessionsRequest.ts';
 import { unaryMethod } from '../unary-method.ts';
+import type { AdminHandlers } from './handlers.ts';
 
-export function mqttMethods(gateway: Gateway): UntypedServiceImplementation {
+type MqttMethod =
+  | 'ListSessions'
+  | 'DescribeSession'
+  | 'DeleteSession'
+  | 'SkipMissingMessages'
+  | 'ListRetained'
+  | 'DeleteRetained';
+
+export function mqttMethods(gateway: Gateway): AdminHandlers<MqttMethod> {
   return {
     ListSessions: unaryMethod(gateway, ({ mqtt }, request: ListSessionsRequest__Output, limits) =>
       mqtt.stored.sessions(request, limits),

@@ -1,4 +1,3 @@
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { done, mapDone, type Outcome } from '../../../errors/outcome.ts';
 import type { Details, Gateway } from '../../../gateway/api.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
@@ -16,8 +15,20 @@ import { periodForJson } from '../../../model/periods.ts';
 import { permanentTopic, type TopicConfig } from '../../../model/topics.ts';
 import type { RestoreTopicRequest__Output } from '../../../proto/gen/flotilla/v1/RestoreTopicRequest.ts';
 import { aliasesOf } from '../../../model/queue-aliases.ts';
+import type { AdminHandlers } from './handlers.ts';
 
-export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
+type TopicMethod =
+  | 'CreateTopic'
+  | 'UpdateTopic'
+  | 'SpreadTopic'
+  | 'DeleteTopic'
+  | 'TopicDeletionTime'
+  | 'RestoreTopic'
+  | 'DescribeTopic'
+  | 'ListTopics'
+  | 'TopicTotals';
+
+export function topicMethods(gateway: Gateway): AdminHandlers<TopicMethod> {
   return {
     // The settings are decoded inside the change, so that FORBIDDEN takes precedence over a decoding error.
     CreateTopic: unaryMethod(

@@ -1,4 +1,3 @@
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
 import type { ClusterChange, Details, Gateway } from '../../../gateway/api.ts';
 import { userPattern } from '../../../model/access.ts';
@@ -12,8 +11,22 @@ import type { SetUserRequest__Output } from '../../../proto/gen/flotilla/v1/SetU
 import type { DeleteDevicesRequest__Output } from '../../../proto/gen/flotilla/v1/DeleteDevicesRequest.ts';
 import type { ImportDevicesRequest__Output } from '../../../proto/gen/flotilla/v1/ImportDevicesRequest.ts';
 import type { ListDevicesRequest__Output } from '../../../proto/gen/flotilla/v1/ListDevicesRequest.ts';
+import type { AdminHandlers } from './handlers.ts';
 
-export function userMethods(gateway: Gateway): UntypedServiceImplementation {
+type UserMethod =
+  | 'ListUsers'
+  | 'CompareSecrets'
+  | 'SetUser'
+  | 'SetUserSecrets'
+  | 'EvictUser'
+  | 'DeleteUser'
+  | 'SetRule'
+  | 'DeleteRule'
+  | 'ListDevices'
+  | 'ImportDevices'
+  | 'DeleteDevices';
+
+export function userMethods(gateway: Gateway): AdminHandlers<UserMethod> {
   const { fileAdministrator } = gateway;
   const userChange = (action: AuditAction, name: string, details: Details = {}): ClusterChange<object> => ({
     action,
