@@ -7,11 +7,9 @@ import { avoidTable, formatAvoidTable } from './avoid-table.ts';
 import { dashboardKeys } from './dashboard-config.ts';
 import { classicBrokerKeys, classicRouteKeys } from './classic-config.ts';
 import { flag, key, lowerCase, type Key, wordsOf } from './key.ts';
-import { lineageKeys } from './lineage-keys.ts';
 import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
 import { consumerGroupKeys } from './consumer-group-keys.ts';
-import { memoryKeys } from './memory-keys.ts';
 import { bytes, bytesOrUnlimited, duration, formatByteLimit } from './quantity.ts';
 import { securityKeys } from './security-keys.ts';
 import { formatBytes, formatDuration } from './units.ts';
@@ -64,6 +62,9 @@ const PERCENT: z.ZodType<number> = z.coerce
   .regex(/^\d{1,2}%$/, 'expected a percentage below 100%, for example 90%')
   .transform((text) => Number.parseInt(text, 10));
 
+const TIME = z.iso
+  .datetime({ offset: true, error: 'expected a time such as 2027-03-01T09:00:00Z' })
+  .transform((text) => Date.parse(text));
 const LEVEL = z.preprocess(lowerCase, z.enum(['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent']));
 const ADDRESSES: z.ZodType<readonly string[]> = z.preprocess(wordsOf(/[,;\s]+/), z.array(ADDRESS));
 
@@ -91,6 +92,13 @@ const maxDelay = key(duration('1s', '36500d', '40d'), {
     'Maximum delay of a delayed message. Must be the same on all brokers and NameServers, because clients can send through any of them.',
   fallback: '40d',
   show: formatDuration,
+});
+const memoryBudget = key(bytes('32MiB', '1TiB', '512MiB').optional(), {
+  type: 'size',
+  scope: 'broker',
+  about:
+    "Memory for the messages that the clients of all protocols are sending and receiving. At the limit, clients are slowed down or refused. Default: a quarter of the container's memory limit or the machine's memory, between 64MiB and 512MiB.",
+  show: (size) => (size === undefined ? '' : formatBytes(size)),
 });
 const stopTimeout = key(duration('1s', '1h', '15s'), {
   type: 'duration',
@@ -186,7 +194,27 @@ export const brokerKeys = {
     fallback: '100ms',
     show: formatDuration,
   }),
-  ...lineageKeys,
+  'raft.join': key(flag, {
+    type: 'true|false',
+    scope: 'broker',
+    about:
+      'If the data directory is empty, always wait to be added by `flotilla cluster add` or `replace`. By default, the broker waits if a peer, a NameServer or the archive knows its broker group, and otherwise bootstraps the group.',
+    fallback: 'false',
+  }),
+  'raft.bootstrapUntil': key(TIME.optional(), {
+    type: 'time',
+    scope: 'broker',
+    about:
+      'Until this time, such as 2027-03-01T09:00:00Z, a broker without data bootstraps a new, empty broker group even if a NameServer or the archive knows the old one. Has no effect with raft.join, or while a running peer has the old data.',
+    show: (ms) => (ms === undefined ? '' : new Date(ms).toISOString()),
+  }),
+  rehearsal: key(flag, {
+    type: 'true|false',
+    scope: 'broker',
+    about:
+      "Run on a copy of a broker's disk without affecting its cluster. The broker ignores namesrv, archive.url and classic.address, and replicates only with other rehearsal brokers. Its data directory then always requires this key.",
+    fallback: 'false',
+  }),
   'raft.readMode': key(z.enum(['readIndex', 'lease']), {
     type: 'readIndex|lease',
     about:
@@ -287,7 +315,7 @@ export const brokerKeys = {
   ...securityKeys,
   ...classicBrokerKeys,
   'messages.maxDelay': maxDelay,
-  ...memoryKeys,
+  'memory.budgetBytes': memoryBudget,
   ...consumerGroupKeys,
   ...quotaKeys,
   'sends.avoid': key(avoidTable, {
@@ -359,7 +387,7 @@ export const namesrvKeys = {
   ...securityKeys,
   ...classicRouteKeys,
   'messages.maxDelay': maxDelay,
-  ...memoryKeys,
+  'memory.budgetBytes': memoryBudget,
   stopTimeout,
   'log.level': logLevel,
 } as const;

@@ -1,9 +1,3 @@
-import { lagMetrics } from './lag-catalog.ts';
-import { memoryCatalog } from './memory-catalog.ts';
-import { archiveMetrics } from './archive-catalog.ts';
-import { securityMetrics } from './security-catalog.ts';
-import { usageMetrics } from './usage-catalog.ts';
-
 /**
  * The type, help text and label names of a metric. By convention, metric names include the unit, and counter names end in
  * `_total`.
@@ -28,7 +22,22 @@ export const processMetrics = {
     help: 'JavaScript heap limit. The process exits if it is exceeded.',
   },
   nodejs_external_memory_bytes: { kind: 'gauge', help: 'Buffer memory outside the JavaScript heap.' },
-  ...memoryCatalog,
+  flotilla_memory_budget_bytes: { kind: 'gauge', help: 'Memory budget for the messages of all clients.' },
+  flotilla_memory_used_bytes: {
+    kind: 'gauge',
+    help: 'Part of the memory budget that is in use or reserved.',
+    labels: ['use'],
+  },
+  flotilla_memory_waits_total: {
+    kind: 'counter',
+    help: 'Times that a client had to wait for the memory budget.',
+    labels: ['use'],
+  },
+  flotilla_memory_refusals_total: {
+    kind: 'counter',
+    help: 'Requests refused and clients disconnected because the memory budget was exhausted.',
+    labels: ['use'],
+  },
   process_cpu_seconds_total: { kind: 'counter', help: 'User and system CPU time.' },
   process_start_time_seconds: { kind: 'gauge', help: 'Process start time as a Unix timestamp.' },
   process_open_fds: {
@@ -51,7 +60,26 @@ export const processMetrics = {
     help: "Logins and signed requests that used a user's old secret key. A user is listed while that key is valid.",
     labels: ['user'],
   },
-  ...securityMetrics,
+  flotilla_tls_certificate_expiry_seconds: {
+    kind: 'gauge',
+    help: 'Time until a certificate in use expires; negative after it has expired.',
+    labels: ['file'],
+  },
+  flotilla_tls_certificate_lifetime_seconds: {
+    kind: 'gauge',
+    help: 'Length of the validity period of a certificate in use.',
+    labels: ['file'],
+  },
+  flotilla_issuer_signing_keys: {
+    kind: 'gauge',
+    help: "Signing keys loaded from a token issuer. With none, the process refuses all of the issuer's tokens.",
+    labels: ['issuer'],
+  },
+  flotilla_issuer_fetch_failing: {
+    kind: 'gauge',
+    help: "1 if the latest attempt to load a token issuer's signing keys failed.",
+    labels: ['issuer'],
+  },
   nodejs_eventloop_lag_seconds: {
     kind: 'gauge',
     help: 'Maximum event loop delay in the last 15 to 30 seconds.',
@@ -164,8 +192,66 @@ export const storageMetrics = {
     kind: 'gauge',
     help: 'Disk space level: 0 = enough space, 1 = soft limit (sends are refused), 2 = hard limit (the broker also gives up leadership).',
   },
-  ...usageMetrics,
-  ...archiveMetrics,
+  flotilla_disk_held_bytes: {
+    kind: 'gauge',
+    help: 'Estimated bytes of a topic that cleanup cannot delete, labelled with the largest holder. Only the leader reports it.',
+    labels: ['topic', 'kind', 'holder'],
+  },
+  flotilla_disk_cleanup_bytes: {
+    kind: 'gauge',
+    help: 'Size of the log and queue files at the cleanup limit. Once this much is held, the largest topics may be refused.',
+  },
+  flotilla_disk_full_in_seconds: {
+    kind: 'gauge',
+    help: 'Estimated time until held bytes reach the cleanup limit. Only the leader reports it, and only while the space is shrinking.',
+  },
+  flotilla_disk_refused_topics: {
+    kind: 'gauge',
+    help: 'Topics whose sends are refused because they hold too much of the disk.',
+  },
+  flotilla_messages_discarded_total: {
+    kind: 'counter',
+    help: 'Messages deleted unread, counted once for each reader that missed them.',
+    labels: ['reason'],
+  },
+  flotilla_dead_letters_expiring: {
+    kind: 'gauge',
+    help: 'Pending dead letters in the last tenth of their retention. Only the leader counts them.',
+  },
+  flotilla_quota_used_ratio: {
+    kind: 'gauge',
+    help: "Used fraction of a table's quota, for the broker group (empty user) and for the user that has the most. Only the leader reports it.",
+    labels: ['table', 'user'],
+  },
+  flotilla_quota_refusals_total: {
+    kind: 'counter',
+    help: 'Requests that a `limits.*` setting refused since this broker became the leader.',
+    labels: ['table'],
+  },
+  flotilla_archive_lag_seconds: {
+    kind: 'gauge',
+    help: 'Age of the oldest committed entry that is not archived yet. Only a leader with an archive reports it.',
+  },
+  flotilla_archive_topic_bytes: {
+    kind: 'gauge',
+    help: 'Estimated bytes of the retained messages that are in the archive. Only a leader with an archive reports it.',
+  },
+  flotilla_archive_problems: {
+    kind: 'gauge',
+    help: 'Current problems with the archive, which `flotilla cluster health` describes.',
+  },
+  flotilla_archive_uploaded_bytes_total: {
+    kind: 'counter',
+    help: 'Bytes of the log, queue files and bases that this broker has uploaded.',
+  },
+  flotilla_archive_evicted_bytes_total: {
+    kind: 'counter',
+    help: 'Bytes of archived queue files that this broker has deleted to free disk space.',
+  },
+  flotilla_archive_failures_total: {
+    kind: 'counter',
+    help: 'Failed attempts to upload to, clean up or check the archive.',
+  },
   flotilla_clock_skew_seconds: {
     kind: 'gauge',
     help: "How far this broker's system clock is ahead of its broker group's time. Differences of up to 5 s may be reported as 0.",
@@ -224,7 +310,36 @@ export const messageMetrics = {
     help: 'Messages moved to the dead-letter topic of their consumer group.',
     labels: consumer,
   },
-  ...lagMetrics,
+  flotilla_consumer_lag_messages: {
+    kind: 'gauge',
+    help: 'Messages that the consumer group has not acknowledged.',
+    labels: ['topic', 'group'],
+  },
+  flotilla_consumer_lag_seconds: {
+    kind: 'gauge',
+    help: 'Age of the oldest message that the consumer group has not acknowledged, or 0 if there is none.',
+    labels: ['topic', 'group'],
+  },
+  flotilla_consumer_paused: {
+    kind: 'gauge',
+    help: '1 for each paused consumer group. Groups beyond the series limit are counted as "(others)".',
+    labels: ['group'],
+  },
+  flotilla_consumer_inflight_messages: {
+    kind: 'gauge',
+    help: 'Messages that consumers of the group have received but not yet acknowledged.',
+    labels: ['topic', 'group'],
+  },
+  flotilla_standby_lag_seconds: {
+    kind: 'gauge',
+    help: 'Age of the oldest entry that a standby has not confirmed, or 0 if there is none. Reported by the leader.',
+    labels: ['broker', 'site'],
+  },
+  flotilla_standby_lag_bytes: {
+    kind: 'gauge',
+    help: 'Size of the retained entries that a standby has not confirmed. Reported by the leader.',
+    labels: ['broker', 'site'],
+  },
   flotilla_metrics_left_out: {
     kind: 'gauge',
     help: 'Number of topics (of=topics) or topic and consumer group pairs (of=consumers, of=lag) that exceed the series limit and are aggregated as "(others)".',

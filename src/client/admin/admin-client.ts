@@ -13,6 +13,7 @@ import type { Accounts, AccessRule, RuleKey, UserInfo, UserUpdate } from '../../
 import {
   changedSettings,
   defaultGroupSettings,
+  needsRetentionFormat,
   type GroupReset,
   type GroupSettings,
   type GroupSettingsChange,
@@ -21,7 +22,15 @@ import {
   type ResetQueue,
 } from '../../model/groups.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
-import { type TopicConfig, type TopicStatus, type TopicTotal, type TopicUpdate } from '../../model/topics.ts';
+import {
+  namesRetention,
+  retentionOf,
+  type TopicConfig,
+  type TopicRetentionChange,
+  type TopicStatus,
+  type TopicTotal,
+  type TopicUpdate,
+} from '../../model/topics.ts';
 import type { GroupMembers, RecoverOptions, RemoveOptions, Survivor } from '../../model/members.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
 import { storedMessage, type StoredMessage } from '../../model/message/stored-message.ts';
@@ -40,7 +49,6 @@ import {
   traceFrom,
   membersFrom,
 } from '../../proto/admin-wire.ts';
-import { checkPeriods, checkRetention } from './retention-support.ts';
 import type { SpreadMode } from '../../model/placement.ts';
 import { withAliases } from '../../model/queue-aliases.ts';
 import { retryKindOf } from './retry-kinds.ts';
@@ -365,4 +373,23 @@ function byPlace(a: GroupStatus['queues'][number], b: GroupStatus['queues'][numb
 /** Protobuf cannot distinguish an absent value from an empty one. */
 function ifSet<T extends string | number>(value: T): T | undefined {
   return value === '' || value === 0 ? undefined : value;
+}
+
+/** An older server ignores the fields that it does not know. This check and `checkPeriods` report that as an error. */
+function checkRetention(wanted: TopicRetentionChange, stored: TopicConfig): TopicConfig {
+  if (namesRetention(retentionOf(wanted)) && !namesRetention(stored))
+    throw ignored('retention and backlog limits');
+  return stored;
+}
+
+function checkPeriods(wanted: GroupSettings, response: { readonly knowsPeriods: boolean }): void {
+  if (needsRetentionFormat(wanted) && !response.knowsPeriods)
+    throw ignored('dead-letter retention, idle expiry and pausing');
+}
+
+function ignored(settings: string): FlotillaError {
+  return new FlotillaError(
+    'UNSUPPORTED',
+    `the server's release does not support ${settings}, so it applied only the other settings; upgrade the cluster and set them again`,
+  );
 }

@@ -45,7 +45,7 @@ import { clusterHistory } from './history.ts';
 import { findMessages, firstWithId, listDelayed, type MessageSource } from './message-search.ts';
 import { membersOf } from './members.ts';
 import { mqttOf } from './mqtt.ts';
-import { purgesOf } from './purge-methods.ts';
+import { discardDeadLetters, pendingQueues, purgeGroup } from './purge.ts';
 import { redriveAll, type RedriveCounts } from './redrive.ts';
 import { inventoryOf } from './inventory.ts';
 import { usersOf } from './users.ts';
@@ -156,9 +156,21 @@ export class ClusterAdmin implements Admin, Disposable {
     return await this.#call(options, (client) => client.resetGroup(reset));
   }
 
-  readonly #purges = purgesOf(this, (options, use) => this.#call(options, use));
-  readonly purgeGroup: Admin['purgeGroup'] = this.#purges.purgeGroup;
-  readonly discardDeadLetters: Admin['discardDeadLetters'] = this.#purges.discardDeadLetters;
+  readonly purgeGroup: Admin['purgeGroup'] = async (purge, options) => {
+    expect('purge', purge, rules.groupPurge);
+    const topic = purge.topic === undefined ? undefined : this.key(purge.topic);
+    return this.#call(options, (client) =>
+      purgeGroup(client, { ...purge, group: this.key(purge.group), topic }),
+    );
+  };
+
+  readonly discardDeadLetters: Admin['discardDeadLetters'] = async (name, options) => {
+    expect('group', name, named('a consumer group'));
+    const group = this.key(name);
+    return this.#call(options, async (client) =>
+      discardDeadLetters(client, group, await pendingQueues(client, group)),
+    );
+  };
 
   async deadLetters(group?: string, options?: PartialOptions): Promise<readonly DeadLetterQueue[]> {
     expect('group', group, optional(named('a consumer group')));
