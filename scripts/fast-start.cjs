@@ -1,18 +1,29 @@
 // The test runner preloads this file into every Node.js process, mainly to reduce the CPU time of short-lived processes.
-const { existsSync, promises, readFileSync } = require('node:fs');
+const { appendFileSync, existsSync, promises, readFileSync } = require('node:fs');
 const Module = require('node:module');
 const path = require('node:path');
 const { fileURLToPath, pathToFileURL } = require('node:url');
 const { setFlagsFromString } = require('node:v8');
 const { Script } = require('node:vm');
+const { isMainThread } = require('node:worker_threads');
 
 // Node.js 20 has no mid-tier compiler, and spends a sixth of a test's CPU time on optimizing code that stops running soon afterwards.
 if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=1000000');
 
-// Node.js can deadlock when a thread exits while V8 optimizes its code in the background (nodejs/node#54918). ava runs each test
-// file in a new thread, and would then wait forever.
-if (process.argv[1] === path.join(__dirname, '../node_modules/ava/entrypoints/cli.mjs'))
+// The helper threads of a small garbage collection mostly spin when the cores are busy.
+setFlagsFromString('--no-parallel-scavenge');
+
+// Node.js can deadlock when it exits while V8 optimizes code in the background (nodejs/node#54918). ava would then wait forever.
+if (process.argv[1]?.includes(path.join('node_modules', 'ava', path.sep)))
   setFlagsFromString('--no-concurrent-recompilation');
+
+if (isMainThread && process.env.FLOTILLA_TEST_STARTS !== undefined) {
+  try {
+    appendFileSync(process.env.FLOTILLA_TEST_STARTS, '.');
+  } catch {
+    // A process that runs as another user or in a container is not counted.
+  }
+}
 
 const bundles = process.env.FLOTILLA_TEST_BUNDLES;
 if (bundles !== undefined) {
@@ -39,11 +50,11 @@ function usePackageBundles() {
   };
 }
 
-/** Runs the bundle of the `flotilla` program in place of the program, if the test runner has built one. */
+/** Runs the program's bundle in place of the program, if the test runner has built one. */
 function useProgramBundle() {
-  const program = path.join(__dirname, '../dist/src/cli/main.js');
-  const filename = path.join(bundles, 'flotilla.js');
-  if (process.argv[1] !== program || !existsSync(filename)) return;
+  const program = process.argv[1] ?? '';
+  const filename = path.join(bundles, encodeURIComponent(path.relative(path.join(__dirname, '..'), program)));
+  if (!existsSync(`${filename}.cache`)) return;
   Module.runMain = () => {
     const cachedData = readFileSync(`${filename}.cache`);
     const main = new Script(readFileSync(filename, 'latin1'), { filename, cachedData }).runInThisContext();

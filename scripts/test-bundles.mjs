@@ -1,4 +1,4 @@
-// Builds the bundles that fast-start.cjs loads in place of the original modules. The tests start about 600 threads and 2,000
+// Builds the bundles that fast-start.cjs loads in place of the original modules. The tests start over a thousand
 // processes, and loading hundreds of small modules takes much of their CPU time. Releases do not contain the bundles.
 import { execFileSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -45,7 +45,6 @@ async function bundlePackage(name, format, outdir) {
     entryPoints: [entry],
     outfile,
     bundle: true,
-    keepNames: true,
     platform: 'node',
     format,
     // Flotilla imports this package too, and a process must have only one copy of it.
@@ -99,12 +98,11 @@ const toAscii = (code) =>
  * the checkout, which differs in a container.
  */
 export async function bundleProgram(program, outdir, env) {
-  const outfile = join(outdir, 'flotilla.js');
+  const outfile = join(outdir, encodeURIComponent(relative(root, program)));
   const { outputFiles } = await build({
     entryPoints: [program],
     write: false,
     bundle: true,
-    keepNames: true,
     platform: 'node',
     // Only this format allows top-level await.
     format: 'esm',

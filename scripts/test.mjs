@@ -1,33 +1,34 @@
-// Usage: test.mjs [--suites=NAME,...] [AVA ARGUMENT...]
+// Usage: test.mjs [--suites=NAME,...] [--verbose] [AVA ARGUMENT...]
 // Runs the suites that test/support/test-files.ts defines, by default the core suite. With ava arguments, runs only what they
-// select. The last line is `N passed, N failed, N skipped`.
+// select. --verbose also lists the tests that pass. The last line is `N passed, N failed, N skipped`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, cpus, setPriority } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { readDurations } from '../dist/test/runner/durations.js';
+import { costTable, readCosts, usedCpuMs } from '../dist/test/runner/costs.js';
 import { shareThreads, withoutEntryName } from '../dist/test/runner/threads.js';
+import { seed } from '../dist/test/support/seed.js';
 import { stagesOf, suites } from '../dist/test/support/test-files.js';
 import { FailedTests, textOf } from './failed-tests.mjs';
 import { bundlePackages, bundleProgram } from './test-bundles.mjs';
 
 const named = /^--suites=(.*)/.exec(process.argv[2] ?? '')?.[1].split(',');
-const forAva = process.argv.slice(named === undefined ? 2 : 3);
+const isVerbose = process.argv.includes('--verbose');
+const forAva = process.argv.slice(named === undefined ? 2 : 3).filter((arg) => arg !== '--verbose');
 const root = fileURLToPath(new URL('..', import.meta.url));
 const ava = join(root, 'node_modules/ava/entrypoints/cli.mjs');
 const installed = join(root, '.build/deploy/newest-node/bin/node');
 /** The program that NEWEST_NODE names, or the one that .ci/install has installed. */
 const newestNode = process.env.NEWEST_NODE ?? (existsSync(installed) ? installed : undefined);
-const progressEveryMs = 30_000;
-const slowFileMs = 20_000;
-/** How long ava may stay silent after it has reported a timeout. It waits forever for a test thread that cannot be terminated. */
+const progressEveryMs = 15_000;
+/** How long ava may stay silent after it has reported a timeout. It waits forever for a test process that cannot be terminated. */
 const afterTimeoutMs = 16 * 60_000;
 mkdirSync(join(root, '.build'), { recursive: true });
 const folder = mkdtempSync(join(root, '.build/tests-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-const notes = join(folder, 'times');
+const notes = join(folder, 'costs');
 
 let passed = 0;
 let failed = 0;
@@ -45,9 +46,21 @@ function count(line) {
   return match === null ? 0 : Number(match[1]);
 }
 
+/** Returns a filter for the output of one ava run. It drops passed and skipped tests with their logs, and the summary of a run that passes. */
+function noteworthyLines() {
+  let isHidden = true;
+  return (line) => {
+    const text = textOf(line);
+    const continuesEntry = text === '' || line.startsWith('    ');
+    if (!continuesEntry) isHidden = /^(✔ |- \[skip\] |─$|\d+ tests? (passed|skipped)$)/.test(text);
+    return !isHidden;
+  };
+}
+
 const env = {
   ...process.env,
-  FLOTILLA_TEST_TIMES: notes,
+  TEST_SEED: String(seed),
+  FLOTILLA_TEST_COSTS: notes,
   NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(join(root, 'scripts/fast-start.cjs'))}`,
   // Tests connect only to servers that they start, and loading a system's certificates triples the startup time of Node.js.
   NODE_EXTRA_CA_CERTS: undefined,
@@ -60,9 +73,10 @@ async function run(args, { priority, node = process.execPath } = {}) {
   const failedTests = new FailedTests();
   let rest = '';
   let watchdog;
+  const isNoteworthy = noteworthyLines();
   const read = (original) => {
     const line = withoutEntryName(original);
-    console.log(line);
+    if (isVerbose || isNoteworthy(line)) console.log(line);
     watchdog?.refresh();
     if (textOf(line).endsWith('Timed out while running tests'))
       watchdog ??= setTimeout(() => child.kill('SIGKILL'), afterTimeoutMs).unref();
@@ -91,11 +105,9 @@ function busyMs() {
 const inMinutes = (ms) => (ms / 60_000).toFixed(1).padStart(5);
 const stageTimes = [];
 
-async function runStage(suite, { name, files, concurrency, sharesThreads }) {
+async function runStage(suite, { name, files, concurrency, filesPerThread }) {
   const [startedMs, busyBeforeMs] = [performance.now(), busyMs()];
-  const threads = sharesThreads
-    ? shareThreads(root, files, relative(root, join(folder, suite, name)))
-    : files;
+  const threads = shareThreads(root, files, relative(root, join(folder, suite, name)), filesPerThread);
   const args = ['--concurrency', String(concurrency), ...threads];
   // A background test may get almost no CPU time for many minutes. Simulations give the same results on every Node.js
   // version, and the newest one needs much less CPU time for them.
@@ -113,6 +125,7 @@ async function runStage(suite, { name, files, concurrency, sharesThreads }) {
 async function runSuite(suite) {
   if (!suites.includes(suite))
     throw new Error(`unknown suite "${suite}"; use ${suites.join(', ')} or newest-node`);
+  const cpuBeforeMs = usedCpuMs();
   const bundles = join(root, '.build/test-bundles', suite);
   rmSync(bundles, { recursive: true, force: true });
   await bundlePackages(bundles);
@@ -123,11 +136,11 @@ async function runSuite(suite) {
 
   const stages = stagesOf(suite);
   const total = stages.reduce((sum, { files }) => sum + files.length, 0);
-  const earlier = readDurations(notes).length;
+  const earlier = readCosts(notes).length;
   const progress = setInterval(() => {
-    const done = readDurations(notes).length - earlier;
+    const done = readCosts(notes).length - earlier;
     console.log(
-      `  [${done} of ${total} ${suite} test files done after ${inMinutes(performance.now()).trim()} minutes]`,
+      `  [${done} of ${total} ${suite} test files done after ${inMinutes(performance.now()).trim()} minutes; ${passed} tests passed]`,
     );
   }, progressEveryMs);
   const together = (...names) =>
@@ -137,6 +150,7 @@ async function runSuite(suite) {
   await together('shared', 'serial');
   await background;
   clearInterval(progress);
+  stageTimes.push(`${inMinutes(usedCpuMs() - cpuBeforeMs)} min  of CPU time for the ${suite} suite`);
   env.FLOTILLA_TEST_BUNDLES = undefined;
 }
 
@@ -151,25 +165,23 @@ function printList(heading, lines) {
   if (lines.length > 0) console.log([heading, ...lines].join('\n'));
 }
 
+console.log(`Running with TEST_SEED=${seed}`);
 if (forAva.length > 0) await run(forAva);
 else
   for (const suite of named ?? ['core'])
     await (suite === 'newest-node' ? runOnNewestNode() : runSuite(suite));
 
-const durations = readDurations(notes);
-const rowOf = ({ file, ms }) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${file}`;
+const costs = readCosts(notes);
 printList('Stages:', stageTimes);
-printList(
-  'Slowest test files:',
-  durations.filter(({ ms }, rank) => rank < 10 || ms >= slowFileMs).map(rowOf),
-);
+console.log(`Most expensive test files:\n${costTable(costs.slice(0, 5))}`);
 if (forAva.length === 0) {
-  const list = `.build/durations-${named?.join('-') ?? 'core'}.txt`;
-  writeFileSync(join(root, list), `${durations.map(rowOf).join('\n')}\n`);
-  console.log(`${list} has the duration of every file.`);
+  const list = `.build/costs-${named?.[0] ?? 'core'}.txt`;
+  writeFileSync(join(root, list), `${costTable(costs)}\n`);
+  console.log(`${list} lists every file.`);
 }
 for (const title of skipped) console.log(`skipped: ${title}`);
 if (failures.length > 0) console.log(['Failed:', ...failures.flatMap(({ names }) => names)].join('\n'));
 for (const { report } of failures) console.log(report.join('\n'));
+if (failed > 0) console.log(`To replay a file with the same input, run: TEST_SEED=${seed} npm test -- FILE`);
 console.log(`${passed} passed, ${failed} failed, ${skipped.length} skipped`);
 process.exitCode = failed === 0 ? 0 : 1;

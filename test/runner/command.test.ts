@@ -24,14 +24,14 @@ test('the test command ends with its counts', (t) => {
   t.like(runBodies(t, ['t.pass()', 't.pass()']), { status: 0, lastLine: '2 passed, 0 failed, 0 skipped' });
 });
 
-test('the test command lists the slowest files', (t) => {
+test('the test command lists the files with the most CPU time', (t) => {
   const files = ['test/config/units.test.ts', 'test/raft/driver/pending-reads.test.ts'];
   const { stdout } = spawnSync(process.execPath, [join(root, 'scripts', 'test.mjs'), ...files], {
     encoding: 'utf8',
     cwd: root,
   });
-  const [, list = ''] = stdout.split('Slowest test files:\n');
-  const listed = [...list.matchAll(/^ +(\d+\.\d) s {2}(.*)$/gm)];
+  const [, list = ''] = stdout.split('Most expensive test files:\n');
+  const listed = [...list.matchAll(/^ +(\d+\.\d) +\d+\.\d +0 {2}(.*)$/gm)];
   t.deepEqual(listed.map(([, , file = '']) => file).sort(), files);
   const seconds = listed.map(([, time]) => Number(time));
   t.deepEqual(
@@ -60,14 +60,19 @@ test('failures on the newest Node.js are counted', (t) => {
 });
 
 /** Runs a separate project with these test bodies, named 0, 1, ... */
-function runBodies(t: ExecutionContext, bodies: readonly string[]): ReturnType<typeof runTests> {
+function runBodies(
+  t: ExecutionContext,
+  bodies: readonly string[],
+  args: readonly string[] = [],
+  settings: NodeJS.ProcessEnv = {},
+): ReturnType<typeof runTests> {
   const project = mkdtempSync(join(tmpdir(), 'flotilla-runner-'));
   t.teardown(() => rmSync(project, { recursive: true, force: true }));
   symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'));
   writeFileSync(join(project, 'package.json'), '{"type": "module"}');
   const tests = bodies.map((body, i) => `test('${i}', (t) => ${body});`);
   writeFileSync(join(project, 'some.test.js'), ["import test from 'ava';", ...tests].join('\n'));
-  return runTests(['some.test.js'], project);
+  return runTests([...args, 'some.test.js'], project, settings);
 }
 
 test('passed tests are counted alongside a failed one, which is reported again at the end', (t) => {
@@ -83,4 +88,18 @@ test('the names of all failed tests come first, and a long explanation hides no 
   t.regex(told, /^✘ \[fail\]: 0\n✘ \[fail\]: 2\n✘ \[fail\]: 3 the last\n/);
   t.regex(told, /some\.test\.js:2[^]*more lines[^]*some\.test\.js:4[^]*more lines[^]*some\.test\.js:5/);
   t.true(told.split('\n').length < 100);
+});
+
+test('passed tests and their logs are listed only with --verbose', (t) => {
+  const bodies = ["(t.log('a detail'), t.pass())"];
+  t.notRegex(runBodies(t, bodies).stdout, /✔|a detail/);
+  t.regex(runBodies(t, bodies, ['--verbose']).stdout, /✔[^]*a detail/);
+});
+
+test('a run prints its seed, and TEST_SEED replays it', (t) => {
+  const bodies = ['t.fail(`drew ${process.env.TEST_SEED}.`)'];
+  const { stdout } = runBodies(t, bodies, [], { TEST_SEED: undefined });
+  const seed = /^To replay .* TEST_SEED=(\d+) /m.exec(stdout)?.[1];
+  for (const output of [stdout, runBodies(t, bodies, [], { TEST_SEED: seed }).stdout])
+    t.true(output.includes(`drew ${seed}.`));
 });

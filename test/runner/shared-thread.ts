@@ -8,7 +8,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ExecutionContext, TestFn } from 'ava';
-import { recordDuration } from './durations.ts';
+import { recordCost } from './costs.ts';
 
 type Body = (t: ExecutionContext) => unknown;
 type Test = { readonly title: string; readonly body: Body };
@@ -21,7 +21,6 @@ class TestFile {
   readonly after: Body[] = [];
   readonly #path: string;
   #setUp: Promise<unknown> | undefined;
-  #startedMs = 0;
   #ended = 0;
 
   constructor(path: string) {
@@ -38,7 +37,6 @@ class TestFile {
 
   /** Runs the `before` hooks if this is the file's first test. */
   async startTest(t: ExecutionContext): Promise<void> {
-    this.#startedMs ||= performance.now();
     await (this.#setUp ??= Promise.all(this.before.map(async (hook) => hook(t))));
   }
 
@@ -46,7 +44,7 @@ class TestFile {
   async endTest(t: ExecutionContext): Promise<void> {
     if (++this.#ended < this.serial.length + this.concurrent.length) return;
     await Promise.all(this.after.map(async (hook) => hook(t)));
-    recordDuration(this.#path, performance.now() - this.#startedMs);
+    recordCost(this.#path);
   }
 }
 

@@ -2,17 +2,14 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** Limits the files per thread, so that the threads of a stage end at about the same time. */
-const filesPerThreadMax = 24;
-
 /** A test file gets its own thread if it, or a test helper that it imports, matches one of these. */
 const needsOwnThread = [
   // It uses a part of ava's API that shared-thread.ts does not provide.
   /\btest(\.serial)?\.(beforeEach|afterEach|after\(|macro|failing|only|todo)|\btest\.serial\.(before|after)|\bt\.(context|title|snapshot)\b/,
   // It starts a server while it is loaded, which would run during the tests of other files.
   /^(const .* = )?await /m,
-  // It reads the clock while it is loaded, which can be minutes before its turn. A random seed may do that.
-  /^const (?!\w*[sS]eed )\w+ = [^>\n]*\.now\(\)/m,
+  // It reads the clock while it is loaded, which can be minutes before its turn.
+  /^const \w+ = [^>\n]*\.now\(\)/m,
   // It changes globals permanently.
   /Object\.assign\((globalThis|\w+\.prototype)|process\.env\[.*\] = |^process\.on\(|\.register\(\)|^suite\.transport = /m,
   // It expects a warning that the SDK emits only once per thread.
@@ -38,9 +35,15 @@ export function uses(root: string, file: string, patterns: readonly RegExp[]): b
 /**
  * Writes entry files that each run several of the files in one thread, in their given order.
  * @param folder where to write the entry files, relative to `root`
+ * @param filesPerThread a limit that makes the threads of a stage end at about the same time
  * @returns the arguments for ava: the entry files, and the files that need their own thread
  */
-export function shareThreads(root: string, files: readonly string[], folder: string): readonly string[] {
+export function shareThreads(
+  root: string,
+  files: readonly string[],
+  folder: string,
+  filesPerThread = 24,
+): readonly string[] {
   const alone = files.filter((file) => uses(root, file, needsOwnThread));
   const sharing = files.filter((file) => !alone.includes(file));
   const entries: string[] = [];
@@ -49,7 +52,7 @@ export function shareThreads(root: string, files: readonly string[], folder: str
     const entry = join(folder, `thread-${entries.length}.mjs`);
     const lines = [
       `import { runInTurn } from ${JSON.stringify(new URL('shared-thread.js', import.meta.url))};`,
-      `await runInTurn(${JSON.stringify(sharing.splice(0, filesPerThreadMax))});`,
+      `await runInTurn(${JSON.stringify(sharing.splice(0, filesPerThread))});`,
     ];
     writeFileSync(join(root, entry), lines.join('\n'));
     entries.push(entry);

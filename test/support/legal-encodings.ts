@@ -1,4 +1,4 @@
-import * as fc from 'fast-check';
+import * as fc from './fast-check.ts';
 import protobuf from 'protobufjs';
 
 /** Picks a number from 0 to `below - 1`. The encoder makes all of its choices with this function. */

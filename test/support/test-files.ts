@@ -15,8 +15,8 @@ interface Stage {
   readonly files: readonly string[];
   /** The number of threads that run at the same time. */
   readonly concurrency: number;
-  /** Whether its files share threads where they can. Files that run for a long time gain little from that. */
-  readonly sharesThreads: boolean;
+  /** How many files may share a thread. */
+  readonly filesPerThread: number;
 }
 
 /** Simulations depend on no real clock, so they run at the lowest priority and use the CPU time that other tests leave idle. */
@@ -82,7 +82,7 @@ export function stagesOf(suite: Suite): readonly Stage[] {
   const stage = (name: Stage['name'], concurrency: number): Stage => ({
     name,
     concurrency,
-    sharesThreads: isInProcess || name === 'background',
+    filesPerThread: isInProcess || name === 'background' ? 24 : 4,
     files: files.filter((file) => stageOf(file) === name),
   });
   return [

@@ -7,7 +7,8 @@ import {
   noBody,
 } from '../../../src/proto/remoting/command.ts';
 import { FrameReader, maxHeaderBytes } from '../../../src/proto/remoting/frame-reader.ts';
-import { commands, formatError, frameOf, hex, jsonFrame, plain, runs, seed } from './samples.ts';
+import { commands, formatError, frameOf, hex, jsonFrame, plain, runs } from './samples.ts';
+import { seed } from '../../support/seed.ts';
 import * as fc from '../../support/fast-check.ts';
 
 test.before((t) => t.log(`seed ${seed}`));

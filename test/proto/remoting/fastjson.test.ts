@@ -1,6 +1,7 @@
 import test from 'ava';
 import { parseFastjson, QueueMap, stringifyFastjson } from '../../../src/proto/remoting/fastjson.ts';
-import { formatError, runs, seed } from './samples.ts';
+import { formatError, runs } from './samples.ts';
+import { seed } from '../../support/seed.ts';
 import * as fc from '../../support/fast-check.ts';
 
 test.before((t) => t.log(`seed ${seed}`));

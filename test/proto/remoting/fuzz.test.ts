@@ -8,7 +8,8 @@ import { RemotingFormatError } from '../../../src/proto/remoting/format-error.ts
 import { FrameReader } from '../../../src/proto/remoting/frame-reader.ts';
 import { decodeOffsetMessageId } from '../../../src/proto/remoting/message-id.ts';
 import { decodeMessages, encodeMessages } from '../../../src/proto/remoting/message.ts';
-import { batches, commands, compressible, frameOf, lz4Frames, messages, seed } from './samples.ts';
+import { batches, commands, compressible, frameOf, lz4Frames, messages } from './samples.ts';
+import { seed } from '../../support/seed.ts';
 import * as fc from '../../support/fast-check.ts';
 
 test.before((t) => t.log(`seed ${seed}`));

@@ -9,7 +9,8 @@ import {
 } from '../../../src/proto/remoting/message-id.ts';
 import { type DecodedMessage, decodeMessages, encodeMessages } from '../../../src/proto/remoting/message.ts';
 import { decodeProperties, encodeProperties } from '../../../src/proto/remoting/properties.ts';
-import { batches, formatError, hex, messages, runs, seed } from './samples.ts';
+import { batches, formatError, hex, messages, runs } from './samples.ts';
+import { seed } from '../../support/seed.ts';
 import * as fc from '../../support/fast-check.ts';
 
 test.before((t) => t.log(`seed ${seed}`));

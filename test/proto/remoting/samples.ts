@@ -4,7 +4,6 @@ import type { DecodedMessage } from '../../../src/proto/remoting/message.ts';
 import * as fc from '../../support/fast-check.ts';
 import { seed } from '../../support/seed.ts';
 
-export { seed };
 export const runs = { seed, numRuns: 200 };
 export const formatError = { name: 'RemotingFormatError' };
 
