@@ -118,6 +118,8 @@ async function runTests(dir: string, tests: readonly string[]): Promise<Kill | u
     '--require',
     './scripts/fast-start.cjs',
     ava,
+    // A worker process in an endless loop would outlive ava.
+    '--worker-threads',
     '--tap',
     '--fail-fast',
     '--timeout',

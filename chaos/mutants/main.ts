@@ -48,7 +48,7 @@ async function main(flags: Flags): Promise<number> {
   const workshop = new ScratchCopy();
   process.once('exit', () => workshop[Symbol.dispose]());
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
-  await workshop.build();
+  await workshop.checkTogether(chosen);
   if (flags.baseline && !(await isGreen(workshop.dir, layers))) return 2;
   let done = 0;
   const results = await runMutants(chosen, workshop, {
