@@ -6,6 +6,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { nodeFlags } from '../../src/local-cluster/process.ts';
 import { fastStartEnv } from '../runner/fast-start.ts';
+import { CommandPool, commandTimeoutMs, type Run } from './command-pool.ts';
+
+export type { Run };
 
 /** Keeps the developer's own contexts from choosing the cluster that a test uses. */
 const configHome = mkdtempSync(join(tmpdir(), 'flotilla-config-'));
@@ -16,11 +19,12 @@ const cleanEnv = { PATH: process.env['PATH'], ...fastStartEnv, XDG_CONFIG_HOME: 
 
 const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 
-export interface Run {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
+const pool = new CommandPool(cleanEnv);
+
+/** These commands run servers, which take over the process. */
+const serverCommands = /^(--\S+ )*(dev|demo|chaos|(broker|namesrv) start)\b/;
+/** Each command reads these variables again. Node.js and libraries may read any other variable only once. */
+const commandVariables = /^(FLOTILLA_(?!TEST_)|XDG_CONFIG_HOME$|HOME$)/;
 
 /** Starts `flotilla` as a process of its own, with a clean environment and pipes to it. */
 export function startFlotilla(
@@ -29,12 +33,25 @@ export function startFlotilla(
 ): ChildProcessWithoutNullStreams {
   return spawn(process.execPath, [...nodeFlags, MAIN, ...args], {
     env: { ...cleanEnv, ...env },
-    timeout: 300_000,
+    timeout: commandTimeoutMs,
   });
 }
 
-/** Runs `flotilla` to its end. */
-export async function flotilla(
+/** Runs `flotilla` to its end, in a reused process if possible. Concurrent commands may run one after another. */
+export function flotilla(
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+  input: string | Buffer = '',
+): Promise<Run> {
+  const canReuse =
+    input.length === 0 &&
+    !serverCommands.test(args.join(' ')) &&
+    Object.keys(env).every((name) => commandVariables.test(name));
+  return canReuse ? pool.run({ args, env }) : flotillaInNewProcess(args, env, input);
+}
+
+/** Runs `flotilla` to its end in a new process, for tests of startup and of races between commands. */
+export function flotillaInNewProcess(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
   input: string | Buffer = '',
@@ -45,7 +62,7 @@ export async function flotilla(
 /** Runs `flotilla` in a shell, for redirections and arguments that are not UTF-8. */
 export function flotillaInShell(args: string, env: Readonly<Record<string, string>> = {}): Promise<Run> {
   const words = ['-c', `"$0" "$1" ${args}`, process.execPath, MAIN];
-  return ended(spawn('sh', words, { env: { ...cleanEnv, ...env }, timeout: 300_000 }), '');
+  return ended(spawn('sh', words, { env: { ...cleanEnv, ...env }, timeout: commandTimeoutMs }), '');
 }
 
 async function ended(child: ChildProcessWithoutNullStreams, input: string | Buffer): Promise<Run> {

@@ -27,6 +27,11 @@ export class TokenFile implements TokenSource {
     return source;
   }
 
+  /** Makes the next command in this process read its token file again. */
+  static closeAll(): void {
+    opened.clear();
+  }
+
   private constructor(file: NamedFile) {
     this.#file = file;
     this.#token = readToken(file);
