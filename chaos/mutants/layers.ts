@@ -30,6 +30,8 @@ const unitSuites: readonly (readonly [module: string, suites: readonly string[]]
   ['src/store/leader/consumer-groups.ts', ['test/gateway/forward']],
   ['src/store/leader/broker-groups.ts', ['test/gateway/forward']],
   ['src/store/', ['test/store', 'test/broker']],
+  ['src/gateway/access/', ['test/gateway/access']],
+  ['src/fronts/mqtt/delivery/', ['test/fronts/mqtt/delivery']],
   ['src/gateway/classic/', ['test/gateway/access']],
   ['src/gateway/validate/', ['test/gateway/produce']],
   ['src/gateway/forward/', ['test/gateway/forward']],
@@ -55,7 +57,8 @@ export const unitLayer: Layer = {
     const suites = [...new Set(modules.flatMap(([, names]) => names))];
     const all = suites.flatMap((suite) => testsOf(dir, suite));
     const tests = mutant === undefined ? all : likeliestFirst(dir, all, mutant);
-    for (const files of [tests.slice(0, likeliestFiles), tests.slice(likeliestFiles)]) {
+    const named = mutant?.test === undefined ? [] : [mutant.test];
+    for (const files of [named, tests.slice(0, likeliestFiles), tests.slice(likeliestFiles)]) {
       if (files.length === 0) continue;
       const kill = await runTests(dir, shareThreads(dir, files, '.build'));
       if (kill !== undefined) return kill;
@@ -70,7 +73,10 @@ function testsOf(dir: string, suite: string): string[] {
     .map((name) => `${suite}/${name}`);
 }
 
-/** Sorts test files by the terms that they share with a mutant. A term counts more if fewer files contain it. */
+/**
+ * Sorts test files by the terms that they share with a mutant. A term counts more if fewer files contain it, and a file counts
+ * double if rules.md names it for the mutant's rule or bug.
+ */
 function likeliestFirst(dir: string, files: readonly string[], mutant: Mutant): string[] {
   const { bug, rule, name, file, old } = mutant;
   const tests = files.map((path) => ({ path, text: path + readFileSync(join(dir, path), 'utf8'), score: 0 }));
@@ -78,6 +84,9 @@ function likeliestFirst(dir: string, files: readonly string[], mutant: Mutant): 
     const containing = tests.filter(({ text }) => text.includes(term));
     for (const test of containing) test.score += Math.log(tests.length / containing.length);
   }
+  const entries = readFileSync(join(dir, 'docs/internals/rules.md'), 'utf8').split(/^- (?=\*\*)/m);
+  const cited = entries.filter((entry) => [bug, rule].some((id) => entry.startsWith(`**${id}**`))).join('');
+  for (const test of tests) if (cited.includes(test.path)) test.score *= 2;
   return tests.sort((one, other) => other.score - one.score).map(({ path }) => path);
 }
 
