@@ -90,7 +90,10 @@ interface Parts {
 }
 
 interface BrokerParts {
+  /** The replica's clock. @default the system clock */
   readonly clock?: Clock;
+  /** The clock of the gateway, the fronts, the router and the reconcilers. @default the system clock */
+  readonly gatewayClock?: Clock;
   /** The running configuration. The broker follows changes of `namesrv`. @default no changes */
   readonly config$?: BehaviorSubject<BrokerConfig>;
   /** The wire protocols to serve on the client port. @default all */
@@ -121,8 +124,9 @@ export class Broker {
     logger: Logger = pino({ level: config.logLevel }),
     parts: BrokerParts = {},
   ): Promise<Broker> {
-    const { clock, config$, logLines, fronts, auditLogger } = {
+    const { clock, gatewayClock, config$, logLines, fronts, auditLogger } = {
       clock: systemClock,
+      gatewayClock: systemClock,
       config$: new BehaviorSubject(config),
       fronts: allFronts,
       auditLogger: logger,
@@ -137,7 +141,7 @@ export class Broker {
     memoryBudget.configure(config.memoryBudgetBytes);
     const metrics = new Metrics();
     stack.use(observeProcess(metrics, openFiles));
-    const security = await Security.open(config.security, { stack, logger });
+    const security = await Security.open(config.security, { clock: gatewayClock, stack, logger });
     observeSecurity(metrics, security);
     const admin =
       config.adminListen === undefined
@@ -179,7 +183,7 @@ export class Broker {
       group === config.group ? replica.session : undefined;
     const router = stack.use(
       new Router({
-        platform: systemPlatform(security.peerDialer.credentials, security.connections),
+        platform: systemPlatform(gatewayClock, security.peerDialer.credentials, security.connections),
         view: () => directory.view,
         onViewChange: (listener) => directory.onChange(listener),
         localLeader,
@@ -189,7 +193,7 @@ export class Broker {
         memory: memoryBudget,
       }),
     );
-    const shared = { clock: systemClock, group: config.group, backend: router };
+    const shared = { clock: gatewayClock, group: config.group, backend: router };
     const knowsOthers = (): boolean => config$.value.namesrv.length === 0 || directory.knowsGroups;
     reconcilers.push(
       stack.use(new SettingsReconciler({ ...shared, knowsOthers })),
@@ -198,7 +202,7 @@ export class Broker {
       stack.use(new ExpiryConfirmer(shared)),
     );
     const forward = createForwardService({
-      clock: systemClock,
+      clock: gatewayClock,
       groupName: config.group,
       localLeader,
       leaderHint: () => ({ leader: replica.node.soft.leader, term: replica.node.soft.term }),
@@ -221,14 +225,14 @@ export class Broker {
     const accounts = accountsOf(config.group, replica, directory);
     const authenticator = security.authenticator(accounts.users);
     const subjects = security.subjects(accounts.users, config.sabotage);
-    const busyClients = new BusyClientTable();
+    const busyClients = new BusyClientTable(gatewayClock);
     const mode = (): MemberMode =>
       replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
     const gateway = new Gateway({
       backend: router,
       authenticator,
       subjects,
-      devices: security.secrets && new DeviceAuthenticator(accounts, security.secrets, logger),
+      devices: security.secrets && new DeviceAuthenticator(gatewayClock, accounts, security.secrets, logger),
       logger,
       audit: auditOutput(config.name, auditLogger),
       refusals,
@@ -246,9 +250,10 @@ export class Broker {
           recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger }),
         ),
         pull: (...pull) => (isFollowing(replica) ? pullFromFollower(replica.store, ...pull) : undefined),
-        ...localInventory(config$, { replica, security, logger, stack }),
+        ...localInventory(config$, { clock: gatewayClock, replica, security, logger, stack }),
         members: new MemberAdmin(config, {
           ...memberAdminDeps(replica),
+          clock: gatewayClock,
           configuredVoters: config.raft.join ? 0 : config.members.length,
           openPortOf: async (member) =>
             config.isRehearsal === true ? undefined : openPortOf(member, replica.transport),
@@ -282,6 +287,7 @@ export class Broker {
     const opened = fronts.map((open) => open(gateway, host));
     const drain = new ShutdownDrain(config, { replica, fronts: opened, watch, logger });
     const clientPort = await ClientPort.listen({
+      clock: gatewayClock,
       address: config.listen,
       tls,
       gateway,
@@ -350,6 +356,12 @@ function isFollowing({ node: { soft } }: Replica): boolean {
   return soft.role === 'follower' && soft.leader !== undefined;
 }
 
-function memberAdminDeps({ node, transport, log, self, time }: Replica): Omit<MemberAdminDeps, 'formatGap'> {
-  return { node, transport, log, self, time, clock: systemClock, random: systemRandom };
+function memberAdminDeps({
+  node,
+  transport,
+  log,
+  self,
+  time,
+}: Replica): Omit<MemberAdminDeps, 'formatGap' | 'clock'> {
+  return { node, transport, log, self, time, random: systemRandom };
 }

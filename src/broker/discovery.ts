@@ -24,9 +24,9 @@ export function ownAddresses(config: BrokerConfig): Pick<MemberAddress, 'peerAdd
  */
 export async function watchNameServers(
   { namesrv: addresses, clusterName }: BrokerConfig,
-  { namesrvDialer: dialer }: Security,
+  { clock, namesrvDialer: dialer }: Security,
 ): Promise<WatchClient> {
-  const watch = new WatchClient({ addresses, clusterName, dialer });
+  const watch = new WatchClient({ clock, addresses, clusterName, dialer });
   const responded = watch.state$.pipe(
     filter(({ reachable }) => reachable),
     timeout({ first: firstResponseMs, with: () => watch.state$ }),

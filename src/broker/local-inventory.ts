@@ -4,12 +4,13 @@ import type { BrokerConfig } from '../config/types.ts';
 import type { Security } from '../gateway/access/security.ts';
 import type { LocalProcess } from '../gateway/gateway-state.ts';
 import type { ResourceStack } from '../lifecycle/resource-stack.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock, type Clock } from '../runtime/clock.ts';
 import { NameServerClientLists } from './name-server-clients.ts';
 import type { Replica } from './replica/replica.ts';
 import { TopicSizeCounter } from './topic-sizes.ts';
 
 interface InventoryParts {
+  readonly clock: Clock;
   readonly replica: Replica;
   readonly security: Security;
   readonly logger: Logger;
@@ -19,7 +20,7 @@ interface InventoryParts {
 /** Creates the sources from which a broker reports its topic sizes, its configuration and its NameServers' clients. */
 export function localInventory(
   config$: BehaviorSubject<BrokerConfig>,
-  { replica, security, logger, stack }: InventoryParts,
+  { clock, replica, security, logger, stack }: InventoryParts,
 ): Pick<LocalProcess, 'topicSizes' | 'settings' | 'nameServers'> {
   const { store, queueFiles } = replica;
   const source = {
@@ -45,6 +46,8 @@ export function localInventory(
       };
     },
     settings: () => config$.value.settings ?? [],
-    nameServers: stack.use(new NameServerClientLists(() => config$.value.namesrv, security.namesrvDialer)),
+    nameServers: stack.use(
+      new NameServerClientLists(clock, () => config$.value.namesrv, security.namesrvDialer),
+    ),
   };
 }

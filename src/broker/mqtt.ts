@@ -28,7 +28,7 @@ export async function serveMqtt(
   observeTables(metrics, store, mqtt.topic);
   return startMqtt(gateway, {
     ...mqtt,
-    listen: { address: mqtt.listen, tls, logger },
+    listen: { clock: gateway.clock, address: mqtt.listen, tls, logger },
     brokerName: name,
     sabotage,
     logger,

@@ -6,7 +6,9 @@ import type { NameServerClients } from '../gateway/gateway-state.ts';
 import { openClient } from '../net/channel.ts';
 import { connectionProblem } from '../net/connected.ts';
 import type { Dialer } from '../net/dialer.ts';
+import { grpcDeadline } from '../net/grpc-deadline.ts';
 import { adminMethod, encodeAdminRequest, type AdminRequest } from '../proto/admin-codec.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 const connectMs = 400;
 const reconnects = { 'grpc.initial_reconnect_backoff_ms': 50, 'grpc.max_reconnect_backoff_ms': 500 };
@@ -16,12 +18,14 @@ const reconnects = { 'grpc.initial_reconnect_backoff_ms': 50, 'grpc.max_reconnec
  * cluster's network cannot connect to the NameServers.
  */
 export class NameServerClientLists implements NameServerClients, Disposable {
+  readonly #clock: Clock;
   readonly #addresses: () => readonly string[];
   readonly #dialer: Dialer;
   readonly #clients = new Map<string, Client>();
 
   /** @param dialer signs the calls as an administrator */
-  constructor(addresses: () => readonly string[], dialer: Dialer) {
+  constructor(clock: Clock, addresses: () => readonly string[], dialer: Dialer) {
+    this.#clock = clock;
     this.#addresses = addresses;
     this.#dialer = dialer;
   }
@@ -50,10 +54,10 @@ export class NameServerClientLists implements NameServerClients, Disposable {
     if (!this.addresses.includes(address))
       return refused('INVALID_ARGUMENT', 'the address is not one of the NameServers of this broker');
     this.#closeExcept(this.addresses);
-    const deadline = Date.now() + deadlineMs - performance.now();
+    const deadline = grpcDeadline(deadlineMs - this.#clock.monotonicMs());
     const client = this.#clients.get(address) ?? openClient(address, this.#dialer.credentials, reconnects);
     this.#clients.set(address, client);
-    const fault = await connectionProblem(client, Math.min(deadline, Date.now() + connectMs));
+    const fault = await connectionProblem(client, Math.min(deadline, grpcDeadline(connectMs)));
     if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}`);
     return new Promise((resolve) => {
       client.makeUnaryRequest(

@@ -45,7 +45,14 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
   for (const { address, metrics, load } of enabled) {
     const start = await load();
     stack.use(
-      await start({ gateway, destinations, listen: { address, tls, logger }, brokerName, logger, metrics }),
+      await start({
+        gateway,
+        destinations,
+        listen: { clock: gateway.clock, address, tls, logger },
+        brokerName,
+        logger,
+        metrics,
+      }),
     );
   }
 }

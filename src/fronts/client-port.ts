@@ -2,11 +2,13 @@ import type { Socket } from 'node:net';
 import type { Gateway } from '../gateway/api.ts';
 import type { PortTls } from '../net/sniffing-port.ts';
 import { TcpPort } from '../net/tcp-port.ts';
+import type { Clock } from '../runtime/clock.ts';
 import { openFiles } from '../runtime/open-files.ts';
 import { headBytes, type Front } from './front.ts';
 import { clientAddress } from './grpc/client-identity.ts';
 
 export interface ClientPortOptions {
+  readonly clock: Clock;
   /** The address to listen on, as host:port. Port 0 selects a free port. */
   readonly address: string;
   /**
@@ -106,9 +108,9 @@ export class ClientPort implements AsyncDisposable {
     const [only, other] = this.#options.fronts;
     if (only !== undefined && other === undefined) return only.accept(socket);
     const drop = (): void => void socket.destroy();
-    const timer = setTimeout(drop, headTimeoutMs);
+    const timer = this.#options.clock.after(headTimeoutMs, drop);
     const decided = (): void => {
-      clearTimeout(timer);
+      timer[Symbol.dispose]();
       this.#undecided.delete(socket);
       socket.off('readable', onReadable).off('close', decided);
     };

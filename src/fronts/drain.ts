@@ -1,4 +1,4 @@
-import { systemClock } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 interface Drainable {
   checkDrain(): void;
@@ -10,10 +10,10 @@ const checksPerRound = 10;
 const connectionsPerCheckMin = 100;
 
 /** Visits the connections in turn, so that a drained broker closes them over about 10 seconds instead of all at once. */
-export function watchDrain(connections: () => ReadonlySet<Drainable> | undefined): Disposable {
+export function watchDrain(clock: Clock, connections: () => ReadonlySet<Drainable> | undefined): Disposable {
   let round: Drainable[] = [];
   let perCheck = 0;
-  return systemClock.every(checkEveryMs, () => {
+  return clock.every(checkEveryMs, () => {
     if (round.length === 0) {
       round = [...(connections() ?? [])];
       perCheck = Math.max(connectionsPerCheckMin, Math.ceil(round.length / checksPerRound));

@@ -37,6 +37,6 @@ function openGrpcFront(gateway: Gateway, host: FrontHost): Front {
     createAdminService(gateway),
     createRelayService(gateway, host.dialer ?? plainDialer),
   ];
-  const all = [...services, createHealthService(services, host.isReady)];
-  return new GrpcFront(all.map((service) => timedCalls(service, host.rpcTimes)));
+  const all = [...services, createHealthService(gateway.clock, services, host.isReady)];
+  return new GrpcFront(all.map((service) => timedCalls(gateway.clock, service, host.rpcTimes)));
 }

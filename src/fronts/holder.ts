@@ -15,7 +15,7 @@ type Revocation<Owner> = readonly [owner: Owner, cause: 'takeover' | 'deleted' |
 type FindRevocations<Owner> = (byEpoch: ReadonlyMap<number, Owner>) => Revocation<Owner>[];
 
 interface HolderOptions<Owner> {
-  readonly store: Pick<SessionStore, 'ensureTopic' | 'watch'>;
+  readonly store: Pick<SessionStore, 'clock' | 'ensureTopic' | 'watch'>;
   readonly brokerName: string;
   readonly onRevoked: (...revocation: Revocation<Owner>) => void;
   /** Called at most once, when a failure has ended the holder. The front must close the holder's connections. */
@@ -43,7 +43,7 @@ export class Holder<Owner> {
     this.id = `${options.brokerName}/${randomBytes(8).toString('hex')}`;
     setMaxListeners(0, this.signal);
     const isolation = { timeoutMs: sessionTimes.isolationMs, signal: this.signal };
-    this.ready = retry((limits) => options.store.ensureTopic(limits), isolation);
+    this.ready = retry(options.store.clock, (limits) => options.store.ensureTopic(limits), isolation);
     this.supervise(this.#watch(isolation));
   }
 
@@ -85,7 +85,7 @@ export class Holder<Owner> {
   ): Promise<Outcome<T>> {
     const timeoutMs = sessionTimes.isolationMs;
     const graceMs = (): number => (this.hasEnded ? 0 : uncertainMs - timeoutMs);
-    return retry(call, { timeoutMs, graceMs, signal, bytes });
+    return retry(this.#options.store.clock, call, { timeoutMs, graceMs, signal, bytes });
   }
 
   /** Ends the holder if the task throws. */
@@ -115,6 +115,7 @@ export class Holder<Owner> {
       let attempts = 0;
       // A retry does not wait at the leader. Otherwise, separate short outages could add up to the isolation timeout.
       const outcome = await retry(
+        this.#options.store.clock,
         (limits) => store.watch({ ...request, pollMs: attempts++ === 0 ? pollMs : 0 }, limits),
         isolation,
       );

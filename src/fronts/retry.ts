@@ -1,7 +1,7 @@
 import { unknown, type Failure, type Outcome } from '../errors/outcome.ts';
 import { isOverQuota, isTransient } from '../errors/retry-policy.ts';
 import { operationLimits, type CallLimits } from '../gateway/api.ts';
-import { delay, systemClock } from '../runtime/clock.ts';
+import { delay, type Clock } from '../runtime/clock.ts';
 
 export interface RetryLimits {
   readonly timeoutMs: number;
@@ -22,21 +22,22 @@ const backoffMsMax = 400;
  * returned as unknown, because the earlier attempt may have taken effect.
  */
 export async function retry<T>(
+  clock: Clock,
   call: (limits: CallLimits) => Promise<Outcome<T>>,
   limits: RetryLimits,
 ): Promise<Outcome<T>> {
   const { signal, bytes, retriesOn = isTransient } = limits;
-  const timeoutAtMs = performance.now() + limits.timeoutMs;
+  const timeoutAtMs = clock.monotonicMs() + limits.timeoutMs;
   let isUncertain = false;
   const endMs = (): number => timeoutAtMs + (isUncertain ? (limits.graceMs?.() ?? 0) : 0);
   for (let backoffMs = firstBackoffMs; ; backoffMs = Math.min(2 * backoffMs, backoffMsMax)) {
-    const attempt = operationLimits({ deadlineMs: Infinity, cancellation: signal }, bytes);
+    const attempt = operationLimits(clock, { deadlineMs: Infinity, cancellation: signal }, bytes);
     const outcome = await call({ deadlineMs: Math.min(attempt.deadlineMs, endMs()), signal });
     if (outcome.kind === 'done') return outcome;
     isUncertain ||= outcome.kind === 'unknown';
     const maySucceed = retriesOn(outcome) || (isUncertain && isOverQuota(outcome));
-    const isRetried = maySucceed && performance.now() + backoffMs < endMs();
-    if (isRetried) await delay(systemClock, backoffMs, signal);
+    const isRetried = maySucceed && clock.monotonicMs() + backoffMs < endMs();
+    if (isRetried) await delay(clock, backoffMs, signal);
     if (!isRetried || signal.aborted) return isUncertain ? unknown(outcome.message) : outcome;
   }
 }

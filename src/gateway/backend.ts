@@ -1,4 +1,5 @@
 import type { Outcome } from '../errors/outcome.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { Operation } from './operations/operation.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import type { ClusterView } from '../model/cluster.ts';
@@ -6,6 +7,8 @@ import type { CallLimits } from './call-limits.ts';
 
 /** The gateway's interface to the cluster. */
 export interface ClusterBackend {
+  /** The clock that all deadlines refer to. The gateway and its fronts take their time and timers from it. */
+  readonly clock: Clock;
   readonly view: ClusterView;
   /**
    * Routes the request to the leaders of the relevant broker groups. Waits for elections and retries until the deadline. Retrying

@@ -1,3 +1,5 @@
+import type { Clock } from '../runtime/clock.ts';
+
 /**
  * The subset of AbortSignal that the gateway needs to cancel a call to the cluster. Most calls only read `aborted`, so a front
  * can pass a lightweight object, such as a `CancelSignal`.
@@ -10,7 +12,7 @@ export interface Cancellation {
 
 /** The deadline, cancellation signal and other options of one call to the cluster. */
 export interface CallLimits {
-  /** The deadline, in ms on the monotonic clock of this process. */
+  /** The deadline, in ms on the gateway's monotonic clock. */
   readonly deadlineMs: number;
   readonly signal: Cancellation;
   /**
@@ -37,7 +39,7 @@ export interface CallLimits {
 
 /** How long a client waits for its response. */
 export interface ClientDeadline {
-  /** The deadline on the monotonic clock of this process, or Infinity if the client set no deadline. */
+  /** The deadline on the gateway's monotonic clock, or Infinity if the client set no deadline. */
   readonly deadlineMs: number;
   readonly cancellation: Cancellation;
 }
@@ -61,8 +63,8 @@ const responseReserveMs = 300;
  * Returns the `CallLimits` for serving a client's request. Their deadline is shortly before the client's own deadline.
  * @param bytes the total size of the messages in the request, for which extra transfer time is allowed
  */
-export function operationLimits(client: ClientDeadline, bytes = 0): CallLimits {
-  const now = performance.now();
+export function operationLimits(clock: Clock, client: ClientDeadline, bytes = 0): CallLimits {
+  const now = clock.monotonicMs();
   const remaining = client.deadlineMs - now;
   const transferMs = bytes / slowBytesPerMs;
   const budget =
@@ -75,6 +77,6 @@ export function operationLimits(client: ClientDeadline, bytes = 0): CallLimits {
 const never: Cancellation = new AbortController().signal;
 
 /** Returns the `CallLimits` for a call that must not be cancelled when a client disconnects. */
-export function detachedLimits(timeoutMs: number): CallLimits {
-  return { deadlineMs: performance.now() + timeoutMs, signal: never };
+export function detachedLimits(clock: Clock, timeoutMs: number): CallLimits {
+  return { deadlineMs: clock.monotonicMs() + timeoutMs, signal: never };
 }

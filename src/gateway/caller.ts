@@ -1,3 +1,4 @@
+import type { Clock } from '../runtime/clock.ts';
 import { ClassicCaller } from './classic/classic-caller.ts';
 import { done, type Outcome, type Refusal, type Checked } from '../errors/outcome.ts';
 import { actions, type Action, type ResourceKind } from '../model/access.ts';
@@ -81,6 +82,10 @@ export class Caller {
    */
   get view(): ClusterView {
     return this.#state.backend.view;
+  }
+
+  get clock(): Clock {
+    return this.#state.clock;
   }
 
   /** Returns the broker group's time (see `Gateway.wallMs`). */

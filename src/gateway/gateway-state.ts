@@ -1,3 +1,4 @@
+import type { Clock } from '../runtime/clock.ts';
 import type { ClassicState, LocalPull } from './classic/classic-state.ts';
 import { done, type Outcome } from '../errors/outcome.ts';
 import type { Refusals } from '../metrics/refusals.ts';
@@ -51,6 +52,7 @@ export interface LocalProcess {
  * `src/gateway` must never receive it.
  */
 export interface GatewayState {
+  readonly clock: Clock;
   readonly backend: ClusterBackend;
   readonly audit: AuditLog;
   readonly clients: Clients;

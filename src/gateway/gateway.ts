@@ -1,3 +1,4 @@
+import type { Clock } from '../runtime/clock.ts';
 import { ClassicState } from './classic/classic-state.ts';
 import { done, type Checked, type Refusal } from '../errors/outcome.ts';
 import { Refusals } from '../metrics/refusals.ts';
@@ -45,7 +46,7 @@ export interface GatewayOptions extends ClientLimits {
   readonly refusals?: Refusals;
   /** How far in the future a delayed message's delivery time may be. @default 40 days */
   readonly delayMsMax?: number;
-  /** Returns the current time in ms since 1970, against which delivery times are checked. @default the system clock */
+  /** Returns the current time in ms since 1970, against which delivery times are checked. @default the backend's clock */
   readonly wallMs?: () => number;
   /** Returns this broker's mode, which says whether the broker is drained. @default always `open` */
   readonly mode?: () => MemberMode;
@@ -71,6 +72,8 @@ export interface GatewayStats {
  * the cluster is `trusted`, for requests that have no single user.
  */
 export class Gateway {
+  /** The source of all deadlines and timers in the gateway and its fronts. */
+  readonly clock: Clock;
   readonly requiresCredentials: boolean;
   /** The access key in `auth.adminFile`, or undefined if authentication is disabled. */
   readonly fileAdministrator: string | undefined;
@@ -80,25 +83,28 @@ export class Gateway {
   readonly #state: GatewayState;
 
   constructor(options: GatewayOptions) {
-    const { backend, authenticator = noAuthentication, wallMs = (): number => Date.now() } = options;
+    const { clock } = options.backend;
+    const { backend, authenticator = noAuthentication, wallMs = (): number => clock.wallMs() } = options;
     const output = options.audit ?? { server: '', log: (): void => undefined };
+    this.clock = clock;
     this.requiresCredentials = authenticator.requiresCredentials;
     this.fileAdministrator = authenticator.fileAdministrator;
     this.#authenticator = authenticator;
     this.#devices = options.devices;
     this.#logger = options.logger;
     this.#state = {
+      clock,
       backend,
       audit: new AuditLog({ backend, output, wallMs, onInternalError: this.onInternalError }),
       clients: new Clients(backend, options, this.onInternalError),
-      registry: new ClientRegistry(),
+      registry: new ClientRegistry(clock),
       connections: new OpenConnections(),
       subjects: options.subjects,
-      watcher: new RightsWatcher(this.onInternalError),
+      watcher: new RightsWatcher(clock, this.onInternalError),
       fileAdministrator: this.fileAdministrator,
       classic: new ClassicState(backend, this.onInternalError),
       filters: new FilterCache(),
-      earlyConsumers: new EarlyConsumers(),
+      earlyConsumers: new EarlyConsumers(clock),
       refusals: options.refusals ?? new Refusals(),
       delayMsMax: options.delayMsMax ?? limits.delayMs,
       wallMs,

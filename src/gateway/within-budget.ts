@@ -1,5 +1,6 @@
 import { done, type Outcome } from '../errors/outcome.ts';
 import { Admission } from '../net/memory/admission.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { ResultRecords } from './operations/operation.ts';
 import { Rejected } from './validate/rejected.ts';
@@ -18,6 +19,7 @@ const outOfMemory =
 
 /** Reads messages for a client. If they do not fit the memory budget, waits for memory and reads them again (S47). */
 export async function readWithinBudget<T>(
+  clock: Clock,
   read: Read<T>,
   { deadlineMs, signal }: CallLimits,
 ): Promise<Outcome<T>> {
@@ -28,11 +30,11 @@ export async function readWithinBudget<T>(
     do {
       const outcome = await attempt(read, admission);
       if (outcome !== undefined) return outcome;
-      const timer = setTimeout(wake, Math.max(0, Math.min(deadlineMs - performance.now(), waitMsMax)));
+      const timer = clock.after(Math.max(0, Math.min(deadlineMs - clock.monotonicMs(), waitMsMax)), wake);
       signal.addEventListener('abort', wake);
       if (admission.isWaiting && !signal.aborted) await new Promise<void>((resolve) => (resume = resolve));
       signal.removeEventListener('abort', wake);
-      clearTimeout(timer);
+      timer[Symbol.dispose]();
     } while (!admission.isWaiting);
     return new Rejected('overloaded', outOfMemory);
   } finally {

@@ -17,6 +17,7 @@ import { RpcTimes } from '../metrics/rpc-times.ts';
 import { SendTimes } from '../metrics/send-times.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { callProblem, joinAddress, splitAddress } from '../net/address.ts';
+import { systemClock } from '../runtime/clock.ts';
 import { NameService } from './name-service.ts';
 import { serveAdmin } from './observe.ts';
 import { Registry } from './registry.ts';
@@ -70,7 +71,7 @@ export class NameServer implements AsyncDisposable {
     const { logLines, auditLogger } = { auditLogger: logger, ...logs };
     await using opening = new ResourceStack();
     const { clusterName, listen, adminListen } = config;
-    const security = await Security.open(config.security, { stack: opening, logger });
+    const security = await Security.open(config.security, { clock: systemClock, stack: opening, logger });
     const registry = new Registry({ clusterName });
     memoryBudget.configure(config.memoryBudgetBytes);
     const metrics = new Metrics();
@@ -80,7 +81,7 @@ export class NameServer implements AsyncDisposable {
     const rpcTimes = new RpcTimes();
     const backend = opening.use(
       new Router({
-        platform: systemPlatform(security.peerDialer.credentials, security.connections),
+        platform: systemPlatform(systemClock, security.peerDialer.credentials, security.connections),
         view: () => registry.view,
         onViewChange: (listener) => registry.onChange(listener),
         localLeader: () => undefined,
@@ -132,6 +133,7 @@ export class NameServer implements AsyncDisposable {
     };
     clientPort = opening.use(
       await ClientPort.listen({
+        clock: systemClock,
         address: listen,
         tls,
         gateway,

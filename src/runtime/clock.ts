@@ -4,9 +4,22 @@ import { TimerGrid } from './timer-grid.ts';
 /** A scheduled callback. Disposing this object cancels the callback. */
 export type Scheduled = Disposable;
 
+export interface TimerOptions {
+  /** Whether the timer keeps the process alive. @default true */
+  readonly ref?: boolean;
+}
+
+export interface IntervalOptions extends TimerOptions {
+  /**
+   * Whether the timer may fire together with other periodic timers, so that its first run can come early. A timer with
+   * `ref: false` is never aligned. @default true
+   */
+  readonly aligned?: boolean;
+}
+
 /**
- * The time source and timers of a process. Raft, the log and the message store access time only through this interface, so that a
- * simulation can control time.
+ * The time source and timers of a process. Raft, the log, the message store, the gateway and the fronts access time only through
+ * this interface, so that a test or a simulation can control time.
  */
 export interface Clock {
   /** Returns the monotonic time in milliseconds, possibly with a fraction. The value is meaningless outside this process. */
@@ -18,9 +31,9 @@ export interface Clock {
   /** Runs the callback once, after all callbacks that are already pending. */
   soon(run: () => void): void;
   /** Runs the callback once, after at least `ms`. */
-  after(ms: number, run: () => void): Scheduled;
+  after(ms: number, run: () => void, options?: TimerOptions): Scheduled;
   /** Runs the callback every `ms` milliseconds. If the process falls behind, it skips the missed runs instead of catching up. */
-  every(ms: number, run: () => void): Scheduled;
+  every(ms: number, run: () => void, options?: IntervalOptions): Scheduled;
 }
 
 const gridStepMs = 50;
@@ -35,14 +48,16 @@ export const systemClock: Clock = {
   wallMs: () => Date.now(),
   bootMs: () => uptime() * 1000,
   soon: (run) => void setImmediate(run),
-  after(ms, run) {
+  after(ms, run, options) {
     // Never pass a negative delay, which results from a deadline in the past, because Node.js 24 would print a warning.
     const timer = setTimeout(run, Math.max(0, ms));
+    if (options?.ref === false) timer.unref();
     return { [Symbol.dispose]: () => clearTimeout(timer) };
   },
-  every(ms, run) {
-    if (ms >= gridStepMs) return grid.every(ms, run);
+  every(ms, run, { ref = true, aligned = true } = {}) {
+    if (ref && aligned && ms >= gridStepMs) return grid.every(ms, run);
     const timer = setInterval(run, ms);
+    if (!ref) timer.unref();
     return { [Symbol.dispose]: () => clearInterval(timer) };
   },
 };
@@ -54,21 +69,27 @@ export function withWallTime(clock: Clock, wallMs: () => number): Clock {
     monotonicMs: () => clock.monotonicMs(),
     bootMs: () => clock.bootMs(),
     soon: (run) => clock.soon(run),
-    after: (ms, run) => clock.after(ms, run),
-    every: (ms, run) => clock.every(ms, run),
+    after: (ms, run, options) => clock.after(ms, run, options),
+    every: (ms, run, options) => clock.every(ms, run, options),
   };
 }
 
+interface Abortable {
+  readonly aborted: boolean;
+  addEventListener(type: 'abort', listener: () => void): void;
+  removeEventListener(type: 'abort', listener: () => void): void;
+}
+
 /** Resolves after `ms` milliseconds, or as soon as the signal is aborted. Never rejects. */
-export function delay(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
+export function delay(clock: Clock, ms: number, signal?: Abortable): Promise<void> {
+  if (signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
     const done = (): void => {
       timer[Symbol.dispose]();
-      signal.removeEventListener('abort', done);
+      signal?.removeEventListener('abort', done);
       resolve();
     };
     const timer = clock.after(ms, done);
-    signal.addEventListener('abort', done);
+    signal?.addEventListener('abort', done);
   });
 }

@@ -88,10 +88,10 @@ export class StepFilteredClock implements Clock {
   soon(run: () => void): void {
     this.#clock.soon(run);
   }
-  after(ms: number, run: () => void): Scheduled {
-    return this.#clock.after(ms, run);
+  after(...timer: Parameters<Clock['after']>): Scheduled {
+    return this.#clock.after(...timer);
   }
-  every(ms: number, run: () => void): Scheduled {
-    return this.#clock.every(ms, run);
+  every(...timer: Parameters<Clock['every']>): Scheduled {
+    return this.#clock.every(...timer);
   }
 }

@@ -24,11 +24,11 @@ export class ShiftedClock implements Clock {
   soon(run: () => void): void {
     systemClock.soon(run);
   }
-  after(ms: number, run: () => void): Scheduled {
-    return systemClock.after(ms, run);
+  after(...timer: Parameters<Clock['after']>): Scheduled {
+    return systemClock.after(...timer);
   }
-  every(ms: number, run: () => void): Scheduled {
-    return systemClock.every(ms, run);
+  every(...timer: Parameters<Clock['every']>): Scheduled {
+    return systemClock.every(...timer);
   }
 
   #shiftMs(): number {

@@ -6,6 +6,7 @@ import { SimStreams } from '../../chaos/sim/platform/sim-streams.ts';
 import { acceptGrpc, forwardMethod, systemPlatform } from '../../src/gateway/forward/grpc-streams.ts';
 import type { AcceptedStream, Channel, StreamEvents } from '../../src/gateway/forward/streams.ts';
 import { GrpcServer } from '../../src/net/grpc-server.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { passUntil, waitUntil } from './support/drive.ts';
 import { streamsContract, type StreamsUnderTest } from './streams.ts';
 
@@ -26,7 +27,7 @@ streamsContract('machine', async () => {
   ]);
   const under: StreamsUnderTest = {
     dial(address) {
-      const channel = systemPlatform(credentials.createInsecure()).dial(address);
+      const channel = systemPlatform(systemClock, credentials.createInsecure()).dial(address);
       opened.push(channel);
       return channel;
     },

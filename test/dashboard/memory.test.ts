@@ -2,6 +2,7 @@ import test from 'ava';
 import { Memory } from '../../src/dashboard/read/memory.ts';
 import { refused } from '../../src/errors/outcome.ts';
 import { UserAuthenticator } from '../../src/gateway/access/authenticator.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { keys } from '../gateway/access/support.ts';
 import { startGateway, testSecrets } from '../gateway/harness.ts';
 import type { FakeBackend } from '../support/fake-backend.ts';
@@ -22,6 +23,7 @@ test('consumer group data cached for one visitor is not shown to others', async 
   const secretKey = 'k'.repeat(32);
   const authenticatorOf = ({ access }: FakeBackend): UserAuthenticator =>
     new UserAuthenticator({
+      clock: systemClock,
       administrator: keys('root', secretKey),
       users: () => access.users,
       secrets: testSecrets,

@@ -2,6 +2,7 @@ import test from 'ava';
 import { connect } from '../../src/client/index.ts';
 import { done, refused } from '../../src/errors/outcome.ts';
 import { UserAuthenticator } from '../../src/gateway/access/authenticator.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { plainRecord } from '../../src/store/settings/user-record.ts';
 import { keys, rule } from '../gateway/access/support.ts';
 import { startGateway, testSecrets, type TestGateway } from '../gateway/harness.ts';
@@ -68,7 +69,13 @@ const administrator = keys('root', secretKey);
 
 function authenticatorOf(backend: FakeBackend): UserAuthenticator {
   const users = () => backend.access.users;
-  return new UserAuthenticator({ administrator, users, secrets: testSecrets, clockSkewMs: 60_000 });
+  return new UserAuthenticator({
+    clock: systemClock,
+    administrator,
+    users,
+    secrets: testSecrets,
+    clockSkewMs: 60_000,
+  });
 }
 
 test("messages are read and sent with the visitor's own rights", async (t) => {

@@ -1,6 +1,7 @@
 import { request } from 'node:http';
 import test from 'ava';
 import { buildProgram } from '../../src/cli/program.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { keys, rule } from '../gateway/access/support.ts';
 import { startGateway, testSecrets } from '../gateway/harness.ts';
 import { UserAuthenticator } from '../../src/gateway/access/authenticator.ts';
@@ -21,7 +22,13 @@ const administrator = keys('root', secretKey);
 
 function authenticatorOf(backend: FakeBackend): UserAuthenticator {
   const users = () => backend.access.users;
-  return new UserAuthenticator({ administrator, users, secrets: testSecrets, clockSkewMs: 60_000 });
+  return new UserAuthenticator({
+    clock: systemClock,
+    administrator,
+    users,
+    secrets: testSecrets,
+    clockSkewMs: 60_000,
+  });
 }
 
 const cookieOf = (response: Response): string => response.headers.get('set-cookie')?.split(';')[0] ?? '';

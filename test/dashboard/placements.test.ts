@@ -3,6 +3,7 @@ import { done } from '../../src/errors/outcome.ts';
 import { UserAuthenticator } from '../../src/gateway/access/authenticator.ts';
 import { placed, settled, spread } from '../../src/model/placement.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { plainRecord } from '../../src/store/settings/user-record.ts';
 import { keys, rule } from '../gateway/access/support.ts';
 import { startGateway, testSecrets } from '../gateway/harness.ts';
@@ -66,6 +67,7 @@ test('visitors see only the moves of their own topics', async (t) => {
     plainRecord({ name: 'alice', sealedSecret, administrator: false, enabled: true, rules }),
   );
   const gate = new UserAuthenticator({
+    clock: systemClock,
     administrator: keys('root', secretKey),
     users: () => backend.access.users,
     secrets: testSecrets,

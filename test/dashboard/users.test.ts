@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { UserAuthenticator } from '../../src/gateway/access/authenticator.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import type { FakeBackend } from '../support/fake-backend.ts';
 import { keys } from '../gateway/access/support.ts';
 import { startGateway, testSecrets } from '../gateway/harness.ts';
@@ -14,7 +15,13 @@ const root = keys('root', rootSecret);
 
 function authenticatorOf(backend: FakeBackend): UserAuthenticator {
   const users = () => backend.access.users;
-  return new UserAuthenticator({ administrator: root, users, secrets: testSecrets, clockSkewMs: 60_000 });
+  return new UserAuthenticator({
+    clock: systemClock,
+    administrator: root,
+    users,
+    secrets: testSecrets,
+    clockSkewMs: 60_000,
+  });
 }
 
 async function start(t: ExecutionContext, access: 'read' | 'change' = 'change') {

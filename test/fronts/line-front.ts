@@ -13,6 +13,7 @@ import {
 import { MessageFields } from '../../src/model/message/decode-message.ts';
 import { encodeMessage } from '../../src/model/message/encode-message.ts';
 import { messageView } from '../../src/model/message/message-record.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 
 /**
  * An example front for a text protocol with one request per line: `AUTH user secret`, then `SEND topic body`, `RECV topic group` and
@@ -76,8 +77,9 @@ async function handle(
     const message = encodeMessage({ topic, id: randomUUID(), body: rest.join(' '), bornMs: Date.now() });
     const prepared = sender.prepareEncoded({ message }, { allowsEmptyBody: false });
     if (prepared.kind !== 'done') return prepared;
-    return mapDone(await sender.send(prepared.value, operationLimits(call)), ({ queueOffsets }) =>
-      queueOffsets.join(),
+    return mapDone(
+      await sender.send(prepared.value, operationLimits(systemClock, call)),
+      ({ queueOffsets }) => queueOffsets.join(),
     );
   }
   const [group = '', receipt = ''] = rest;
@@ -85,7 +87,7 @@ async function handle(
   if (subscription.kind !== 'done') return subscription;
   if (verb === 'ACK')
     return mapDone(
-      await subscription.value.ack([{ handle: receipt, messageId: '' }], operationLimits(call)),
+      await subscription.value.ack([{ handle: receipt, messageId: '' }], operationLimits(systemClock, call)),
       (results) => results.join(),
     );
   if (verb !== 'RECV') return refused('INVALID_ARGUMENT', `unknown command ${verb}`);

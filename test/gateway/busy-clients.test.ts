@@ -1,20 +1,21 @@
 import test from 'ava';
 import { BusyClientTable } from '../../src/gateway/clients/busy-clients.ts';
 import { ProduceStream } from '../../src/client/wire/produce/produce-stream.ts';
+import { FakeClock } from '../support/fake-clock.ts';
 import { message } from '../support/messages.ts';
 import { call, headers, receive, startGateway } from './harness.ts';
 
 test('a client counts as busy for 35 s, or until it terminates', (t) => {
-  let nowMs = 0;
-  const table = new BusyClientTable(() => nowMs);
+  const clock = new FakeClock();
+  const table = new BusyClientTable(clock);
   for (const client of ['a', 'b', 'c', 'd', 'e', 'f']) table.note(client);
   table.remove('b');
   t.deepEqual(table.now, { count: 5, ids: ['a', 'c', 'd', 'e', 'f'] });
-  nowMs = 20_000;
+  clock.advance(20_000);
   table.note('a');
-  nowMs = 35_001;
+  clock.advance(15_001);
   t.deepEqual(table.now, { count: 1, ids: ['a'] });
-  nowMs = 55_001;
+  clock.advance(20_000);
   t.deepEqual(table.now, { count: 0, ids: [] });
 });
 

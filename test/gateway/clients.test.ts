@@ -8,6 +8,7 @@ import type {
 } from '../../src/proto/gen/apache/rocketmq/v2/TelemetryCommand.ts';
 import { languageOf, type ClientLanguage } from '../../src/fronts/rocketmq5/clients/quirks.ts';
 import { SessionTable, type ClientStream } from '../../src/gateway/clients/sessions.ts';
+import { FakeClock } from '../support/fake-clock.ts';
 import { message } from '../support/messages.ts';
 import { call, headers, messagesOf, openTelemetry, receive, startGateway } from './harness.ts';
 import { RawConnection, grpcFrame } from './edge/raw-call.ts';
@@ -49,8 +50,8 @@ test('Go: a bare heartbeat, without settings, stream, group or type, is OK', asy
 });
 
 test('Go, Python, C#: a client stays known for 120 s after its last request, even without a stream', (t) => {
-  let nowMs = 0;
-  const table = new SessionTable(() => nowMs);
+  const clock = new FakeClock();
+  const table = new SessionTable(clock);
   const stream: ClientStream = {
     authority: 'a:1',
     check: () => true,
@@ -59,11 +60,11 @@ test('Go, Python, C#: a client stays known for 120 s after its last request, eve
   };
   table.attach('client', stream);
   table.detach('client', stream);
-  nowMs = 120_000;
+  clock.advance(120_000);
   table.touch('other');
   t.is(table.size, 2);
   table.attach('other', stream);
-  nowMs = 250_000;
+  clock.advance(130_000);
   table.touch('third');
   t.is(table.size, 2, 'the first is forgotten, the one with an open stream is not');
   t.is(table.streams, 1);

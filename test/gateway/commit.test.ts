@@ -4,6 +4,7 @@ import { done, refused, unknown, type Outcome } from '../../src/errors/outcome.t
 import { allRights } from '../../src/gateway/access/rights.ts';
 import { detachedLimits } from '../../src/gateway/call-limits.ts';
 import { commitAs, type Commit } from '../../src/gateway/send/commit.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { FakeBackend } from '../support/fake-backend.ts';
 
 const send = { ok: true, topic: 'out', records: Buffer.alloc(1), count: 1, types: 0 } as const;
@@ -22,7 +23,7 @@ async function run(
   const backend = new FakeBackend([]);
   backend.commit = () => Promise.resolve(response);
   const state = { backend, clients: { closedRefusal: () => undefined } };
-  const outcome = await commitAs(state, rights, request, detachedLimits(60_000));
+  const outcome = await commitAs(state, rights, request, detachedLimits(systemClock, 60_000));
   return outcome.kind === 'refused' ? outcome.code : outcome.kind;
 }
 

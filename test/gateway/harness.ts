@@ -88,7 +88,7 @@ export async function startGateway(
       errors.push(fields);
     },
   };
-  const busyClients = new BusyClientTable();
+  const busyClients = new BusyClientTable(backend.clock);
   const core = new Gateway({
     ...options,
     backend,

@@ -10,6 +10,7 @@ import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { createHealthService } from '../../src/fronts/grpc/health.ts';
 import { createMessagingService } from '../../src/fronts/rocketmq5/messaging-service.ts';
 import { NameServer } from '../../src/namesrv/name-server.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { FakeBackend } from '../support/fake-backend.ts';
 import { HealthClient, watchHealth } from '../support/health-client.ts';
 import { Gateway } from '../../src/gateway/gateway.ts';
@@ -20,7 +21,7 @@ const messaging = 'apache.rocketmq.v2.MessagingService';
 test('gRPC health reports the current status and every change, for the process and each service', async (t) => {
   let ready = false;
   const services = [createMessagingService(new Gateway({ backend: new FakeBackend([]) }))];
-  const health = createHealthService(services, () => ready);
+  const health = createHealthService(systemClock, services, () => ready);
   await using server = await serveGrpc({
     address: '127.0.0.1:0',
     services: [...services, health],
@@ -54,7 +55,7 @@ test('gRPC health reports the current status and every change, for the process a
 test('watchers are bounded', async (t) => {
   await using server = await serveGrpc({
     address: '127.0.0.1:0',
-    services: [createHealthService([], () => true, { watchersMax: 2 })],
+    services: [createHealthService(systemClock, [], () => true, { watchersMax: 2 })],
   });
   const client = new HealthClient(`127.0.0.1:${server.port}`, credentials.createInsecure());
   const [first, second] = [watchHealth(client), watchHealth(client)];

@@ -2,6 +2,7 @@ import test from 'ava';
 import { done } from '../../src/errors/outcome.ts';
 import { HeldLeases } from '../../src/gateway/receive/held-leases.ts';
 import type { Lease } from '../../src/gateway/receive/settlements.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { formatHandle, parseHandle } from '../../src/store/consumers/handle.ts';
 import { leaseLimits } from '../../src/store/consumers/lease-limits.ts';
 
@@ -13,6 +14,7 @@ function holding(length: number) {
   const requests: string[] = [];
   const timedOut: number[] = [];
   const leases = new HeldLeases(
+    systemClock,
     {
       confirmLeases(entries) {
         requests.push(entries.map((entry) => `${parseHandle(entry.handle)?.offset}+${entry.count}`).join());

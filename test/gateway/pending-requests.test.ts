@@ -1,11 +1,12 @@
 import test from 'ava';
 import { detachedLimits } from '../../src/gateway/call-limits.ts';
 import { PendingRequests } from '../../src/gateway/classic/pending-requests.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 
 test('a gateway limits its pending requests, and a finished request frees its place', (t) => {
-  const requests = new PendingRequests(() => t.fail('no request is registered'));
+  const requests = new PendingRequests(systemClock, () => t.fail('no request is registered'));
   const signal = { aborted: false, addEventListener: () => undefined, removeEventListener: () => undefined };
-  const limits = { ...detachedLimits(600_000), signal };
+  const limits = { ...detachedLimits(systemClock, 600_000), signal };
   const opened = Array.from({ length: 50_000 }, () => requests.open(limits));
   t.true(opened.every(({ kind }) => kind === 'done'));
   t.like(requests.open(limits), { code: 'OVERLOADED' });

@@ -6,6 +6,7 @@ import type {
   TelemetryCommand__Output,
 } from '../../src/proto/gen/apache/rocketmq/v2/TelemetryCommand.ts';
 import { SessionTable, type ClientStream } from '../../src/gateway/clients/sessions.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { Proxy } from '../support/proxy.ts';
 import { grpcFrame, RawConnection } from './edge/raw-call.ts';
 import { call, openTelemetry, receive, startGateway } from './harness.ts';
@@ -41,7 +42,7 @@ test('a client may have several streams to one address, and all are notified of 
 });
 
 test('Rust: checks go to the newest stream of a client, and to the previous one when it ends', (t) => {
-  const table = new SessionTable();
+  const table = new SessionTable(systemClock);
   const [first, second] = [fakeStream('host:8081'), fakeStream('host:8081')];
   const sendCheck = (): readonly number[] => {
     table.publishers.check('orders', query);
@@ -208,7 +209,7 @@ function fakeStream(authority: string): FakeStream {
 }
 
 test('a client has at most 16 streams, and the oldest one is closed without side effects', (t) => {
-  const table = new SessionTable();
+  const table = new SessionTable(systemClock);
   const streams = Array.from({ length: 17 }, (_, at) => fakeStream(`host-${at % 9}:8081`));
   for (const stream of streams) table.attach('client', stream);
   t.deepEqual(

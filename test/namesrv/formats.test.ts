@@ -7,6 +7,7 @@ import { WatchClient } from '../../src/gateway/view/watch-client.ts';
 import type { BrokerGroupInfo } from '../../src/model/cluster.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { nameServerService, type RegisterRequest, type RegisterResponse } from '../../src/proto/namesrv.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { clusterName, FakeBroker, identity, startNameServer, topics, until } from './support.ts';
 
 const { packs, newest } = dataFormats;
@@ -59,7 +60,7 @@ test('watchers learn the data format of a broker group and its upgrades', async 
   broker.lead('b0', 1);
   const { state } = broker;
   await using registrar = new Registrar({ addresses: [server.address], self: identity('b0'), state });
-  await using client = new WatchClient({ addresses: [server.address], clusterName });
+  await using client = new WatchClient({ clock: systemClock, addresses: [server.address], clusterName });
   await until('packs are known', () => formatGap(client.state.view, ['g0'], packs) === undefined);
   t.not(formatGap(client.state.view, ['g0'], newest), undefined);
   broker.format = newest;
@@ -86,7 +87,7 @@ test('watchers learn the mode of a broker group, and keep it while all its broke
   const broker = new FakeBroker();
   broker.lead('b0', 1);
   const registrar = new Registrar({ addresses: [server.address], self: identity('b0'), state: broker.state });
-  await using client = new WatchClient({ addresses: [server.address], clusterName });
+  await using client = new WatchClient({ clock: systemClock, addresses: [server.address], clusterName });
   const seen = () => client.state.view.groups[0];
   await until('it is open', () => seen()?.mode === 'open');
   broker.mode = 'leaving';

@@ -6,6 +6,7 @@ import { RegistrarLink } from '../../src/broker/registration/registrar-link.ts';
 import { Registrar } from '../../src/broker/registration/registrar.ts';
 import { WatchClient } from '../../src/gateway/view/watch-client.ts';
 import { plainDialer } from '../../src/net/dialer.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { Proxy } from '../support/proxy.ts';
 import { clusterName, FakeBroker, identity, report, startNameServer, topics, until } from './support.ts';
 
@@ -37,7 +38,7 @@ test('a partition removes the broker, and both ends recover automatically', asyn
     self: identity('b0'),
     state: broker.state,
   });
-  await using client = new WatchClient({ addresses: [proxy.address], clusterName });
+  await using client = new WatchClient({ clock: systemClock, addresses: [proxy.address], clusterName });
   await until('registered', () => registrar.registered === 2);
   await until('watched', () => client.state.view.groups[0]?.leader === 'b0');
 
@@ -87,7 +88,12 @@ test('a full view may arrive slowly once its headers have arrived', async (t) =>
   server.registry.join(identity('b0'), report(1, 'b0', { topics: topics(...names) }));
   await using proxy = await Proxy.listen(server.address);
   proxy.bytesPerMs = 100;
-  const options = { addresses: [proxy.address], clusterName, firstResponseTimeoutMs: 400 };
+  const options = {
+    clock: systemClock,
+    addresses: [proxy.address],
+    clusterName,
+    firstResponseTimeoutMs: 400,
+  };
   await using client = new WatchClient(options);
   await until('the view', () => client.state.reachable);
   t.is(client.state.view.groups[0]?.topics.size, names.length);

@@ -6,10 +6,16 @@ import { ClusterDirectory } from '../../src/gateway/view/directory.ts';
 import { WatchClient } from '../../src/gateway/view/watch-client.ts';
 import type { NameServer } from '../../src/namesrv/name-server.ts';
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { clusterName, FakeBroker, identity, report, startNameServer, topics, until } from './support.ts';
 
 function watch(...servers: readonly NameServer[]): WatchClient {
-  return new WatchClient({ addresses: servers.map(({ address }) => address), clusterName, random: () => 0 });
+  return new WatchClient({
+    clock: systemClock,
+    addresses: servers.map(({ address }) => address),
+    clusterName,
+    random: () => 0,
+  });
 }
 
 const b0 = identity('b0');
@@ -120,7 +126,11 @@ test('a newly started NameServer does not remove brokers that have not registere
 test('a NameServer of another cluster is not trusted', async (t) => {
   await using server = await startNameServer();
   server.registry.join(b0, report(1, 'b0', { role: 'LEADER' }));
-  await using client = new WatchClient({ addresses: [server.address], clusterName: 'other' });
+  await using client = new WatchClient({
+    clock: systemClock,
+    addresses: [server.address],
+    clusterName: 'other',
+  });
   const lines: string[] = [];
   const broker = new FakeBroker();
   await using registrar = new Registrar({

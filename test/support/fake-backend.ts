@@ -3,6 +3,7 @@ import type { ClusterBackend } from '../../src/gateway/backend.ts';
 import type { CallLimits } from '../../src/gateway/call-limits.ts';
 import type { Operation, Placed } from '../../src/gateway/operations/operation.ts';
 import { laterHandle } from '../../src/proto/consume/method.ts';
+import { systemClock, type Clock } from '../../src/runtime/clock.ts';
 import { AccessTable } from '../../src/store/settings/access.ts';
 import type { AccessChange } from '../../src/store/settings/access-codec.ts';
 import type { GroupChange } from '../../src/store/settings/group-settings.ts';
@@ -68,6 +69,7 @@ type FakeBroker = Pick<BrokerInfo, 'name' | 'live' | 'drained'> & { readonly add
 
 /** An in-memory cluster with one broker group and one leader. Add an entry to `failures` to make an operation fail. */
 export class FakeBackend implements ClusterBackend {
+  readonly clock: Clock;
   readonly topics = new Map<string, TopicConfig>();
   readonly access = new AccessTable();
   readonly groups = new GroupTable();
@@ -94,7 +96,8 @@ export class FakeBackend implements ClusterBackend {
   readonly #calls = new ParkedCalls();
   #nextQueue = 0;
 
-  constructor(brokers: readonly FakeBroker[]) {
+  constructor(brokers: readonly FakeBroker[], clock = systemClock) {
+    this.clock = clock;
     this.brokers = brokers;
   }
 

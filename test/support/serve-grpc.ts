@@ -2,8 +2,9 @@ import { ClientPort, type ClientPortOptions } from '../../src/fronts/client-port
 import { GrpcFront, type FrontService, type Keepalive } from '../../src/fronts/grpc/grpc-front.ts';
 import { timedCalls } from '../../src/fronts/grpc/timed-calls.ts';
 import type { RpcTimes } from '../../src/metrics/rpc-times.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 
-export interface GrpcPortOptions extends Omit<ClientPortOptions, 'fronts'> {
+export interface GrpcPortOptions extends Omit<ClientPortOptions, 'fronts' | 'clock'> {
   readonly services: readonly FrontService[];
   readonly keepalive?: Keepalive | undefined;
   readonly rpcTimes?: RpcTimes;
@@ -11,6 +12,7 @@ export interface GrpcPortOptions extends Omit<ClientPortOptions, 'fronts'> {
 
 /** Opens a client port that serves only the given gRPC services. */
 export function serveGrpc({ services, keepalive, rpcTimes, ...port }: GrpcPortOptions): Promise<ClientPort> {
-  const served = rpcTimes === undefined ? services : services.map((service) => timedCalls(service, rpcTimes));
-  return ClientPort.listen({ ...port, fronts: [new GrpcFront(served, keepalive)] });
+  const served =
+    rpcTimes === undefined ? services : services.map((service) => timedCalls(systemClock, service, rpcTimes));
+  return ClientPort.listen({ clock: systemClock, ...port, fronts: [new GrpcFront(served, keepalive)] });
 }

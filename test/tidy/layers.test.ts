@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { dirname } from 'node:path';
 import test from 'ava';
+import { systemClock } from '../../src/runtime/clock.ts';
 import {
   findCycle,
   forbiddenArrow,
@@ -91,6 +92,14 @@ test('what a simulation runs reaches time, random numbers and disk through src/r
   const files = product.filter(({ path }) => isSimulated(path));
   t.true(files.length > 0);
   for (const { path, code } of files) t.deepEqual(machineUses(code), [], path);
+});
+
+test('the gateway and the fronts use only the injected clock', (t) => {
+  const realTime =
+    /\b(Date\.now|performance\.now|hrtime|setTimeout|setInterval|AbortSignal\.timeout|systemClock)\b|new Date\(\)/;
+  const files = product.filter(({ path }) => /^src\/(gateway|fronts)\//.test(path));
+  t.true(files.length > 0);
+  for (const { path, code } of files) t.is(realTime.exec(code)?.[0], undefined, path);
 });
 
 test('only one file imports the state database, and only one takes its lock', (t) => {

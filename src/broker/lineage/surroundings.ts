@@ -6,6 +6,7 @@ import type { Security } from '../../gateway/access/security.ts';
 import { WatchClient } from '../../gateway/view/watch-client.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { objectStores } from '../../object-store/open.ts';
+import { systemClock } from '../../runtime/clock.ts';
 import { describePeer } from './describe.ts';
 
 const archiveTimeoutMs = 5000;
@@ -31,7 +32,7 @@ export function surroundingsOf(config: BrokerConfig, security: Security): Surrou
   // These queries expect failures, which must not appear among the broker's connection problems.
   const dialer = { ...security.namesrvDialer, connections: undefined };
   const listing = async (address: string, timeoutMs: number): Promise<readonly BrokerGroupInfo[]> => {
-    await using watch = new WatchClient({ addresses: [address], clusterName, dialer });
+    await using watch = new WatchClient({ clock: systemClock, addresses: [address], clusterName, dialer });
     const settled = watch.state$.pipe(
       filter(({ isConnecting }) => isConnecting !== true),
       timeout({ first: timeoutMs, with: () => watch.state$ }),

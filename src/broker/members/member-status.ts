@@ -22,6 +22,8 @@ export interface MemberSources {
   /** The number of members that the configuration file lists for a new broker group. */
   readonly configuredVoters?: number;
   readonly clock: Pick<Clock, 'monotonicMs'>;
+  /** The replica's time, in which the node records acknowledgements. @default `clock` */
+  readonly time?: { readonly clock: Pick<Clock, 'monotonicMs'> };
   readonly self: { readonly id: NodeId; readonly diskId: string };
 }
 
@@ -74,7 +76,8 @@ function ownSeat(member: Member, { self }: MemberSources, status: Status): Group
 }
 
 function seat(member: Member, sources: MemberSources, status: Status): GroupMember {
-  const { node, transport, log, clock } = sources;
+  const { node, transport, log } = sources;
+  const { clock } = sources.time ?? sources;
   const { electionTimeoutMs, windowBytesMax } = node.options;
   const peer = status.peers.find(({ id }) => id === member.id) ?? unknownPeer;
   const lagEntries = Math.max(0, status.last - peer.match);

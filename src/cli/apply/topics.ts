@@ -9,6 +9,7 @@ import { ownersOf, versionOf } from '../../model/placement.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
 import { changedTopic, type TopicConfig, type TopicUpdate } from '../../model/topics.ts';
+import { systemClock } from '../../runtime/clock.ts';
 import { topicProblem } from '../../store/leader/topics.ts';
 import { several } from '../shared/table.ts';
 import { topicDefaults } from '../topic/commands.ts';
@@ -93,7 +94,7 @@ function planCreation({ admin, view }: Planning, { name, spec }: Declaration<Top
   throwIfRefused(validated(() => newTopicKey(name)));
   throwIfRefused(topicProblem(config));
   throwIfRefused(readyForSettings(config, view));
-  throwIfRefused(wantedPlacement(config, spec.groups ?? [], view));
+  throwIfRefused(wantedPlacement(systemClock, config, spec.groups ?? [], view));
   const changes = changesBetween(topicSettings(defaults), {
     ...topicSettings(config),
     groups: spec.groups?.join(),

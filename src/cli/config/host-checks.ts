@@ -11,6 +11,7 @@ import { isLoopback, joinAddress, splitAddress } from '../../net/address.ts';
 import { validityProblems } from '../../model/diagnostics.ts';
 import { Listener } from '../../net/listener.ts';
 import { parseCertificates } from '../../net/pem.ts';
+import { systemClock } from '../../runtime/clock.ts';
 import { systemDisk } from '../../runtime/disk.ts';
 import { issuerFileProblems } from './issuer-files.ts';
 
@@ -20,7 +21,7 @@ import { issuerFileProblems } from './issuer-files.ts';
  */
 export async function checkSecurity(settings: SecuritySettings): Promise<void> {
   await using stack = new ResourceStack();
-  const security = await Security.open(settings, { stack, isOffline: true });
+  const security = await Security.open(settings, { clock: systemClock, stack, isOffline: true });
   const issuerProblems = await Promise.all((settings.auth?.issuers ?? []).map(issuerFileProblems));
   const [fault] = [...validityProblems(security.certificates), ...issuerProblems.flat()];
   if (fault !== undefined) throw invalid(fault);

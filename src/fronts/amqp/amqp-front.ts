@@ -1,4 +1,3 @@
-import { systemClock } from '../../runtime/clock.ts';
 import type { DestinationFrontOptions } from '../destinations/front-options.ts';
 import { listen, type Port } from '../transport/listen.ts';
 import { throttledWarnings } from '../transport/warnings.ts';
@@ -10,10 +9,14 @@ import { Connection, type ConnectionOptions } from './connection/connection.ts';
  * @throws FlotillaError PORT_IN_USE
  */
 export function startAmqp(options: DestinationFrontOptions): Promise<Port> {
-  const warn = throttledWarnings(options.logger, 'closed an AMQP connection or link after an error');
+  const warn = throttledWarnings(
+    options.gateway.clock,
+    options.logger,
+    'closed an AMQP connection or link after an error',
+  );
   const connectionOptions: ConnectionOptions = {
     ...options,
-    clock: systemClock,
+    clock: options.gateway.clock,
     warn: (client, { condition, message }) => warn(condition, { client, condition, reason: message }),
   };
   return listen(options.listen, {

@@ -1,7 +1,7 @@
 import { done, mapDone, refused, type Failure, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { detachedLimits } from '../../gateway/api.ts';
 import type { Claim, ClaimChange, ClaimResult, StoredSubscription } from '../../model/sessions/claims.ts';
-import { delay, systemClock } from '../../runtime/clock.ts';
+import { delay } from '../../runtime/clock.ts';
 import { Holder } from '../holder.ts';
 import type { BrokerContext } from './context.ts';
 
@@ -93,7 +93,7 @@ export class Claims {
       expectedGroup = subscription === null ? '' : subscription.group;
       if (state === 'changed') continue;
       if (attempt >= graceAttempts) baseline = holderRequests;
-      await delay(systemClock, lockedRetryMs, this.holder.signal);
+      await delay(this.#context.clock, lockedRetryMs, this.holder.signal);
     }
     return refused('NO_LEADER', 'the broker could not determine whether the name is in use; retry');
   }
@@ -110,7 +110,8 @@ export class Claims {
     if (this.holder.hasEnded) return refused('CLOSED', 'the broker is closing its connections; reconnect');
     const outcome = await retry((limits) => store.changeClaim(change, limits));
     if (outcome.kind === 'done')
-      for (const group of outcome.value.ended) await store.deleteEnded(group, detachedLimits(cleanUpMs));
+      for (const group of outcome.value.ended)
+        await store.deleteEnded(group, detachedLimits(this.#context.clock, cleanUpMs));
     return outcome;
   }
 }

@@ -192,7 +192,7 @@ export class ConnectedClient implements Client {
 
   tick(): void {
     this.#producer.tick();
-    for (const transaction of this.#transactions) transaction.tick(performance.now());
+    for (const transaction of this.#transactions) transaction.tick(this.#scope.clock.monotonicMs());
     this.#scope.caller.clients.markBusy(this.#scope.clientId);
   }
 

@@ -6,10 +6,12 @@ import type {
   GatewayLogger,
   TrackedClient,
 } from '../../gateway/api.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Dropped } from './contracts.ts';
 
 /** What all connections of a broker share. */
 export interface BrokerContext {
+  readonly clock: Clock;
   readonly store: DestinationStore;
   /** Lets a user send to temporary destinations, whose messages are stored in the front's own topic. */
   readonly allowSends: (caller: Caller) => Caller;

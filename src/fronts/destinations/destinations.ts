@@ -4,7 +4,7 @@ import { refused, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { isOverQuota, isTransient } from '../../errors/retry-policy.ts';
 import { detachedLimits, type Gateway, type GatewayLogger } from '../../gateway/api.ts';
 import { sessionTimes } from '../../model/sessions/session.ts';
-import { delay, systemClock } from '../../runtime/clock.ts';
+import { delay } from '../../runtime/clock.ts';
 import { watchDrain } from '../drain.ts';
 import { retry } from '../retry.ts';
 import { Claims, cleanUpMs } from './claims.ts';
@@ -47,8 +47,8 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
   const tagReads = new TagReads(context, reads);
   const clients = new Set<ConnectedClient>();
   const timers = [
-    watchDrain(() => clients),
-    systemClock.every(tickMs, () => context.tickers.forEach((ticker) => ticker.tick())),
+    watchDrain(gateway.clock, () => clients),
+    gateway.clock.every(tickMs, () => context.tickers.forEach((ticker) => ticker.tick())),
   ];
   let current: Claims | undefined;
   let isStopping = false;
@@ -92,7 +92,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
       isStopping = true;
       for (const client of clients) client.fail(stopping);
       const closed = Promise.allSettled([...clients].map((client) => client.close('failed')));
-      await Promise.race([closed, delay(systemClock, stopMs, stopped.signal)]);
+      await Promise.race([closed, delay(gateway.clock, stopMs, stopped.signal)]);
       for (const timer of timers) timer[Symbol.dispose]();
       current?.holder.end();
       stopped.abort();
@@ -121,20 +121,21 @@ function createContext(
     dropped: { expired: 0, undeliverable: 0 },
 
     tickers: new Set(),
+    clock: gateway.clock,
     wallMs: gateway.wallMs,
     signal,
     retry: (call, bytes = 0) =>
-      retry(call, { timeoutMs: sessionTimes.isolationMs, signal, bytes, retriesOn }),
+      retry(gateway.clock, call, { timeoutMs: sessionTimes.isolationMs, signal, bytes, retriesOn }),
     onInternalError: gateway.onInternalError,
   };
 }
 
 /** Deletes the consumer groups that dead brokers have left behind, because they would hold back retention forever. */
-async function sweep({ store, signal }: BrokerContext): Promise<void> {
-  const limits = (): ReturnType<typeof detachedLimits> => ({ ...detachedLimits(cleanUpMs), signal });
+async function sweep({ clock, store, signal }: BrokerContext): Promise<void> {
+  const limits = (): ReturnType<typeof detachedLimits> => ({ ...detachedLimits(clock, cleanUpMs), signal });
   while (!signal.aborted) {
     const ended = store.knownTopic(store.topic) === undefined ? undefined : await store.sweep(limits());
     if (ended?.kind === 'done') for (const group of ended.value) await store.deleteEnded(group, limits());
-    await delay(systemClock, sweepMs, signal);
+    await delay(clock, sweepMs, signal);
   }
 }

@@ -3,6 +3,7 @@ import type { GrpcService } from '../../net/grpc-server.ts';
 import type { HealthCheckRequest__Output } from '../../proto/gen/grpc/health/v1/HealthCheckRequest.ts';
 import type { HealthCheckResponse } from '../../proto/gen/grpc/health/v1/HealthCheckResponse.ts';
 import { loadService } from '../../proto/loader.ts';
+import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { FrontService } from './grpc-front.ts';
 
 /** How often the health service checks whether the server's readiness has changed, so that it can notify `Watch` streams. */
@@ -14,11 +15,12 @@ type State = 'SERVING' | 'NOT_SERVING' | 'SERVICE_UNKNOWN';
 
 /** Serves `grpc.health.v1.Health`. It reports the same state for all services of the port. */
 export function createHealthService(
+  clock: Clock,
   services: readonly GrpcService[],
   isReady: () => boolean,
   { watchersMax = defaultWatchersMax }: { readonly watchersMax?: number } = {},
 ): FrontService {
-  const health = new Health({ names: new Set(['', ...services.map(nameOf)]), isReady, watchersMax });
+  const health = new Health({ clock, names: new Set(['', ...services.map(nameOf)]), isReady, watchersMax });
   return {
     definition: loadService('grpc/health/v1/health.proto', 'grpc.health.v1.Health'),
     implementation: {
@@ -42,6 +44,7 @@ function nameOf({ definition }: GrpcService): string {
 }
 
 interface HealthOptions {
+  readonly clock: Clock;
   readonly names: ReadonlySet<string>;
   readonly isReady: () => boolean;
   readonly watchersMax: number;
@@ -51,7 +54,7 @@ class Health {
   readonly #options: HealthOptions;
   /** Maps each open `Watch` stream to the last health state that was sent on it. */
   readonly #watchers = new Map<Watcher, State>();
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Scheduled | undefined;
   #closed = false;
 
   constructor(options: HealthOptions) {
@@ -74,7 +77,7 @@ class Health {
       return;
     }
     for (const event of ['cancelled', 'error', 'close']) call.on(event, () => this.#forget(call));
-    this.#timer ??= setInterval(() => this.#notifyWatchers(), checkIntervalMs).unref();
+    this.#timer ??= this.#options.clock.every(checkIntervalMs, () => this.#notifyWatchers(), { ref: false });
     this.#sendState(call);
   }
 
@@ -83,7 +86,7 @@ class Health {
     this.#notifyWatchers();
     for (const call of this.#watchers.keys()) call.end();
     this.#watchers.clear();
-    clearInterval(this.#timer);
+    this.#timer?.[Symbol.dispose]();
   }
 
   #notifyWatchers(): void {
@@ -101,7 +104,7 @@ class Health {
   #forget(call: Watcher): void {
     this.#watchers.delete(call);
     if (this.#watchers.size > 0) return;
-    clearInterval(this.#timer);
+    this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
   }
 }

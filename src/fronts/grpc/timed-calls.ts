@@ -2,6 +2,7 @@ import { Metadata, status, type UntypedHandleCall } from '@grpc/grpc-js';
 import type { RpcTimes } from '../../metrics/rpc-times.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Respond, UnaryHandler } from '../../net/direct-server.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { FrontService } from './grpc-front.ts';
 
 type Handler = UnaryHandler<unknown, unknown>;
@@ -10,14 +11,14 @@ type Handler = UnaryHandler<unknown, unknown>;
  * Wraps a service to record the result and duration of its unary calls. Streams are not timed, because the client decides how
  * long they last.
  */
-export function timedCalls(service: FrontService, times: RpcTimes): FrontService {
+export function timedCalls(clock: Clock, service: FrontService, times: RpcTimes): FrontService {
   const implementation = { ...service.implementation };
   const unary = { ...service.unary };
   for (const [name, { path, requestStream, responseStream }] of Object.entries(service.definition)) {
     const handle = implementation[name];
     if (requestStream || responseStream || service.untimed?.includes(name) === true || !isUnary(handle))
       continue;
-    const timed = timedCall(service, handle, times.of(path.slice(path.lastIndexOf('.') + 1)));
+    const timed = timedCall(clock, service, handle, times.of(path.slice(path.lastIndexOf('.') + 1)));
     implementation[name] = timed;
     if (unary[name] !== undefined) unary[name] = timed;
   }
@@ -32,13 +33,18 @@ function isUnary(handle: UntypedHandleCall | undefined): handle is Handler {
   return handle !== undefined;
 }
 
-function timedCall(service: FrontService, handle: Handler, add: ReturnType<RpcTimes['of']>): Handler {
+function timedCall(
+  clock: Clock,
+  service: FrontService,
+  handle: Handler,
+  add: ReturnType<RpcTimes['of']>,
+): Handler {
   return (call, respond) => {
-    const startedMs = performance.now();
+    const startedMs = clock.monotonicMs();
     handle(call, (failure, response) => {
       add(
         failure === null ? (service.codeOf?.(response) ?? 'OK') : codeOf(failure),
-        performance.now() - startedMs,
+        clock.monotonicMs() - startedMs,
       );
       respond(failure, response);
     });

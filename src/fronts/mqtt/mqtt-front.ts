@@ -4,7 +4,7 @@ import type { Sabotage } from '../../config/types.ts';
 import type { Checked } from '../../errors/outcome.ts';
 import type { Caller, Gateway, GatewayLogger } from '../../gateway/api.ts';
 import type { MqttMetrics } from '../../metrics/mqtt.ts';
-import { delay, systemClock } from '../../runtime/clock.ts';
+import { delay } from '../../runtime/clock.ts';
 import type { ListenOptions } from '../transport/listen.ts';
 import { throttledWarnings } from '../transport/warnings.ts';
 import { authenticating } from './connection/authenticate.ts';
@@ -50,6 +50,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
   setMaxListeners(0, stopped.signal);
   const { topic, logger } = options;
   const shares = new Shares(
+    gateway.clock,
     (filter, host) => gateway.trusted(topic).sharedConsumer(filter, host),
     (text) => logger.warn({ topic }, text),
   );
@@ -81,7 +82,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
   const port = await listenMqtt(options.listen, authenticating(gateway, onConnect), (address, problem) =>
     context.clientLog.refused('connect', { clientId: '', user: '', address }, problem),
   );
-  const drain = watchDrain(() => holder?.connections);
+  const drain = watchDrain(gateway.clock, () => holder?.connections);
   return {
     address: port.address,
     async [Symbol.asyncDispose]() {
@@ -90,7 +91,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
       if (holder !== undefined) {
         holder.end(problems.stopping);
         const saved = Promise.all([holder.steps.flush(), shares[Symbol.asyncDispose]()]);
-        await Promise.race([saved, delay(systemClock, stopMs, stopped.signal)]);
+        await Promise.race([saved, delay(gateway.clock, stopMs, stopped.signal)]);
       }
       stopped.abort();
       await port[Symbol.asyncDispose]();
@@ -106,7 +107,7 @@ function createContext(
 ): FrontContext {
   const { topic, brokerName, maxSessionExpiryMs, logger, metrics } = options;
   const store = gateway.trusted(topic).sessions;
-  const warn = throttledWarnings(logger, 'MQTT subscribers may miss client events');
+  const warn = throttledWarnings(gateway.clock, logger, 'MQTT subscribers may miss client events');
   return {
     gateway,
     store,

@@ -8,8 +8,10 @@ import {
   type ClusterQueries,
   type Gateway,
 } from '../../gateway/api.ts';
+import { remainingMs } from '../../net/grpc-deadline.ts';
 import { isUndecodable } from '../../proto/decoding.ts';
 import { failFastHeader } from '../../proto/fail-fast.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { authenticateNative } from '../grpc/authenticate.ts';
 import { serverError } from './server-error.ts';
 
@@ -39,7 +41,7 @@ export function unaryMethod<Req, Res>(
       try {
         const login = afterKeyFetch(() => authenticateNative(gateway, call));
         const caller = login instanceof Promise ? await login : login;
-        const limits = limitsOf(call, cancelled.signal);
+        const limits = limitsOf(gateway.clock, call, cancelled.signal);
         const outcome = caller.kind === 'done' ? await handle(caller.value, call.request, limits) : caller;
         if (outcome.kind === 'done') callback(null, outcome.value);
         else if (outcome.kind === 'refused') callback(serverError(outcome));
@@ -68,11 +70,11 @@ export async function empty(change: Promise<Outcome<unknown>>): Promise<Outcome<
   return mapDone(await change, () => ({}));
 }
 
-function limitsOf(call: ServerUnaryCall<unknown, unknown>, signal: AbortSignal): CallLimits {
-  const leftMs = Number(call.getDeadline()) - Date.now();
+function limitsOf(clock: Clock, call: ServerUnaryCall<unknown, unknown>, signal: AbortSignal): CallLimits {
+  const leftMs = remainingMs(call);
   const usedMs = Number.isFinite(leftMs) ? Math.max(0, leftMs - deadlineMarginMs) : defaultDeadlineMs;
   const failsFast = call.metadata.get(failFastHeader)[0] === '1';
-  return { deadlineMs: performance.now() + usedMs, signal, failsFast };
+  return { deadlineMs: clock.monotonicMs() + usedMs, signal, failsFast };
 }
 
 function fromThrown(error: unknown): ServerErrorResponse {

@@ -9,6 +9,7 @@ import {
 } from '../../model/cluster.ts';
 import { joinAddress, splitAddress } from '../../net/address.ts';
 import { ipv4Host, type Host } from '../../proto/remoting/host.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 /** How long a resolved host name is reused, and how long a route waits for the resolver. */
 const resolvedMs = 5000;
@@ -31,13 +32,15 @@ export function brokersById(group: BrokerGroupInfo): readonly BrokerInfo[] {
 
 /** Computes the addresses under which classic clients know the brokers. Clients need numeric IPv4 addresses where possible. */
 export class Addresses {
+  readonly #clock: Clock;
   readonly #settings: ClassicSettings;
   /** The resolved host names. They come from the cluster view and the configuration, so their number is bounded. */
   readonly #hosts = new Map<string, Resolved>();
   readonly #lastBrokers = new Map<string, readonly BrokerInfo[]>();
   #storeHosts: { readonly view?: ClusterView; readonly byGroup: Map<string, Host> } = { byGroup: new Map() };
 
-  constructor(settings: ClassicSettings) {
+  constructor(clock: Clock, settings: ClassicSettings) {
+    this.#clock = clock;
     this.#settings = settings;
   }
 
@@ -88,12 +91,12 @@ export class Addresses {
   #resolve(host: string): Resolved | undefined {
     if (isIP(host) !== 0) return undefined;
     const known = this.#hosts.get(host);
-    if (known !== undefined && known.untilMs > performance.now()) return known;
+    if (known !== undefined && known.untilMs > this.#clock.monotonicMs()) return known;
     const ready = new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, resolverMs).unref();
+      const timer = this.#clock.after(resolverMs, resolve, { ref: false });
       const finish = (ip: string | undefined): void => {
         resolved.ip = ip;
-        clearTimeout(timer);
+        timer[Symbol.dispose]();
         resolve();
       };
       lookup(host, 4).then(
@@ -101,7 +104,7 @@ export class Addresses {
         () => finish(known?.ip),
       );
     });
-    const resolved: Resolved = { untilMs: performance.now() + resolvedMs, ready, ip: known?.ip };
+    const resolved: Resolved = { untilMs: this.#clock.monotonicMs() + resolvedMs, ready, ip: known?.ip };
     this.#hosts.set(host, resolved);
     return resolved;
   }

@@ -4,6 +4,7 @@ import { detachedLimits, type Caller, type CallLimits, type ClassicBrokerGroup }
 import type { Command } from '../../proto/remoting/command.ts';
 import { parseFastjson } from '../../proto/remoting/fastjson.ts';
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { BrokerStatistics } from '../front-host.ts';
 import type { Addresses } from './addresses.ts';
 import type { FailedQueries } from './consume/failed-queries.ts';
@@ -45,16 +46,16 @@ export type Handler<C extends Call = BrokerCall> = (call: C) => Promise<Response
 export const holdMs = 2500;
 
 /** Returns the limits for a request that must take effect even if the client disconnects, as it does after a one-way request. */
-export function callLimits(): CallLimits {
-  return detachedLimits(holdMs);
+export function callLimits(clock: Clock): CallLimits {
+  return detachedLimits(clock, holdMs);
 }
 
 /** How long a leader may work on a tool's request. The default timeouts of RocketMQ's tools are shorter. */
 export const adminMs = 30_000;
 
 /** Returns the limits for a tool's request, which may be slow but waits no longer for an election than any other. */
-export function adminLimits(): CallLimits {
-  return { ...detachedLimits(adminMs), leaderWaitMs: holdMs };
+export function adminLimits(clock: Clock): CallLimits {
+  return { ...detachedLimits(clock, adminMs), leaderWaitMs: holdMs };
 }
 
 /** The maximum size of a JSON body. It leaves room for a heartbeat with thousands of subscriptions. */

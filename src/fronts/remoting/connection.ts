@@ -16,6 +16,7 @@ import {
 } from '../../proto/remoting/command.ts';
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
 import { FrameReader } from '../../proto/remoting/frame-reader.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Response } from './response.ts';
 
 export const connectionLimits = {
@@ -52,6 +53,7 @@ const notReading: Response = {
 
 /** One classic client's connection. It splits the stream into requests, writes responses, and bounds the memory of both. */
 export class Connection {
+  readonly #clock: Clock;
   readonly #socket: Socket;
   readonly #outbox: Outbox;
   readonly #events: ConnectionEvents;
@@ -71,9 +73,11 @@ export class Connection {
   #chargedBytes = 0;
   #opaque = 0;
   #isFlushScheduled = false;
-  #lastReadMs = performance.now();
+  #lastReadMs: number;
 
-  constructor(socket: Socket, events: ConnectionEvents) {
+  constructor(clock: Clock, socket: Socket, events: ConnectionEvents) {
+    this.#clock = clock;
+    this.#lastReadMs = clock.monotonicMs();
     this.#socket = socket;
     this.#outbox = new Outbox(socket, { evict: () => this.close(), onWritten: this.#account });
     this.#events = events;
@@ -113,11 +117,11 @@ export class Connection {
     const opaque = this.#send(request, false);
     return new Promise((resolve) => {
       const end = (response: Command | undefined): void => {
-        clearTimeout(timer);
+        timer[Symbol.dispose]();
         this.#calls.delete(opaque);
         resolve(response);
       };
-      const timer = setTimeout(end, timeoutMs, undefined);
+      const timer = this.#clock.after(timeoutMs, () => end(undefined));
       this.#calls.set(opaque, end);
     });
   }
@@ -127,7 +131,7 @@ export class Connection {
   }
 
   #onData(chunk: Buffer): void {
-    this.#lastReadMs = performance.now();
+    this.#lastReadMs = this.#clock.monotonicMs();
     try {
       this.#reader.push(chunk, this.#onCommand);
     } catch (error) {

@@ -8,6 +8,7 @@ import { toFields } from '../../proto/remoting/fields.ts';
 import { formatHost } from '../../proto/remoting/host.ts';
 import { encodeOffsetMessageId } from '../../proto/remoting/message-id.ts';
 import { encodeMessages, type ClassicMessage } from '../../proto/remoting/message.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { BrokerCall } from './call.ts';
 import type { Connection } from './connection.ts';
 import { Deliveries } from './delivery.ts';
@@ -27,7 +28,8 @@ export function peerOf({ caller, front, brokerGroup, session: { connection } }: 
     check: (located) =>
       check(connection, convert(located), messageView.messageId(located.record, 0), brokerGroup),
     async call({ kind, payload }) {
-      if (kind === 'reply') return pushReply(connection, convert({ record: payload, physicalOffset: 0 }));
+      if (kind === 'reply')
+        return pushReply(caller.clock, connection, convert({ record: payload, physicalOffset: 0 }));
       const response = await connection.call(decodeCommand(payload), clientLimits.callMs);
       return response === undefined ? null : asFrame(response);
     },
@@ -49,7 +51,11 @@ function check(connection: Connection, message: ClassicMessage, id: string, bnam
   connection.notify({ code: requestCodes.checkTransactionState, fields, body });
 }
 
-async function pushReply(connection: Connection, message: ClassicMessage): Promise<Buffer | null> {
+async function pushReply(
+  clock: Clock,
+  connection: Connection,
+  message: ClassicMessage,
+): Promise<Buffer | null> {
   const { topic, sysFlag, bornTimestamp, flag, properties } = message;
   const fields = toFields({
     producerGroup: 'reply',
@@ -65,7 +71,7 @@ async function pushReply(connection: Connection, message: ClassicMessage): Promi
     unitMode: false,
     bornHost: formatHost(message.bornHost),
     storeHost: formatHost(message.storeHost),
-    storeTimestamp: Date.now(),
+    storeTimestamp: clock.wallMs(),
   });
   const body = Buffer.from(message.body);
   const response = await connection.call(

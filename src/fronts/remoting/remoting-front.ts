@@ -10,7 +10,7 @@ import type { Command } from '../../proto/remoting/command.ts';
 import { optionalText } from '../../proto/remoting/fields.ts';
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
 import { accessKeyOf, hasValidSignature } from '../../proto/remoting/signature.ts';
-import { systemClock, type Scheduled } from '../../runtime/clock.ts';
+import { delay, type Scheduled } from '../../runtime/clock.ts';
 import type { FrontHost } from '../front-host.ts';
 import type { Front } from '../front.ts';
 import { Addresses } from './addresses.ts';
@@ -48,9 +48,9 @@ export class RemotingFront implements Front {
     this.#host = host;
     this.#state = {
       settings,
-      addresses: new Addresses(settings),
+      addresses: new Addresses(gateway.clock, settings),
       decompressor: new Decompressor(),
-      failedQueries: new FailedQueries(),
+      failedQueries: new FailedQueries(gateway.clock),
       statistics: host.statistics,
     };
     for (const [name, code] of Object.entries(requestCodes))
@@ -64,7 +64,7 @@ export class RemotingFront implements Front {
 
   accept(socket: Socket): void {
     const host = (socket.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/i, '');
-    const connection = new Connection(socket, {
+    const connection = new Connection(this.#gateway.clock, socket, {
       request: (command, respond) => void this.#serve(command, session, respond),
       closed: () => {
         this.#sessions.delete(session);
@@ -73,31 +73,32 @@ export class RemotingFront implements Front {
       failed: this.#gateway.onInternalError,
     });
     const session: Session = new Session(
+      this.#gateway.clock,
       connection,
       joinAddress({ host, port: socket.remotePort ?? 0 }),
       securityOf(socket),
     );
     this.#sessions.add(session);
-    this.#idleTimer ??= systemClock.every(idleCheckMs, () => {
-      for (const one of this.#sessions) one.connection.closeIfSilent(performance.now());
+    this.#idleTimer ??= this.#gateway.clock.every(idleCheckMs, () => {
+      for (const one of this.#sessions) one.connection.closeIfSilent(this.#gateway.clock.monotonicMs());
     });
   }
 
   hasPinnedClients(): boolean {
     // Behind a load balancer, a client reaches another broker as soon as it reconnects.
     if (!this.#state.addresses.listsBrokers(this.#host.brokerGroup ?? '')) return false;
-    const sinceMs = performance.now() - pinnedMs;
+    const sinceMs = this.#gateway.clock.monotonicMs() - pinnedMs;
     return [...this.#sessions].some(({ usedMs }) => usedMs > sinceMs);
   }
 
   async close(graceMs: number): Promise<void> {
     this.#idleTimer?.[Symbol.dispose]();
     for (const session of this.#sessions) session.stop();
-    const untilMs = performance.now() + graceMs;
+    const untilMs = this.#gateway.clock.monotonicMs() + graceMs;
     while (this.#sessions.size > 0) {
-      await new Promise<void>((resolve) => void systemClock.after(closeCheckMs, resolve));
+      await delay(this.#gateway.clock, closeCheckMs);
       for (const { connection } of this.#sessions)
-        if (connection.isIdle || performance.now() >= untilMs) connection.close();
+        if (connection.isIdle || this.#gateway.clock.monotonicMs() >= untilMs) connection.close();
     }
   }
 
@@ -106,7 +107,7 @@ export class RemotingFront implements Front {
     session: Session,
     respond: (response: Response | undefined) => void,
   ): Promise<void> {
-    const startMs = performance.now();
+    const startMs = this.#gateway.clock.monotonicMs();
     let response: Response | undefined;
     let user: string | undefined;
     try {
@@ -124,7 +125,7 @@ export class RemotingFront implements Front {
       this.#state.failedQueries.note({ session, command, user }, response, startMs);
     respond(response);
     const result = response === undefined ? 'noResponse' : (codeNames.get(response.code ?? 0) ?? 'other');
-    this.#times.get(command.code)?.(result, performance.now() - startMs);
+    this.#times.get(command.code)?.(result, this.#gateway.clock.monotonicMs() - startMs);
   }
 
   #handle(

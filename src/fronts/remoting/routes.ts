@@ -24,7 +24,7 @@ export async function getRoute(call: Call): Promise<Response> {
   const { caller, front } = call;
   const name = requiredText(call.command.fields, 'topic');
   const { clusterName } = caller.view;
-  const limits = callLimits();
+  const limits = callLimits(caller.clock);
   const groups = unwrap(await caller.classic.listBrokerGroups(limits));
   if (name === templateTopic) {
     const open = groups.filter(isOpen);
@@ -102,7 +102,7 @@ async function routeResponse(
         ),
       };
       if (!needsAliases || !isWritable || !hasAliases(call, group)) return [own];
-      if (kind === 'topic') call.session.aliasedMs = performance.now();
+      if (kind === 'topic') call.session.aliasedMs = call.caller.clock.monotonicMs();
       // A producer derives the number of queues of a new topic from the template's read queues.
       const aliasQueues = kind === 'template' ? queues : 0;
       const aliases = aliasesOf(broker).map((alias) => ({
@@ -165,11 +165,11 @@ async function brokerData({ caller, front }: Call, group: BrokerGroupInfo): Prom
  */
 export async function getClusterInfo(call: Call): Promise<Response> {
   const { view } = call.caller;
-  const groups = unwrap(await call.caller.classic.listBrokerGroups(callLimits())).filter(
+  const groups = unwrap(await call.caller.classic.listBrokerGroups(callLimits(call.caller.clock))).filter(
     ({ brokers }) => brokers.length > 0,
   );
   const brokers = await Promise.all(groups.map((group) => brokerData(call, group)));
-  const knowsAliases = performance.now() - call.session.aliasedMs < aliasLookupMs;
+  const knowsAliases = call.caller.clock.monotonicMs() - call.session.aliasedMs < aliasLookupMs;
   const named = knowsAliases ? [...brokers, ...brokers.flatMap(aliasesOf)] : brokers;
   return jsonResponse({
     brokerAddrTable: Object.fromEntries(named.map((broker) => [broker.brokerName, broker])),

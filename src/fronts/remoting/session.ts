@@ -10,6 +10,7 @@ import {
 } from '../../gateway/api.ts';
 import type { ClassicClient, ClassicConsumer } from '../../model/classic/clients.ts';
 import type { SocketSecurity } from '../../net/socket-security.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Connection } from './connection.ts';
 import type { Command } from '../../proto/remoting/command.ts';
 import { classicIdentity } from './client-identity.ts';
@@ -29,7 +30,7 @@ export class Session implements Origin {
   /** The client's end of the connection, as host:port. */
   readonly address: string;
   readonly security: SocketSecurity | undefined;
-  readonly openedMs = performance.now();
+  readonly openedMs: number;
   /** When the client last sent or pulled messages on this connection. */
   usedMs = -Infinity;
   /** The client as of its last heartbeat, or undefined if it has sent none on this connection. */
@@ -40,12 +41,15 @@ export class Session implements Origin {
   aliasedMs = -Infinity;
   /** The end of the connection's chain of lock requests. A late unlock must not overtake a later lock of the same queue. */
   locking: Promise<unknown> = Promise.resolve();
+  readonly #clock: Clock;
   readonly #pulls = new CancelSignal();
   /** The first login of each user that has sent a request. */
   readonly #bindings = new Map<string, { readonly caller: Caller; readonly unbind: Unwatch }>();
   #tracked: TrackedClient | undefined;
 
-  constructor(connection: Connection, address: string, security?: SocketSecurity) {
+  constructor(clock: Clock, connection: Connection, address: string, security?: SocketSecurity) {
+    this.#clock = clock;
+    this.openedMs = clock.monotonicMs();
     this.security = security;
     this.connection = connection;
     this.address = address;
@@ -62,7 +66,7 @@ export class Session implements Origin {
   }
 
   markBusy({ clients }: Caller): void {
-    this.usedMs = performance.now();
+    this.usedMs = this.#clock.monotonicMs();
     clients.markBusy(this.clientId);
   }
 

@@ -3,12 +3,14 @@ import {
   type handleBidiStreamingCall,
   type handleServerStreamingCall,
 } from '@grpc/grpc-js';
+import { remainingMs } from '../../net/grpc-deadline.ts';
 import { isUndecodable, type Undecodable } from '../../proto/decoding.ts';
 import { writeMessages } from '../../net/joined-messages.ts';
 import { statusText } from '../../proto/status-text.ts';
 import type { Respond, StreamHandler, UnaryHandler } from '../../net/direct-server.ts';
 import type { CallHead, Responses } from '../../net/http2-call.ts';
 import { callSecurity, type SocketSecurity } from '../../net/socket-security.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { firstPart, wholeHeader } from '../grpc/headers.ts';
 import { CancelSignal, type Cancellation } from '../../gateway/api.ts';
 import { disableReadAhead } from '../grpc/request-buffers.ts';
@@ -21,9 +23,9 @@ class GrpcContext implements CallContext, Cancellation {
   readonly deadlineMs: number;
   #signal: CancelSignal | undefined;
 
-  constructor(call: CallHead) {
+  constructor(clock: Clock, call: CallHead) {
     this.#call = call;
-    this.deadlineMs = performance.now() + (Number(call.getDeadline()) - Date.now());
+    this.deadlineMs = clock.monotonicMs() + remainingMs(call);
   }
 
   header(name: string): string {
@@ -76,14 +78,19 @@ class GrpcContext implements CallContext, Cancellation {
 /** Reports an error that no handler expected. The client gets gRPC INTERNAL. */
 export type OnInternalError = (error: unknown) => void;
 
+interface Host {
+  readonly clock: Clock;
+  readonly onInternalError: OnInternalError;
+}
+
 const internal = { code: grpcStatus.INTERNAL, details: 'internal error' };
 
 export function unary<Req, Res>(
   handle: (request: Req, context: CallContext) => Promise<Res>,
-  onInternalError: OnInternalError,
+  { clock, onInternalError }: Host,
 ): UnaryHandler<Req, Res> {
   return (call, respond) => {
-    void respondWith(handle(call.request, new GrpcContext(call)), respond, onInternalError);
+    void respondWith(handle(call.request, new GrpcContext(clock, call)), respond, onInternalError);
   };
 }
 
@@ -106,10 +113,10 @@ async function respondWith<Res>(
  */
 export function serverStream<Req>(
   handle: (request: Req, context: CallContext) => Promise<StreamResponse>,
-  onInternalError: OnInternalError,
+  { clock, onInternalError }: Host,
 ): StreamHandler<Req> {
   return (call, responses) => {
-    handle(call.request, new GrpcContext(call))
+    handle(call.request, new GrpcContext(clock, call))
       .then((response) => writeAll(responses, response))
       .catch((error: unknown) => {
         onInternalError(error);
@@ -160,7 +167,7 @@ export function bidiStream<Req, Res>(
     stream: BidiStream<Res>,
     context: CallContext,
   ) => { onCommand(request: Req): void; onClose(broke: boolean): void },
-  onInternalError: OnInternalError,
+  { clock, onInternalError }: Host,
 ): handleBidiStreamingCall<Req, Res> {
   return (call) => {
     let over = false;
@@ -194,7 +201,7 @@ export function bidiStream<Req, Res>(
           fail('INTERNAL', internal.details);
         },
       },
-      new GrpcContext(call),
+      new GrpcContext(clock, call),
     );
     disableReadAhead(call);
     call.on('data', (request: Req | Undecodable) => {

@@ -51,12 +51,11 @@ export function createMessagingService(
   hasTls = false,
   addresses?: OwnAddresses,
 ): FrontService {
-  const routing = { hasTls, accessPoints: addresses && new AccessPoints(addresses) };
-  const { onInternalError } = gateway;
+  const routing = { hasTls, accessPoints: addresses && new AccessPoints(gateway.clock, addresses) };
   const method = <Req, Res>(handle: Handler<Req, Res>): UnaryHandler<Req, Res | StatusOnly> =>
     unary(
       guarded<Req, Res | StatusOnly>(gateway, handle, (status) => ({ status })),
-      onInternalError,
+      gateway,
     );
   const refuseSend = (status: BodyStatus): Buffer =>
     encodeSendResponse(status, emptyMessageIds(0), undefined);
@@ -74,17 +73,17 @@ export function createMessagingService(
     ForwardMessageToDeadLetterQueue: method(busy(forwardToDeadLetterQueue)),
     RecallMessage: method(busy(recallMessage)),
     EndTransaction: method(busy(endTransaction)),
-    SendMessage: unary(guarded(gateway, unlessClosed(sendMessage), refuseSend), onInternalError),
+    SendMessage: unary(guarded(gateway, unlessClosed(sendMessage), refuseSend), gateway),
   };
   const receive = serverStream(
-    guarded(gateway, unlessClosed(receiveMessage), emptyResponse),
-    onInternalError,
+    guarded(gateway, unlessClosed(receiveMessage), (status) => emptyResponse(gateway.clock, status)),
+    gateway,
   );
   const streams = {
     ReceiveMessage: onGrpcJs(receive),
     Telemetry: bidiStream<TelemetryCommand__Output, TelemetryCommand | Buffer>(
       (stream, context) => openTelemetry(gateway, stream, context),
-      onInternalError,
+      gateway,
     ),
   };
   return {

@@ -10,7 +10,7 @@ import { limits } from './limits.ts';
  * @throws FlotillaError PORT_IN_USE
  */
 export function startStomp(options: DestinationFrontOptions): Promise<Port> {
-  const warn = throttledWarnings(options.logger, 'closed a STOMP connection');
+  const warn = throttledWarnings(options.gateway.clock, options.logger, 'closed a STOMP connection');
   return listen(options.listen, {
     name: 'STOMP',
     alpn: 'stomp',

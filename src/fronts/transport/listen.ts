@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { setTimeout } from 'node:timers/promises';
 import { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import { joinAddress, splitAddress } from '../../net/address.ts';
@@ -8,6 +7,7 @@ import { readLimiter } from '../../net/memory/read-limiter.ts';
 import type { PortTls } from '../../net/sniffing-port.ts';
 import { securityOf } from '../../net/socket-security.ts';
 import { TcpPort } from '../../net/tcp-port.ts';
+import { delay, type Clock } from '../../runtime/clock.ts';
 import { openFiles } from '../../runtime/open-files.ts';
 import { clientAddress } from '../grpc/client-identity.ts';
 import { channelLimits, type Carrier, type Channel } from './channel.ts';
@@ -15,6 +15,7 @@ import { ConnectionSet, tickMs, type PortConnection } from './connection-set.ts'
 import { webSocketUpgrader, type WebSocketOptions } from './websocket.ts';
 
 export interface ListenOptions {
+  readonly clock: Clock;
   /** The address to listen on, as host:port. Port 0 selects a free port. */
   readonly address: string;
   /** @default plaintext only */
@@ -61,10 +62,14 @@ export async function listen(options: ListenOptions, protocol: Protocol): Promis
       return openFiles.admit(socket, 'client');
     },
   });
-  const timer = setInterval(() => {
-    arrivals.tick();
-    connections.tick();
-  }, tickMs);
+  const timer = options.clock.every(
+    tickMs,
+    () => {
+      arrivals.tick();
+      connections.tick();
+    },
+    { aligned: false },
+  );
   const stopAccepting = (): void => {
     port.close();
     arrivals.close();
@@ -75,10 +80,10 @@ export async function listen(options: ListenOptions, protocol: Protocol): Promis
     stopAccepting,
     async [Symbol.asyncDispose]() {
       stopAccepting();
-      clearInterval(timer);
+      timer[Symbol.dispose]();
       for (const connection of connections.members) connection.shutDown();
       for (let waitedMs = 0; connections.members.size > 0 && waitedMs < closeWaitMs; waitedMs += closePollMs)
-        await setTimeout(closePollMs);
+        await delay(options.clock, closePollMs);
       for (const connection of connections.members) connection.destroy();
     },
   };

@@ -1,4 +1,5 @@
 import type { GatewayLogger } from '../../gateway/api.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 export const warningLimits = { windowMs: 10_000, clients: 20 } as const;
 
@@ -22,6 +23,7 @@ interface WarningWindow {
  * neither flood the log nor hide other clients. At the end of the window, one line counts the suppressed warnings.
  */
 export function throttledWarnings(
+  clock: Clock,
   logger: GatewayLogger,
   message: string,
   windowMs: number = warningLimits.windowMs,
@@ -30,12 +32,16 @@ export function throttledWarnings(
   const open = (kind: string): WarningWindow => {
     const window: WarningWindow = { clients: new Set(), suppressed: 0 };
     windows.set(kind, window);
-    setTimeout(() => {
-      windows.delete(kind);
-      const { suppressed } = window;
-      if (suppressed > 0)
-        logger.warn({ warning: message, code: kind, suppressed }, 'suppressed similar warnings');
-    }, windowMs).unref();
+    clock.after(
+      windowMs,
+      () => {
+        windows.delete(kind);
+        const { suppressed } = window;
+        if (suppressed > 0)
+          logger.warn({ warning: message, code: kind, suppressed }, 'suppressed similar warnings');
+      },
+      { ref: false },
+    );
     return window;
   };
   return (kind, fields) => {

@@ -3,6 +3,7 @@ import { done, refused, type Checked } from '../../errors/outcome.ts';
 import { decodeToken } from '../../model/jwt.ts';
 import { tokenUserName } from '../../model/subjects.ts';
 import type { KeyPair } from '../../net/signature.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { User } from '../../store/settings/access-codec.ts';
 import { hasSecret, type OldSecret } from '../../store/settings/secrets.ts';
 import type { GatewayLogger } from '../logger.ts';
@@ -52,6 +53,7 @@ const anonymous = done(allRights);
 export const noAuthentication: Authenticator = { requiresCredentials: false, authenticate: () => anonymous };
 
 interface UserAuthenticatorDeps {
+  readonly clock: Clock;
   /** The keys of the administrator that the configuration defines. This administrator can log in before any user has been created. */
   readonly administrator: KeyPair;
   readonly users: UserSource;
@@ -96,7 +98,8 @@ export class UserAuthenticator implements Authenticator {
     const passwordRefusal = resemblesToken ? misplacedToken : wrongPassword;
     const wrongCredentials = isPassword ? passwordRefusal : wrongSignature;
     const { administrator, users, clockSkewMs } = this.#deps;
-    if (signedAtMs !== undefined && Math.abs(Date.now() - signedAtMs) > clockSkewMs) return clockSkewed;
+    if (signedAtMs !== undefined && Math.abs(this.#deps.clock.wallMs() - signedAtMs) > clockSkewMs)
+      return clockSkewed;
     if (accessKey === administrator.accessKey)
       return credentials.verify(administrator.secretKey)
         ? done({ ...allRights, user: accessKey })
@@ -129,7 +132,7 @@ export class UserAuthenticator implements Authenticator {
   /** Returns how often each user that has a valid old secret key has authenticated with an old one. */
   countOldSecretUses(): readonly (readonly [user: string, count: number])[] {
     const users = [...(this.#deps.users()?.values() ?? [])].filter(
-      (user) => validOldSecret(user) !== undefined,
+      (user) => validOldSecret(this.#deps.clock, user) !== undefined,
     );
     return users.map(({ name }) => [name, this.#oldSecretUses.get(name) ?? 0]);
   }
@@ -152,7 +155,7 @@ export class UserAuthenticator implements Authenticator {
 
   #oldSecretOf(user: User | undefined): Buffer | undefined {
     if (user === undefined) return undefined;
-    const old = validOldSecret(user);
+    const old = validOldSecret(this.#deps.clock, user);
     return old && (this.#secrets.get(old) ?? this.#open(user.name, old));
   }
 

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
 import type { AccessRule } from '../../model/access.ts';
 import { sessionOwner, type PasswordHash } from '../../model/devices.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { User } from '../../store/settings/access-codec.ts';
 import type { DeviceRow, DeviceTable } from '../../store/devices/device-table.ts';
 import type { GatewayLogger } from '../logger.ts';
@@ -27,12 +28,13 @@ export class DeviceAuthenticator {
   readonly #source: AccountSource;
   readonly #secrets: SecretBox;
   readonly #logger: GatewayLogger | undefined;
-  readonly #verifier = new PasswordVerifier();
+  readonly #verifier: PasswordVerifier;
   /** An unknown name is verified against this hash, so that it takes as long as a device with the default cost. */
   readonly #decoy = hashPassword(randomBytes(32));
   #hasReportedKey = false;
 
-  constructor(source: AccountSource, secrets: SecretBox, logger: GatewayLogger | undefined) {
+  constructor(clock: Clock, source: AccountSource, secrets: SecretBox, logger: GatewayLogger | undefined) {
+    this.#verifier = new PasswordVerifier(clock);
     this.#source = source;
     this.#secrets = secrets;
     this.#logger = logger;

@@ -1,4 +1,5 @@
 import { mayUser, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { User } from '../../store/settings/access-codec.ts';
 import type { OldSecret, Secrets } from '../../store/settings/secrets.ts';
 import type { Rights } from './rights.ts';
@@ -14,8 +15,8 @@ export interface UserDirectory {
 }
 
 /** Returns the old secret key, unless it has expired. */
-export function validOldSecret({ oldSecret }: Secrets): OldSecret | undefined {
-  return oldSecret !== undefined && Date.now() < oldSecret.expiresAtMs ? oldSecret : undefined;
+export function validOldSecret(clock: Clock, { oldSecret }: Secrets): OldSecret | undefined {
+  return oldSecret !== undefined && clock.wallMs() < oldSecret.expiresAtMs ? oldSecret : undefined;
 }
 
 const noSecret = Buffer.alloc(0);

@@ -1,6 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
 import type { PasswordHash } from '../../model/devices.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { nextTurn } from '../../runtime/map-in-turns.ts';
 import { defaultIterations, digestInThreadPool, digestOf } from './password-hash.ts';
 
@@ -16,12 +17,14 @@ const busy = refused('OVERLOADED', 'too many devices are logging in at this brok
  * turn. Expensive hashes have their own queue, and use only one thread of the pool, which also serves file reads.
  */
 export class PasswordVerifier {
+  readonly #clock: Clock;
   readonly #limits: typeof verifierLimits;
   readonly #cheap = { waiting: 0, tail: Promise.resolve() };
   readonly #expensive = { waiting: 0, tail: Promise.resolve() };
   #iterations = 0;
 
-  constructor(limits = verifierLimits) {
+  constructor(clock: Clock, limits = verifierLimits) {
+    this.#clock = clock;
     this.#limits = limits;
   }
 
@@ -29,7 +32,7 @@ export class PasswordVerifier {
   verify(password: Buffer, hash: PasswordHash): Promise<Checked<boolean>> {
     const queue = isCheap(hash) ? this.#cheap : this.#expensive;
     if (queue.waiting >= this.#limits.waiting) return Promise.resolve(busy);
-    const deadlineMs = performance.now() + this.#limits.waitMs;
+    const deadlineMs = this.#clock.monotonicMs() + this.#limits.waitMs;
     const result = queue.tail.then(() => this.#compare(password, hash, deadlineMs));
     const leave = (): void => void (queue.waiting -= 1);
     queue.waiting += 1;
@@ -39,7 +42,7 @@ export class PasswordVerifier {
 
   async #compare(password: Buffer, hash: PasswordHash, deadlineMs: number): Promise<Checked<boolean>> {
     await this.#pace(isCheap(hash) ? hash.iterations : 0);
-    if (performance.now() >= deadlineMs) return busy;
+    if (this.#clock.monotonicMs() >= deadlineMs) return busy;
     const digest = isCheap(hash) ? digestOf(password, hash) : await digestInThreadPool(password, hash);
     return done(timingSafeEqual(digest, hash.digest));
   }

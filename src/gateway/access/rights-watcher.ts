@@ -1,6 +1,7 @@
 import { userShare } from '../../config/quotas.ts';
 import type { Refusal } from '../../errors/outcome.ts';
 import { Usage } from '../../model/quotas.ts';
+import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { Rights } from './rights.ts';
 
 /** Ends a watch. Later calls have no effect. */
@@ -30,6 +31,7 @@ const unwatched: Unwatch = () => undefined;
  * is not needed to deny access, because every request and delivery is authorized separately.
  */
 export class RightsWatcher {
+  readonly #clock: Clock;
   readonly #watches = new Set<Watch>();
   readonly #holdings = new Map<
     string,
@@ -37,9 +39,10 @@ export class RightsWatcher {
   >();
   readonly #usage = new Usage();
   readonly #onInternalError: (error: unknown) => void;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Scheduled | undefined;
 
-  constructor(onInternalError: (error: unknown) => void) {
+  constructor(clock: Clock, onInternalError: (error: unknown) => void) {
+    this.#clock = clock;
     this.#onInternalError = onInternalError;
   }
 
@@ -49,7 +52,7 @@ export class RightsWatcher {
     if (rights.isRevoked === undefined) return unwatched;
     const watch = { rights, onChange, rules: rights.rules };
     this.#watches.add(watch);
-    this.#timer ??= setInterval(() => this.#check(), checkEveryMs).unref();
+    this.#timer ??= this.#clock.every(checkEveryMs, () => this.#check(), { ref: false });
     return () => void this.#watches.delete(watch);
   }
 
@@ -80,7 +83,7 @@ export class RightsWatcher {
       this.#forget(key);
       release();
     });
-    this.#holdings.set(key, { user, untilMs: performance.now() + forMs, unwatch });
+    this.#holdings.set(key, { user, untilMs: this.#clock.monotonicMs() + forMs, unwatch });
     this.#usage.add(user, 1);
   }
 
@@ -93,7 +96,7 @@ export class RightsWatcher {
   }
 
   #check(): void {
-    const nowMs = performance.now();
+    const nowMs = this.#clock.monotonicMs();
     for (const [key, { untilMs }] of this.#holdings) if (untilMs < nowMs) this.#forget(key);
     for (const watch of this.#watches) {
       const { rules } = watch.rights;
@@ -107,7 +110,7 @@ export class RightsWatcher {
       }
     }
     if (this.#watches.size > 0) return;
-    clearInterval(this.#timer);
+    this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
   }
 }

@@ -5,7 +5,7 @@ export function observeSecurity(metrics: Metrics, security: Security): void {
   metrics.observe('flotilla_tls_certificate_expiry_seconds', () =>
     security.certificates.map(({ file, notAfterMs }) => [
       { file },
-      Math.round((notAfterMs - Date.now()) / 1000),
+      Math.round((notAfterMs - security.clock.wallMs()) / 1000),
     ]),
   );
   metrics.observe('flotilla_tls_certificate_lifetime_seconds', () =>

@@ -13,6 +13,7 @@ import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
 import { subnetMatcher } from '../../net/subnets.ts';
 import { TlsFiles } from '../../net/tls-files.ts';
 import type { TlsPaths } from '../../net/tls-material.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { GatewayLogger } from '../logger.ts';
 import { noAuthentication, UserAuthenticator, type Authenticator } from './authenticator.ts';
 import { SecretBox } from './secret-box.ts';
@@ -35,6 +36,7 @@ interface Subjects extends Pick<
 }
 
 interface OpenOptions {
+  readonly clock: Clock;
   readonly stack: ResourceStack;
   readonly logger?: Logger;
   /** Only checks the files: no issuer is contacted, and the result accepts no tokens or certificates. @default false */
@@ -42,6 +44,7 @@ interface OpenOptions {
 }
 
 interface Parts {
+  readonly clock: Clock;
   readonly authentication: Authentication | undefined;
   readonly subjects: Subjects | undefined;
   readonly clientPort: PortTls;
@@ -76,7 +79,7 @@ export class Security {
    */
   static async open(
     settings: SecuritySettings,
-    { stack, logger, isOffline }: OpenOptions,
+    { clock, stack, logger, isOffline }: OpenOptions,
   ): Promise<Security> {
     const watch = async (section: string, paths: TlsPaths | undefined): Promise<TlsFiles | undefined> =>
       paths &&
@@ -100,8 +103,9 @@ export class Security {
       ...(files && { credentials: files.channelCredentials() }),
     });
     const security = new Security({
+      clock,
       authentication,
-      subjects: isOffline === true ? undefined : auth && (await openSubjects(auth, stack, logger)),
+      subjects: isOffline === true ? undefined : auth && (await openSubjects(clock, auth, stack, logger)),
       clientPort: {
         files: client,
         required: tls?.required === true,
@@ -131,6 +135,10 @@ export class Security {
   get certificates(): readonly CertificateStatus[] {
     const all = this.#parts.files.flatMap(({ material }) => material.certificates);
     return [...new Map(all.map((certificate) => [certificate.file, certificate])).values()];
+  }
+
+  get clock(): Clock {
+    return this.#parts.clock;
   }
 
   get issuers(): readonly Issuer[] {
@@ -195,9 +203,14 @@ export class Security {
   }
 
   authenticator(users: UserSource): Authenticator {
-    const { authentication, logger } = this.#parts;
+    const { clock, authentication, logger } = this.#parts;
     if (authentication === undefined) return noAuthentication;
-    this.#authenticator = new UserAuthenticator({ ...authentication, users, ...(logger && { logger }) });
+    this.#authenticator = new UserAuthenticator({
+      ...authentication,
+      clock,
+      users,
+      ...(logger && { logger }),
+    });
     return this.#authenticator;
   }
 
@@ -208,20 +221,31 @@ export class Security {
 
   /** Returns the authenticator for tokens and client certificates, or undefined if authentication is disabled. */
   subjects(users: UserSource, sabotage: readonly Sabotage[] = []): SubjectAuthenticator | undefined {
-    const { authentication, subjects } = this.#parts;
+    const { clock, authentication, subjects } = this.#parts;
     if (authentication === undefined || subjects === undefined) return undefined;
     const ignoresExpiry = sabotage.includes('ignore-token-expiry');
-    return new SubjectAuthenticator({ ...subjects, users, secrets: authentication.secrets, ignoresExpiry });
+    return new SubjectAuthenticator({
+      ...subjects,
+      clock,
+      users,
+      secrets: authentication.secrets,
+      ignoresExpiry,
+    });
   }
 }
 
 async function openSubjects(
+  clock: Clock,
   auth: AuthSettings,
   stack: ResourceStack,
   logger: Logger | undefined,
 ): Promise<Subjects> {
-  const issuers = (auth.issuers ?? []).map((settings) => stack.use(new Issuer(settings, logger)));
-  return { ...auth, issuers, tokens: issuers.length === 0 ? undefined : await TokenVerifier.open(issuers) };
+  const issuers = (auth.issuers ?? []).map((settings) => stack.use(new Issuer(clock, settings, logger)));
+  return {
+    ...auth,
+    issuers,
+    tokens: issuers.length === 0 ? undefined : await TokenVerifier.open(clock, issuers),
+  };
 }
 
 async function readAuthentication(auth: AuthSettings): Promise<Authentication> {

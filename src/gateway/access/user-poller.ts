@@ -1,6 +1,6 @@
-import { performance } from 'node:perf_hooks';
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import type { Scheduled } from '../../runtime/clock.ts';
 import type { AccessSnapshot } from '../../store/api.ts';
 import type { User } from '../../store/settings/access-codec.ts';
 import type { ClusterBackend } from '../backend.ts';
@@ -17,13 +17,13 @@ const timeoutMs = 2000;
  * While no leader responds, the poller keeps the users that it last fetched.
  */
 export class UserPoller implements Disposable {
-  readonly #backend: Pick<ClusterBackend, 'call' | 'view'>;
+  readonly #backend: Pick<ClusterBackend, 'call' | 'clock' | 'view'>;
   readonly #closed = new AbortController();
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Scheduled | undefined;
   #users: ReadonlyMap<string, User> | undefined;
   #digest = '';
 
-  constructor(backend: Pick<ClusterBackend, 'call' | 'view'>) {
+  constructor(backend: Pick<ClusterBackend, 'call' | 'clock' | 'view'>) {
     this.#backend = backend;
     this.#arm(0);
   }
@@ -35,11 +35,12 @@ export class UserPoller implements Disposable {
 
   [Symbol.dispose](): void {
     this.#closed.abort();
-    clearTimeout(this.#timer);
+    this.#timer?.[Symbol.dispose]();
   }
 
   #arm(delayMs: number): void {
-    if (!this.#closed.signal.aborted) this.#timer = setTimeout(() => void this.#poll(), delayMs).unref();
+    if (!this.#closed.signal.aborted)
+      this.#timer = this.#backend.clock.after(delayMs, () => void this.#poll(), { ref: false });
   }
 
   async #poll(): Promise<void> {
@@ -73,7 +74,7 @@ export class UserPoller implements Disposable {
   }
 
   #read(operation: typeof readAccess): Promise<Outcome<AccessSnapshot>> {
-    const limits = { deadlineMs: performance.now() + timeoutMs, signal: this.#closed.signal };
+    const limits = { deadlineMs: this.#backend.clock.monotonicMs() + timeoutMs, signal: this.#closed.signal };
     return this.#backend.call(operation, this.#digest, limits);
   }
 }

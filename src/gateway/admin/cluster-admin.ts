@@ -6,6 +6,7 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { Diagnostics } from '../../model/diagnostics.ts';
 import type { MessageImport } from '../../model/message-import.ts';
 import type { BrokerGroupRemains } from '../../model/remains.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import {
   changesMqttRule,
   formatOfChange,
@@ -62,7 +63,9 @@ export class ClusterAdmin {
 
   async listUsers(limits: CallLimits): Promise<Outcome<readonly UserInfo[]>> {
     if (this.#state.local.secrets === undefined) return authDisabled;
-    return mapDone(await this.#users(limits), (users) => users.map(infoOf));
+    return mapDone(await this.#users(limits), (users) =>
+      users.map((user) => infoOf(this.#state.clock, user)),
+    );
   }
 
   async #users(limits: CallLimits): Promise<Outcome<readonly User[]>> {
@@ -95,6 +98,7 @@ export class ClusterAdmin {
     const users = keepOldMs > 0 || dropOld ? await this.#users(limits) : done([]);
     if (users.kind !== 'done') return users;
     const after = secretsAfter(
+      this.#state.clock,
       update,
       users.value.find(({ name }) => name === user),
       secrets,
@@ -133,7 +137,11 @@ export class ClusterAdmin {
         'CHANGE_REFUSED',
         `user ${user} comes from auth.adminFile; change that file and restart the servers to close its connections`,
       );
-    const ready = await onceReady(() => everyGroupHas(dataFormats.spread, this.#state.backend.view), limits);
+    const ready = await onceReady(
+      this.#state.clock,
+      () => everyGroupHas(dataFormats.spread, this.#state.backend.view),
+      limits,
+    );
     return ready.kind === 'done' ? this.#revoke(user, 'replacedSecrets', limits) : ready;
   }
 
@@ -197,7 +205,7 @@ export class ClusterAdmin {
       const rules = users.value.find(({ name }) => name === change.user)?.rules ?? [];
       if (rules.some(isExtendedRule)) format = dataFormats.identity;
     }
-    return onceReady(() => everyGroupHas(format, backend.view), limits);
+    return onceReady(this.#state.clock, () => everyGroupHas(format, backend.view), limits);
   }
 
   auditRecords(
@@ -256,9 +264,9 @@ export class ClusterAdmin {
   }
 }
 
-function infoOf(user: User): UserInfo {
+function infoOf(clock: Clock, user: User): UserInfo {
   const { name, administrator, enabled, rules } = user;
-  const old = validOldSecret(user);
+  const old = validOldSecret(clock, user);
   return {
     name,
     administrator,

@@ -75,7 +75,11 @@ async function find(
   request: DeviceNames,
   limits: CallLimits,
 ): Promise<Outcome<FoundDevices>> {
-  const ready = await onceReady(() => everyGroupHas(dataFormats.retention, backend.view), limits);
+  const ready = await onceReady(
+    backend.clock,
+    () => everyGroupHas(dataFormats.retention, backend.view),
+    limits,
+  );
   return ready.kind === 'done' ? backend.call(findDevices, request, limits) : ready;
 }
 

@@ -108,7 +108,11 @@ export class GroupAdmin {
   }
 
   #awaitRetentionFormat(limits: CallLimits): Promise<Outcome<null>> {
-    return onceReady(() => everyGroupHas(dataFormats.retention, this.#backend.view), limits);
+    return onceReady(
+      this.#backend.clock,
+      () => everyGroupHas(dataFormats.retention, this.#backend.view),
+      limits,
+    );
   }
 
   async delete(group: string, limits: CallLimits): Promise<Outcome<unknown>> {

@@ -12,15 +12,19 @@ import { wantedMode } from './wanted-groups.ts';
  * therefore retries.
  */
 export function changeMode(
-  backend: Pick<ClusterBackend, 'view' | 'call'>,
+  backend: Pick<ClusterBackend, 'view' | 'call' | 'clock'>,
   request: { readonly name: string; readonly mode: string },
   limits: CallLimits,
 ): Promise<Outcome<unknown>> {
-  return onceReady(async (isLast) => {
-    const wanted = wantedMode(request, backend.view);
-    if (wanted.kind !== 'done') return wanted;
-    const outcome = await backend.call(setBrokerGroupMode, wanted.value, limits);
-    if (isLast || outcome.kind !== 'refused' || outcome.code !== 'CHANGE_REFUSED') return outcome;
-    return hasOtherOpen(backend.view, request.name) ? refused('CHANGE_PENDING', outcome.message) : outcome;
-  }, limits);
+  return onceReady(
+    backend.clock,
+    async (isLast) => {
+      const wanted = wantedMode(request, backend.view);
+      if (wanted.kind !== 'done') return wanted;
+      const outcome = await backend.call(setBrokerGroupMode, wanted.value, limits);
+      if (isLast || outcome.kind !== 'refused' || outcome.code !== 'CHANGE_REFUSED') return outcome;
+      return hasOtherOpen(backend.view, request.name) ? refused('CHANGE_PENDING', outcome.message) : outcome;
+    },
+    limits,
+  );
 }

@@ -63,12 +63,17 @@ export class TopicAdmin {
   ): Promise<Outcome<TopicConfig>> {
     const name = this.#authorize(config.name) ?? validated(() => newTopicKey(config.name));
     if (name.kind !== 'done') return name;
-    const ready = await onceReady(() => readyForSettings(config, this.#backend.view), limits);
+    const ready = await onceReady(
+      this.#backend.clock,
+      () => readyForSettings(config, this.#backend.view),
+      limits,
+    );
     if (ready.kind !== 'done') return ready;
     const topic = { ...config, name: name.value };
     const groups = brokerGroups.length > 0 ? brokerGroups : (like?.groups ?? []);
     const placement = await onceReady(
-      (isLast) => wantedPlacement(topic, groups, this.#backend.view, isLast),
+      this.#backend.clock,
+      (isLast) => wantedPlacement(this.#backend.clock, topic, groups, this.#backend.view, isLast),
       limits,
     );
     if (placement.kind !== 'done') return placement;
@@ -83,7 +88,7 @@ export class TopicAdmin {
   async update(update: TopicUpdate, limits: CallLimits): Promise<Outcome<TopicConfig>> {
     const ready =
       this.#authorize(update.name) ??
-      (await onceReady(() => readyForSettings(update, this.#backend.view), limits));
+      (await onceReady(this.#backend.clock, () => readyForSettings(update, this.#backend.view), limits));
     return ready.kind === 'done' ? changeTopic(this.#backend, update, limits) : ready;
   }
 
@@ -95,7 +100,11 @@ export class TopicAdmin {
     if (found.kind !== 'done') return found;
     const topic = found.value;
     if (topic === undefined) return refused('TOPIC_NOT_FOUND', `topic ${name} does not exist`);
-    const wanted = await onceReady(() => wantedSpread(topic, brokerGroups, this.#backend.view), limits);
+    const wanted = await onceReady(
+      this.#backend.clock,
+      () => wantedSpread(topic, brokerGroups, this.#backend.view),
+      limits,
+    );
     if (wanted.kind !== 'done') return wanted;
     const mode = spreadModes.find((flag) => flags[flag] === true);
     return this.#backend.call(spreadTopic, { topic: name, ...wanted.value, dryRun, mode }, limits);
@@ -151,7 +160,11 @@ export class TopicAdmin {
         'INVALID_ARGUMENT',
         `the time must be valid, and the run id must have at most ${runCharsMax} characters`,
       );
-    const ready = await onceReady(() => everyGroupHas(dataFormats.topicRestores, this.#backend.view), limits);
+    const ready = await onceReady(
+      this.#backend.clock,
+      () => everyGroupHas(dataFormats.topicRestores, this.#backend.view),
+      limits,
+    );
     return ready.kind === 'done'
       ? new TopicRestore(this.#backend, this.#rights, request, limits).status()
       : ready;

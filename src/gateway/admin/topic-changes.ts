@@ -21,7 +21,7 @@ export async function changeTopic(
   const topic = found?.kind === 'done' ? found.value : undefined;
   if (topic === undefined || !isSharedInOrder(topic) || queues <= topic.queues)
     return backend.call(updateTopic, update, limits);
-  const ready = await onceReady(() => readyToGrow(topic, queues, backend.view), limits);
+  const ready = await onceReady(backend.clock, () => readyToGrow(topic, queues, backend.view), limits);
   if (ready.kind !== 'done') return ready;
   if (Object.values(others).some((value) => value !== undefined)) {
     const outcome = await backend.call(updateTopic, { name, ...others }, limits);

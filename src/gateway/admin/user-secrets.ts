@@ -1,6 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
 import type { UserUpdate } from '../../model/access.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { absentSecret, hasSecret, type Secrets } from '../../store/settings/secrets.ts';
 import { validOldSecret } from '../access/login.ts';
 import type { SecretBox } from '../access/secret-box.ts';
@@ -11,20 +12,22 @@ import type { SecretBox } from '../access/secret-box.ts';
  * @param known the user's secrets. They are needed only for `keepOldMs` and `dropOld`
  */
 export function secretsAfter(
+  clock: Clock,
   update: UserUpdate,
   known: Secrets | undefined,
   box: SecretBox,
 ): Checked<Secrets | undefined> {
   const { name, secretKey = '', noSecret = false, keepOldMs = 0, dropOld = false } = update;
-  if (noSecret) return replaced(update, undefined, known, box);
-  if (secretKey !== '') return replaced(update, Buffer.from(secretKey), known, box);
+  if (noSecret) return replaced(clock, update, undefined, known, box);
+  if (secretKey !== '') return replaced(clock, update, Buffer.from(secretKey), known, box);
   if (known === undefined) return done(undefined);
   if (dropOld) return done(known.oldSecret && { sealedSecret: known.sealedSecret });
-  return keepOldMs === 0 ? done(undefined) : withNewExpiry(name, known, keepOldMs);
+  return keepOldMs === 0 ? done(undefined) : withNewExpiry(clock, name, known, keepOldMs);
 }
 
 /** @param secret the new secret key, or undefined to remove it */
 function replaced(
+  clock: Clock,
   { name, keepOldMs = 0 }: UserUpdate,
   secret: Buffer | undefined,
   known: Secrets | undefined,
@@ -34,16 +37,17 @@ function replaced(
   if (known === undefined || keepOldMs === 0) return done({ sealedSecret });
   const isGiven = (sealed: Buffer): boolean =>
     secret === undefined ? sealed.equals(absentSecret) : isEqual(box.open(name, sealed), secret);
-  const kept = secretToKeep(name, known, isGiven);
-  return kept.kind === 'done' ? done(withOld(sealedSecret, kept.value, keepOldMs)) : kept;
+  const kept = secretToKeep(clock, name, known, isGiven);
+  return kept.kind === 'done' ? done(withOld(clock, sealedSecret, kept.value, keepOldMs)) : kept;
 }
 
 function secretToKeep(
+  clock: Clock,
   name: string,
   known: Secrets,
   isGiven: (sealed: Buffer) => boolean,
 ): Checked<Buffer | undefined> {
-  const old = validOldSecret(known);
+  const old = validOldSecret(clock, known);
   if (isGiven(known.sealedSecret)) return done(old?.sealedSecret);
   const current = hasSecret(known) ? known.sealedSecret : undefined;
   if (old === undefined || isGiven(old.sealedSecret)) return done(current);
@@ -55,18 +59,18 @@ function secretToKeep(
   );
 }
 
-function withNewExpiry(name: string, known: Secrets, keepOldMs: number): Checked<Secrets> {
-  const old = validOldSecret(known);
+function withNewExpiry(clock: Clock, name: string, known: Secrets, keepOldMs: number): Checked<Secrets> {
+  const old = validOldSecret(clock, known);
   return old === undefined
     ? refused(
         'CHANGE_REFUSED',
         `user ${name} has no old secret key to keep; to rotate its secret key, add --new-secret`,
       )
-    : done(withOld(known.sealedSecret, old.sealedSecret, keepOldMs));
+    : done(withOld(clock, known.sealedSecret, old.sealedSecret, keepOldMs));
 }
 
-function withOld(sealedSecret: Buffer, old: Buffer | undefined, keepOldMs: number): Secrets {
-  return { sealedSecret, oldSecret: old && { sealedSecret: old, expiresAtMs: Date.now() + keepOldMs } };
+function withOld(clock: Clock, sealedSecret: Buffer, old: Buffer | undefined, keepOldMs: number): Secrets {
+  return { sealedSecret, oldSecret: old && { sealedSecret: old, expiresAtMs: clock.wallMs() + keepOldMs } };
 }
 
 function isEqual(stored: Buffer | undefined, given: Buffer): boolean {

@@ -16,6 +16,7 @@ import {
   type TopicConfig,
 } from '../../model/topics.ts';
 import { dataFormats, formatToShare } from '../../model/data-formats.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { BrokerGroupRecord } from '../../store/settings/broker-groups.ts';
 import { unversioned } from '../../store/settings/version.ts';
 import type { SpreadRequest } from '../../store/leader/placements/spreading.ts';
@@ -53,6 +54,7 @@ export function everyGroupHas(format: number, view: ClusterView): Outcome<null> 
  * @param isLast true on the caller's last try, when it can no longer wait for broker groups that are starting
  */
 export function wantedPlacement(
+  clock: Clock,
   topic: Shared,
   wanted: readonly string[],
   view: ClusterView,
@@ -75,7 +77,7 @@ export function wantedPlacement(
   const format = groups.value.length > 1 ? formatToShare(topic.type) : dataFormats.spread;
   const gap = formatGap(view, known, format);
   if (gap !== undefined) return refused('CHANGE_PENDING', gap);
-  const placement = placed(groups.value, Date.now(), slicesOf(topic));
+  const placement = placed(groups.value, clock.wallMs(), slicesOf(topic));
   return done({ ...placement, goal: goalOf(wanted, view) });
 }
 

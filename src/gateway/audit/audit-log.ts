@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { refused, unknown, type Failure, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import type { AuditRecord } from '../../model/audit.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { Rejected } from '../validate/rejected.ts';
@@ -37,6 +38,7 @@ const noActor: Actor = { user: '', origin: { protocol: '', address: '' } };
 
 /** Records the administrative changes and the failed logins of one process, in the process log and in the broker groups. */
 export class AuditLog {
+  readonly #clock: Clock;
   readonly #output: AuditOutput;
   readonly #records: RecordFactory;
   readonly #writer: AuditWriter;
@@ -44,11 +46,13 @@ export class AuditLog {
   readonly #denials: Throttle;
 
   constructor({ backend, output, wallMs, onInternalError }: AuditLogDeps) {
+    this.#clock = backend.clock;
     this.#output = output;
     this.#records = new RecordFactory(output.server, wallMs);
     this.#writer = new AuditWriter({ backend, onInternalError, gapRecord: (count) => this.#gap(count) });
     const throttle = (): Throttle =>
       new Throttle(
+        this.#clock,
         (record) => void this.#finish(record),
         () => this.#records.stamp(),
       );
@@ -67,7 +71,7 @@ export class AuditLog {
     run: () => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
     // Waiting for the audit log may use only a quarter of the time that the request has left.
-    const waitMs = (): number => Math.min(storeWaitMs, (deadlineMs - performance.now()) / 4);
+    const waitMs = (): number => Math.min(storeWaitMs, (deadlineMs - this.#clock.monotonicMs()) / 4);
     const record = this.#records.start(actor, change);
     await this.#writer.write(record, waitMs());
     let outcome: Outcome<T>;

@@ -1,7 +1,7 @@
 import { categoryOf, type AuditRecord } from '../../model/audit.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { delay, systemClock } from '../../runtime/clock.ts';
+import { delay, type Scheduled } from '../../runtime/clock.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { detachedLimits } from '../call-limits.ts';
 import { hasLeader } from '../forward/every-group.ts';
@@ -39,7 +39,7 @@ export class AuditWriter {
   /** The running `#send` call of each broker group. */
   readonly #sending = new Map<string, Promise<void>>();
   #dropped = 0;
-  #retryTimer: NodeJS.Timeout | undefined;
+  #retryTimer: Scheduled | undefined;
   #isClosed = false;
 
   constructor(deps: AuditWriterDeps) {
@@ -57,9 +57,9 @@ export class AuditWriter {
     this.#flush();
     if (waitMs <= 0 || !this.#targets().some(hasLeader)) return Promise.resolve();
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, waitMs);
+      const timer = this.#deps.backend.clock.after(waitMs, resolve);
       pending.onStored = () => {
-        clearTimeout(timer);
+        timer[Symbol.dispose]();
         resolve();
       };
     });
@@ -68,10 +68,10 @@ export class AuditWriter {
   /** Stops retrying, and resolves when the queued records have had a last attempt, or after `waitMs`. Later records still get one attempt. */
   async close(waitMs: number): Promise<void> {
     this.#isClosed = true;
-    clearTimeout(this.#retryTimer);
+    this.#retryTimer?.[Symbol.dispose]();
     this.#flush();
     const waiting = new AbortController();
-    const expired = delay(systemClock, waitMs, waiting.signal);
+    const expired = delay(this.#deps.backend.clock, waitMs, waiting.signal);
     const sending = this.#targets()
       .filter(hasLeader)
       .flatMap(({ name }) => this.#sending.get(name) ?? []);
@@ -89,10 +89,14 @@ export class AuditWriter {
       if (!this.#sending.has(name) && this.#unsent(name).length > 0)
         this.#sending.set(name, this.#send(name).catch(this.#deps.onInternalError));
     if (this.#backlog.size === 0 || this.#isClosed) return;
-    this.#retryTimer ??= setTimeout(() => {
-      this.#retryTimer = undefined;
-      this.#flush();
-    }, retryMs).unref();
+    this.#retryTimer ??= this.#deps.backend.clock.after(
+      retryMs,
+      () => {
+        this.#retryTimer = undefined;
+        this.#flush();
+      },
+      { ref: false },
+    );
   }
 
   /** Removes the records that every broker group has stored. */
@@ -120,7 +124,11 @@ export class AuditWriter {
   async #append(brokerGroup: string): Promise<boolean> {
     const batch = this.#unsent(brokerGroup).slice(0, batchMax);
     const request = { brokerGroup, records: batch.map(({ record }) => record) };
-    const outcome = await this.#deps.backend.call(appendAudit, request, detachedLimits(appendTimeoutMs));
+    const outcome = await this.#deps.backend.call(
+      appendAudit,
+      request,
+      detachedLimits(this.#deps.backend.clock, appendTimeoutMs),
+    );
     if (outcome.kind !== 'done') return false;
     for (const pending of batch) {
       pending.storedIn.add(brokerGroup);

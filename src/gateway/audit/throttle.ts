@@ -1,4 +1,5 @@
 import type { AuditRecord } from '../../model/audit.ts';
+import type { Clock, Scheduled } from '../../runtime/clock.ts';
 
 export const throttleWindowMs = 60_000;
 /** How many distinct failures get records of their own in one window. */
@@ -16,19 +17,25 @@ interface Failure {
  * others share one summary.
  */
 export class Throttle {
+  readonly #clock: Clock;
   readonly #write: (record: AuditRecord) => void;
   readonly #stamp: () => Pick<AuditRecord, 'id' | 'atMs'>;
   readonly #failures = new Map<string, Failure>();
   #others: Failure | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Scheduled | undefined;
 
-  constructor(write: (record: AuditRecord) => void, stamp: () => Pick<AuditRecord, 'id' | 'atMs'>) {
+  constructor(
+    clock: Clock,
+    write: (record: AuditRecord) => void,
+    stamp: () => Pick<AuditRecord, 'id' | 'atMs'>,
+  ) {
+    this.#clock = clock;
     this.#write = write;
     this.#stamp = stamp;
   }
 
   add(record: AuditRecord): void {
-    this.#timer ??= setTimeout(() => this.endWindow(), throttleWindowMs).unref();
+    this.#timer ??= this.#clock.after(throttleWindowMs, () => this.endWindow(), { ref: false });
     const { user, subject, protocol, address, action, resource, reason } = record;
     const key = [user, subject, protocol, address, action, resource, reason].join('\n');
     const known = this.#failures.get(key);
@@ -46,7 +53,7 @@ export class Throttle {
 
   /** Writes the summaries of the current window. */
   endWindow(): void {
-    clearTimeout(this.#timer);
+    this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
     for (const failure of [...this.#failures.values(), this.#others])
       if (failure !== undefined && failure.repeats > 0)

@@ -20,7 +20,7 @@ export interface ClassicGroupState {
 
 /** Holds the `ClassicGroupState` of each broker group. A broker normally has classic clients only for its own broker group. */
 export class ClassicState {
-  readonly requests = new PendingRequests((brokerGroup) => this.of(brokerGroup).reporter);
+  readonly requests: PendingRequests;
   /** The automatic topic creations in flight, by topic. Concurrent sends share one, so that it leaves one audit record. */
   readonly creations = new Map<string, Promise<Outcome<unknown>>>();
   readonly #backend: ClusterBackend;
@@ -29,6 +29,7 @@ export class ClassicState {
   #isClosed = false;
 
   constructor(backend: ClusterBackend, onFailed: (error: unknown) => void) {
+    this.requests = new PendingRequests(backend.clock, (brokerGroup) => this.of(brokerGroup).reporter);
     this.#backend = backend;
     this.#onFailed = onFailed;
   }

@@ -12,7 +12,7 @@ import type { LocatedRecord } from '../../model/classic/queues.ts';
 import { clientIdOf, withClientId } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { messageView } from '../../model/message/message-record.ts';
-import { delay, systemClock } from '../../runtime/clock.ts';
+import { delay } from '../../runtime/clock.ts';
 import type { Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { detachedLimits } from '../call-limits.ts';
@@ -152,7 +152,7 @@ export class ClientReporter {
 
   async #report(): Promise<void> {
     const { signal } = this.#closed;
-    const limits = { deadlineMs: performance.now() + timeoutMs, signal };
+    const limits = { deadlineMs: this.#backend.clock.monotonicMs() + timeoutMs, signal };
     this.#followFormat();
     while (!signal.aborted && (this.#needsRestart || this.#changed.size > 0)) {
       const outcome = await this.#backend.call(
@@ -162,7 +162,7 @@ export class ClientReporter {
       );
       if (outcome.kind !== 'done' || !outcome.value) this.#needsRestart = true;
       // The long poll retries after a failure.
-      if (outcome.kind !== 'done' || performance.now() >= limits.deadlineMs) return;
+      if (outcome.kind !== 'done' || this.#backend.clock.monotonicMs() >= limits.deadlineMs) return;
     }
   }
 
@@ -209,11 +209,11 @@ export class ClientReporter {
           pollMs: this.#needsRestart ? 0 : pollMs,
         };
         const outcome = await this.#backend.call(pollNotices, request, {
-          deadlineMs: performance.now() + pollMs + timeoutMs,
+          deadlineMs: this.#backend.clock.monotonicMs() + pollMs + timeoutMs,
           signal,
         });
         if (outcome.kind === 'done') for (const notice of outcome.value ?? []) this.#dispatch(notice);
-        if (outcome.kind !== 'done' || this.#needsRestart) await delay(systemClock, pauseMs, signal);
+        if (outcome.kind !== 'done' || this.#needsRestart) await delay(this.#backend.clock, pauseMs, signal);
         else if (outcome.value === null) this.#needsRestart = true;
       }
     } finally {
@@ -243,7 +243,7 @@ export class ClientReporter {
     await this.#backend.call(
       respondToCall,
       { brokerGroup: this.#brokerGroup, id, payload },
-      detachedLimits(timeoutMs),
+      detachedLimits(this.#backend.clock, timeoutMs),
     );
   }
 }

@@ -57,7 +57,7 @@ export class ClassicConsumer {
         .pull?.(request, filters.get(filter.value).matcher)
         ?.then((value) => ({ kind: 'done', value }), fromLeader) ?? fromLeader();
     // The user may lose its rights while the pull waits (S45).
-    return readWithinBudget({ records: pulledRecords, run }, limits).then(
+    return readWithinBudget(this.#state.clock, { records: pulledRecords, run }, limits).then(
       (outcome) => this.#check(request) ?? outcome,
     );
   }
@@ -172,7 +172,7 @@ export class ClassicConsumer {
     watcher.hold(`lock ${this.#brokerGroup} ${group} ${topic} ${queue}`, this.#rights, {
       forMs: classicLimits.lockMs,
       authorize: (rights) => authorizeConsuming(rights, locked),
-      release: () => void backend.call(lockQueues, unlock, detachedLimits(unlockMs)),
+      release: () => void backend.call(lockQueues, unlock, detachedLimits(this.#state.clock, unlockMs)),
     });
   }
 

@@ -1,6 +1,6 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { OffsetCommit } from '../../model/classic/queues.ts';
-import { systemClock, type Scheduled } from '../../runtime/clock.ts';
+import type { Scheduled } from '../../runtime/clock.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { detachedLimits } from '../call-limits.ts';
 import { commitOffsets } from '../operations/classic-queues.ts';
@@ -45,7 +45,7 @@ export class OffsetCommitter {
       commit,
       listeners: listener === undefined ? (listeners ?? []) : [...(listeners ?? []), listener],
     });
-    if (listener === undefined) this.#timer ??= systemClock.after(batchMs, () => void this.flush());
+    if (listener === undefined) this.#timer ??= this.#backend.clock.after(batchMs, () => void this.flush());
     else void this.flush();
   }
 
@@ -59,7 +59,7 @@ export class OffsetCommitter {
     this.#timer = undefined;
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();
-    const limits = detachedLimits(timeoutMs);
+    const limits = detachedLimits(this.#backend.clock, timeoutMs);
     for (let at = 0; at < waiting.length; at += batchMax) {
       const batch = waiting.slice(at, at + batchMax);
       const request = { brokerGroup: this.#brokerGroup, commits: batch.map(({ commit }) => commit) };

@@ -5,7 +5,7 @@ import { classicContent } from '../../model/classic/content.ts';
 import { requestNames, type ReturnAddress } from '../../model/classic/requests.ts';
 import { userSeparator } from '../../model/client-key.ts';
 import { messageView } from '../../model/message/message-record.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { allRights } from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { ClientPeer, ClientReporter } from './client-reporter.ts';
@@ -26,6 +26,7 @@ export interface PendingRequest extends ReturnAddress, Disposable {
  * one classic client that sent all those requests, so classic and gRPC consumers reply to them in the same way.
  */
 export class PendingRequests {
+  readonly #clock: Clock;
   readonly #reporterOf: (brokerGroup: string) => ClientReporter;
   readonly #client: ClassicClient = {
     // No client can register this key, because it has the separator but no user.
@@ -47,7 +48,8 @@ export class PendingRequests {
   readonly #delivered = new Map<string, string>();
   #isClosed = false;
 
-  constructor(reporterOf: (brokerGroup: string) => ClientReporter) {
+  constructor(clock: Clock, reporterOf: (brokerGroup: string) => ClientReporter) {
+    this.#clock = clock;
     this.#reporterOf = reporterOf;
   }
 
@@ -90,7 +92,7 @@ export class PendingRequests {
       this.#waiting.set(correlationId, resolve),
     );
     const end = (): void => this.#end(correlationId, done(undefined));
-    const timer = systemClock.after(Math.max(0, deadlineMs - performance.now()), end);
+    const timer = this.#clock.after(Math.max(0, deadlineMs - this.#clock.monotonicMs()), end);
     signal.addEventListener('abort', end);
     return done({
       replyTo: this.#client.clientId,

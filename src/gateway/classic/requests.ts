@@ -45,7 +45,7 @@ export class Requests {
     const opened = (await requests.register(groups.value)) ?? requests.open(limits);
     if (opened.kind !== 'done') return opened;
     using pending = opened.value;
-    const timeoutMs = Math.max(1, Math.ceil(limits.deadlineMs - performance.now()));
+    const timeoutMs = Math.max(1, Math.ceil(limits.deadlineMs - this.#state.clock.monotonicMs()));
     const records = asRequest(prepared.value.records, pending, timeoutMs);
     const sent = await this.#sender.send({ ...prepared.value, records }, limits);
     if (sent.kind === 'refused') return sent;

@@ -11,7 +11,7 @@ import { dataFormats } from '../../model/data-formats.ts';
 import { ownersOf } from '../../model/placement.ts';
 import { groupOfRetries } from '../../model/resource-key.ts';
 import type { TopicConfig } from '../../model/topics.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { delay } from '../../runtime/clock.ts';
 import type { Rights } from '../access/rights.ts';
 import { onceReady } from '../view/once-ready.ts';
 import type { ClusterBackend } from '../backend.ts';
@@ -37,10 +37,10 @@ const viewCheckMs = 10;
  * for a new broker group, which switches to the newest data format just after its first election.
  */
 export function classicGroups(
-  source: Pick<ClusterBackend, 'view'>,
+  source: Pick<ClusterBackend, 'view' | 'clock'>,
   limits: CallLimits,
 ): Promise<Outcome<readonly BrokerGroupInfo[]>> {
-  return onceReady(() => groupsIn(source.view), limits);
+  return onceReady(source.clock, () => groupsIn(source.view), limits);
 }
 
 function groupsIn(view: ClusterView): Outcome<readonly BrokerGroupInfo[]> {
@@ -88,12 +88,12 @@ export async function partsOf(
       ({ group, isWritable }) => group.name === receiver && isWritable && !group.topics.has(topic),
     );
     if (parts.length > 0 && !isPending) return done(parts);
-    if (limits.signal.aborted || performance.now() >= limits.deadlineMs)
+    if (limits.signal.aborted || backend.clock.monotonicMs() >= limits.deadlineMs)
       return refused(
         'NO_LEADER',
         `this server does not know the broker groups of topic ${topic} yet; retry later`,
       );
-    await new Promise<void>((resolve) => void systemClock.after(viewCheckMs, resolve));
+    await delay(backend.clock, viewCheckMs);
   }
 }
 

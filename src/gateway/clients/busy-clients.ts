@@ -1,5 +1,6 @@
 import type { BusyClients } from '../../model/brokers.ts';
 import { clientIdOf } from '../../model/client-key.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 /**
  * How long after its last request a client still counts as using this process. The time exceeds the 30-second interval at which
@@ -18,14 +19,14 @@ const clientsMax = 100_000;
 export class BusyClientTable {
   /** When each client was last active, in monotonic ms, oldest first. */
   readonly #notedMs = new Map<string, number>();
-  readonly #now: () => number;
+  readonly #clock: Clock;
 
-  constructor(now: () => number = () => performance.now()) {
-    this.#now = now;
+  constructor(clock: Clock) {
+    this.#clock = clock;
   }
 
   note(clientId: string): void {
-    const now = this.#now();
+    const now = this.#clock.monotonicMs();
     const before = this.#notedMs.get(clientId);
     if (before !== undefined && now - before < updateIntervalMs) return;
     this.#notedMs.delete(clientId);
@@ -39,7 +40,7 @@ export class BusyClientTable {
   }
 
   get now(): BusyClients {
-    this.#forget(this.#now());
+    this.#forget(this.#clock.monotonicMs());
     const ids = [...this.#notedMs.keys()].slice(-reportedIdsMax).map(clientIdOf);
     return { count: this.#notedMs.size, ids };
   }

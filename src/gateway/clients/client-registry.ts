@@ -1,6 +1,7 @@
 import { userShare } from '../../config/quotas.ts';
 import type { ClientIdentity, ClientRecord, ConsumedTopic } from '../../model/clients.ts';
 import { Usage } from '../../model/quotas.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Rights } from '../access/rights.ts';
 
 export const registryLimits = {
@@ -57,15 +58,15 @@ export class ClientRegistry {
   readonly #expiring = new Map<string, Map<string, Entry>>();
   /** The client ids of the entries that expire, by the address of the connection that created them. */
   readonly #byAddress = new Map<string, Map<Entry, string>>();
-  readonly #now: () => number;
+  readonly #clock: Clock;
   #sweptMs: number;
   /** When an expiring entry last did not fit. */
   #overflowMs = -Infinity;
 
   /** @param now returns the monotonic time in milliseconds */
-  constructor(now: () => number = () => performance.now()) {
-    this.#now = now;
-    this.#sweptMs = now();
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#sweptMs = clock.monotonicMs();
   }
 
   /** Lists a client until the front closes the returned record, which it must do when the stream or connection ends. */
@@ -89,12 +90,12 @@ export class ClientRegistry {
         this.#byAddress.set(entry.address, ofAddress.set(entry, id));
       } else {
         entry.close();
-        this.#overflowMs = this.#now();
+        this.#overflowMs = this.#clock.monotonicMs();
       }
     }
     // The client may have switched to another secret key or token.
     entry.rights = rights;
-    entry.touchedMs = this.#now();
+    entry.touchedMs = this.#clock.monotonicMs();
     return entry;
   }
 
@@ -118,7 +119,7 @@ export class ClientRegistry {
 
   list(): ClientListing {
     this.#sweep();
-    const hasOverflowed = this.#now() - this.#overflowMs <= registryLimits.idleMs;
+    const hasOverflowed = this.#clock.monotonicMs() - this.#overflowMs <= registryLimits.idleMs;
     return {
       records: [...this.#table.listed].map((entry) => entry.record()),
       isTruncated: this.#table.unlisted > 0 || hasOverflowed,
@@ -126,12 +127,12 @@ export class ClientRegistry {
   }
 
   #add(rights: Rights, identity: ClientIdentity): Entry {
-    if (this.#now() - this.#sweptMs > registryLimits.idleMs) this.#sweep();
-    return new Entry(this.#table, rights, identity);
+    if (this.#clock.monotonicMs() - this.#sweptMs > registryLimits.idleMs) this.#sweep();
+    return new Entry(this.#table, rights, identity, this.#clock.wallMs());
   }
 
   #sweep(): void {
-    this.#sweptMs = this.#now();
+    this.#sweptMs = this.#clock.monotonicMs();
     for (const ofUser of this.#expiring.values())
       for (const [id, entry] of ofUser)
         if (this.#sweptMs - entry.touchedMs > registryLimits.idleMs || entry.rights.isRevoked === true)
@@ -144,7 +145,7 @@ class Entry implements TrackedClient {
   readonly address: string;
   touchedMs = 0;
   readonly #table: Table;
-  readonly #sinceMs = Date.now();
+  readonly #sinceMs: number;
   readonly #produces = new Set<string>();
   /** The consumed topics of each consumer group. */
   readonly #consumes = new Map<string, Set<string>>();
@@ -153,8 +154,9 @@ class Entry implements TrackedClient {
   #topics = 0;
   readonly #more = { producesMore: false, consumesMore: false };
 
-  constructor(table: Table, rights: Rights, identity: ClientIdentity) {
+  constructor(table: Table, rights: Rights, identity: ClientIdentity, sinceMs: number) {
     this.#table = table;
+    this.#sinceMs = sinceMs;
     this.rights = rights;
     this.address = identity.address;
     this.#identity = truncated(identity);

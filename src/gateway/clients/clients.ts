@@ -36,7 +36,7 @@ const reportEveryMs = 5000;
  * responses, and the streams on which it accepts transaction checks. Every `clientId` here is a client key.
  */
 export class Clients {
-  readonly sessions = new SessionTable();
+  readonly sessions: SessionTable;
   readonly polls: PollLimits;
   readonly unread: UnreadBytes;
   readonly #backend: ClusterBackend;
@@ -47,13 +47,14 @@ export class Clients {
   readonly #checks: TransactionCheckDispatcher;
 
   constructor(backend: ClusterBackend, options: ClientsOptions, onFailed: (error: unknown) => void) {
+    this.sessions = new SessionTable(backend.clock);
     this.#backend = backend;
     this.polls = new PollLimits({
       max: options.pollsMax ?? 20_000,
       maxPerClient: options.pollsPerClientMax ?? 1000,
     });
     this.unread = new UnreadBytes(options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024);
-    this.#busy = options.busyClients ?? new BusyClientTable();
+    this.#busy = options.busyClients ?? new BusyClientTable(backend.clock);
     this.#drainPolicy = new DrainPolicy(options.mode);
     this.#isRetired = options.isRetired ?? (() => false);
     this.isStandby = options.isStandby ?? (() => false);

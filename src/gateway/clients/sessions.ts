@@ -1,4 +1,5 @@
 import { userOf } from '../../model/client-key.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { Publishers, type CommandStream } from './publishers.ts';
 import { SharedIdDetector, type ClientOrigin } from './shared-ids.ts';
 
@@ -47,12 +48,12 @@ export class SessionTable {
   /** Each user's sessions, oldest first. */
   readonly #byUser = new Map<string, Set<ClientSession>>();
   readonly publishers = new Publishers();
-  readonly #now: () => number;
+  readonly #clock: Clock;
   #lastSweepMs: number;
 
-  constructor(now: () => number = () => performance.now()) {
-    this.#now = now;
-    this.#lastSweepMs = now();
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#lastSweepMs = clock.monotonicMs();
   }
 
   /** The number of known clients. */
@@ -74,7 +75,7 @@ export class SessionTable {
 
   /** Renews the client's session, creating it if necessary. */
   touch(clientId: string): ClientSession {
-    const now = this.#now();
+    const now = this.#clock.monotonicMs();
     this.#sweep(now);
     let session = this.#sessions.get(clientId);
     if (session === undefined) {
@@ -94,7 +95,7 @@ export class SessionTable {
   }
 
   noteReceiver(clientId: string, origin: ClientOrigin): void {
-    (this.touch(clientId).receivers ??= new SharedIdDetector()).note(origin, this.#now());
+    (this.touch(clientId).receivers ??= new SharedIdDetector()).note(origin, this.#clock.monotonicMs());
   }
 
   /**
@@ -102,7 +103,7 @@ export class SessionTable {
    * same client id.
    */
   leave(clientId: string, origin: ClientOrigin): boolean {
-    return this.#sessions.get(clientId)?.receivers?.leave(origin, this.#now()) === true;
+    return this.#sessions.get(clientId)?.receivers?.leave(origin, this.#clock.monotonicMs()) === true;
   }
 
   /**

@@ -1,5 +1,5 @@
 import { accepts } from '../../model/topics.ts';
-import { delay, systemClock } from '../../runtime/clock.ts';
+import { delay } from '../../runtime/clock.ts';
 import type { CheckedEntry, TransactionCheck } from '../../store/api.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { noteChecks, pollChecks } from '../operations/transactions.ts';
@@ -53,7 +53,7 @@ export class TransactionCheckDispatcher implements Disposable {
   /** Starts polling the leaders for transaction checks. Later calls have no effect. */
   start(): void {
     if (this.#closed.signal.aborted) return;
-    this.#timer ??= systemClock.every(checkIntervalMs, () => this.#reconcile());
+    this.#timer ??= this.#deps.backend.clock.every(checkIntervalMs, () => this.#reconcile());
   }
 
   [Symbol.dispose](): void {
@@ -100,15 +100,19 @@ export class TransactionCheckDispatcher implements Disposable {
   async #run(brokerGroup: string, { topics, controller: { signal } }: Round): Promise<void> {
     const { backend } = this.#deps;
     while (!signal.aborted) {
-      const limits = { deadlineMs: performance.now() + pollMs + responseMs, signal };
+      const limits = { deadlineMs: this.#deps.backend.clock.monotonicMs() + pollMs + responseMs, signal };
       const outcome = await backend.call(pollChecks, { brokerGroup, topics, pollMs }, limits);
       const checks = outcome.kind === 'done' ? outcome.value : [];
       const dispatched = checks.filter((check) => this.#dispatch(check)).map(entryOf);
       if (dispatched.length > 0) {
         // Report the delivered checks even if this long poll has been canceled in the meantime.
-        const noteLimits = { deadlineMs: performance.now() + responseMs, signal: this.#closed.signal };
+        const noteLimits = {
+          deadlineMs: this.#deps.backend.clock.monotonicMs() + responseMs,
+          signal: this.#closed.signal,
+        };
         await backend.call(noteChecks, { brokerGroup, entries: dispatched }, noteLimits);
-      } else if (checks.length > 0 || outcome.kind !== 'done') await delay(systemClock, pauseMs, signal);
+      } else if (checks.length > 0 || outcome.kind !== 'done')
+        await delay(this.#deps.backend.clock, pauseMs, signal);
     }
   }
 

@@ -9,7 +9,7 @@ import { writeParts } from '../../net/message-parts.ts';
 import { advertiseFormats, advertisedFormats } from '../../proto/format-headers.ts';
 import { rawMethod } from '../../proto/frame.ts';
 import { offerPieces, PieceJoiner, piecesOf, takesPieces } from '../../proto/pieces.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { RouterPlatform } from './service-deps.ts';
 import type { AcceptedStream, Channel, OpenedEvents, OpenedStream, StreamEvents } from './streams.ts';
 
@@ -221,15 +221,16 @@ export function acceptGrpc(
 }
 
 /**
- * Returns the real clock and network for a router, as opposed to simulated ones. The router uses `credentials` for every
+ * Returns a router platform with the real network, as opposed to a simulated one. The router uses `credentials` for every
  * connection to another broker.
  */
 export function systemPlatform(
+  clock: Clock,
   credentials: ChannelCredentials,
   connections?: ConnectionObserver,
 ): RouterPlatform {
   return {
-    clock: systemClock,
+    clock,
     dial: (address) => new GrpcChannel(address, { credentials, connections }),
   };
 }

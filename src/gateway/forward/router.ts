@@ -1,5 +1,6 @@
 import { unreachable } from '../../errors/flotilla-error.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits, Cancellation } from '../call-limits.ts';
 import type {
@@ -45,6 +46,7 @@ const never: Cancellation = new AbortController().signal;
  * refused with NO_LEADER. If a state-changing request times out and may have reached a leader, its outcome is unknown.
  */
 export class Router implements ClusterBackend, AsyncDisposable {
+  readonly clock: Clock;
   readonly #deps: RouterDeps;
   readonly #calls: LeaderCalls;
   readonly #places: TopicPlaces;
@@ -65,6 +67,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     this.#deps = deps;
     this.#calls = new LeaderCalls(deps, (...result) => this.giveBack(...result));
     const { clock } = deps.platform;
+    this.clock = clock;
     this.#peeker = new Peeker(clock, this.#calls);
     this.#outages = new Outages({ ...deps, clock });
     const [calls, outages] = [this.#calls, this.#outages];
@@ -138,7 +141,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
   }
 
   #limits(budgetMs: number): CallLimits {
-    return { deadlineMs: this.#deps.platform.clock.monotonicMs() + budgetMs, signal: never };
+    return { deadlineMs: this.clock.monotonicMs() + budgetMs, signal: never };
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -17,11 +17,11 @@ const giveBackMs = 5000;
  * not an async function, which would keep the records in memory until then.
  */
 export function giveBackAll(
-  backend: Pick<ClusterBackend, 'call'>,
+  backend: Pick<ClusterBackend, 'call' | 'clock'>,
   request: ReceiveRequest,
   deliveries: readonly Delivery[],
 ): Promise<unknown> {
-  const limits = detachedLimits(giveBackMs);
+  const limits = detachedLimits(backend.clock, giveBackMs);
   const runs = receive.giveBack?.(request, deliveries) ?? [];
   return Promise.all(runs.map((run) => giveBackRun(backend, run, limits)));
 }
@@ -32,7 +32,7 @@ export function giveBackAll(
  * the given messages.
  */
 export async function giveBackRun(
-  backend: Pick<ClusterBackend, 'call'>,
+  backend: Pick<ClusterBackend, 'call' | 'clock'>,
   run: GiveBackRequest,
   limits: CallLimits,
 ): Promise<Outcome<readonly number[]>> {

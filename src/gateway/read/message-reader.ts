@@ -60,6 +60,7 @@ export class MessageReader {
       pollMs: Math.min(request.pollMs, limits.pollMs),
     };
     const outcome = await readWithinBudget(
+      this.#state.clock,
       { records: readRecords, run: () => this.#state.backend.call(readMessages, capped, callLimits) },
       callLimits,
     );

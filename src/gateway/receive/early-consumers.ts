@@ -1,3 +1,5 @@
+import type { Clock } from '../../runtime/clock.ts';
+
 /**
  * How long the gateway remembers that a consumer group requested a topic that did not exist. The official RocketMQ clients retry
  * a missing topic every 30 s, which renews the entry.
@@ -15,15 +17,20 @@ interface Consumed {
  * receive the topic from its first message, even if they are configured to start at the latest message.
  */
 export class EarlyConsumers {
+  readonly #clock: Clock;
   /** The monotonic expiry time of each entry, earliest first. The key consists of the consumer group and the topic. */
   readonly #untilMs = new Map<string, number>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   note(consumed: Consumed): void {
     const key = keyOf(consumed);
     this.#untilMs.delete(key);
-    this.#untilMs.set(key, performance.now() + rememberedMs);
+    this.#untilMs.set(key, this.#clock.monotonicMs() + rememberedMs);
     for (const [oldest, untilMs] of this.#untilMs) {
-      if (this.#untilMs.size <= entriesMax && untilMs > performance.now()) return;
+      if (this.#untilMs.size <= entriesMax && untilMs > this.#clock.monotonicMs()) return;
       this.#untilMs.delete(oldest);
     }
   }
@@ -31,7 +38,9 @@ export class EarlyConsumers {
   /** Returns the request, with `isEarly` set if its consumer group requested the topic before the topic existed. */
   marked<Request extends Consumed>(request: Request): Request & { readonly isEarly?: boolean } {
     const untilMs = this.#untilMs.size === 0 ? undefined : this.#untilMs.get(keyOf(request));
-    return untilMs !== undefined && untilMs > performance.now() ? { ...request, isEarly: true } : request;
+    return untilMs !== undefined && untilMs > this.#clock.monotonicMs()
+      ? { ...request, isEarly: true }
+      : request;
   }
 }
 

@@ -1,10 +1,10 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Outcome, Refusal } from '../../errors/outcome.ts';
 import { isPermanent, isUnavailable } from '../../errors/retry-policy.ts';
 import { Admission, isSmall } from '../../net/memory/admission.ts';
 import { deliveryMemory } from '../../net/memory/delivery-memory.ts';
 import type { Credit, Resume } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import { delay } from '../../runtime/clock.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import { messagesIn } from '../../store/messages/runs.ts';
 import { maxRunBatch } from '../../store/queues/allowance.ts';
@@ -137,7 +137,7 @@ export class Feed {
     this.#host = host;
     this.#waiting = new WaitingCalls(backend, subscription, this.#closed.signal);
     this.#batches = new BatchNumbers(subscription.resume);
-    this.#resumedAtMs = this.#batches.isResumed ? performance.now() : -Infinity;
+    this.#resumedAtMs = this.#batches.isResumed ? backend.clock.monotonicMs() : -Infinity;
   }
 
   /** Replaces the filter for the following receive calls. */
@@ -231,7 +231,7 @@ export class Feed {
    * lowest missing number, and never reach the higher ones.
    */
   get #mayHaveLostBatches(): boolean {
-    return performance.now() - this.#resumedAtMs < limits.clientAliveMs;
+    return this.#backend.clock.monotonicMs() - this.#resumedAtMs < limits.clientAliveMs;
   }
 
   /** Whether no receive call is in flight. */
@@ -259,7 +259,7 @@ export class Feed {
     if (this.#hasFormat(dataFormats.releases)) return this.close(then);
     this.#isFinishing = true;
     this.#admission.close();
-    setTimeout(() => this.#closed.abort(), finishMaxMs).unref();
+    this.#backend.clock.after(finishMaxMs, () => this.#closed.abort(), { ref: false });
     this.#whenIdle(then);
   }
 
@@ -301,7 +301,7 @@ export class Feed {
     this.#batches.unused(number);
     if (signal.aborted) return;
     if (isFinal(failure) || this.#isCutOff(failure)) this.#host.failed(failure);
-    else await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+    else await delay(this.#backend.clock, pauseMs, signal);
   }
 
   /** Delivers a batch or gives it back. Nothing awaits here, so the records of a refused batch are freed at once. */
@@ -317,7 +317,7 @@ export class Feed {
   }
 
   async #call(request: ReceiveRequest): Promise<Outcome<readonly Delivery[]>> {
-    const deadlineMs = performance.now() + limits.pollMs + responseMs;
+    const deadlineMs = this.#backend.clock.monotonicMs() + limits.pollMs + responseMs;
     const callLimits = {
       deadlineMs,
       signal: this.#closed.signal,
@@ -344,8 +344,8 @@ export class Feed {
 
   #isCutOff(failure: Failure): failure is Refusal {
     if (failure.kind !== 'refused' || !isUnavailable(failure.code)) return false;
-    this.#leaderlessSinceMs ??= performance.now();
-    return performance.now() - this.#leaderlessSinceMs > leaderlessMaxMs;
+    this.#leaderlessSinceMs ??= this.#backend.clock.monotonicMs();
+    return this.#backend.clock.monotonicMs() - this.#leaderlessSinceMs > leaderlessMaxMs;
   }
 
   #request({ messages, bytes }: Credit, number: number): ReceiveRequest {

@@ -1,3 +1,4 @@
+import type { Clock } from '../../runtime/clock.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { detachedLimits } from '../call-limits.ts';
 import { entriesOf, type Lease } from './settlements.ts';
@@ -20,6 +21,7 @@ const leasesPerRequest = 1024;
  * lost (S64). It samples the front's own tables, so a delivery costs nothing.
  */
 export class HeldLeases {
+  readonly #clock: Clock;
   readonly #subscription: Pick<Subscription, 'confirmLeases'>;
   readonly #holder: LeaseHolder;
   readonly #timedOut = new WeakSet<Lease>();
@@ -27,7 +29,8 @@ export class HeldLeases {
   #oldest: { readonly lease: Lease; readonly sinceMs: number; readonly held: WeakSet<Lease> } | undefined;
   #nextMs = 0;
 
-  constructor(subscription: Pick<Subscription, 'confirmLeases'>, holder: LeaseHolder) {
+  constructor(clock: Clock, subscription: Pick<Subscription, 'confirmLeases'>, holder: LeaseHolder) {
+    this.#clock = clock;
     this.#subscription = subscription;
     this.#holder = holder;
   }
@@ -41,7 +44,7 @@ export class HeldLeases {
     const requests = Array.from({ length: Math.ceil(held.length / leasesPerRequest) }, () =>
       this.#subscription.confirmLeases(
         entriesOf(held.splice(0, leasesPerRequest)),
-        detachedLimits(confirmIntervalMs),
+        detachedLimits(this.#clock, confirmIntervalMs),
       ),
     );
     await Promise.all(requests);

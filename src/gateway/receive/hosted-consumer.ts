@@ -43,9 +43,12 @@ export class HostedConsumer {
   constructor(registration: ConsumerRegistration, host: ConsumerHost) {
     this.#registration = registration;
     this.#host = host;
-    this.#held = new HeldLeases(registration.subscription, host);
-    this.settlements = new Settlements(registration.settler ?? registration.subscription, host, () =>
-      this.resume(),
+    this.#held = new HeldLeases(registration.subscription.clock, registration.subscription, host);
+    this.settlements = new Settlements(
+      registration.subscription.clock,
+      registration.settler ?? registration.subscription,
+      host,
+      () => this.resume(),
     );
   }
 
@@ -96,7 +99,7 @@ export class HostedConsumer {
 
   /** Renews the leases. Concurrent calls share one request. */
   keepAlive(): Promise<Outcome<null>> {
-    this.#held.tick(performance.now()).catch(this.#host.onInternalError);
+    this.#held.tick(this.#registration.subscription.clock.monotonicMs()).catch(this.#host.onInternalError);
     return (this.#keepingAlive ??= this.#registration.keepAlive(this.#stopped.signal).then((outcome) => {
       this.#keepingAlive = undefined;
       if (outcome.kind === 'done' && this.#isPaused) {

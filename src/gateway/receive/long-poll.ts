@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { done, type Failure, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { isUnavailable } from '../../errors/retry-policy.ts';
 import type { RefusalReason } from '../../metrics/refusals.ts';
+import { delay } from '../../runtime/clock.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import type { Unwatch } from '../access/rights-watcher.ts';
 import { detachedLimits, type Cancellation, type ClientDeadline } from '../call-limits.ts';
@@ -102,12 +103,15 @@ export async function longPoll(
  * response, so it first fetches the messages by their attempt id.
  */
 async function endEarly(
-  { backend, clients }: GatewayState,
+  { backend, clients, clock }: GatewayState,
   request: ReceiveRequest,
   failure: Failure,
 ): Promise<Outcome<Polled>> {
   if (failure.kind === 'refused' || !clients.polls.isClosed) return nothing;
-  const limits = { recoverUntilMs: performance.now() + recoveryMs / 2, ...detachedLimits(recoveryMs) };
+  const limits = {
+    recoverUntilMs: clock.monotonicMs() + recoveryMs / 2,
+    ...detachedLimits(clock, recoveryMs),
+  };
   const leased = await backend.call(receive, { ...request, pollMs: 0, isDrain: true }, limits);
   // After an error, the SDK retries with the same attempt id at another server.
   if (leased.kind !== 'done') return failure;
@@ -130,17 +134,18 @@ function overloaded({ refusals }: GatewayState, reason: RefusalReason, text: str
 }
 
 async function pollCluster(
-  { backend }: GatewayState,
+  { backend, clock }: GatewayState,
   request: ReceiveRequest,
   deadlineMs: number,
   signal: Cancellation,
 ): Promise<Outcome<readonly Delivery[]>> {
-  const start = performance.now();
+  const start = clock.monotonicMs();
   const end = start + request.pollMs;
   const spare = Math.min(2500, Math.max(0, (deadlineMs - end) / 2));
   const limits = { deadlineMs: end + spare, signal };
   let next = request;
   const outcome = await readWithinBudget(
+    clock,
     {
       records: receivedRecords,
       run: () => backend.call(receive, next, limits),
@@ -152,21 +157,8 @@ async function pollCluster(
     },
     { deadlineMs: end + spare / 2, signal },
   );
-  const pause = Math.min(end, start + leaderlessPauseMs) - performance.now();
-  if (outcome.kind === 'refused' && isUnavailable(outcome.code) && pause > 0) await delay(pause, signal);
+  const pause = Math.min(end, start + leaderlessPauseMs) - clock.monotonicMs();
+  if (outcome.kind === 'refused' && isUnavailable(outcome.code) && pause > 0)
+    await delay(clock, pause, signal);
   return outcome;
-}
-
-/** Waits for `ms`, or until the signal is aborted. */
-function delay(ms: number, signal: Cancellation): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(end, ms);
-    signal.addEventListener('abort', end);
-  });
 }

@@ -1,8 +1,8 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { done, refused, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { isUnreadable } from '../../model/archive.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
 import { errorCharsMax } from '../../proto/consume/requests.ts';
+import { delay, type Clock } from '../../runtime/clock.ts';
 import type { AckEntry, AckRequest } from '../../store/api.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { Subscription } from './subscription.ts';
@@ -73,6 +73,7 @@ const leaseLost = refused(
 
 /** Stores a consumer's settlements. Those that arrive while a round of requests is in flight form the next round. */
 export class Settlements {
+  readonly #clock: Clock;
   readonly #subscription: SettledSubscription;
   readonly #policy: SettlementPolicy;
   readonly #onProgress: () => void;
@@ -83,7 +84,13 @@ export class Settlements {
   #failure: Failure | undefined;
   #hasLostLease = false;
 
-  constructor(subscription: SettledSubscription, policy: SettlementPolicy, onProgress: () => void) {
+  constructor(
+    clock: Clock,
+    subscription: SettledSubscription,
+    policy: SettlementPolicy,
+    onProgress: () => void,
+  ) {
+    this.#clock = clock;
     this.#subscription = subscription;
     this.#policy = policy;
     this.#onProgress = onProgress;
@@ -152,7 +159,7 @@ export class Settlements {
     ]);
     if (this.#failure !== undefined) return this.#policy.onSettlementsStopped?.(this.#failure);
     this.#onProgress();
-    if (requeued.includes(true)) await delay(requeuePauseMs);
+    if (requeued.includes(true)) await delay(this.#clock, requeuePauseMs);
   }
 
   /** Returns whether the runs were requeued. */

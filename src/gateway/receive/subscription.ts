@@ -4,6 +4,7 @@ import { clientKey } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import { isOrdered, type TopicConfig } from '../../model/topics.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type {
   AckEntry,
   AckResult,
@@ -70,6 +71,7 @@ function notReadable(): Rejected {
 
 /** Serves a consumer group's requests on one topic. Each request requires the right `sub` on the consumer group and on the topic. */
 export class Subscription {
+  readonly clock: Clock;
   readonly topic: string;
   readonly group: string;
   readonly #state: GatewayState;
@@ -77,6 +79,7 @@ export class Subscription {
 
   constructor(state: GatewayState, rights: Rights, { topic, group }: Keys) {
     this.#state = state;
+    this.clock = state.clock;
     this.#rights = rights;
     this.topic = topic;
     this.group = group;
@@ -131,7 +134,7 @@ export class Subscription {
   async poll(options: PollOptions, call: PollCall): Promise<Outcome<Polled>> {
     const request = this.#state.clients.closedRefusal() ?? validated(() => this.#requestOf(options));
     if (request.kind !== 'done') return request;
-    const topic = await this.lookUpTopic(operationLimits(call));
+    const topic = await this.lookUpTopic(operationLimits(this.clock, call));
     if (topic.kind !== 'done') return topic;
     if (!isReadable(topic.value)) return notReadable();
     this.watchLeases(options.clientId, request.value.invisibleMs);
@@ -290,7 +293,7 @@ export class Subscription {
     const outcome = await backend.call(
       releaseLeases,
       { clientId, ...this.#keys() },
-      detachedLimits(releaseMs),
+      detachedLimits(this.clock, releaseMs),
     );
     // A leader without data format 7 can still end the leases that it renews.
     if (outcome.kind !== 'done') backend.clientGone(clientId);

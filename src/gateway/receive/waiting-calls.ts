@@ -1,3 +1,4 @@
+import type { Scheduled } from '../../runtime/clock.ts';
 import type { EndReceivesRequest } from '../../store/api.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { endReceives } from '../operations/receive.ts';
@@ -11,7 +12,7 @@ export class WaitingCalls {
   readonly #keys: Omit<EndReceivesRequest, 'attemptIds'>;
   readonly #signal: AbortSignal;
   readonly #attemptIds = new Set<string>();
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Scheduled | undefined;
 
   constructor(
     backend: ClusterBackend,
@@ -35,20 +36,20 @@ export class WaitingCalls {
   delete(attemptId: string): void {
     this.#attemptIds.delete(attemptId);
     if (this.#attemptIds.size > 0) return;
-    clearInterval(this.#timer);
+    this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
   }
 
   /** Asks the leader to respond to all calls now. */
   end(): void {
     if (this.isEnding || this.#attemptIds.size === 0) return;
-    this.#timer = setInterval(() => this.#send(), resendMs).unref();
+    this.#timer = this.#backend.clock.every(resendMs, () => this.#send(), { ref: false });
     this.#send();
   }
 
   #send(): void {
     const request = { attemptIds: [...this.#attemptIds], ...this.#keys };
-    const callLimits = { deadlineMs: performance.now() + resendMs, signal: this.#signal };
+    const callLimits = { deadlineMs: this.#backend.clock.monotonicMs() + resendMs, signal: this.#signal };
     this.#backend.call(endReceives, request, callLimits).catch(() => undefined);
   }
 }

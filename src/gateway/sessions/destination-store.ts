@@ -2,6 +2,7 @@ import { done, type Outcome } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { endedPrefix, type Claim, type ClaimChange, type ClaimResult } from '../../model/sessions/claims.ts';
 import type { TopicConfig } from '../../model/topics.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { everyGroupHas } from '../admin/wanted-groups.ts';
@@ -17,6 +18,7 @@ import { TopicSessions } from './topic-sessions.ts';
 
 /** The part of `TrustedAccess` that serves JMS destinations. */
 export class DestinationStore {
+  readonly clock: Clock;
   /** The topic that holds the claims and the messages of temporary destinations. */
   readonly topic: string;
   readonly watch: SessionStore['watch'];
@@ -26,6 +28,7 @@ export class DestinationStore {
   constructor(state: GatewayState, topic: string) {
     this.topic = topic;
     this.#state = state;
+    this.clock = state.clock;
     this.#sessions = new TopicSessions(state, topic);
     this.watch = this.#sessions.watch;
   }
@@ -39,7 +42,11 @@ export class DestinationStore {
   async ensureTopic(limits: CallLimits): Promise<Outcome<null>> {
     const ready =
       this.knownTopic(this.topic) === undefined
-        ? await onceReady(() => everyGroupHas(dataFormats.sessions, this.#state.backend.view), limits)
+        ? await onceReady(
+            this.clock,
+            () => everyGroupHas(dataFormats.sessions, this.#state.backend.view),
+            limits,
+          )
         : done(null);
     return ready.kind === 'done' ? this.#sessions.ensureTopic(limits, { type: 'MIXED' }) : ready;
   }

@@ -12,6 +12,7 @@ import type {
   WatchSessionsResult,
 } from '../../model/sessions/requests.ts';
 import type { EventPage, MqttClientEvent, ReadEventsRequest } from '../../model/sessions/client-events.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { PreparedMessages } from '../validate/prepare.ts';
 
@@ -27,6 +28,7 @@ export type { SessionMessages };
 
 /** The part of `TrustedAccess` that serves the sessions, retained messages and messages of one topic. */
 export interface SessionStore {
+  readonly clock: Clock;
   readonly topic: string;
   /** Creates the topic if it is missing. Refuses if the topic or its broker group's data format cannot hold sessions. */
   ensureTopic(limits: CallLimits): Promise<Outcome<null>>;

@@ -39,8 +39,8 @@ export function shareRegistration(state: GatewayState, topic: string, filter: st
     subscription: new Subscription(state, allRights, { topic, group: sharedGroupName(topic, filter) }),
     feed: { clientId, filter: { kind: 'mqtt', expression: parseShared(filter)?.filter ?? '' } },
     keepAlive: (signal) =>
-      change('join', { deadlineMs: performance.now() + sessionTimes.isolationMs, signal }),
-    leave: () => change('leave', detachedLimits(leaveMs)),
+      change('join', { deadlineMs: state.clock.monotonicMs() + sessionTimes.isolationMs, signal }),
+    leave: () => change('leave', detachedLimits(state.clock, leaveMs)),
   };
 }
 

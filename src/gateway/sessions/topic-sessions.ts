@@ -4,6 +4,7 @@ import { filterLimits } from '../../model/filter/limits.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import { literalPrefix } from '../../model/mqtt/names.ts';
 import type { TopicConfig } from '../../model/topics.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { sessionTopicProblem } from '../../store/leader/sessions/topic-check.ts';
 import { onceReady } from '../view/once-ready.ts';
 import type { CallLimits } from '../call-limits.ts';
@@ -31,11 +32,13 @@ function filterOf(filters: readonly string[]): FilterExpression {
 
 /** Forwards the requests of a `SessionStore` to the leader of the topic's broker group. */
 export class TopicSessions implements SessionStore {
+  readonly clock: Clock;
   readonly topic: string;
   readonly #state: Pick<GatewayState, 'backend' | 'wallMs'>;
 
   constructor(state: Pick<GatewayState, 'backend' | 'wallMs'>, topic: string) {
     this.#state = state;
+    this.clock = state.backend.clock;
     this.topic = topic;
   }
 
@@ -45,7 +48,7 @@ export class TopicSessions implements SessionStore {
     const found = await backend.call(describeTopic, this.topic, limits);
     if (found.kind === 'unknown') return refused('NO_LEADER', found.message);
     if (found.kind === 'refused' && found.code !== 'TOPIC_NOT_FOUND') return found;
-    const ready = await onceReady(() => this.#checkFormat(), limits);
+    const ready = await onceReady(this.clock, () => this.#checkFormat(), limits);
     if (ready.kind !== 'done') return ready;
     const wanted: TopicConfig = {
       name: this.topic,

@@ -9,7 +9,7 @@ import {
   watchMethod,
   type WatchResponse,
 } from '../../proto/namesrv.ts';
-import { systemClock, type Scheduled } from '../../runtime/clock.ts';
+import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import { applyWatchMessage } from './route-messages.ts';
 import { emptyView, mergeGroups, settleGroup, settleView } from './routes.ts';
 import type { ClusterView } from '../../model/cluster.ts';
@@ -19,6 +19,7 @@ const longestPauseMs = 2000;
 const tickMs = 100;
 
 interface WatchClientOptions {
+  readonly clock: Clock;
   /** The NameServer addresses, as host:port. While the list is empty, the client watches nothing. */
   readonly addresses: readonly string[];
   readonly clusterName: string;
@@ -96,9 +97,10 @@ export class WatchClient implements AsyncDisposable {
   #watch: Watch | undefined;
   #failures = 0;
   #retryAtMs = 0;
-  #tickedAtMs = performance.now();
+  #tickedAtMs: number;
 
   constructor(options: WatchClientOptions) {
+    this.#tickedAtMs = options.clock.monotonicMs();
     const { addresses, clusterName } = options;
     this.#options = options;
     const isConnecting = addresses.length > 0;
@@ -108,7 +110,7 @@ export class WatchClient implements AsyncDisposable {
       isConnecting,
     });
     this.#next = Math.floor((options.random ?? Math.random)() * addresses.length);
-    this.#timer = systemClock.every(tickMs, () => this.#tick());
+    this.#timer = options.clock.every(tickMs, () => this.#tick());
     this.#tick();
   }
 
@@ -140,7 +142,7 @@ export class WatchClient implements AsyncDisposable {
   }
 
   #tick(): void {
-    const now = performance.now();
+    const now = this.#options.clock.monotonicMs();
     // Time during which this process was stalled does not count toward the timeout.
     const stalledMs = Math.max(0, now - this.#tickedAtMs - 2 * tickMs);
     this.#tickedAtMs = now;
@@ -182,7 +184,7 @@ export class WatchClient implements AsyncDisposable {
     this.#watch = watch;
     call.on('metadata', () => {
       dialer.connections?.cleared({ kind: 'watch', address });
-      watch.receivedAtMs = performance.now();
+      watch.receivedAtMs = this.#options.clock.monotonicMs();
       watch.silentMsMax = fullViewTimeoutMs;
     });
     call.on('data', (message: WatchResponse) => {
@@ -198,7 +200,7 @@ export class WatchClient implements AsyncDisposable {
 
   #receive(watch: Watch, message: WatchResponse): void {
     if (this.#watch !== watch) return;
-    watch.receivedAtMs = performance.now();
+    watch.receivedAtMs = this.#options.clock.monotonicMs();
     watch.silentMsMax = responseTimeoutMs;
     this.#failures = 0;
     const next = applyWatchMessage(watch.received, message);
@@ -235,7 +237,7 @@ export class WatchClient implements AsyncDisposable {
     // Try the other NameServers immediately, and back off only after a full round without a response.
     const pauseMs =
       this.#failures % length === 0 ? Math.min(longestPauseMs, firstPauseMs * 2 ** (rounds - 1)) : 0;
-    this.#retryAtMs = performance.now() + pauseMs;
+    this.#retryAtMs = this.#options.clock.monotonicMs() + pauseMs;
     if (rounds > 0) this.#emit({ view: this.state.view, reachable: false });
   }
 

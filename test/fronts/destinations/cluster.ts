@@ -9,6 +9,7 @@ import type { Codec } from '../../../src/gateway/operations/operation.ts';
 import type { ClusterView } from '../../../src/model/cluster.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { MemberMode } from '../../../src/model/members.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { BrokerGroups } from '../../gateway/forward/broker-groups.ts';
 import { soon } from '../../support/wait.ts';
 import { Front, waitMs } from './support.ts';
@@ -72,7 +73,7 @@ export function startFront(
 ): { front: Front; faults: Faults; backend: Router; gateway: Gateway } {
   const faults: Faults = { isCutOff: false, mode: 'open', loses: new Set() };
   const backend = new Router({
-    platform: systemPlatform(credentials.createInsecure()),
+    platform: systemPlatform(systemClock, credentials.createInsecure()),
     view: () => viewOf(groups),
     onViewChange: () => () => undefined,
     localLeader: (group) => groups.world(group).session,

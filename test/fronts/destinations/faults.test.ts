@@ -3,6 +3,7 @@ import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { placed } from '../../../src/model/placement.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { plain } from '../../store/support.ts';
 import { within } from '../../support/wait.ts';
 import { startFront, startGroups } from './cluster.ts';
@@ -102,7 +103,7 @@ test('created topics share a broker group, and a spread topic serves every kind 
   for (const name of ['a', 'b', 'c']) await app.trySend(name, ['m'], transaction);
   valueOf(await transaction.commit());
   const config = { ...plain, name: 'wide', placement: placed(['g0', 'g1'], 1) };
-  valueOf(await backend.call(createTopic, config, detachedLimits(waitMs)));
+  valueOf(await backend.call(createTopic, config, detachedLimits(systemClock, waitMs)));
   const receivers = [
     await app.open('/topic/wide'),
     await app.open('/topic/wide', named('s', 'durable')),

@@ -2,6 +2,7 @@ import test from 'ava';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
 import { placed } from '../../../src/model/placement.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { plain } from '../../store/support.ts';
 import { startFront, startGroups } from './cluster.ts';
 import { numbered, valueOf, waitMs } from './support.ts';
@@ -11,7 +12,11 @@ test('groups keep their order and owner in a multi-group topic, although respons
   const { front, backend, faults } = startFront(t, groups);
   const app = await front.connect();
   valueOf(
-    await backend.call(createTopic, { ...plain, placement: placed(['g0', 'g1'], 1) }, detachedLimits(waitMs)),
+    await backend.call(
+      createTopic,
+      { ...plain, placement: placed(['g0', 'g1'], 1) },
+      detachedLimits(systemClock, waitMs),
+    ),
   );
   const owner = await app.open(plain.name);
   const other = await (await startFront(t, groups).front.connect()).open(plain.name);

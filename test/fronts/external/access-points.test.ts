@@ -6,6 +6,7 @@ import { AccessPoints } from '../../../src/fronts/rocketmq5/clients/access-point
 import { HostLookups, waitingMax, type Lookup } from '../../../src/fronts/rocketmq5/clients/host-lookups.ts';
 import type { ClusterView } from '../../../src/model/cluster.ts';
 import { splitAddress } from '../../../src/net/address.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 
 const hosts: Readonly<Record<string, string>> = {
   localhost: '127.0.0.1',
@@ -31,7 +32,7 @@ function classifier(
   { lookup = fakeDns, machine = 'laptop' } = {},
 ) {
   const addresses = { listen: () => '0.0.0.0:9876', servers: () => [], configured: [], ...own };
-  const accessPoints = new AccessPoints(addresses, new HostLookups(lookup));
+  const accessPoints = new AccessPoints(systemClock, addresses, new HostLookups(systemClock, lookup));
   return (...reported: string[]) =>
     accessPoints.external(reported.map(splitAddress), `${machine}@4711@0@x`, viewOf(broker));
 }
@@ -106,7 +107,7 @@ test('lookups run one at a time, are cached, and their queue is bounded', async 
   const asked: string[] = [];
   const dns = new EventEmitter();
   const response = once(dns, 'response').then(() => ['192.0.2.1']);
-  const lookups = new HostLookups((host) => {
+  const lookups = new HostLookups(systemClock, (host) => {
     asked.push(host);
     return response;
   });

@@ -7,6 +7,7 @@ import { EventQueue } from '../../../src/fronts/mqtt/events/event-queue.ts';
 import { throttledWarnings } from '../../../src/fronts/transport/warnings.ts';
 import { eventMessage } from '../../../src/model/mqtt/event-messages.ts';
 import { clientEventLimits } from '../../../src/model/sessions/client-events.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { flotilla as cli } from '../../cli/flotilla.ts';
 import { CapturedLog } from '../../support/captured-log.ts';
 import { tempDir } from '../../support/temp-dir.ts';
@@ -167,7 +168,7 @@ test('the newest events wait for a subscriber that has no room', (t) => {
 
 test('a client in a reconnect loop hides no other client, and suppressed warnings are counted', async (t) => {
   const own = new CapturedLog();
-  const warn = throttledWarnings(own.logger, 'refused', 1);
+  const warn = throttledWarnings(systemClock, own.logger, 'refused', 1);
   for (let attempt = 0; attempt < 100; attempt += 1) warn('password', { client: `192.0.2.1:${attempt}` });
   for (let device = 0; device < 30; device += 1) warn('password', { clientId: `d${device}` });
   warn('other', { clientId: 'd0' });

@@ -4,6 +4,7 @@ import { Shares } from '../../../src/fronts/mqtt/shared/shares.ts';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { MqttRecords } from '../../../src/model/mqtt/records.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { within } from '../../support/wait.ts';
 import { countConfirmed, startFront, startGroups } from '../destinations/cluster.ts';
 import { valueOf, waitMs } from '../destinations/support.ts';
@@ -21,9 +22,10 @@ async function startShare(t: ExecutionContext, failures: ReadonlyMap<string, Fai
     return outcome;
   };
   const trusted = gateway.trusted('mqtt');
-  valueOf(await trusted.sessions.ensureTopic(detachedLimits(waitMs)));
+  valueOf(await trusted.sessions.ensureTopic(detachedLimits(systemClock, waitMs)));
   const warnings: string[] = [];
   const shares = new Shares(
+    systemClock,
     (filter, host) => trusted.sharedConsumer(filter, host),
     (text) => warnings.push(text),
   );
@@ -39,7 +41,9 @@ async function startShare(t: ExecutionContext, failures: ReadonlyMap<string, Fai
   records.add(stored({ name: 'jobs', qos: 1 }));
   records.add(stored({ name: 'jobs', qos: 1 }));
   for (const encoded of records.take())
-    valueOf(await call(send, valueOf(trusted.sessions.prepare(encoded)), detachedLimits(waitMs)));
+    valueOf(
+      await call(send, valueOf(trusted.sessions.prepare(encoded)), detachedLimits(systemClock, waitMs)),
+    );
   return {
     groups,
     shares,

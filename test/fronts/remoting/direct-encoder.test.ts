@@ -7,13 +7,14 @@ import { Deliveries } from '../../../src/fronts/remoting/delivery.ts';
 import { messageTag, propertyTag, systemTag } from '../../../src/model/message/fields.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
 import { encodeMessages } from '../../../src/proto/remoting/message.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { recordOf } from '../../store/classic/support.ts';
 import { message } from '../../store/support.ts';
 import * as fc from '../../support/fast-check.ts';
 
 const deliveries = new Deliveries(
   { clusterName: 'shop', groups: [] },
-  new Addresses(defaultClassicSettings),
+  new Addresses(systemClock, defaultClassicSettings),
   'g0',
 );
 

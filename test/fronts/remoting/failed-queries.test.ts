@@ -8,6 +8,7 @@ import type { Authenticator } from '../../../src/gateway/access/authenticator.ts
 import { allRights } from '../../../src/gateway/access/rights.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
 import { RpcTimes } from '../../../src/metrics/rpc-times.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 
 test('a consumer whose offset query arrived before the users were loaded cannot skip its backlog by reconnecting', async (t) => {
@@ -25,6 +26,7 @@ test('a consumer whose offset query arrived before the users were loaded cannot 
     rpcTimes: new RpcTimes(),
   };
   await using port = await ClientPort.listen({
+    clock: systemClock,
     address: '127.0.0.1:0',
     fronts: [new RemotingFront(new Gateway({ backend: new FakeBackend([]), authenticator }), host)],
   });

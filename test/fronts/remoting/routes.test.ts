@@ -12,6 +12,7 @@ import type { BrokerGroupInfo, ClusterView } from '../../../src/model/cluster.ts
 import { placed } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import { refused } from '../../../src/errors/outcome.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { startBroker } from './support.ts';
 
 const orders: TopicConfig = { name: 'orders', type: 'MIXED', queues: 4, permission: 'READ_WRITE' };
@@ -51,6 +52,7 @@ async function routesOf(
   };
   const missing = refused('TOPIC_NOT_FOUND', 'the topic does not exist');
   const backend = {
+    clock: systemClock,
     view,
     call: unused,
     lookupTopic: () => Promise.resolve(missing),
@@ -61,6 +63,7 @@ async function routesOf(
   };
   const host = { classic: settingsOf(sets), hasTls: false, isReady: () => true, rpcTimes: new RpcTimes() };
   await using port = await ClientPort.listen({
+    clock: systemClock,
     address: '127.0.0.1:0',
     fronts: [new RemotingFront(new Gateway({ backend }), host)],
   });

@@ -4,6 +4,7 @@ import { limits } from '../../../src/fronts/stomp/limits.ts';
 import { throttledWarnings } from '../../../src/fronts/transport/warnings.ts';
 import { Metrics } from '../../../src/metrics/metrics.ts';
 import { observeProtocols } from '../../../src/metrics/protocols.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { within } from '../../support/wait.ts';
 import { frame, type Headers, type Received } from './client.ts';
 import { ok, Scripted } from './scripted.ts';
@@ -204,7 +205,11 @@ test('a client must connect within 10 s, and may then be silent if it has no hea
 
 test('repeated errors are logged once', (t) => {
   const logged: object[] = [];
-  const warn = throttledWarnings({ warn: (fields) => logged.push(fields), error: () => t.fail() }, 'closed');
+  const warn = throttledWarnings(
+    systemClock,
+    { warn: (fields) => logged.push(fields), error: () => t.fail() },
+    'closed',
+  );
   for (const input of ['A\n', 'B\n']) new Scripted(warn).wire.receive(Buffer.from(input));
   t.deepEqual(logged, [{ client: 'memory', code: 'INVALID_ARGUMENT', reason: '"A" is not a STOMP command' }]);
 });

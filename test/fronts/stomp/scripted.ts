@@ -84,7 +84,7 @@ export class Scripted {
       logger,
       brokerName: 'a',
       metrics: this.metrics,
-      listen: { address: '', logger },
+      listen: { clock: gateway.clock, address: '', logger },
     };
     const channel = { stream: this.stream, remoteAddress: 'memory', transport: 'tcp', waitedMs: 0 } as const;
     this.wire = new Wire(channel, this.#set, (wire) => new Connection(wire, options, warn));

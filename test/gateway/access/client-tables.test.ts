@@ -6,16 +6,18 @@ import { ClientReporter, type ClientPeer } from '../../../src/gateway/classic/cl
 import { ClientRegistry, registryLimits } from '../../../src/gateway/clients/client-registry.ts';
 import { SessionTable } from '../../../src/gateway/clients/sessions.ts';
 import { clientKey } from '../../../src/model/client-key.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { leaseLimits } from '../../../src/store/consumers/lease-limits.ts';
 import { ClientLiveness } from '../../../src/store/leader/leases/clients.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 import { within } from '../../support/wait.ts';
 
 const bob = clientKey('bob', 'app');
 const ann = (id: number): string => clientKey('ann', String(id));
 
 test("a user with too many client ids does not evict another user's session", (t) => {
-  const table = new SessionTable(() => 0);
+  const table = new SessionTable(new FakeClock());
   table.touch(bob);
   for (let id = 0; id <= 100_000; id += 1) table.touch(ann(id));
   t.deepEqual(
@@ -40,7 +42,7 @@ test("a user with too many client ids does not stop the renewal of another user'
 });
 
 test("a user with too many holdings does not prevent the release of another user's", async (t) => {
-  const watcher = new RightsWatcher((error) => t.fail(String(error)));
+  const watcher = new RightsWatcher(systemClock, (error) => t.fail(String(error)));
   const greedy = { ...allRights, user: 'ann', isRevoked: false };
   const other = { ...greedy, user: 'bob' };
   const released = new Set<string>();
@@ -60,7 +62,7 @@ test("a user with too many holdings does not prevent the release of another user
 });
 
 test("a user with too many clients and topics does not hide another user's client", (t) => {
-  const registry = new ClientRegistry(() => 0);
+  const registry = new ClientRegistry(new FakeClock());
   const open = (user: string) =>
     registry.open(
       { ...allRights, user },

@@ -6,6 +6,7 @@ import test from 'ava';
 import { identityKeys } from '../../../src/config/identity-keys.ts';
 import { Issuer } from '../../../src/gateway/access/subjects/issuer.ts';
 import { waitFor } from '../../../chaos/host/wait.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 
 test('a fetch from a provider that never responds times out, even after a garbage collection', async (t) => {
   setFlagsFromString('--expose-gc');
@@ -16,7 +17,7 @@ test('a fetch from a provider that never responds times out, even after a garbag
   const url = `http://127.0.0.1:${typeof bound === 'object' ? bound?.port : 0}`;
   const entry = { issuer: url, audience: 'flotilla', users: [{ claim: 'sub', value: 'a', user: 'a' }] };
   const [settings = t.fail('the entry was not parsed')] = identityKeys['auth.oidc'].schema.parse([entry]);
-  using issuer = new Issuer(settings, undefined, {
+  using issuer = new Issuer(systemClock, settings, undefined, {
     everyMs: 60_000,
     pauseMs: 60_000,
     waitMs: 1,

@@ -1,6 +1,7 @@
 import test from 'ava';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import { JmsCaller } from '../../../src/gateway/sessions/jms-caller.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 
 function callerWith(right: string): JmsCaller {
@@ -12,7 +13,7 @@ function callerWith(right: string): JmsCaller {
 }
 
 test('the gateway authorizes what a JMS destination creates, even if the front does not', async (t) => {
-  const limits = detachedLimits(60_000);
+  const limits = detachedLimits(systemClock, 60_000);
   for (const right of ['pub topic jobs', 'sub topic jobs', 'sub group queue-jobs']) {
     const jms = callerWith(right);
     t.like(await jms.beginGroup('jobs', 'queue-jobs', limits), { code: 'FORBIDDEN' }, right);

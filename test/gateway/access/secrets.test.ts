@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { passwordCredentials, UserAuthenticator } from '../../../src/gateway/access/authenticator.ts';
 import type { UserUpdate } from '../../../src/model/access.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { decodeUser, encodeUser } from '../../../src/store/settings/access-codec.ts';
 import { within } from '../../support/wait.ts';
 import { testSecrets } from '../harness.ts';
@@ -26,6 +27,7 @@ async function start(t: ExecutionContext) {
   const errors: object[] = [];
   const logger = { warn: () => undefined, error: (fields: object) => void errors.push(fields) };
   const authenticator = new UserAuthenticator({
+    clock: systemClock,
     administrator: root,
     users,
     secrets: testSecrets,

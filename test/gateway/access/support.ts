@@ -3,6 +3,7 @@ import { UserAuthenticator } from '../../../src/gateway/access/authenticator.ts'
 import { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { plainDialer, signingDialer } from '../../../src/net/dialer.ts';
 import { signedHeaders, type KeyPair } from '../../../src/net/signature.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { headers, startGateway, testSecrets, type TestGateway } from '../harness.ts';
 import { plainRecord } from '../../../src/store/settings/user-record.ts';
 import type { AccessRule } from '../../../src/model/access.ts';
@@ -24,6 +25,7 @@ export async function startGuarded(): Promise<TestGateway & { readonly logged: o
   const gateway = await startGateway({}, (backend) => {
     const users = () => backend.access.users;
     return new UserAuthenticator({
+      clock: systemClock,
       administrator: root,
       users,
       secrets: testSecrets,

@@ -15,6 +15,7 @@ import { SubjectLogin } from '../../../src/gateway/access/subjects/subject-login
 import { TokenVerifier } from '../../../src/gateway/access/subjects/token-verifier.ts';
 import { claimValues } from '../../../src/model/subjects.ts';
 import type { ClientCertificate } from '../../../src/net/socket-security.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import type { User } from '../../../src/store/settings/access-codec.ts';
 import { testAuthority } from '../../support/certificates.ts';
 import { TestIssuer, testKey } from '../../support/issuer.ts';
@@ -47,22 +48,28 @@ async function serverOf(t: ExecutionContext, provider: TestIssuer, fields: objec
   const times = { everyMs: 3_600_000, pauseMs, waitMs, timeoutMs: waitMs };
   const [issuer] = identityKeys['auth.oidc'].schema
     .parse([entry])
-    .map((one) => new Issuer(one, undefined, times));
+    .map((one) => new Issuer(systemClock, one, undefined, times));
   if (issuer === undefined) throw new Error('the entry was not parsed');
   t.teardown(() => issuer[Symbol.dispose]());
   await issuer.fetched();
   const stored = new Map(['billing', 'operators'].map(userOf));
   const deps = { users: () => stored, secrets: testSecrets };
-  const secrets = new UserAuthenticator({ ...deps, administrator: root, clockSkewMs: 1000 });
+  const secrets = new UserAuthenticator({
+    clock: systemClock,
+    ...deps,
+    administrator: root,
+    clockSkewMs: 1000,
+  });
   const certificates = {
     caFile: '',
     subjectClaim: 'uri',
     users: [{ claim: 'ou', value: 'b', user: 'billing' }],
   } as const;
   const subjects = new SubjectAuthenticator({
+    clock: systemClock,
     ...deps,
     certificates,
-    tokens: await TokenVerifier.open([issuer]),
+    tokens: await TokenVerifier.open(systemClock, [issuer]),
   });
   const present = (presented: Presented | undefined, from: Parameters<typeof rightsOf>[1] = local) =>
     rightsOf(presented, from, secrets, subjects);
@@ -238,7 +245,7 @@ test('S82 expiry ends an idle login, but releases its leases only if its user is
   const { logIn, stored } = await serverOf(t, provider, { clockSkew: '0s' });
   const login = rightsIn(logIn(provider.sign(billing)));
   if (!(login instanceof SubjectLogin)) throw new Error('the login has no subject');
-  const watcher = new RightsWatcher((error) => t.fail(String(error)));
+  const watcher = new RightsWatcher(systemClock, (error) => t.fail(String(error)));
   const events: string[] = [];
   const check = (rights: Rights): ReturnType<typeof authorize> => authorize(rights, 'pub', 'topic', 'orders');
   watcher.onRefused(

@@ -9,6 +9,7 @@ import { throttleWindowMs } from '../../../src/gateway/audit/throttle.ts';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import type { AuditQuery, AuditRecord } from '../../../src/model/audit.ts';
 import type { ClusterView } from '../../../src/model/cluster.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { AuditTable } from '../../../src/store/audit/audit-table.ts';
 import { auditQuery, auditRecord } from '../../support/audit.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
@@ -62,14 +63,14 @@ class Cluster extends FakeBackend {
 
   change(run = async (): Promise<Outcome<null>> => done(null), name = 'orders'): Promise<Outcome<null>> {
     const change = { action: 'topic.delete', resource: `topic:${name}`, details: { name } } as const;
-    return this.audit.change(from('10.0.0.1'), change, detachedLimits(60_000), run);
+    return this.audit.change(from('10.0.0.1'), change, detachedLimits(systemClock, 60_000), run);
   }
 
   list(query: Partial<AuditQuery> = {}, partial = false): ReturnType<typeof listAuditRecords> {
     return listAuditRecords(
       this,
       { ...auditQuery({ limit: 10, ...query }), partial },
-      detachedLimits(60_000),
+      detachedLimits(systemClock, 60_000),
     );
   }
 }

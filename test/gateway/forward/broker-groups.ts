@@ -80,7 +80,7 @@ export class BrokerGroups {
         responsesLost: () => undefined,
       });
     const router = new Router({
-      platform: systemPlatform(credentials.createInsecure()),
+      platform: systemPlatform(systemClock, credentials.createInsecure()),
       view: () => ({ clusterName: 'test', groups: this.view }),
       onViewChange: (listener) => {
         this.#listeners.add(listener);

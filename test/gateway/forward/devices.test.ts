@@ -4,6 +4,7 @@ import { SecretBox } from '../../../src/gateway/access/secret-box.ts';
 import { deleteDevices, importDevices } from '../../../src/gateway/admin/devices.ts';
 import { changeAccess } from '../../../src/gateway/operations/access.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import type { AccessChange } from '../../../src/store/settings/access-codec.ts';
 import { AccessTable } from '../../../src/store/settings/access.ts';
 import { tombstoneOf } from '../../../src/store/settings/device-record.ts';
@@ -59,8 +60,12 @@ async function logsIn(
 ): Promise<boolean> {
   const source = { users: () => state.access.users, devices: () => state.devices, isSyncing: () => false };
   return (
-    (await new DeviceAuthenticator(source, box, undefined).authenticate(name, Buffer.from(password))).kind ===
-    'done'
+    (
+      await new DeviceAuthenticator(systemClock, source, box, undefined).authenticate(
+        name,
+        Buffer.from(password),
+      )
+    ).kind === 'done'
   );
 }
 
@@ -132,9 +137,12 @@ test('importing a device again encrypts it with a new key', async (t) => {
 test('a new broker group does not report a wrong password for a device that it may not have fetched yet', async (t) => {
   const access = new AccessTable();
   const source = { users: () => access.users, devices: () => new DeviceTable(access), isSyncing: () => true };
-  t.like(await new DeviceAuthenticator(source, secrets, undefined).authenticate('a', Buffer.of(1)), {
-    code: 'NO_LEADER',
-  });
+  t.like(
+    await new DeviceAuthenticator(systemClock, source, secrets, undefined).authenticate('a', Buffer.of(1)),
+    {
+      code: 'NO_LEADER',
+    },
+  );
 });
 
 test('the gateway refuses invalid devices', async (t) => {

@@ -23,7 +23,7 @@ async function forwardPack(t: ExecutionContext, rewrite = (frame: Buffer): Buffe
   const broker = await FakeBroker.start('a');
   const leader = new FakeLeader();
   broker.leader = leader;
-  const real = systemPlatform(credentials.createInsecure()).dial(broker.address);
+  const real = systemPlatform(systemClock, credentials.createInsecure()).dial(broker.address);
   const channel: Channel = {
     open: (events) =>
       real.open({

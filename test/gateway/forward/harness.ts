@@ -75,7 +75,7 @@ export class FakeView {
 
   router(extra: Partial<RouterDeps> = {}): Router {
     return new Router({
-      platform: systemPlatform(credentials.createInsecure()),
+      platform: systemPlatform(systemClock, credentials.createInsecure()),
       view: () => this.view,
       onViewChange: (listener) => {
         this.#listeners.add(listener);

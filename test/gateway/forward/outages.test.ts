@@ -29,7 +29,7 @@ function world(...led: readonly string[]) {
   });
   const view = new FakeView([info('g0'), info('g1')]);
   const router = view.router({
-    platform: { ...systemPlatform(credentials.createInsecure()), clock },
+    platform: systemPlatform(clock, credentials.createInsecure()),
     localLeader: (name) => (led.includes(name) ? leaders.get(name) : undefined),
   });
   const missing: string[] = [];

@@ -35,7 +35,7 @@ test('selectors, drains and browsing survive forwarding', (t) => {
 
 test('an older leader is never sent a request that it would misread', async (t) => {
   const broker = await FakeBroker.start('a');
-  const real = systemPlatform(credentials.createInsecure()).dial(broker.address);
+  const real = systemPlatform(systemClock, credentials.createInsecure()).dial(broker.address);
   const channel: Channel = {
     open: (events) => real.open({ ...events, opened: () => events.opened(dataFormats.selectors - 1) }),
     close: () => real.close(),

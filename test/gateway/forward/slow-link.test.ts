@@ -8,6 +8,7 @@ import type { AcceptedStream, Channel, Dial, OpenedEvents } from '../../../src/g
 import { send } from '../../../src/gateway/operations/send.ts';
 import { encodeFrame } from '../../../src/proto/frame.ts';
 import { GrpcServer } from '../../../src/net/grpc-server.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { FakeLeader } from './fake-leader.ts';
 import { FakeBroker, FakeView, groupInfo, sendOf, within } from './harness.ts';
@@ -23,7 +24,7 @@ test('large requests and responses report progress', async (t) => {
   await using server = await GrpcServer.listen('127.0.0.1:0', [
     { definition: { Stream: forwardMethod }, implementation: { Stream } },
   ]);
-  const channel = systemPlatform(credentials.createInsecure()).dial(`127.0.0.1:${server.port}`);
+  const channel = systemPlatform(systemClock, credentials.createInsecure()).dial(`127.0.0.1:${server.port}`);
   t.teardown(() => channel.close());
   let moves = 0;
   const response = await new Promise<Buffer | string>((resolve) => {
@@ -50,7 +51,9 @@ test('a peer that does not support chunks gets large requests whole', async (t) 
       { definition: { Stream: forwardMethod }, implementation: { Stream } },
     ]);
     void listening.then((server) => {
-      const channel = systemPlatform(credentials.createInsecure()).dial(`127.0.0.1:${server.port}`);
+      const channel = systemPlatform(systemClock, credentials.createInsecure()).dial(
+        `127.0.0.1:${server.port}`,
+      );
       t.teardown(async () => {
         channel.close();
         await server[Symbol.asyncDispose]();
@@ -90,7 +93,7 @@ test('a link times out when it is stalled, but not while a large request makes p
 });
 
 test('a broker that responds late still reports the leader', async (t) => {
-  const platform = systemPlatform(credentials.createInsecure());
+  const platform = systemPlatform(systemClock, credentials.createInsecure());
   const dial: Dial = (address) => {
     const channel = platform.dial(address);
     const open: Channel['open'] = (events) =>

@@ -28,7 +28,7 @@ interface Pair {
   readonly link: ForwardLink;
 }
 
-const platform = systemPlatform(credentials.createInsecure());
+const platform = systemPlatform(systemClock, credentials.createInsecure());
 
 /** By default, the link sends no pings, which would count as frames and against the request limits. */
 function linkTo(

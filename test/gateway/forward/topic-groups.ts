@@ -75,7 +75,7 @@ export class TopicGroups implements AsyncDisposable {
 
   gateway(): Router {
     const gateway = this.view.router({
-      platform: { ...systemPlatform(credentials.createInsecure()), clock: this.#clock },
+      platform: systemPlatform(this.#clock, credentials.createInsecure()),
       localLeader: (group) => (this.leaderless.has(group) ? undefined : this.worlds.get(group)?.session),
     });
     this.#gateways.push(gateway);

@@ -4,7 +4,7 @@ import { versionOf } from '../../../model/placement.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import type { Admission } from '../../../net/memory/admission.ts';
 import type { QueuePosition } from '../../../proto/read-wire.ts';
-import { delay, systemClock } from '../../../runtime/clock.ts';
+import { delay } from '../../../runtime/clock.ts';
 import type { BrokerContext, ClientContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
 import type { Selection } from './selection.ts';
@@ -179,7 +179,7 @@ export class BrowseCursor implements Cursor {
   async next(take: (messages: readonly StoredMessage[]) => void): Promise<Outcome<void>> {
     if (this.#endedRead === this.#reads && this.#markedRead < this.#reads) {
       this.#pause = new AbortController();
-      await delay(systemClock, browseIntervalMs, this.#pause.signal);
+      await delay(this.#context.clock, browseIntervalMs, this.#pause.signal);
     }
     this.#reads += 1;
     const request = { filter: this.#selection.filter, positions: this.#positions, ...pageLimits };

@@ -70,7 +70,7 @@ export class LocalQueue {
     else if (settlement === 'delayed')
       this.#delayed.set(
         entry,
-        performance.now() + retryDelayMs(defaultGroupSettings.retry, entry.attempt - 1),
+        this.#context.clock.monotonicMs() + retryDelayMs(defaultGroupSettings.retry, entry.attempt - 1),
       );
     else this.#requeue(entry);
     this.wake();
@@ -86,7 +86,7 @@ export class LocalQueue {
   }
 
   tick(): void {
-    const nowMs = performance.now();
+    const nowMs = this.#context.clock.monotonicMs();
     for (const [entry, dueMs] of this.#delayed) {
       if (nowMs < dueMs) continue;
       this.#delayed.delete(entry);

@@ -1,8 +1,8 @@
-import { setImmediate, setTimeout } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import type { Failure } from '../../../errors/outcome.ts';
 import { isTransient } from '../../../errors/retry-policy.ts';
 import type { OpenedSession, SessionOpen, SessionRef } from '../../../model/sessions/requests.ts';
-import { systemClock } from '../../../runtime/clock.ts';
+import { delay } from '../../../runtime/clock.ts';
 import { Holder } from '../../holder.ts';
 import type { Subscribers } from '../delivery/contracts.ts';
 import type { Problem } from '../wire/packets.ts';
@@ -74,7 +74,8 @@ export class ConnectionHolder {
     this.#connectionNumber += 1;
     this.#applicants.push({ connection, open: { ...open, connection: this.#connectionNumber } });
     if (this.#applicants.length > 1) return;
-    const gathered = this.#holder.acquiring === 0 ? setImmediate() : setTimeout(openLingerMs);
+    const gathered =
+      this.#holder.acquiring === 0 ? setImmediate() : delay(this.#context.store.clock, openLingerMs);
     this.#holder.supervise(gathered.then(() => this.#openWaiting()));
   }
 
@@ -103,7 +104,7 @@ export class ConnectionHolder {
     const subscribers = this.#context.createSubscribers();
     this.#subscribers = subscribers;
     this.#openWaiting();
-    this.#markTimer = systemClock.every(markEveryMs, () => {
+    this.#markTimer = this.#context.store.clock.every(markEveryMs, () => {
       const mark = this.steps.hasMark ? undefined : subscribers.nextMark();
       if (mark !== undefined) this.steps.mark(mark);
     });

@@ -4,7 +4,7 @@ import { isOverQuota, isTransient } from '../../../errors/retry-policy.ts';
 import { limits } from '../../../gateway/api.ts';
 import type { StepRequest } from '../../../model/sessions/requests.ts';
 import { memoryBudget } from '../../../net/memory/budget.ts';
-import { delay, systemClock } from '../../../runtime/clock.ts';
+import { delay } from '../../../runtime/clock.ts';
 import { Batch, withoutProgress, type Step } from './batch.ts';
 import type { FrontContext } from './context.ts';
 import { publishProblem } from './problems.ts';
@@ -40,7 +40,7 @@ export class StepQueue {
   /** The work in flight, followed by the waiting work. */
   #works: Work[] = [];
   #submitters: Submitter[] = [];
-  readonly #throttle = new Throttle();
+  readonly #throttle: Throttle;
   /** The size of all work, including the work that the throttle holds. */
   #bytes = 0;
   #chargedBytes = 0;
@@ -54,6 +54,7 @@ export class StepQueue {
     holder: Pick<Holder<unknown>, 'id' | 'retry'>,
     onFailure: (failure: Failure) => void,
   ) {
+    this.#throttle = new Throttle(context.store.clock);
     this.#context = context;
     this.#holder = holder;
     this.#onFailure = onFailure;
@@ -191,7 +192,9 @@ export class StepQueue {
       else if (this.#mark !== undefined && index < after) this.#mark.after -= 1;
     });
     if (!this.#throttle.isActive) this.#throttle.endWait();
-    void delay(systemClock, throttleRetryMs, this.#context.signal).then(() => this.#releaseAll());
+    void delay(this.#context.store.clock, throttleRetryMs, this.#context.signal).then(() =>
+      this.#releaseAll(),
+    );
   }
 
   /**
@@ -204,7 +207,8 @@ export class StepQueue {
       this.#hasFailed = true;
       this.#count(0);
       this.#onFailure(failure);
-    } else if (isTransient(failure)) await delay(systemClock, closeRetryMs, this.#context.signal);
+    } else if (isTransient(failure))
+      await delay(this.#context.store.clock, closeRetryMs, this.#context.signal);
     else [this.#submitters, this.#works] = [[], []];
   }
 

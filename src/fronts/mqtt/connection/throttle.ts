@@ -1,3 +1,4 @@
+import type { Clock } from '../../../runtime/clock.ts';
 import type { Submitter, Work } from './work.ts';
 
 /**
@@ -5,8 +6,13 @@ import type { Submitter, Work } from './work.ts';
  * connection's saves do not depend on its messages, and are never held.
  */
 export class Throttle {
+  readonly #clock: Clock;
   readonly #held = new Map<Submitter, Work[]>();
   #sinceMs: number | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   get isActive(): boolean {
     return this.#held.size > 0;
@@ -14,8 +20,8 @@ export class Throttle {
 
   /** Returns the time since the first call that followed `endWait`. */
   waitedMs(): number {
-    this.#sinceMs ??= performance.now();
-    return performance.now() - this.#sinceMs;
+    this.#sinceMs ??= this.#clock.monotonicMs();
+    return this.#clock.monotonicMs() - this.#sinceMs;
   }
 
   /** Called when waiting messages have been admitted or refused. */

@@ -1,5 +1,5 @@
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
-import { delay, systemClock } from '../../../runtime/clock.ts';
+import { delay } from '../../../runtime/clock.ts';
 import { type Cursor, dispatch, type Route } from './cursor.ts';
 import { FilterTrie } from '../../../model/mqtt/filter-trie.ts';
 import { deliveryLimits } from './limits.ts';
@@ -132,7 +132,7 @@ export class CatchUp {
   async #retryBlocked(): Promise<void> {
     this.#isRetrying = true;
     while (this.#blocked.size > 0 && !this.#signal.aborted) {
-      await delay(systemClock, blockedPauseMs.round, this.#signal);
+      await delay(this.#source.clock, blockedPauseMs.round, this.#signal);
       for (const offset of new Set(Array.from(this.#blocked, ({ needs }) => needs)))
         await this.#retryAt(offset);
     }
@@ -145,7 +145,7 @@ export class CatchUp {
     for (const cursor of cursors) this.#blocked.delete(cursor);
     await this.#read(cursors);
     if (cursors.some((cursor) => this.#blocked.has(cursor)))
-      await delay(systemClock, blockedPauseMs.read, this.#signal);
+      await delay(this.#source.clock, blockedPauseMs.read, this.#signal);
   }
 
   /** Always keeps as many pages as can arrive in one turn, so that each of them is used before it is evicted. */

@@ -59,8 +59,8 @@ export interface Subscribers {
 export type DropCause = 'expired' | 'tooLarge' | 'notAuthorized';
 
 export interface SubscribersOptions {
-  /** Returns the time by which messages expire. @default the system clock */
-  readonly wallMs?: () => number;
+  /** Returns the time by which messages expire. */
+  readonly wallMs: () => number;
   /** @default the default of `mqtt.maxSubscriptions` */
   readonly maxSubscriptions?: number;
   /** The size of the `SubscriptionBudget`. @default a quarter of the heap limit */

@@ -9,11 +9,11 @@ import type {
   SessionMessages,
 } from '../../../model/sessions/requests.ts';
 import { sessionTimes } from '../../../model/sessions/session.ts';
-import { delay, systemClock } from '../../../runtime/clock.ts';
+import { delay, type Clock } from '../../../runtime/clock.ts';
 import { retry } from '../../retry.ts';
 import { type Problem, reason } from '../wire/packets.ts';
 
-export type DeliveryStore = Pick<SessionStore, 'read' | 'readRetained' | 'formatGap'>;
+export type DeliveryStore = Pick<SessionStore, 'clock' | 'read' | 'readRetained' | 'formatGap'>;
 
 /** The messages from the offset `from` up to, but not including, the offset `next`. */
 export interface Page {
@@ -44,12 +44,14 @@ export const messageOverheadBytes = 400;
 
 /** Reads from the store. A read is retried through an election, and returns undefined if it keeps failing or is aborted. */
 export class DeliverySource {
+  readonly clock: Clock;
   readonly #store: DeliveryStore;
   readonly #warn: ((text: string) => void) | undefined;
   #warnedMs = -Infinity;
 
   constructor(store: DeliveryStore, warn: ((text: string) => void) | undefined) {
     this.#store = store;
+    this.clock = store.clock;
     this.#warn = warn;
   }
 
@@ -72,8 +74,8 @@ export class DeliverySource {
   }
 
   #warnBlocked(cause: string): void {
-    if (performance.now() - this.#warnedMs < warningIntervalMs) return;
-    this.#warnedMs = performance.now();
+    if (this.clock.monotonicMs() - this.#warnedMs < warningIntervalMs) return;
+    this.#warnedMs = this.clock.monotonicMs();
     this.#warn?.(
       `MQTT sessions are waiting for unreadable messages: ${cause}; run \`flotilla cluster health\``,
     );
@@ -84,7 +86,7 @@ export class DeliverySource {
     const from = isSaved ? request.from : Math.max(request.from, read.first);
     // A pack may start below the requested offset.
     const messages = messagesOf(read.records).filter(({ offset }) => offset >= from);
-    if (read.next <= request.from && request.pollMs === 0) await delay(systemClock, emptyPagePauseMs, signal);
+    if (read.next <= request.from && request.pollMs === 0) await delay(this.clock, emptyPagePauseMs, signal);
     const filters = request.filters === undefined ? undefined : new Set(request.filters);
     const bytes = read.records.reduce(
       (sum, { length }) => sum + length,
@@ -109,10 +111,14 @@ export class DeliverySource {
     const attempt = (): Promise<Outcome<T>> =>
       signal.aborted
         ? Promise.resolve(aborted)
-        : call({ deadlineMs: performance.now() + pollMs + attemptMs, signal });
+        : call({ deadlineMs: this.clock.monotonicMs() + pollMs + attemptMs, signal });
     const first = await attempt();
     if (first.kind === 'done') return first.value;
-    const last = await retry(attempt, { timeoutMs: sessionTimes.isolationMs, signal, retriesOn: () => true });
+    const last = await retry(this.clock, attempt, {
+      timeoutMs: sessionTimes.isolationMs,
+      signal,
+      retriesOn: () => true,
+    });
     return last.kind === 'done' ? last.value : this.#giveUp(last.message, signal);
   }
 

@@ -8,7 +8,7 @@ import { type DeliveryContext, SessionSubscriber } from './session-subscriber.ts
 import { type DeliveryStore, DeliverySource } from './source.ts';
 
 /** Creates the part of a broker that delivers one topic's messages to MQTT clients. */
-export function createSubscribers(store: DeliveryStore, options: SubscribersOptions = {}): Subscribers {
+export function createSubscribers(store: DeliveryStore, options: SubscribersOptions): Subscribers {
   const closing = new AbortController();
   setMaxListeners(0, closing.signal);
   const source = new DeliverySource(store, options.onWarning);

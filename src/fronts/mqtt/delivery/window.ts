@@ -166,7 +166,7 @@ export class Window {
   send(message: StoredMqttMessage, { qos, retain, subscriptionIds }: Match, origin: Origin): void {
     const { recipient } = this.#owner;
     const { offset, expirySeconds } = message;
-    if (expirySeconds !== undefined && this.#wallMs() > message.storedMs + expirySeconds * 1000)
+    if (expirySeconds !== undefined && this.#owner.options.wallMs() > message.storedMs + expirySeconds * 1000)
       return this.#drop('expired', origin);
     if (!recipient.mayReceive(message.name)) return this.#drop('notAuthorized', origin);
     const id = qos === 0 ? 0 : this.#freeId();
@@ -249,10 +249,6 @@ export class Window {
     }
   }
 
-  #wallMs(): number {
-    return this.#owner.options.wallMs?.() ?? Date.now();
-  }
-
   #enqueue(delivery: Delivery, message: StoredMqttMessage): void {
     const maySkipOutbox = delivery.qos < 2 || !this.#owner.recipient.isPersistent;
     if (maySkipOutbox && this.#outbox.length === 0) return this.#publish(delivery, message);
@@ -271,7 +267,7 @@ export class Window {
   #publish(delivery: Delivery, message: StoredMqttMessage): void {
     const { recipient, options } = this.#owner;
     delivery.stage = 'sent';
-    if (message.expirySeconds !== undefined) delivery.sentMs = this.#wallMs();
+    if (message.expirySeconds !== undefined) delivery.sentMs = options.wallMs();
     const isSent = recipient.link.publish(message, delivery);
     if (isSent) options.onDelivered?.(delivery.qos);
     else options.onDropped?.('tooLarge');

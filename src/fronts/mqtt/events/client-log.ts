@@ -1,6 +1,6 @@
 import { operationLimits, type GatewayLogger, type SessionStore } from '../../../gateway/api.ts';
 import { normalReason, type MqttClientEvent } from '../../../model/sessions/client-events.ts';
-import { delay, systemClock } from '../../../runtime/clock.ts';
+import { delay } from '../../../runtime/clock.ts';
 import { throttledWarnings, type Warn } from '../../transport/warnings.ts';
 import type { Problem } from '../wire/packets.ts';
 import { causeOf, truncate, type Cause } from './causes.ts';
@@ -16,7 +16,7 @@ export type LoggedClient = Pick<MqttClientEvent, 'clientId' | 'user' | 'address'
 type Request = 'connect' | 'subscribe' | 'publish';
 
 interface ClientLogOptions {
-  readonly store: Pick<SessionStore, 'reportRefusals'>;
+  readonly store: Pick<SessionStore, 'clock' | 'reportRefusals'>;
   readonly logger: GatewayLogger;
   readonly brokerName: string;
   readonly signal: AbortSignal;
@@ -34,13 +34,14 @@ export class ClientLog {
 
   constructor(options: ClientLogOptions) {
     const { logger } = options;
+    const { clock } = options.store;
     this.#options = options;
     this.#warn = {
-      connect: throttledWarnings(logger, 'refused an MQTT connection'),
-      subscribe: throttledWarnings(logger, 'refused an MQTT subscription'),
-      publish: throttledWarnings(logger, 'refused an MQTT publish'),
-      discard: throttledWarnings(logger, 'discarded a denied MQTT message'),
-      close: throttledWarnings(logger, 'an MQTT connection ended abnormally'),
+      connect: throttledWarnings(clock, logger, 'refused an MQTT connection'),
+      subscribe: throttledWarnings(clock, logger, 'refused an MQTT subscription'),
+      publish: throttledWarnings(clock, logger, 'refused an MQTT publish'),
+      discard: throttledWarnings(clock, logger, 'discarded a denied MQTT message'),
+      close: throttledWarnings(clock, logger, 'an MQTT connection ended abnormally'),
     };
   }
 
@@ -62,7 +63,15 @@ export class ClientLog {
     });
     if (clientId === '' || this.#unreported.size >= reportClients) return;
     const broker = this.#options.brokerName;
-    this.#unreported.set(clientId, { clientId, user, broker, address, reason, detail, atMs: Date.now() });
+    this.#unreported.set(clientId, {
+      clientId,
+      user,
+      broker,
+      address,
+      reason,
+      detail,
+      atMs: this.#options.store.clock.wallMs(),
+    });
     if (!this.#isReporting) void this.#report();
   }
 
@@ -87,8 +96,11 @@ export class ClientLog {
     while (this.#unreported.size > 0 && !signal.aborted) {
       const refusals = [...this.#unreported.values()];
       this.#unreported.clear();
-      await store.reportRefusals(refusals, operationLimits({ deadlineMs: Infinity, cancellation: signal }));
-      await delay(systemClock, reportIntervalMs, signal);
+      await store.reportRefusals(
+        refusals,
+        operationLimits(this.#options.store.clock, { deadlineMs: Infinity, cancellation: signal }),
+      );
+      await delay(this.#options.store.clock, reportIntervalMs, signal);
     }
     this.#isReporting = false;
   }

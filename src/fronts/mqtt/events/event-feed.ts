@@ -5,7 +5,7 @@ import { FilterTrie } from '../../../model/mqtt/filter-trie.ts';
 import { parseShared } from '../../../model/mqtt/names.ts';
 import type { EventCursor, MqttClientEvent } from '../../../model/sessions/client-events.ts';
 import { sessionTimes } from '../../../model/sessions/session.ts';
-import { delay, systemClock } from '../../../runtime/clock.ts';
+import { delay } from '../../../runtime/clock.ts';
 import { retry } from '../../retry.ts';
 import type { Warn } from '../../transport/warnings.ts';
 import type { Membership, SharedMember, SharedSubscriptions } from '../delivery/contracts.ts';
@@ -16,7 +16,7 @@ const pollMs = 1000;
 const retryMs = 1000;
 
 interface FeedOptions {
-  readonly store: Pick<SessionStore, 'readEvents'>;
+  readonly store: Pick<SessionStore, 'clock' | 'readEvents'>;
   /** Logs that subscribers may miss events. */
   readonly warn: Warn;
 }
@@ -79,7 +79,7 @@ class EventFeed {
     const { store, warn } = this.#options;
     const { signal } = this.#stopped;
     const request = { after: this.#cursor, share: this.#share, pollMs };
-    const outcome = await retry((limits) => store.readEvents(request, limits), {
+    const outcome = await retry(store.clock, (limits) => store.readEvents(request, limits), {
       timeoutMs: sessionTimes.isolationMs,
       signal,
     });
@@ -91,7 +91,7 @@ class EventFeed {
       await this.#dispatch(events);
     } else {
       warn('unreadable', { reason: outcome.message });
-      await delay(systemClock, retryMs, signal);
+      await delay(store.clock, retryMs, signal);
     }
   }
 

@@ -9,6 +9,7 @@ import {
   type HostedConsumer,
 } from '../../../gateway/api.ts';
 import { sharedLimits } from '../../../model/mqtt/shared-groups.ts';
+import type { Clock, Scheduled } from '../../../runtime/clock.ts';
 import type { Membership, SharedMember } from '../delivery/contracts.ts';
 import { reason, type Problem } from '../wire/packets.ts';
 import { Dealer } from './dealer.ts';
@@ -30,11 +31,12 @@ export class Share {
   readonly #consumer: HostedConsumer;
   readonly #host: ShareHost;
   readonly #dealer: Dealer;
-  readonly #timer = setInterval(() => this.#heartbeat(), sharedLimits.heartbeatMs).unref();
+  readonly #timer: Scheduled;
   /** Includes the members whose join is pending. */
   #members = 0;
 
-  constructor(createConsumer: (host: ConsumerHost) => HostedConsumer, host: ShareHost) {
+  constructor(clock: Clock, createConsumer: (host: ConsumerHost) => HostedConsumer, host: ShareHost) {
+    this.#timer = clock.every(sharedLimits.heartbeatMs, () => this.#heartbeat(), { ref: false });
     this.#host = host;
     this.#consumer = createConsumer({
       isFull: () => this.#consumer.settlements.backlog >= backlogMax || !this.#dealer.wantsMessages,
@@ -51,7 +53,7 @@ export class Share {
       onPaused: ({ message }) => host.onWarning(message),
       failedText:
         'the MQTT subscribers may not receive the message or did not acknowledge it, or it exceeds their Maximum Packet Size',
-      run: (request) => request(detachedLimits(settleMs)),
+      run: (request) => request(detachedLimits(clock, settleMs)),
       // Settlements are retried until the share closes, because the leader would otherwise keep renewing their leases.
       afterFailure: (failure) => {
         if (!isRetryable(failure)) return 'skip';
@@ -87,7 +89,7 @@ export class Share {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#timer[Symbol.dispose]();
     await this.#consumer.stop();
     await this.#consumer.settlements.settled();
     await this.#consumer.leave();

@@ -1,4 +1,5 @@
 import type { ConsumerHost, HostedConsumer } from '../../../gateway/api.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import type { Membership, SharedMember, SharedSubscriptions } from '../delivery/contracts.ts';
 import { reason, type Problem } from '../wire/packets.ts';
 import { Share } from './share.ts';
@@ -7,13 +8,15 @@ type ConsumerFactory = (filter: string, host: ConsumerHost) => HostedConsumer;
 
 /** The shared subscriptions that have members on this broker. */
 export class Shares implements SharedSubscriptions, AsyncDisposable {
+  readonly #clock: Clock;
   readonly #consumerOf: ConsumerFactory;
   readonly #onWarning: (text: string) => void;
   readonly #shares = new Map<string, Share>();
   readonly #closing = new Set<Promise<void>>();
   #isClosed = false;
 
-  constructor(consumerOf: ConsumerFactory, onWarning: (text: string) => void) {
+  constructor(clock: Clock, consumerOf: ConsumerFactory, onWarning: (text: string) => void) {
+    this.#clock = clock;
     this.#consumerOf = consumerOf;
     this.#onWarning = onWarning;
   }
@@ -31,7 +34,7 @@ export class Shares implements SharedSubscriptions, AsyncDisposable {
   }
 
   #open(filter: string): Share {
-    const share: Share = new Share((host) => this.#consumerOf(filter, host), {
+    const share: Share = new Share(this.#clock, (host) => this.#consumerOf(filter, host), {
       onWarning: (text) => this.#onWarning(`cannot receive messages for ${filter}; retrying: ${text}`),
       onIdle: () => this.#close(filter, share),
     });

@@ -65,7 +65,10 @@ function sizeOfProperties(message: StoredMqttMessage, options: DeliveryOptions):
 
 function writeProperties(output: Output, message: StoredMqttMessage, options: DeliveryOptions): void {
   if (message.expirySeconds !== undefined) {
-    const waitedSeconds = Math.max(0, Math.floor(((options.sentMs ?? Date.now()) - message.storedMs) / 1000));
+    const waitedSeconds = Math.max(
+      0,
+      Math.floor(((options.sentMs ?? message.storedMs) - message.storedMs) / 1000),
+    );
     output.byte(property.messageExpiry);
     output.uint32(Math.max(0, message.expirySeconds - waitedSeconds));
   }

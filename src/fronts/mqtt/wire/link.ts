@@ -29,7 +29,7 @@ export interface DeliveryOptions {
   readonly isDuplicate: boolean;
   readonly retain: boolean;
   readonly subscriptionIds: readonly number[];
-  /** The time from which the message's remaining expiry interval counts. @default the system clock */
+  /** The time from which the message's remaining expiry interval counts. @default the message's store time */
   readonly sentMs?: number;
 }
 

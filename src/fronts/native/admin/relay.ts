@@ -12,12 +12,14 @@ import { splitAddress } from '../../../net/address.ts';
 import { openClient } from '../../../net/channel.ts';
 import { connectionProblem } from '../../../net/connected.ts';
 import type { Dialer } from '../../../net/dialer.ts';
+import { grpcDeadline } from '../../../net/grpc-deadline.ts';
 import { relayPath, relayTargetHeader } from '../../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../../proto/error-trailer.ts';
 import { failFastHeader } from '../../../proto/fail-fast.ts';
 import { forwardedForHeader } from '../../../proto/forwarded-for.ts';
 import { rawMethod } from '../../../proto/frame.ts';
 import { adminMethods } from '../../../proto/gen/admin-schema.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
 import { wholeHeader } from '../../grpc/headers.ts';
 import { unaryMethod } from '../unary-method.ts';
@@ -37,7 +39,7 @@ type RelayedCall = ServerUnaryCall<Buffer, unknown>;
  * @param dialer the TLS settings for the brokers' client ports
  */
 export function createRelayService(gateway: Gateway, dialer: Dialer): FrontService {
-  const relay = new Relay(dialer);
+  const relay = new Relay(gateway.clock, dialer);
   const methods = Object.keys(adminMethods).map((name) => ({ name, path: `/flotilla.v1.Admin/${name}` }));
   const handler =
     (path: string): handleUnaryCall<Buffer, Buffer> =>
@@ -56,12 +58,14 @@ export function createRelayService(gateway: Gateway, dialer: Dialer): FrontServi
 }
 
 class Relay {
+  readonly #clock: Clock;
   readonly #dialer: Dialer;
   /** The connections to brokers, keyed by client address. */
   readonly #clients = new Map<string, Client>();
   #inFlight = 0;
 
-  constructor(dialer: Dialer) {
+  constructor(clock: Clock, dialer: Dialer) {
+    this.#clock = clock;
     this.#dialer = dialer;
   }
 
@@ -105,8 +109,8 @@ class Relay {
   ): Promise<Outcome<Buffer>> {
     const client = this.#clients.get(address) ?? openClient(address, this.#dialer.credentials);
     this.#clients.set(address, client);
-    const deadline = Date.now() + deadlineMs - performance.now();
-    const fault = await connectionProblem(client, Math.min(deadline, Date.now() + connectMaxMs));
+    const deadline = grpcDeadline(deadlineMs - this.#clock.monotonicMs());
+    const fault = await connectionProblem(client, Math.min(deadline, grpcDeadline(connectMaxMs)));
     if (fault !== undefined) {
       this.#close(address, client);
       return refused('UNREACHABLE', `cannot connect to ${address}: ${fault}`);

@@ -18,7 +18,7 @@ import {
   writtenName,
   type Batch,
   type Caller,
-  type CallLimits,
+  detachedLimits,
   type Delivery,
   type Feed,
   type FeedHost,
@@ -68,7 +68,6 @@ const responseBytes = 1024 * 1024;
 const policyTicks = 12;
 const resumeIdCharsMax = 64;
 const operationMs = 10_000;
-const never: AbortSignal = new AbortController().signal;
 const nothing: ConsumeResponse = { deliveries: [], settled: [] };
 
 /**
@@ -243,9 +242,11 @@ export class ConsumeSession {
 
   /** Reloads the consumer group's settings, because its retry delays can change at any time. */
   #refreshPolicy(group: string): void {
-    void this.#deps.caller.groupSettings(group, limitsNow()).then((outcome) => {
-      if (outcome.kind === 'done') this.#groupSettings = outcome.value;
-    });
+    void this.#deps.caller
+      .groupSettings(group, detachedLimits(this.#deps.caller.clock, operationMs))
+      .then((outcome) => {
+        if (outcome.kind === 'done') this.#groupSettings = outcome.value;
+      });
   }
 
   /**
@@ -285,7 +286,7 @@ export class ConsumeSession {
       this.#responses.send({ ...nothing, settled });
       return;
     }
-    for (const result of settler.settle(settlements, limitsNow())) {
+    for (const result of settler.settle(settlements, detachedLimits(this.#deps.caller.clock, operationMs))) {
       this.#settling += 1;
       result
         .then((settled) => this.#responses.send({ ...nothing, settled }))
@@ -360,8 +361,4 @@ function wasReset(call: object): boolean {
   if (call instanceof LaneCall) return call.wasReset;
   const stream = streamBelow(call);
   return stream === undefined || Reflect.get(stream, 'rstCode') !== 0;
-}
-
-function limitsNow(): CallLimits {
-  return { deadlineMs: performance.now() + operationMs, signal: never };
 }

@@ -23,9 +23,13 @@ const tickMs = 2500;
 export function createConsumeService(gateway: Gateway, selfName?: string): FrontService {
   const sessions = new Set<ConsumeSession>();
   const { onInternalError } = gateway;
-  const timer = setInterval(() => {
-    for (const session of sessions) session.tick();
-  }, tickMs).unref();
+  const timer = gateway.clock.every(
+    tickMs,
+    () => {
+      for (const session of sessions) session.tick();
+    },
+    { ref: false },
+  );
   const stream = (call: ServerStream): void => {
     const caller = authenticateNative(gateway, call);
     if (caller.kind !== 'done') {
@@ -45,7 +49,7 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
     implementation: { Stream: stream, Commit: unaryMethod(gateway, serveCommit) },
     lanes: ['Stream'],
     drain() {
-      clearInterval(timer);
+      timer[Symbol.dispose]();
       for (const session of sessions) session.stop();
     },
   };

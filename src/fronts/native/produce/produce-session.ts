@@ -1,5 +1,3 @@
-import { performance } from 'node:perf_hooks';
-
 import { Metadata, status } from '@grpc/grpc-js';
 
 import { pin, unpin } from '../../../bytes/slabs.ts';
@@ -145,7 +143,10 @@ export class ProduceSession {
    * has already retried it. The broker group may have forgotten the retry by now, and would then store the messages twice.
    */
   #hasExpired({ sentMs = 0, timeoutMs }: ProduceHeader): boolean {
-    return sentMs > 0 && this.#transit.measure(sentMs, performance.now()) > (timeoutMs || defaultTimeoutMs);
+    return (
+      sentMs > 0 &&
+      this.#transit.measure(sentMs, this.#deps.caller.clock.monotonicMs()) > (timeoutMs || defaultTimeoutMs)
+    );
   }
 
   async #serve(frame: Buffer, header: ProduceHeader): Promise<void> {
@@ -232,7 +233,11 @@ export class ProduceSession {
 
   #limitsOf({ timeoutMs, isFirstAttempt = false }: ProduceHeader): CallLimits {
     const waitMs = timeoutMs === 0 ? defaultTimeoutMs : Math.min(timeoutMs, timeoutMaxMs);
-    return { deadlineMs: performance.now() + waitMs, signal: this.#closed.signal, isFirstAttempt };
+    return {
+      deadlineMs: this.#deps.caller.clock.monotonicMs() + waitMs,
+      signal: this.#closed.signal,
+      isFirstAttempt,
+    };
   }
 
   #regulate(): void {

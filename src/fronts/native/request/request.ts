@@ -45,7 +45,7 @@ export function createRequestService(gateway: Gateway): FrontService {
         source,
         nativeIdentity,
       );
-      const deadlineMs = Math.min(limits.deadlineMs, performance.now() + timeoutMs);
+      const deadlineMs = Math.min(limits.deadlineMs, gateway.clock.monotonicMs() + timeoutMs);
       // The message and its record stay in memory until the reply arrives.
       const bytes = message.length > smallBytes ? 2 * message.length : 0;
       if (bytes > 0 && !memoryBudget.tryAdd('transactions', bytes)) return noMemory;

@@ -18,7 +18,7 @@ const assignmentBody = z.object({
  */
 export async function queryAssignment({ command, caller, classic }: BrokerCall): Promise<Response> {
   const { topic, consumerGroup, clientId, strategyName, messageModel } = parseBody(command, assignmentBody);
-  const limits = callLimits();
+  const limits = callLimits(caller.clock);
   const parts = unwrap(await caller.classic.route(classicTopicKey(topic), limits)).filter(
     ({ isReadable }) => isReadable,
   );

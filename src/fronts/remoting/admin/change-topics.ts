@@ -60,7 +60,7 @@ export async function updateTopics({ command, caller }: BrokerCall): Promise<Res
 async function apply(caller: Caller, config: z.infer<typeof topicConfig>): Promise<void> {
   const { topicName, readQueueNums, perm, attributes } = config;
   const name = classicTopicKey(topicName);
-  const limits = adminLimits();
+  const limits = adminLimits(caller.clock);
   const found = await caller.topics.describe(name, false, limits);
   const action =
     found.kind === 'refused' && found.code === 'TOPIC_NOT_FOUND' ? 'topic.create' : 'topic.update';
@@ -151,7 +151,7 @@ function classicType(wanted: TopicType | undefined): TopicType {
  */
 export async function deleteTopic({ command, caller, brokerGroup }: BrokerCall): Promise<Response> {
   const name = classicTopicKey(requiredText(command.fields, 'topic'));
-  const limits = adminLimits();
+  const limits = adminLimits(caller.clock);
   const outcome = await caller.change.topic({ action: 'topic.delete', name }, limits, (topics) =>
     topics.delete(name, limits, brokerGroup),
   );
@@ -170,7 +170,10 @@ export async function confirmTopicDeleted({ command, caller }: Call): Promise<Re
   if (refusal !== undefined) return failureResponse(refusal);
   // The RocketMQ dashboard sends this request after each broker group, while other broker groups still have their own topic.
   if (isPerBrokerGroup(name)) return success;
-  if (unwrapUnless(await caller.topics.describe(name, false, adminLimits()), 'TOPIC_NOT_FOUND') === undefined)
+  if (
+    unwrapUnless(await caller.topics.describe(name, false, adminLimits(caller.clock)), 'TOPIC_NOT_FOUND') ===
+    undefined
+  )
     return success;
   throw unsupported(
     `topic ${topicName} still exists, and its route cannot be deleted separately; delete the topic at a broker, or with flotilla topic delete`,

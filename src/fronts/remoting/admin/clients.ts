@@ -36,7 +36,7 @@ async function membersOf(
   { caller, brokerGroup: own }: BrokerCall,
   query: ClientQuery,
 ): Promise<readonly Members[]> {
-  const limits = adminLimits();
+  const limits = adminLimits(caller.clock);
   const others = caller.view.groups.filter(({ name, leader }) => name !== own && leader !== undefined);
   const members = await Promise.all(
     [own, ...others.map(({ name }) => name)].map(async (brokerGroup) => ({
@@ -105,8 +105,10 @@ export async function getProducerConnections(call: BrokerCall): Promise<Response
 }
 
 /** Serves GET_ALL_PRODUCER_INFO. Leaders do not record the times of heartbeats, so `lastUpdateTimestamp` is omitted. */
-export async function getAllProducers({ classic }: BrokerCall): Promise<Response> {
-  const clients = unwrap(await classic.members.list({ role: 'producer', group: '' }, adminLimits()));
+export async function getAllProducers({ classic, caller }: BrokerCall): Promise<Response> {
+  const clients = unwrap(
+    await classic.members.list({ role: 'producer', group: '' }, adminLimits(caller.clock)),
+  );
   const groups = new Map<string, object[]>();
   for (const { clientId, address, language, version, producerGroups } of clients)
     for (const group of producerGroups) {
@@ -139,7 +141,7 @@ export async function consumeDirectly(call: BrokerCall): Promise<Response> {
   return unwrap(
     await call.caller.change.group<Response>(
       { action: 'group.consume-directly', name, details, result: ({ code, remark }) => ({ code, remark }) },
-      adminLimits(),
+      adminLimits(call.caller.clock),
       () => outcomeOf(deliver()),
     ),
   );
@@ -163,7 +165,7 @@ async function passOn(call: BrokerCall, values: FieldValues, body: Buffer): Prom
       .members.callConsumer(
         target,
         asFrame({ ...command, fields, body }),
-        detachedLimits(clientLimits.callMs + holdMs),
+        detachedLimits(caller.clock, clientLimits.callMs + holdMs),
       ),
   );
   if (frame === null)

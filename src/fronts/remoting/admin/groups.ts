@@ -59,14 +59,14 @@ export async function updateGroups({ command, caller }: BrokerCall): Promise<Res
   return success;
 }
 
-async function apply({ change }: Caller, config: z.infer<typeof groupConfig>): Promise<void> {
+async function apply({ change, clock }: Caller, config: z.infer<typeof groupConfig>): Promise<void> {
   const { groupName, retryMaxTimes, groupRetryPolicy } = config;
   const details = {
     retryMaxTimes,
     retry: groupRetryPolicy && retryOf(groupRetryPolicy),
     paused: pausedOf(config),
   };
-  const limits = adminLimits();
+  const limits = adminLimits(clock);
   unwrap(
     await change.group({ action: 'group.set', name: classicGroupKey(groupName), details }, limits, (groups) =>
       outcomeOf(setSettings(groups, config, limits)),
@@ -128,7 +128,7 @@ function retryOf({
 /** Serves DELETE_SUBSCRIPTIONGROUP. It always deletes the offsets too, because they would keep retention from deleting messages. */
 export async function deleteGroup({ command, caller }: BrokerCall): Promise<Response> {
   const name = classicGroupKey(requiredText(command.fields, 'groupName'));
-  const limits = adminLimits();
+  const limits = adminLimits(caller.clock);
   unwrap(
     await caller.change.group({ action: 'group.delete', name }, limits, (groups) =>
       groups.delete(name, limits),
@@ -140,15 +140,17 @@ export async function deleteGroup({ command, caller }: BrokerCall): Promise<Resp
 /** Serves GET_SUBSCRIPTIONGROUP_CONFIG. A consumer group that does not exist yet has the default settings. */
 export async function getGroupConfig({ command, caller }: BrokerCall): Promise<Response> {
   const group = queriedGroupKey(requiredText(command.fields, 'group'));
-  return jsonResponse(classicConfig(group, unwrap(await caller.groups.settings(group, adminLimits()))));
+  return jsonResponse(
+    classicConfig(group, unwrap(await caller.groups.settings(group, adminLimits(caller.clock)))),
+  );
 }
 
 /** Serves GET_ALL_SUBSCRIPTIONGROUP_CONFIG. */
 export async function getGroupConfigs({ caller }: BrokerCall): Promise<Response> {
-  const groups = unwrap(await caller.groups.list(true, adminLimits())).value;
+  const groups = unwrap(await caller.groups.list(true, adminLimits(caller.clock))).value;
   const entries = await mapBounded(groups, async ({ group, configured }) => {
     const settings = configured
-      ? unwrap(await caller.groups.settings(group, adminLimits()))
+      ? unwrap(await caller.groups.settings(group, adminLimits(caller.clock)))
       : defaultGroupSettings;
     return [group, classicConfig(group, settings)] as const;
   });

@@ -21,8 +21,10 @@ import { refused } from '../../../errors/outcome.ts';
 export async function queryMessages(call: BrokerCall): Promise<Response> {
   const { command, caller, front, classic, brokerGroup } = call;
   const wanted = searchOf(command.fields);
-  const nowMs = Date.now();
-  const found = isAliasOnly(call) ? [] : unwrap(await classic.lookups.search(wanted, adminLimits()));
+  const nowMs = caller.clock.wallMs();
+  const found = isAliasOnly(call)
+    ? []
+    : unwrap(await classic.lookups.search(wanted, adminLimits(caller.clock)));
   // A search covers every message that was stored before it started. The index has no physical offset to report.
   const fields = toFields({ indexLastUpdateTimestamp: nowMs, indexLastUpdatePhyoffset: 0 });
   if (found.length === 0)
@@ -66,7 +68,7 @@ export async function messageAt(
   { caller, front, classic, brokerGroup }: BrokerCall,
   offset: number,
 ): Promise<ClassicMessage> {
-  const found = unwrap(await classic.lookups.messageAt(offset, adminLimits()));
+  const found = unwrap(await classic.lookups.messageAt(offset, adminLimits(caller.clock)));
   if (found === undefined) {
     const reason = `broker group ${brokerGroup} has no message at physical offset ${offset}`;
     throw new ResponseError(responseCodes.systemError, reason, refused('MESSAGE_NOT_FOUND', reason));

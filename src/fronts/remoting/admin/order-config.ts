@@ -16,11 +16,14 @@ export async function getKvConfig({ command: { fields }, caller }: Call): Promis
   const notFound = { code: responseCodes.queryNotFound, remark: 'the key does not exist' };
   if (requiredText(fields, 'namespace') !== orderNamespace) return notFound;
   const topic = classicTopicKey(requiredText(fields, 'key'));
-  const status = unwrapUnless(await caller.topics.describe(topic, true, adminLimits()), 'TOPIC_NOT_FOUND');
+  const status = unwrapUnless(
+    await caller.topics.describe(topic, true, adminLimits(caller.clock)),
+    'TOPIC_NOT_FOUND',
+  );
   if (status === undefined) return notFound;
   // The route may still have the previous number of queues.
   const { queues } = status.value.config;
-  const parts = unwrap(await caller.classic.route(topic, adminLimits()));
+  const parts = unwrap(await caller.classic.route(topic, adminLimits(caller.clock)));
   return { fields: { value: parts.map(({ group }) => `${group.name}:${queues}`).join(';') } };
 }
 
@@ -31,7 +34,8 @@ export async function putKvConfig({ command: { fields }, caller }: Call): Promis
   const key = requiredText(fields, 'key');
   const topic = classicTopicKey(key);
   const status =
-    caller.authorize('admin', 'topic', topic) ?? (await caller.topics.describe(topic, true, adminLimits()));
+    caller.authorize('admin', 'topic', topic) ??
+    (await caller.topics.describe(topic, true, adminLimits(caller.clock)));
   const { queues } = unwrap(status).value.config;
   const entries = requiredText(fields, 'value').split(';');
   if (entries.every((entry) => entry === '' || entry.endsWith(`:${queues}`))) return success;

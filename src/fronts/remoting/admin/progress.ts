@@ -59,7 +59,7 @@ export async function getConsumeStats(call: BrokerCall): Promise<Response> {
 export async function getBrokerConsumeStats(call: BrokerCall): Promise<Response> {
   const consumeStatsList: object[] = [];
   let totalDiff = 0;
-  for (const { group } of unwrap(await call.caller.groups.list(true, adminLimits())).value) {
+  for (const { group } of unwrap(await call.caller.groups.list(true, adminLimits(call.caller.clock))).value) {
     const stats = await statsOf(call, group);
     consumeStatsList.push({ [group]: [stats] });
     for (const [, { brokerOffset, consumerOffset }] of stats.offsetTable.entries)
@@ -71,7 +71,7 @@ export async function getBrokerConsumeStats(call: BrokerCall): Promise<Response>
 /** Returns a consumer group's progress in this broker group, on the wanted topics that the caller may see. */
 async function statsOf(call: BrokerCall, group: string, wanted?: readonly string[]): Promise<ConsumeStats> {
   const status = unwrapUnless(
-    await call.caller.groups.describe(group, true, adminLimits()),
+    await call.caller.groups.describe(group, true, adminLimits(call.caller.clock)),
     'GROUP_NOT_FOUND',
   );
   const consumed = status?.value.queues ?? [];
@@ -82,7 +82,10 @@ async function statsOf(call: BrokerCall, group: string, wanted?: readonly string
   const history = call.front.statistics?.history;
   let consumeTps = 0;
   const rows = await mapBounded(topics, async (topic) => {
-    const found = await call.classic.lookups.queues({ topic, group, hasTimes: true }, adminLimits());
+    const found = await call.classic.lookups.queues(
+      { topic, group, hasTimes: true },
+      adminLimits(call.caller.clock),
+    );
     const queues = unwrapUnless(found, 'TOPIC_NOT_FOUND', 'FORBIDDEN') ?? [];
     const counts = queues.length > 0 ? history?.traffic.consumers.find(topic, group) : undefined;
     consumeTps += (counts && history?.growth(counts, 'messages', 'minute').perSecond) ?? 0;
@@ -110,15 +113,20 @@ async function statsOf(call: BrokerCall, group: string, wanted?: readonly string
 }
 
 /** Serves QUERY_TOPIC_CONSUME_BY_WHO. */
-export async function getGroupsOfTopic({ command, classic }: BrokerCall): Promise<Response> {
+export async function getGroupsOfTopic({ command, classic, caller }: BrokerCall): Promise<Response> {
   const topic = classicTopicKey(requiredText(command.fields, 'topic'));
-  return jsonResponse({ groupList: unwrap(await classic.lookups.groupsOf(topic, adminLimits())) });
+  return jsonResponse({
+    groupList: unwrap(await classic.lookups.groupsOf(topic, adminLimits(caller.clock))),
+  });
 }
 
 /** Serves QUERY_TOPICS_BY_CONSUMER. */
 export async function getTopicsOfGroup({ command, caller, classic }: BrokerCall): Promise<Response> {
   const group = queriedGroupKey(requiredText(command.fields, 'group'));
-  const status = unwrapUnless(await caller.groups.describe(group, true, adminLimits()), 'GROUP_NOT_FOUND');
+  const status = unwrapUnless(
+    await caller.groups.describe(group, true, adminLimits(caller.clock)),
+    'GROUP_NOT_FOUND',
+  );
   const topics = [...new Set(status?.value.queues.map(({ topic }) => topic))];
   const visible = topics.filter((topic) => classic.lookups.authorize({ topic }) === undefined);
   return jsonResponse({ topicList: visible.map((topic) => classicTopicName(topic)) });
@@ -136,7 +144,7 @@ export async function resetOffsets(call: BrokerCall): Promise<Response> {
   // Tools send a reset of all queues to every name in the route, but a reset of one queue only to the address that the user gave.
   const isExempt = target.queue === undefined && isAliasOnly(call);
   const details = { topic, brokerGroup, queue: target.queue, atMs: target.atMs };
-  const limits = detachedLimits(resetMs);
+  const limits = detachedLimits(caller.clock, resetMs);
   const { queues, moved } = unwrap(
     await caller.change.group<QueueResets>(
       {
@@ -172,10 +180,15 @@ async function resetQueues(
   { topic, group, queue, atMs, offsetOf }: ResetTarget & { readonly topic: string; readonly group: string },
 ): Promise<QueueResets> {
   await checkResettable(call, group);
-  const queues = unwrap(await call.classic.lookups.queues({ topic, group, queue, atMs }, adminLimits()));
+  const queues = unwrap(
+    await call.classic.lookups.queues({ topic, group, queue, atMs }, adminLimits(call.caller.clock)),
+  );
   const positions = queues.map((facts) => ({ queueId: facts.queueId, queueOffset: offsetOf(facts) }));
   const reset = { group, topic, positions, dryRun: false };
-  return { queues, moved: unwrap(await groups.reset(reset, detachedLimits(resetMs), call.brokerGroup)) };
+  return {
+    queues,
+    moved: unwrap(await groups.reset(reset, detachedLimits(call.caller.clock, resetMs), call.brokerGroup)),
+  };
 }
 
 interface ResetTarget {
@@ -206,8 +219,8 @@ function targetOf(fields: Fields): ResetTarget {
 /** @throws ResponseError if the reset cannot have the effect that the user expects */
 async function checkResettable({ caller, classic }: BrokerCall, group: string): Promise<void> {
   // A mistyped name must not create a consumer group, because retention would keep messages for it.
-  unwrap(await caller.groups.describe(group, true, adminLimits()));
-  const clients = unwrap(await classic.members.list({ role: 'consumer', group }, adminLimits()));
+  unwrap(await caller.groups.describe(group, true, adminLimits(caller.clock)));
+  const clients = unwrap(await classic.members.list({ role: 'consumer', group }, adminLimits(caller.clock)));
   if (clients.some(({ consumers }) => consumers.some((one) => one.group === group && one.isBroadcasting)))
     throw unsupported(
       `consumer group ${group} is broadcasting, so its clients store their own offsets; stop them and edit their offset files`,

@@ -17,7 +17,7 @@ export async function getTopicList({ command, caller }: Call): Promise<Response>
   const { clusterName } = caller.view;
   if ((optionalText(command.fields, 'cluster') ?? clusterName) !== clusterName)
     return jsonResponse({ topicList: [] });
-  const limits = adminLimits();
+  const limits = adminLimits(caller.clock);
   const [topics, groups] = await Promise.all([
     caller.topics.list(true, limits),
     caller.groups.list(true, limits),
@@ -36,7 +36,7 @@ export function getSystemTopics(): Response {
 
 /** Serves GET_ALL_TOPIC_CONFIG. */
 export async function getTopicConfigs({ caller, brokerGroup }: BrokerCall): Promise<Response> {
-  const limits = adminLimits();
+  const limits = adminLimits(caller.clock);
   const [all, own] = await Promise.all([
     caller.topics.list(true, limits),
     caller.topics.totals(brokerGroup, limits),
@@ -54,7 +54,7 @@ export async function getTopicConfigs({ caller, brokerGroup }: BrokerCall): Prom
 /** Serves GET_TOPIC_CONFIG. */
 export async function getTopicConfig({ command, caller, classic }: BrokerCall): Promise<Response> {
   const name = classicTopicKey(requiredText(command.fields, 'topic'));
-  const limits = adminLimits();
+  const limits = adminLimits(caller.clock);
   const { length: queues } = unwrap(await classic.lookups.queues({ topic: name }, limits));
   // A retry topic has a route before it exists.
   if (groupOfRetries(name) !== undefined)
@@ -89,7 +89,9 @@ function classicConfig({ name, type, queues, permission }: TopicConfig): object 
  */
 export async function getTopicStats(call: BrokerCall): Promise<Response> {
   const topic = classicTopicKey(requiredText(call.command.fields, 'topic'));
-  const queues = unwrap(await call.classic.lookups.queues({ topic, hasTimes: true }, adminLimits()));
+  const queues = unwrap(
+    await call.classic.lookups.queues({ topic, hasTimes: true }, adminLimits(call.caller.clock)),
+  );
   const history = call.front.statistics?.history;
   const counts = history?.traffic.topics.find(topic);
   return jsonResponse({

@@ -8,7 +8,7 @@ import { unwrap, type Response } from '../response.ts';
 
 /** Serves WIPE_WRITE_PERM_OF_BROKER. Before data format 7 it drains the broker group, which fails only for the last open one. */
 export async function wipeWritePermission(call: Call): Promise<Response> {
-  const groups = unwrap(await call.caller.classic.listBrokerGroups(callLimits()));
+  const groups = unwrap(await call.caller.classic.listBrokerGroups(callLimits(call.caller.clock)));
   const isFinalized = groups.every(({ format = dataFormats.first }) => format >= dataFormats.retention);
   return { fields: { wipeTopicCount: String(await setMode(call, isFinalized ? 'read-only' : 'draining')) } };
 }
@@ -22,7 +22,7 @@ export async function addWritePermission(call: Call): Promise<Response> {
 async function setMode({ command, caller }: Call, mode: BrokerGroupMode): Promise<number> {
   const name = requiredText(command.fields, 'brokerName');
   const group = caller.view.groups.find((one) => one.name === name);
-  const limits = callLimits();
+  const limits = callLimits(caller.clock);
   const change = { action: 'cluster.set-group-mode', kind: 'broker-group', name, details: { mode } } as const;
   unwrap(
     await caller.change.cluster<unknown>(change, limits, async (admin) => {

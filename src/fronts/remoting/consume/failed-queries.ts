@@ -1,5 +1,6 @@
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import type { Command } from '../../../proto/remoting/command.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import type { Response } from '../response.ts';
 import type { Session } from '../session.ts';
 
@@ -32,31 +33,37 @@ type Results = Map<string, QueryResult>;
  * they belong to other clients. Hosts identify nothing, because all clients behind a load balancer have the same one.
  */
 export class FailedQueries {
+  readonly #clock: Clock;
   readonly #byConnection = new WeakMap<Session, Results>();
   readonly #byClient: Results = new Map();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   /** Records the response to an offset query. Undefined means that the query got no response. */
   note({ session, command, user }: Request, response: Response | undefined, startMs: number): void {
     const hasFailed = isFailure(response);
-    const result = { hasFailed, startMs, untilMs: performance.now() + rememberedMs };
+    const result = { hasFailed, startMs, untilMs: this.#clock.monotonicMs() + rememberedMs };
     const queue = queueOf(command);
     const own = this.#byConnection.get(session) ?? new Map<string, QueryResult>();
     this.#byConnection.set(session, own);
-    remember(own, queue, result, entriesPerConnectionMax);
+    remember(this.#clock, own, queue, result, entriesPerConnectionMax);
     // Without authentication, all clients are one user. Only a timeout then outlives its connection, because no client can cause one.
     if (!hasFailed || user === undefined || (user === '' && response !== undefined)) return;
     for (const client of ['any', clientOf(session)])
-      remember(this.#byClient, `${bounded(user)} ${client} ${queue}`, result, entriesMax);
+      remember(this.#clock, this.#byClient, `${bounded(user)} ${client} ${queue}`, result, entriesMax);
   }
 
   has({ session, command, user }: Request): boolean {
     const queue = queueOf(command);
-    const own = recall(this.#byConnection.get(session), queue);
+    const own = recall(this.#clock, this.#byConnection.get(session), queue);
     if (own !== undefined) return own.hasFailed;
     const clients = session.membership === undefined ? ['any'] : ['unknown', clientOf(session)];
     return clients.some(
       (client) =>
-        session.openedMs >= (recall(this.#byClient, `${user} ${client} ${queue}`)?.startMs ?? Infinity),
+        session.openedMs >=
+        (recall(this.#clock, this.#byClient, `${user} ${client} ${queue}`)?.startMs ?? Infinity),
     );
   }
 }
@@ -80,17 +87,17 @@ function clientOf({ membership }: Session): string {
   return membership === undefined ? 'unknown' : bounded(`id ${membership.client.clientId}`);
 }
 
-function recall(results: Results | undefined, key: string): QueryResult | undefined {
+function recall(clock: Clock, results: Results | undefined, key: string): QueryResult | undefined {
   const result = results?.get(key);
-  return result !== undefined && result.untilMs > performance.now() ? result : undefined;
+  return result !== undefined && result.untilMs > clock.monotonicMs() ? result : undefined;
 }
 
 /** Keeps the earliest `startMs`, so that a second failure does not exempt a client that reconnected after the first. */
-function remember(results: Results, key: string, result: QueryResult, sizeMax: number): void {
-  const startMs = Math.min(result.startMs, recall(results, key)?.startMs ?? Infinity);
+function remember(clock: Clock, results: Results, key: string, result: QueryResult, sizeMax: number): void {
+  const startMs = Math.min(result.startMs, recall(clock, results, key)?.startMs ?? Infinity);
   results.delete(key);
   for (const [oldest, { untilMs }] of results) {
-    if (untilMs > performance.now() && results.size < sizeMax) break;
+    if (untilMs > clock.monotonicMs() && results.size < sizeMax) break;
     results.delete(oldest);
   }
   results.set(key, { ...result, startMs });

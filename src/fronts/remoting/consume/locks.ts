@@ -25,14 +25,14 @@ export async function unlockQueues(call: BrokerCall): Promise<Response> {
 }
 
 async function request(
-  { command, session, classic }: BrokerCall,
+  { command, session, classic, caller }: BrokerCall,
   isRelease: boolean,
 ): Promise<readonly MessageQueue[]> {
   const { clientId, consumerGroup, mqSet } = parseBody(command, lockBody);
   const wanted = mqSet ?? [];
   const queues = wanted.map(({ topic, queueId }) => ({ topic: classicTopicKey(topic), queue: queueId }));
   const lock = { group: classicGroupKey(consumerGroup), clientId, queues, isRelease };
-  const limits = detachedLimits(isRelease ? holdMs : lockHoldMs);
+  const limits = detachedLimits(caller.clock, isRelease ? holdMs : lockHoldMs);
   const held = session.locking.then(() => classic.consumer.lock(lock, limits));
   session.locking = held.catch(() => undefined);
   return unwrap(await held).flatMap((index) => wanted[index] ?? []);

@@ -133,7 +133,10 @@ export async function unregisterClient(call: BrokerCall): Promise<Response> {
   const leaving = client.consumers.find((consumer) => consumer.group === group);
   // The other members rebalance as soon as this one has left, so its last offsets must be stored first.
   if (leaving !== undefined)
-    await call.classic.members.signOff({ group: leaving.group, clientId: client.clientId }, callLimits());
+    await call.classic.members.signOff(
+      { group: leaving.group, clientId: client.clientId },
+      callLimits(call.caller.clock),
+    );
   const { consumers, producerGroups } = call.session.membership?.client ?? client;
   if (call.session.signal.aborted) return success;
   // The client waits for this response while it shuts down, so the response does not wait for the leader.
@@ -160,11 +163,12 @@ export async function getConsumerList({
   command,
   classic,
   session,
+  caller,
 }: BrokerCall): Promise<Response | undefined> {
   const group = queriedGroupKey(requiredText(command.fields, 'consumerGroup'));
   // Each tool reads on its own, so it is the only member that it sees.
   if (isToolGroup(group)) return jsonResponse({ consumerIdList: [session.clientId] });
-  const clients = await classic.members.list({ role: 'consumer', group }, callLimits());
+  const clients = await classic.members.list({ role: 'consumer', group }, callLimits(caller.clock));
   const isKnown = clients.kind === 'done' && clients.value.length > 0;
   if (!isKnown && command.language === 'GO' && (clients.kind === 'done' || isTransient(clients)))
     return undefined;

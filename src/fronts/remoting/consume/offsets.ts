@@ -27,9 +27,9 @@ export function readGroupQueue(fields: Fields): GroupQueue {
  * Serves QUERY_CONSUMER_OFFSET. A passing fault gets no response at all, because the Java 4.x client takes every error code to
  * mean that the consumer group is new. After a timeout, it asks again at its next rebalance.
  */
-export async function queryOffset({ command, classic }: BrokerCall): Promise<Response | undefined> {
+export async function queryOffset({ command, classic, caller }: BrokerCall): Promise<Response | undefined> {
   const queue = readGroupQueue(command.fields);
-  const limits = detachedLimits(command.language === 'GO' ? holdMs : queryHoldMs);
+  const limits = detachedLimits(caller.clock, command.language === 'GO' ? holdMs : queryHoldMs);
   const found = queue.group === '' ? undefined : await classic.consumer.offset(queue, limits);
   if (found !== undefined && found.kind !== 'done')
     return isTransient(found) ? undefined : failureResponse(found);
@@ -84,7 +84,7 @@ function refuseAfterFailedQuery({ command, session, caller, front }: BrokerCall)
 }
 
 async function factsOf(
-  { command: { fields }, classic }: BrokerCall,
+  { command: { fields }, classic, caller }: BrokerCall,
   wanted?: Partial<QueueQuery>,
 ): Promise<QueueFacts> {
   const queue = {
@@ -92,7 +92,7 @@ async function factsOf(
     queue: requiredInt(fields, 'queueId'),
   };
   // A query for times reads messages, possibly from a slow disk.
-  const limits = wanted === undefined ? callLimits() : adminLimits();
+  const limits = wanted === undefined ? callLimits(caller.clock) : adminLimits(caller.clock);
   const [facts] = unwrap(await classic.lookups.queues({ ...queue, ...wanted }, limits));
   if (facts === undefined)
     throw new ResponseError(responseCodes.systemError, `topic ${queue.topic} has no queue ${queue.queue}`);

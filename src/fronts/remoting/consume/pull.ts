@@ -46,7 +46,7 @@ export async function pull(call: BrokerCall): Promise<Response> {
   // If the server is stopping, only the pulls that were parked before get an empty result. New ones would make the client spin.
   const wasStopping = signal.aborted;
   const pulled = await classic.consumer.pull(request, {
-    deadlineMs: performance.now() + request.pollMs + holdMs,
+    deadlineMs: caller.clock.monotonicMs() + request.pollMs + holdMs,
     signal,
   });
   if (pulled.kind === 'done') return pullResponse(call, request, pulled.value);
@@ -109,7 +109,9 @@ function isCurrent({ command }: BrokerCall, { version }: ClassicSubscription): b
 
 /** Finds an SQL filter among the heartbeats that other connections received. A client that reconnects may send none for 30 s. */
 async function filterFromLeader(call: BrokerCall, { group, topic }: GroupQueue): Promise<FilterExpression> {
-  const clients = unwrap(await call.classic.members.list({ role: 'consumer', group }, callLimits()));
+  const clients = unwrap(
+    await call.classic.members.list({ role: 'consumer', group }, callLimits(call.caller.clock)),
+  );
   const known = clients
     .flatMap(({ consumers }) => consumers.find((consumer) => consumer.group === group)?.subscriptions ?? [])
     .filter((subscription) => subscription.topic === topic);

@@ -35,7 +35,7 @@ export async function sendBack({
   unwrap(
     await classic.retries.sendBack(
       { group, physicalOffset, offsetMessageId, messageId, fateOf },
-      callLimits(),
+      callLimits(caller.clock),
     ),
   );
   return success;

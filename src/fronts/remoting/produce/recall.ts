@@ -22,12 +22,14 @@ export function recallHandle({ topic, brokerGroup, timeMs, id, key }: Recallable
 }
 
 /** Serves RECALL_MESSAGE. */
-export async function recall({ command: { fields }, classic }: BrokerCall): Promise<Response> {
+export async function recall({ command: { fields }, classic, caller }: BrokerCall): Promise<Response> {
   const topic = requiredText(fields, 'topic');
   const handle = Buffer.from(requiredText(fields, 'recallHandle'), 'base64url').toString();
   const [, owner, id = '', key = ''] = /^v1 (\S+) \S+ \d+ (\S+) ([\da-f]{32})$/.exec(handle) ?? [];
   if (owner !== topic)
     throw new RemotingFormatError(`the recall handle is not one of a delayed message of topic ${topic}`);
-  unwrap(await classic.producer.recall(classicTopicKey(topic), Buffer.from(key, 'hex'), callLimits()));
+  unwrap(
+    await classic.producer.recall(classicTopicKey(topic), Buffer.from(key, 'hex'), callLimits(caller.clock)),
+  );
   return { fields: { msgId: id } };
 }

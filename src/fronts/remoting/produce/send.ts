@@ -19,7 +19,7 @@ export async function send(call: BrokerCall): Promise<Response> {
   const { command, caller, session, front, classic } = call;
   try {
     // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
-    const { deadlineMs, signal } = callLimits();
+    const { deadlineMs, signal } = callLimits(caller.clock);
     const limits = { deadlineMs, signal, onMissing: ignore };
     const header = readSendHeader(command);
     const topic = classicTopicKey(header.topic);
@@ -56,7 +56,7 @@ export async function sendReply(call: BrokerCall): Promise<Response> {
     const clientId = reply?.content.properties.get(propertyNames.replyToClient);
     if (reply === undefined || clientId === undefined)
       throw new RemotingFormatError(`a reply needs the property ${propertyNames.replyToClient}`);
-    const delivered = await classic.members.reply(clientId, reply.content, callLimits());
+    const delivered = await classic.members.reply(clientId, reply.content, callLimits(call.caller.clock));
     if (delivered.kind !== 'done') return sendFailure(delivered);
     if (delivered.value) return sentResponse(call, notQueued(call), header, undefined);
     return {
@@ -91,7 +91,7 @@ async function sendRetry(
     group,
     { ...message.content, reconsumeTimes },
     fate,
-    callLimits(),
+    callLimits(call.caller.clock),
   );
   return stored.kind === 'done'
     ? sentResponse(call, notQueued(call), header, undefined)

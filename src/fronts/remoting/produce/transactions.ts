@@ -11,6 +11,7 @@ const oneWayMs = 60_000;
 export async function endTransaction({
   command: { fields, isOneWay },
   classic,
+  caller,
 }: BrokerCall): Promise<Response> {
   const decision = requiredInt(fields, 'commitOrRollback');
   if (decision !== sysFlags.transactionCommit && decision !== sysFlags.transactionRollback) return success;
@@ -20,6 +21,8 @@ export async function endTransaction({
     resolution: decision === sysFlags.transactionCommit ? 'commit' : 'rollback',
     ids: [fields['msgId'] ?? '', fields['transactionId'] ?? ''],
   } as const;
-  unwrap(await classic.producer.endTransaction(end, detachedLimits(isOneWay ? oneWayMs : holdMs)));
+  unwrap(
+    await classic.producer.endTransaction(end, detachedLimits(caller.clock, isOneWay ? oneWayMs : holdMs)),
+  );
   return success;
 }

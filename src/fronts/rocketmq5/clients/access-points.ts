@@ -9,6 +9,7 @@ import {
   usualSpelling,
   type HostPort,
 } from '../../../net/address.ts';
+import type { Clock, Scheduled } from '../../../runtime/clock.ts';
 import type { OwnAddresses } from '../../front-host.ts';
 import { HostLookups } from './host-lookups.ts';
 
@@ -23,10 +24,12 @@ const addressesMax = 16;
  * to a load balancer or a tunnel. In case of doubt the client counts as external, because its access point is known to work.
  */
 export class AccessPoints {
+  readonly #clock: Clock;
   readonly #own: OwnAddresses;
   readonly #lookups: HostLookups;
 
-  constructor(own: OwnAddresses, lookups = new HostLookups()) {
+  constructor(clock: Clock, own: OwnAddresses, lookups = new HostLookups(clock)) {
+    this.#clock = clock;
     this.#own = own;
     this.#lookups = lookups;
   }
@@ -46,6 +49,7 @@ export class AccessPoints {
       .filter((address) => addressProblem(address) === undefined && splitAddress(address).port > 0);
     const brokers = view.groups.flatMap((group) => group.brokers.map(({ clientAddress }) => clientAddress));
     const isInternal = await orFalseAfter(
+      this.#clock,
       resolveMaxMs,
       this.#hasInternal(addresses.map(normalized), machineOf(clientId), brokers),
     );
@@ -115,14 +119,14 @@ function isServiceName(host: string, brokers: readonly string[]): boolean {
   return match !== null && namespaces.some((namespace) => (match[1] ?? namespace) === namespace);
 }
 
-async function orFalseAfter(ms: number, result: Promise<boolean>): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
+async function orFalseAfter(clock: Clock, ms: number, result: Promise<boolean>): Promise<boolean> {
+  let timer: Scheduled | undefined;
   const late = new Promise<boolean>((resolve) => {
-    timer = setTimeout(resolve, ms, false);
+    timer = clock.after(ms, () => resolve(false));
   });
   try {
     return await Promise.race([result, late]);
   } finally {
-    clearTimeout(timer);
+    timer?.[Symbol.dispose]();
   }
 }

@@ -1,5 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import type { Clock } from '../../../runtime/clock.ts';
 
 /** Returns the IP addresses of a host name. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
@@ -24,12 +25,14 @@ const systemLookup: Lookup = async (host) =>
  * occupy the threads that resolve the names of other brokers.
  */
 export class HostLookups {
+  readonly #clock: Clock;
   readonly #lookup: Lookup;
   readonly #entries = new Map<string, Entry>();
   #last: Promise<unknown> = Promise.resolve();
   #waiting = 0;
 
-  constructor(resolve: Lookup = systemLookup) {
+  constructor(clock: Clock, resolve: Lookup = systemLookup) {
+    this.#clock = clock;
     this.#lookup = resolve;
   }
 
@@ -37,10 +40,10 @@ export class HostLookups {
   async of(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return [host];
     const known = this.#entries.get(host);
-    const isFresh = known !== undefined && performance.now() < known.refreshAtMs;
+    const isFresh = known !== undefined && this.#clock.monotonicMs() < known.refreshAtMs;
     if (isFresh || this.#waiting >= waitingMax) return known?.ips ?? [];
     const ips = this.#enqueue(host).catch(() => known?.ips ?? []);
-    const entry = { ips: known?.ips ?? ips, refreshAtMs: performance.now() + refreshMs };
+    const entry = { ips: known?.ips ?? ips, refreshAtMs: this.#clock.monotonicMs() + refreshMs };
     this.#entries.delete(host);
     this.#entries.set(host, entry);
     const [oldest = ''] = this.#entries.keys();

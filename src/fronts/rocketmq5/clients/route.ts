@@ -42,7 +42,7 @@ export async function queryRoute(
 ): Promise<QueryRouteResponse> {
   const { caller, namespace, context } = call;
   const key = topicKey(request.topic, namespace);
-  const topic = unwrap(await caller.topic(key, operationLimits(context)));
+  const topic = unwrap(await caller.topic(key, operationLimits(caller.clock, context)));
   const brokers = await routeEntries(key, request, call, routing);
   const messageQueues = Array.from({ length: topic.queues }, (_, id) =>
     brokers.map((broker): MessageQueue => ({
@@ -69,7 +69,7 @@ export async function queryAssignment(
   const key = topicKey(request.topic, namespace);
   throwIfRefused(caller.authorize('sub', 'topic', key));
   throwIfRefused(caller.authorize('sub', 'group', groupKey(request.group, namespace)));
-  const topic = unwrap(await caller.topic(key, operationLimits(context)));
+  const topic = unwrap(await caller.topic(key, operationLimits(caller.clock, context)));
   if (!isReadable(topic))
     throw new Rejected(
       'topicNotReadable',

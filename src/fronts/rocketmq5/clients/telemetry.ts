@@ -75,13 +75,13 @@ export function openTelemetry(
   }
   const { caller, clientId, namespace } = call;
   const { clients } = caller;
-  const openedMs = performance.now();
+  const openedMs = gateway.clock.monotonicMs();
   /**
    * Whether the stream has reached its gRPC deadline, in which case its end is expected and is not a failure. Some clients set a
    * deadline of one hour. A deadline that had already passed when the stream opened is ignored.
    */
   const expired = (): boolean =>
-    context.deadlineMs > openedMs && performance.now() > context.deadlineMs - deadlineSlackMs;
+    context.deadlineMs > openedMs && gateway.clock.monotonicMs() > context.deadlineMs - deadlineSlackMs;
   /** Whether the server ended the stream. */
   let endedByServer = false;
   const own: ClientStream = {
@@ -138,7 +138,10 @@ export function openTelemetry(
 async function responseTo(settings: ClientSettings, call: ClientCall): Promise<TelemetryCommand> {
   checkSettings(settings, call);
   const quirks = quirksOfCaller(call.context, settings.userAgent?.language);
-  const limits = { deadlineMs: performance.now() + lookupMs, signal: call.context.cancellation };
+  const limits = {
+    deadlineMs: call.caller.clock.monotonicMs() + lookupMs,
+    signal: call.context.cancellation,
+  };
   const [group, isFifo] = await Promise.all([
     groupSettingsOf(settings, call, limits),
     readsFifo(settings, call, limits),
@@ -172,7 +175,7 @@ async function readsFifo(
 ): Promise<boolean> {
   for (const { topic } of subscription?.subscriptions ?? []) {
     const subscribed = unwrap(caller.subscribe(topic, subscription?.group, namespace));
-    const isLate = limits.signal.aborted || performance.now() > limits.deadlineMs;
+    const isLate = limits.signal.aborted || caller.clock.monotonicMs() > limits.deadlineMs;
     if (isLate && topicInView(caller.view, subscribed.topic) === undefined) continue;
     const found = await subscribed.lookUpTopic(limits);
     if (found.kind === 'done' && isOrdered(found.value.type)) return true;

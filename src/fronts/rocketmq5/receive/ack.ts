@@ -55,7 +55,7 @@ async function ackEntries(request: AckRequest, call: ClientCall): Promise<readon
     .filter(({ handle }) => handle !== '')
     .map(({ handle }) => ({ handle, messageId: '' }));
   if (entries.length === 0) return request.entries.map(() => deadHandleStatus);
-  const outcome = await subscription.ack(entries, operationLimits(call.context));
+  const outcome = await subscription.ack(entries, operationLimits(call.caller.clock, call.context));
   let next = 0;
   return request.entries.map((entry) => {
     if (entry.handle === '') return deadHandleStatus;
@@ -114,7 +114,7 @@ async function changeDuration(
   const outcome = await subscriptionOf(request, call).changeInvisible(
     request.receiptHandle,
     invisibleMs,
-    operationLimits(call.context),
+    operationLimits(call.caller.clock, call.context),
   );
   if (outcome.kind === 'done') return { status: okStatus, receiptHandle: outcome.value };
   return { status: handleFailure(outcome) };

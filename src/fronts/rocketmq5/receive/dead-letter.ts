@@ -14,6 +14,9 @@ export async function forwardToDeadLetterQueue(
   call: ClientCall,
 ): Promise<ForwardMessageToDeadLetterQueueResponse> {
   const message = { handle: request.receiptHandle, attempts: request.deliveryAttempt };
-  const outcome = await subscriptionOf(request, call).deadLetter(message, operationLimits(call.context));
+  const outcome = await subscriptionOf(request, call).deadLetter(
+    message,
+    operationLimits(call.caller.clock, call.context),
+  );
   return { status: outcome.kind === 'done' ? okStatus : handleFailure(outcome) };
 }

@@ -1,5 +1,6 @@
 import type { Serializable } from '../../../net/joined-messages.ts';
 import { limits, storeHostOf, type Delivery } from '../../../gateway/api.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import type { StreamResponse } from '../context.ts';
 import { failureStatus, receiveFailures, unwrap } from '../outcomes.ts';
 import { encodeDeliveryTime, encodeReceiveStatus } from './receive-response.ts';
@@ -26,14 +27,14 @@ export async function receiveMessage(request: ReceiveRequest, call: ClientCall):
     batchSize: request.batchSize,
     invisibleMs: request.autoRenew ? undefined : (durationMs(request.invisibleDuration) ?? 0),
     attemptId: request.attemptId,
-    pollMs: pollTime(request, context.deadlineMs - performance.now()),
+    pollMs: pollTime(request, context.deadlineMs - caller.clock.monotonicMs()),
   };
   const outcome = await subscription.poll(options, context);
-  if (outcome.kind !== 'done') return emptyResponse(failureStatus(outcome, receiveFailures));
+  if (outcome.kind !== 'done') return emptyResponse(caller.clock, failureStatus(outcome, receiveFailures));
   const { deliveries, giveBack, release } = outcome.value;
-  if (deliveries.length === 0) return emptyResponse(nothingFound);
+  if (deliveries.length === 0) return emptyResponse(caller.clock, nothingFound);
   return {
-    frames: frames(storeHostOf(caller.view, subscription.topic), deliveries),
+    frames: frames(caller.clock, storeHostOf(caller.view, subscription.topic), deliveries),
     retained: deliveries.map(({ record }) => record),
     undelivered: giveBack,
     over: release,
@@ -46,12 +47,16 @@ export function pollTime(request: Pick<ReceiveRequest, 'longPollingTimeout'>, re
   return Math.max(0, Math.min(asked, limits.pollMs, remainingMs - pollReserveMs));
 }
 
-export function emptyResponse(status: BodyStatus): StreamResponse {
-  return { frames: [encodeReceiveStatus(status), encodeDeliveryTime(Date.now())] };
+export function emptyResponse(clock: Clock, status: BodyStatus): StreamResponse {
+  return { frames: [encodeReceiveStatus(status), encodeDeliveryTime(clock.wallMs())] };
 }
 
-function* frames(storeHost: string, deliveries: readonly Delivery[]): Generator<Serializable, void> {
+function* frames(
+  clock: Clock,
+  storeHost: string,
+  deliveries: readonly Delivery[],
+): Generator<Serializable, void> {
   yield encodeReceiveStatus(okStatus);
   for (const delivery of deliveries) yield spliceResponse(delivery, storeHost);
-  yield encodeDeliveryTime(Date.now());
+  yield encodeDeliveryTime(clock.wallMs());
 }

@@ -13,7 +13,7 @@ export async function endTransaction(
   const topic = topicKey(request.topic, namespace);
   throwIfRefused(caller.authorize('pub', 'topic', topic));
   const end = { topic, transactionId, messageId, resolution: resolutionOf(request) };
-  const outcome = await caller.sender.endTransaction(end, operationLimits(context));
+  const outcome = await caller.sender.endTransaction(end, operationLimits(caller.clock, context));
   return { status: outcome.kind === 'done' ? okStatus : failureStatus(outcome, transactionFailures) };
 }
 

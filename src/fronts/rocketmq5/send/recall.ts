@@ -12,7 +12,7 @@ export async function recallMessage(
   const outcome = await caller.sender.recall(
     topicKey(request.topic, namespace),
     request.recallHandle,
-    operationLimits(context),
+    operationLimits(caller.clock, context),
   );
   if (outcome.kind === 'done') return { status: okStatus, messageId: outcome.value };
   return { status: failureStatus(outcome, recallFailures) };

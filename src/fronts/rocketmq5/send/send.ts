@@ -32,7 +32,9 @@ export async function sendMessage(request: Buffer, call: ClientCall): Promise<Bu
   const handleField = handleFields[types];
   const handles = handleField === undefined ? undefined : messageHandles(records);
   const checksIds = context.header(checkIdsHeader) === '1';
-  const outcome = await sender.send(prepared, operationLimits(context, records.length), { checksIds });
+  const outcome = await sender.send(prepared, operationLimits(caller.clock, context, records.length), {
+    checksIds,
+  });
   if (outcome.kind !== 'done') return encodeSendResponse(sendFailure(outcome, topic), ids, undefined);
   const { queueIds, queueOffsets } = outcome.value;
   return encodeSendResponse(okStatus, ids, { queueIds, queueOffsets, handles, handleField });

@@ -3,6 +3,7 @@ import type { CertificateSettings } from '../../../config/types.ts';
 import { refused } from '../../../errors/outcome.ts';
 import type { Subject } from '../../../model/subjects.ts';
 import { certificateClaims, type ClientCertificate } from '../../../net/socket-security.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import type { SecretBox } from '../secret-box.ts';
 import { mapSubject, type Grant, type LoginRefusal } from './grant.ts';
 
@@ -53,14 +54,18 @@ export function certificateGrant(
  * Encrypts a client's certificate for another server of the cluster, which maps it to a user again. A relay or the dashboard needs
  * this to act for the client, because only the client has the private key.
  */
-export function sealCertificate(secrets: SecretBox, certificate: ClientCertificate): string {
-  const text = JSON.stringify({ untilMs: Date.now() + forwardedMs, certificate });
+export function sealCertificate(clock: Clock, secrets: SecretBox, certificate: ClientCertificate): string {
+  const text = JSON.stringify({ untilMs: clock.wallMs() + forwardedMs, certificate });
   return secrets.seal(sealName, Buffer.from(text)).toString('base64url');
 }
 
 /** Returns undefined unless a server of this cluster has recently sealed the certificate. */
-export function openCertificate(secrets: SecretBox, sealed: string): ClientCertificate | undefined {
+export function openCertificate(
+  clock: Clock,
+  secrets: SecretBox,
+  sealed: string,
+): ClientCertificate | undefined {
   const text = secrets.open(sealName, Buffer.from(sealed, 'base64url'))?.toString();
   const opened = text === undefined ? undefined : forwarded.safeParse(JSON.parse(text)).data;
-  return opened !== undefined && Date.now() < opened.untilMs ? opened.certificate : undefined;
+  return opened !== undefined && clock.wallMs() < opened.untilMs ? opened.certificate : undefined;
 }

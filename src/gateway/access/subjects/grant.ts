@@ -7,6 +7,7 @@ import {
   type UserMapping,
 } from '../../../model/subjects.ts';
 import type { ClientCertificate } from '../../../net/socket-security.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 
 /** A verified token or certificate, and the stored user to which it maps. */
 export interface Grant {
@@ -29,8 +30,8 @@ export interface LoginRefusal extends Refusal {
 }
 
 /** Returns why a grant no longer authenticates its subject, or undefined if it still does. */
-export function lapseOf({ subject, untilMs, key }: Grant): string | undefined {
-  if (Date.now() >= untilMs) return expiryText(subject);
+export function lapseOf(clock: Clock, { subject, untilMs, key }: Grant): string | undefined {
+  if (clock.wallMs() >= untilMs) return expiryText(subject);
   return key?.isWithdrawn === true
     ? "the issuer has withdrawn the token's signing key; get a new token"
     : undefined;

@@ -2,6 +2,7 @@ import type { IssuerSettings } from '../../../config/identity-keys.ts';
 import { toError } from '../../../errors/flotilla-error.ts';
 import type { IssuerStatus } from '../../../model/diagnostics.ts';
 import { LinkedSignal } from '../../../net/aborts.ts';
+import type { Clock, Scheduled } from '../../../runtime/clock.ts';
 import type { GatewayLogger } from '../../logger.ts';
 import { loadSigningKeys, type SigningKey } from './signing-keys.ts';
 
@@ -23,6 +24,7 @@ const unknownIdsMax = 1000;
 /** Keeps the signing keys of one issuer up to date in the background. While the issuer fails, the last keys stay valid. */
 export class Issuer implements Disposable {
   readonly settings: IssuerSettings;
+  readonly #clock: Clock;
   readonly #times: IssuerTimes;
   readonly #logger: GatewayLogger | undefined;
   readonly #closed = new AbortController();
@@ -30,13 +32,19 @@ export class Issuer implements Disposable {
   #problem = '';
   /** The key ids that tokens have named in vain, and whether a fetch has since confirmed that the issuer lacks them. */
   readonly #unknownIds = new Map<string | undefined, boolean>();
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Scheduled | undefined;
   #dueMs = Infinity;
   #startedMs = -Infinity;
   #fetching: Promise<void> | undefined;
   #waiting: Promise<void> | undefined;
 
-  constructor(settings: IssuerSettings, logger?: GatewayLogger, times: IssuerTimes = defaultTimes) {
+  constructor(
+    clock: Clock,
+    settings: IssuerSettings,
+    logger?: GatewayLogger,
+    times: IssuerTimes = defaultTimes,
+  ) {
+    this.#clock = clock;
     this.settings = settings;
     this.#logger = logger;
     this.#times = times;
@@ -67,30 +75,32 @@ export class Issuer implements Disposable {
     const fetching = this.#fetching;
     if (fetching === undefined) return Promise.resolve();
     return (this.#waiting ??= new Promise((resolve) => {
-      setTimeout(resolve, this.#times.waitMs).unref();
+      this.#clock.after(this.#times.waitMs, resolve, { ref: false });
       void fetching.then(resolve);
     }));
   };
 
   [Symbol.dispose](): void {
     this.#closed.abort();
-    clearTimeout(this.#timer);
+    this.#timer?.[Symbol.dispose]();
   }
 
   #schedule(atMs: number): void {
     if (atMs >= this.#dueMs || this.#closed.signal.aborted) return;
-    clearTimeout(this.#timer);
+    this.#timer?.[Symbol.dispose]();
     this.#dueMs = atMs;
     const start = (): void => void (this.#fetching = this.#fetch());
-    if (atMs <= performance.now()) start();
-    else this.#timer = setTimeout(start, atMs - performance.now()).unref();
+    if (atMs <= this.#clock.monotonicMs()) start();
+    else this.#timer = this.#clock.after(atMs - this.#clock.monotonicMs(), start, { ref: false });
   }
 
   async #fetch(): Promise<void> {
-    [this.#startedMs, this.#dueMs] = [performance.now(), Infinity];
+    [this.#startedMs, this.#dueMs] = [this.#clock.monotonicMs(), Infinity];
     const wanted = [...this.#unknownIds.keys()];
-    // On Node.js 20, `AbortSignal.any` lets the garbage collector remove a timeout, and the fetch would then hang forever.
-    using limit = new LinkedSignal(this.#closed.signal, AbortSignal.timeout(this.#times.timeoutMs));
+    using limit = new LinkedSignal(this.#closed.signal);
+    const expire = (): void =>
+      limit.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
+    const timeout = this.#clock.after(this.#times.timeoutMs, expire, { ref: false });
     try {
       this.#replace(await loadSigningKeys(this.settings, limit.signal));
       for (const id of wanted) this.#unknownIds.set(id, true);
@@ -98,6 +108,7 @@ export class Issuer implements Disposable {
     } catch (error) {
       this.#report(toError(error).message);
     }
+    timeout[Symbol.dispose]();
     [this.#fetching, this.#waiting] = [undefined, undefined];
     const isSettled =
       this.#problem === '' && [...this.#unknownIds].every(([id, isAbsent]) => isAbsent || this.#has(id));

@@ -3,6 +3,7 @@ import { done, refused, type Checked, type Refusal } from '../../../errors/outco
 import { refusesSubject } from '../../../model/access.ts';
 import type { LoginProvider } from '../../../model/subjects.ts';
 import type { ClientCertificate } from '../../../net/socket-security.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { usersNotLoaded } from '../authenticator.ts';
 import { keylessLogin, type UserSource } from '../login.ts';
 import type { Rights } from '../rights.ts';
@@ -18,6 +19,7 @@ export interface SubjectAuthenticatorDeps extends Pick<
   AuthSettings,
   'certificates' | 'allowsPlaintextTokens'
 > {
+  readonly clock: Clock;
   readonly tokens: TokenVerifier | undefined;
   readonly users: UserSource;
   readonly secrets: SecretBox;
@@ -81,7 +83,7 @@ export class SubjectAuthenticator {
 
   /** Authenticates the result of another server's `forward`. */
   byForwardedCertificate(sealed: string, isPrivate: boolean): Authenticated<Rights> {
-    const certificate = openCertificate(this.#deps.secrets, sealed);
+    const certificate = openCertificate(this.#deps.clock, this.#deps.secrets, sealed);
     return (
       this.plaintextRefusal(isPrivate) ??
       (certificate === undefined ? notForwarded : this.byCertificate(certificate))
@@ -91,13 +93,13 @@ export class SubjectAuthenticator {
   /** Returns what another server accepts in place of the login's certificate, or undefined if the login used none. */
   forward(rights: Rights): string | undefined {
     const certificate = rights instanceof SubjectLogin ? rights.grant.certificate : undefined;
-    return certificate && sealCertificate(this.#deps.secrets, certificate);
+    return certificate && sealCertificate(this.#deps.clock, this.#deps.secrets, certificate);
   }
 
   #logIn(grant: Grant | LoginRefusal): Authenticated<Rights> {
     if (grant.kind !== 'granted') return grant;
     const { users, ignoresExpiry = false } = this.#deps;
-    const lapse = lapseOf(grant);
+    const lapse = lapseOf(this.#deps.clock, grant);
     if (lapse !== undefined) return refusalOf(grant, lapse);
     const known = users();
     if (known === undefined) return usersNotLoaded;
@@ -108,7 +110,7 @@ export class SubjectAuthenticator {
     }
     if (refusesSubject(user.rules, grant.subject.name))
       return refusalOf(grant, refusedSubjectText(user.name));
-    return done(new SubjectLogin(keylessLogin(user, users), grant, !ignoresExpiry));
+    return done(new SubjectLogin(this.#deps.clock, keylessLogin(user, users), grant, !ignoresExpiry));
   }
 }
 

@@ -1,5 +1,6 @@
 import { refusesSubject, type AccessRule, type Action, type ResourceKind } from '../../../model/access.ts';
 import type { Subject } from '../../../model/subjects.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import type { Login } from '../login.ts';
 import type { Rights } from '../rights.ts';
 import { lapseOf, type Grant } from './grant.ts';
@@ -10,6 +11,7 @@ export const refusedSubjectText = (user: string): string =>
 /** One authentication with a token or a certificate. It has its user's rights until the grant lapses or the login is revoked (S82). */
 export class SubjectLogin implements Rights {
   readonly user: string;
+  readonly #clock: Clock;
   readonly #login: Login;
   readonly #expires: boolean;
   #grant: Grant;
@@ -17,7 +19,8 @@ export class SubjectLogin implements Rights {
   #admittedBy: readonly AccessRule[] | undefined;
   #isRefused = false;
 
-  constructor(login: Login, grant: Grant, expires: boolean) {
+  constructor(clock: Clock, login: Login, grant: Grant, expires: boolean) {
+    this.#clock = clock;
     this.user = login.user;
     this.#login = login;
     this.#grant = grant;
@@ -33,7 +36,7 @@ export class SubjectLogin implements Rights {
   }
 
   get lasting(): Rights {
-    return new SubjectLogin(this.#login, this.#grant, false);
+    return new SubjectLogin(this.#clock, this.#login, this.#grant, false);
   }
 
   get lapse(): string | undefined {
@@ -43,7 +46,7 @@ export class SubjectLogin implements Rights {
       this.#admittedBy = rules;
     }
     if (this.#isRefused) return refusedSubjectText(this.user);
-    return this.#expires ? lapseOf(this.#grant) : undefined;
+    return this.#expires ? lapseOf(this.#clock, this.#grant) : undefined;
   }
 
   get isRevoked(): boolean {

@@ -9,6 +9,7 @@ import {
   type LoginProvider,
   type Subject,
 } from '../../../model/subjects.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { lapseOf, mapSubject, type Grant, type LoginRefusal } from './grant.ts';
 import type { HeldKey, Issuer } from './issuer.ts';
 import { algorithms } from './signing-keys.ts';
@@ -29,18 +30,20 @@ const notJwt = unauthorized('the token is not a JSON Web Token; have the provide
 
 /** Verifies tokens synchronously, with the keys that the issuers have published. No refusal contains the token. */
 export class TokenVerifier {
+  readonly #clock: Clock;
   readonly #issuers: readonly Issuer[];
   readonly #verify: typeof verify;
   /** The grants by the hash of their token, oldest first. */
   readonly #cache = new Map<string, Grant>();
 
-  private constructor(issuers: readonly Issuer[], verifySignature: typeof verify) {
+  private constructor(clock: Clock, issuers: readonly Issuer[], verifySignature: typeof verify) {
+    this.#clock = clock;
     this.#issuers = issuers;
     this.#verify = verifySignature;
   }
 
-  static async open(issuers: readonly Issuer[]): Promise<TokenVerifier> {
-    return new TokenVerifier(issuers, (await import('jsonwebtoken')).default.verify);
+  static async open(clock: Clock, issuers: readonly Issuer[]): Promise<TokenVerifier> {
+    return new TokenVerifier(clock, issuers, (await import('jsonwebtoken')).default.verify);
   }
 
   get loginProviders(): readonly LoginProvider[] {
@@ -57,13 +60,13 @@ export class TokenVerifier {
     const cached = this.#cache.get(hash);
     if (cached !== undefined && cached.key?.isWithdrawn === false) return cached;
     const grant = this.#check(token.trim());
-    if (grant.kind === 'granted' && lapseOf(grant) === undefined) this.#remember(hash, grant);
+    if (grant.kind === 'granted' && lapseOf(this.#clock, grant) === undefined) this.#remember(hash, grant);
     return grant;
   }
 
   #remember(hash: string, grant: Grant): void {
     for (const [oldHash, old] of this.#cache) {
-      if (this.#cache.size < cachedTokensMax && lapseOf(old) === undefined) break;
+      if (this.#cache.size < cachedTokensMax && lapseOf(this.#clock, old) === undefined) break;
       this.#cache.delete(oldHash);
     }
     this.#cache.set(hash, grant);
@@ -88,7 +91,7 @@ export class TokenVerifier {
       return { ...refused('UNREACHABLE', text), keysFetched: issuer.fetched };
     }
     const key = keys.find((candidate) => this.#isSignedBy(candidate, token));
-    if (key !== undefined) return grantOf(issuer, claims, key);
+    if (key !== undefined) return grantOf(this.#clock, issuer, claims, key);
     if (keys.length === 0)
       return unauthorized(`the issuer does not publish the token's signing key ${quote(keyId)}`);
     // The issuer may have replaced the key and kept its id.
@@ -120,7 +123,7 @@ export class TokenVerifier {
 }
 
 /** Checks the claims of a token whose signature is valid. The caller checks the expiry time, as it must for a cached grant. */
-function grantOf({ settings }: Issuer, claims: Claims, key: HeldKey): Grant | LoginRefusal {
+function grantOf(clock: Clock, { settings }: Issuer, claims: Claims, key: HeldKey): Grant | LoginRefusal {
   const { issuer, audience, subjectClaim, clockSkew, users } = settings;
   // A service's token often lacks the claim that names a person.
   const [name = ''] = [...claimValues(claims, subjectClaim), ...claimValues(claims, 'sub')];
@@ -129,7 +132,7 @@ function grantOf({ settings }: Issuer, claims: Claims, key: HeldKey): Grant | Lo
   if (!claimValues(claims, 'aud').some((one) => audience.includes(one)))
     return refuse(`the token's audience is ${quote(aud)}, but must include ${audience.join(' or ')}`);
   if (typeof exp !== 'number') return refuse('the token has no expiry time');
-  if (typeof nbf !== 'number' || 1000 * nbf > Date.now() + clockSkew)
+  if (typeof nbf !== 'number' || 1000 * nbf > clock.wallMs() + clockSkew)
     return refuse("the token is not valid yet; compare this server's clock with the provider's");
   const expiresAtMs = Math.min(Math.max(0, Math.floor(1000 * exp)), timeMsMax);
   const subject: Subject = { name, method: 'token', issuer, expiresAtMs };

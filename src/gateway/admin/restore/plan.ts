@@ -5,6 +5,7 @@ import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import { restoredGroup } from '../../../model/restored-groups.ts';
 import type { ArchivedPart, Inspection, RestoreTarget } from '../../../model/topic-restore.ts';
 import { canBecome, isOrdered, slicesOf, type TopicConfig } from '../../../model/topics.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 
 /** `RestoreTopicRequest` in admin.proto describes the fields. */
 export interface TopicRestoreRequest {
@@ -111,7 +112,12 @@ function recreationProblem(atMs: number, { parts }: Source, existing: Existing):
  * Returns the settings with which to create the target. It keeps its broker groups if they are still open.
  * @param open the broker groups that accept new topics
  */
-export function newTarget(name: string, { config, parts }: Source, open: readonly string[]): TopicConfig {
+export function newTarget(
+  clock: Clock,
+  name: string,
+  { config, parts }: Source,
+  open: readonly string[],
+): TopicConfig {
   const { placement, ...settings } = config;
   const permission = holdsSends(config) ? 'READ' : config.permission;
   if (isPerBrokerGroup(name) || (placement === undefined && open.length === 1))
@@ -119,7 +125,7 @@ export function newTarget(name: string, { config, parts }: Source, open: readonl
   const kept = (placement === undefined ? [...parts.keys()] : ownersOf(placement)).filter((group) =>
     open.includes(group),
   );
-  const first = placed(kept.length > 0 ? kept : open.slice(0, 1), Date.now(), slicesOf(config));
+  const first = placed(kept.length > 0 ? kept : open.slice(0, 1), clock.wallMs(), slicesOf(config));
   return {
     ...settings,
     name,

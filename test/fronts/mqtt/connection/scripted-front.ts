@@ -26,6 +26,7 @@ import type {
   StepResult,
   WatchSessionsResult,
 } from '../../../../src/model/sessions/requests.ts';
+import { systemClock } from '../../../../src/runtime/clock.ts';
 import { FakeBackend } from '../../../support/fake-backend.ts';
 
 /** The calls of one kind that wait for the test to respond to them. */
@@ -106,6 +107,7 @@ export class ScriptedFront implements Disposable {
   constructor(mode: MemberMode = 'open') {
     setMaxListeners(0, this.#stopped.signal);
     const store: SessionStore = {
+      clock: systemClock,
       topic: 'mqtt',
       ensureTopic: () => Promise.resolve(done(null)),
       prepare: (encoded) => validated(() => prepareEncoded(encoded, Date.now())),

@@ -5,6 +5,7 @@ import { decodePacketIds, encodePacketIds } from '../../../../src/fronts/mqtt/co
 import { clientCauses } from '../../../../src/fronts/mqtt/events/causes.ts';
 import { problems } from '../../../../src/fronts/mqtt/connection/problems.ts';
 import { retry } from '../../../../src/fronts/retry.ts';
+import { systemClock } from '../../../../src/runtime/clock.ts';
 import { namesIn, publish, ScriptedFront, stepResult } from './scripted-front.ts';
 
 const diskFull = refused('DISK_FULL', 'the disk is full');
@@ -68,8 +69,8 @@ test('retrying ends at the timeout, and never reports an unknown outcome as refu
   const limits = { timeoutMs: 100, signal: new AbortController().signal };
   const call = (): Promise<ReturnType<typeof unknown>> =>
     Promise.resolve(outcomes.shift() ?? refused('NO_LEADER', 'no leader'));
-  t.is((await retry(call, limits)).kind, 'unknown');
-  t.is((await retry(call, limits)).kind, 'refused');
+  t.is((await retry(systemClock, call, limits)).kind, 'unknown');
+  t.is((await retry(systemClock, call, limits)).kind, 'refused');
 });
 
 test('a refused step is a reason code in MQTT 5 and a closed connection in 3.1.1, and its saves are stored', async (t) => {

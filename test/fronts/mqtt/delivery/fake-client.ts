@@ -20,8 +20,8 @@ export class FakeBroker {
   readonly commits: ((isAcknowledged: boolean) => void)[] = [];
   commitsAtOnce = true;
 
-  constructor(store: FakeStore, options?: SubscribersOptions) {
-    this.subscribers = createSubscribers(store, options);
+  constructor(store: FakeStore, options?: Partial<SubscribersOptions>) {
+    this.subscribers = createSubscribers(store, { wallMs: Date.now, ...options });
   }
 
   propose(commit: (isAcknowledged: boolean) => void): void {

@@ -6,6 +6,7 @@ import { messageRecord } from '../../../../src/model/message/message-record.ts';
 import type { PublishedMessage } from '../../../../src/model/mqtt/message.ts';
 import { matchesFilter } from '../../../../src/model/mqtt/names.ts';
 import { MqttRecords } from '../../../../src/model/mqtt/records.ts';
+import { systemClock } from '../../../../src/runtime/clock.ts';
 
 export interface Logged extends PublishedMessage {
   readonly offset: number;
@@ -18,6 +19,7 @@ export async function turns(count = 30): Promise<void> {
 
 /** A topic in memory, with small pages and responses that take a few turns of the event loop. */
 export class FakeStore implements DeliveryStore {
+  readonly clock = systemClock;
   readonly log: Logged[] = [];
   readonly retained = new Map<string, Logged>();
   readonly calls = { tail: 0, catchUp: 0, retained: 0, polling: 0 };

@@ -162,7 +162,7 @@ test('a delivery has the remaining expiry, the subscription ids and the flags', 
   const memory = await MemoryLink.open(5);
   const message = stored({
     expirySeconds: 100_000,
-    storedMs: Date.now() - 60_000_000,
+    storedMs: 1000,
     properties: hex('03 0001 78'),
   });
   memory.link.publish(message, {
@@ -171,12 +171,13 @@ test('a delivery has the remaining expiry, the subscription ids and the flags', 
     isDuplicate: true,
     retain: true,
     subscriptionIds: [1, 20_000],
+    sentMs: 60_001_000,
   });
   const [packet] = await memory.responses();
   const properties = { contentType: 'x', subscriptionIdentifier: [1, 20_000] };
   t.like(packet, { qos: 2, messageId: 300, dup: true, retain: true, properties });
   const remaining = packet?.cmd === 'publish' ? (packet.properties?.messageExpiryInterval ?? 0) : 0;
-  t.true(remaining > 39_000 && remaining <= 40_000);
+  t.is(remaining, 40_000);
 });
 
 test("nothing exceeds the client's Maximum Packet Size", async (t) => {

@@ -15,6 +15,7 @@ import type { Port } from '../../../../src/fronts/transport/listen.ts';
 import { webSocketUpgrader } from '../../../../src/fronts/transport/websocket.ts';
 import { splitAddress } from '../../../../src/net/address.ts';
 import { TlsFiles } from '../../../../src/net/tls-files.ts';
+import { systemClock } from '../../../../src/runtime/clock.ts';
 import { testAuthority, writeIdentity } from '../../../support/certificates.ts';
 import { tempDir } from '../../../support/temp-dir.ts';
 import { RawClient } from '../raw-client.ts';
@@ -40,7 +41,7 @@ async function listen(t: ExecutionContext, tlsMode?: 'optional' | 'required'): P
   const files = await TlsFiles.open({ paths: { certFile, keyFile } });
   t.teardown(() => files[Symbol.dispose]());
   const tls = tlsMode && { files, required: tlsMode === 'required', clientCertificates: false };
-  const port = await listenMqtt({ address: '127.0.0.1:0', tls, logger }, echo);
+  const port = await listenMqtt({ clock: systemClock, address: '127.0.0.1:0', tls, logger }, echo);
   t.teardown(() => port[Symbol.asyncDispose]());
   return port;
 }
