@@ -10,14 +10,14 @@ const refreshMs = 100;
 
 interface LocalViewDeps {
   readonly config: Pick<BrokerConfig, 'group' | 'name' | 'members'>;
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, 'every'>;
   readonly replica: Replica;
   readonly directory: ClusterDirectory;
 }
 
 /**
- * Keeps this process's routing information (the cluster directory) up to date with the state of the local broker group. A leader
- * change is copied immediately, and other changes within 100 ms. The NameServers supply details that this broker lacks, such as a
+ * Keeps this process's routing information (the cluster directory) up to date with the state of the local broker group. Leader and
+ * topic changes are copied immediately, and other changes within 100 ms. The NameServers supply details that this broker lacks, such as a
  * member's address. While this broker is not a member of its broker group, the directory uses only data from the NameServers.
  */
 export function followOwnGroup(deps: LocalViewDeps): Disposable & { lead(): void } {
@@ -57,6 +57,11 @@ export function followOwnGroup(deps: LocalViewDeps): Disposable & { lead(): void
     );
   };
   const subscription = deps.replica.node.soft$.subscribe(refresh);
+  subscription.add(
+    deps.replica.store.topicChanges$.subscribe((delta) => {
+      if (!deps.directory.changeLocalTopics(delta)) refresh();
+    }),
+  );
   const timer = deps.clock.every(refreshMs, refresh);
   return {
     // A new leader may have just raised the data format.

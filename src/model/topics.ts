@@ -258,3 +258,12 @@ function indexOf(index: TopicIndex | undefined): Pick<TopicConfig, 'index'> {
 export function placementOf({ placement }: TopicConfig): Pick<TopicConfig, 'placement'> {
   return placement === undefined ? {} : { placement };
 }
+
+/** The changes between two versions of a broker group's topics. */
+export interface TopicsDelta {
+  readonly fromVersion: number;
+  readonly version: number;
+  /** The topics that were created or changed. */
+  readonly topics: readonly TopicConfig[];
+  readonly removedTopics: readonly string[];
+}

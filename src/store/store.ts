@@ -1,3 +1,4 @@
+import { Subject, type Observable } from 'rxjs';
 import type { BoundaryStates } from '../commitlog/floor/boundary-states.ts';
 import { assert, FlotillaError } from '../errors/flotilla-error.ts';
 import { Refusals } from '../metrics/refusals.ts';
@@ -15,7 +16,7 @@ import { type EntryReader, minOffset, type QueueIndex, type RecordReader } from 
 import type { OpenStateDb } from './checkpoint/state-db.ts';
 import { decodeImage, encodeImage } from './checkpoint/state-image.ts';
 import { ReplicatedState } from './state.ts';
-import type { TopicConfig } from '../model/topics.ts';
+import type { TopicConfig, TopicsDelta } from '../model/topics.ts';
 import type { SkippedRecords } from './replay/skipped-records.ts';
 
 export interface StoreOptions extends Partial<StoreLimits> {
@@ -83,6 +84,9 @@ export class Store implements AsyncDisposable {
    */
   #waiting: StateSnapshot | undefined;
   #running: Promise<void> | undefined;
+  readonly #topicChanges$ = new Subject<TopicsDelta>();
+  readonly #changedTopics = new Set<string>();
+  #publishedVersion = 0;
 
   private constructor(options: StoreOptions, { state, file }: { state: ReplicatedState; file: StateFile }) {
     this.groupName = options.groupName;
@@ -97,6 +101,7 @@ export class Store implements AsyncDisposable {
     this.#file = file;
     this.#openFile = () => StateFile.open(options.dir, options.openDb);
     this.#persisted = state.appliedIndex;
+    this.#trackTopics();
   }
 
   /**
@@ -174,6 +179,34 @@ export class Store implements AsyncDisposable {
     return this.state.topics.version;
   }
 
+  /** Emits the changes to `topics`. `install` emits nothing, so the next delta does not start where the previous one ended. */
+  get topicChanges$(): Observable<TopicsDelta> {
+    return this.#topicChanges$;
+  }
+
+  /** Emits the topic changes since the last call. `apply` does not emit them, so that consecutive entries share one delta. */
+  publishTopicChanges(): void {
+    const fromVersion = this.#publishedVersion;
+    const version = this.topicsVersion;
+    if (version === fromVersion) return;
+    const topics: TopicConfig[] = [];
+    const removedTopics: string[] = [];
+    for (const name of this.#changedTopics) {
+      const config = this.#state.topics.live.get(name);
+      if (config === undefined || this.#state.relocations.isHidden(name)) removedTopics.push(name);
+      else topics.push(config);
+    }
+    this.#changedTopics.clear();
+    this.#publishedVersion = version;
+    this.#topicChanges$.next({ fromVersion, version, topics, removedTopics });
+  }
+
+  #trackTopics(): void {
+    this.#changedTopics.clear();
+    this.#publishedVersion = this.topicsVersion;
+    this.#state.topics.onChanged = (name) => void this.#changedTopics.add(name);
+  }
+
   /** Applies the next committed log entry synchronously. */
   apply(batch: BatchInfo): void {
     const { offset } = batch;
@@ -211,6 +244,7 @@ export class Store implements AsyncDisposable {
     prepared.topics.version = this.#state.topics.version + 1;
     this.#prepared = undefined;
     this.#state = prepared;
+    this.#trackTopics();
     this.#replaced = true;
     this.#waiting = undefined;
     this.queues.drop(() => true);

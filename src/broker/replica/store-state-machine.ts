@@ -103,6 +103,7 @@ export class StoreStateMachine implements StateMachine {
       this.#session?.applied(batch.index);
     }
     this.#noteCommits(appliedMs);
+    this.#store.publishTopicChanges();
   }
 
   #applyEntry(entry: BatchInfo): void {

@@ -185,7 +185,7 @@ export class TopicAdmin {
     if (refusal !== undefined) return refusal;
     const { groups } = this.#backend.view;
     const hosts = groupsWith(topic, groups);
-    // The cluster view may not show a new topic yet.
+    // Only the leader's own view is certain to show a new topic.
     const outcomes = await Promise.all(
       (hosts.length > 0 ? hosts : groups).map(({ name: brokerGroup }) =>
         this.#backend.call(describeQueues, { brokerGroup, topic, atMs }, limits),

@@ -23,6 +23,7 @@ import type { MemoryBudget } from '../../net/memory/budget.ts';
 import { maySpend, type Share } from '../../store/share.ts';
 import { defaultForwardLimits, type ForwardLimits, type RouterPlatform } from './service-deps.ts';
 import type { ClusterView } from '../../model/cluster.ts';
+import { differsOnlyInTopics } from '../view/routes.ts';
 
 export interface RouterDeps {
   readonly platform: RouterPlatform;
@@ -83,6 +84,7 @@ export class LeaderCalls implements Disposable {
   #bytes = 0;
   #sweepTimer: Scheduled | undefined;
   #sweepAtMs = Infinity;
+  #view: ClusterView | undefined;
   #closed = false;
 
   constructor(deps: RouterDeps, giveBack: ClusterBackend['giveBack']) {
@@ -204,7 +206,11 @@ export class LeaderCalls implements Disposable {
 
   #onView(): void {
     if (this.#closed) return;
-    for (const { name } of this.#deps.view().groups) this.#redirect(name);
+    const before = this.#view;
+    this.#view = this.#deps.view();
+    // Redirecting visits every pending call, which is too expensive to repeat for each new topic.
+    if (before !== undefined && differsOnlyInTopics(before, this.#view)) return;
+    for (const { name } of this.#view.groups) this.#redirect(name);
     this.#leaders.prune();
   }
 

@@ -24,7 +24,14 @@ import { EveryGroup, type Change } from './every-group.ts';
 import { PartCalls } from './parts.ts';
 import { SharedTopics } from './shared-topics.ts';
 import { SliceSends } from './slice-sends.ts';
-import { isMissing, groupsUnknown, placementOf, TopicPlaces, type TopicPlace } from './topic-places.ts';
+import {
+  isMissing,
+  groupsUnknown,
+  placementOf,
+  TopicPlaces,
+  type FollowRecreated,
+  type TopicPlace,
+} from './topic-places.ts';
 import { homeFirst, ownersOf, versionOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { ClusterView } from '../../model/cluster.ts';
@@ -62,6 +69,12 @@ export class Router implements ClusterBackend, AsyncDisposable {
    */
   readonly #follow = <Req, Res>(what: CallRequest<Req, Res>, limits: CallLimits): Promise<Outcome<Res>> =>
     this.#sends.follow(what, limits);
+  readonly #followRecreated: FollowRecreated = (outcome, what, { route, placement }, limits) => {
+    if (!isMissing(outcome)) return outcome;
+    return this.#places
+      .findRecreated(what.topic, placement, limits)
+      .then((found) => (found === undefined ? outcome : this.#onPlace(what, found, limits, route)));
+  };
 
   constructor(deps: RouterDeps) {
     this.#deps = deps;
@@ -74,7 +87,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     this.#parts = new PartCalls({ clock, calls, outages });
     this.#places = new TopicPlaces(deps, { calls, parts: this.#parts, outages });
     this.#everyGroup = new EveryGroup(deps, this.#calls);
-    const shared = { clock, calls, outages, places: this.#places };
+    const shared = { clock, calls, outages, places: this.#places, followRecreated: this.#followRecreated };
     this.#sends = new SliceSends({ ...shared, refusals: deps.refusals });
     this.#shared = new SharedTopics({ ...shared, sends: this.#sends });
   }
@@ -180,12 +193,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const placement = place?.config.placement;
     if (placement === undefined || shared === undefined)
       return this.#onTopic(what, place?.group, limits, shared);
-    return this.#shared.call(what, { route: shared, placement }, limits).then((outcome) => {
-      if (!isMissing(outcome)) return outcome;
-      return this.#places
-        .findRecreated(what.topic, placement, limits)
-        .then((found) => (found === undefined ? outcome : this.#onPlace(what, found, limits, shared)));
-    });
+    return this.#shared.call(what, { route: shared, placement }, limits);
   }
 
   /** Routes a request to all broker groups of a topic, and repeats it if the result names more of them (`SharedPartsRoute.config`). */

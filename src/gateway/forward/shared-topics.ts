@@ -12,7 +12,7 @@ import type { TopicRequest } from './call.ts';
 import type { LeaderCalls } from './leader-calls.ts';
 import type { Outages } from './outages.ts';
 import type { SliceSends } from './slice-sends.ts';
-import { isMissing, type TopicPlaces } from './topic-places.ts';
+import { isMissing, type FollowRecreated, type TopicPlaces } from './topic-places.ts';
 
 /**
  * A pretend elapsed time that is longer than any long poll. `Operation.again` subtracts the elapsed time from a request's poll
@@ -26,17 +26,20 @@ export class SharedTopics {
   readonly #outages: Outages;
   readonly #places: TopicPlaces;
   readonly #sends: SliceSends;
+  readonly #followRecreated: FollowRecreated;
 
   constructor(parts: {
     readonly calls: LeaderCalls;
     readonly outages: Outages;
     readonly places: TopicPlaces;
     readonly sends: SliceSends;
+    readonly followRecreated: FollowRecreated;
   }) {
     this.#calls = parts.calls;
     this.#outages = parts.outages;
     this.#places = parts.places;
     this.#sends = parts.sends;
+    this.#followRecreated = parts.followRecreated;
   }
 
   call<Req, Res>(
@@ -44,15 +47,16 @@ export class SharedTopics {
     { route, placement }: { readonly route: SharedRoute<Req, Res>; readonly placement: Placement },
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
+    if (route.to === 'write target') return this.#sends.send(what, { route, placement }, limits);
+    const follow = (outcome: Outcome<Res>): Outcome<Res> | Promise<Outcome<Res>> =>
+      this.#followRecreated(outcome, what, { route, placement }, limits);
     switch (route.to) {
-      case 'write target':
-        return this.#sends.send(what, { route, placement }, limits);
       case 'home':
-        return this.#calls.call({ ...what, group: homeOf(placement) }, limits);
+        return this.#calls.call({ ...what, group: homeOf(placement) }, limits).then(follow);
       case 'holder':
-        return this.#askForMessage(what, { route, placement }, limits);
+        return this.#askForMessage(what, { route, placement }, limits).then(follow);
       case 'parts':
-        return this.#askParts(what, { route, placement }, limits);
+        return this.#askParts(what, { route, placement }, limits).then(follow);
       default:
         return unreachable(route);
     }

@@ -16,7 +16,7 @@ import { heldBytes, type SharedWriteRoute } from '../operations/operation.ts';
 import { wasRedirected, wasMoved, type CallRequest, type TopicRequest } from './call.ts';
 import type { LeaderCalls } from './leader-calls.ts';
 import type { Outages } from './outages.ts';
-import { isMissing, type TopicPlace, type TopicPlaces } from './topic-places.ts';
+import { isMissing, type FollowRecreated, type TopicPlace, type TopicPlaces } from './topic-places.ts';
 
 interface SliceSendsDeps {
   readonly clock: Clock;
@@ -25,6 +25,7 @@ interface SliceSendsDeps {
   readonly calls: LeaderCalls;
   readonly outages: Outages;
   readonly places: TopicPlaces;
+  readonly followRecreated: FollowRecreated;
 }
 
 /** The inputs for choosing a send's broker group: the operation's routing rules and the topic's placement. */
@@ -73,8 +74,11 @@ export class SliceSends {
     choice: Choice<Req, Res>,
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
-    const outcome = await this.#try(what, choice, limits);
-    return isElsewhere(outcome) ? this.#follow(what, choice.route, choice.placement, limits) : outcome;
+    const first = await this.#try(what, choice, limits);
+    const outcome = isElsewhere(first)
+      ? await this.#follow(what, choice.route, choice.placement, limits)
+      : first;
+    return this.#deps.followRecreated(outcome, what, choice, limits);
   }
 
   /**

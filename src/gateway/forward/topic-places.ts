@@ -7,6 +7,8 @@ import { describeTopic } from '../operations/topics.ts';
 import { isComplete, isOpen } from '../../model/cluster.ts';
 import { placed, versionOf, type Placement } from '../../model/placement.ts';
 import type { TopicConfig, TopicStatus } from '../../model/topics.ts';
+import type { SharedRoute } from '../operations/operation.ts';
+import type { TopicRequest } from './call.ts';
 
 interface Asking {
   readonly calls: LeaderCalls;
@@ -38,6 +40,17 @@ export const groupsUnknown = refused(
   'this server has not discovered the broker groups yet; retry, and check that the brokers can reach a NameServer',
 );
 const never = new AbortController().signal;
+
+/**
+ * Reroutes a request that was refused with TOPIC_NOT_FOUND, if the topic was recreated in another broker group. Returns any other
+ * outcome unchanged, without creating a promise.
+ */
+export type FollowRecreated = <Req, Res>(
+  outcome: Outcome<Res>,
+  what: TopicRequest<Req, Res>,
+  choice: { readonly route: SharedRoute<Req, Res>; readonly placement: Placement },
+  limits: CallLimits,
+) => Outcome<Res> | Promise<Outcome<Res>>;
 
 /**
  * Finds the broker groups that host a topic. The lookup uses the cluster view, and queries the leaders if the view lacks the

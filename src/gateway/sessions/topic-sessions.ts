@@ -44,7 +44,7 @@ export class TopicSessions implements SessionStore {
 
   async ensureTopic(limits: CallLimits, settings = mqttSettings): Promise<Outcome<null>> {
     const { backend } = this.#state;
-    // Ask the leader, because the cluster view may still show a topic that has just been deleted.
+    // Ask the leader, because any other broker's view may still show a topic whose deletion was acknowledged.
     const found = await backend.call(describeTopic, this.topic, limits);
     if (found.kind === 'unknown') return refused('NO_LEADER', found.message);
     if (found.kind === 'refused' && found.code !== 'TOPIC_NOT_FOUND') return found;

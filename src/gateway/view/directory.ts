@@ -10,9 +10,9 @@ import {
   silentGroup,
   withKnownTopics,
 } from './routes.ts';
-import { copyTopics } from './topic-table.ts';
+import { applyTopicChanges, copyTopics } from './topic-table.ts';
 import type { WatchState } from './watch-client.ts';
-import type { TopicConfig } from '../../model/topics.ts';
+import type { TopicConfig, TopicsDelta } from '../../model/topics.ts';
 import type { BrokerGroupInfo, BrokerGroupMode, BrokerInfo, ClusterView } from '../../model/cluster.ts';
 
 /** A broker's own information about its broker group, which does not depend on a NameServer. */
@@ -126,6 +126,19 @@ export class ClusterDirectory implements Disposable {
       mode: local.mode,
     });
     if (this.#local !== previous || hasOthers) this.#refresh();
+  }
+
+  /**
+   * Updates the topics of this broker's own broker group without comparing all of them. Returns false if the delta does not
+   * start at the directory's version, in which case the caller must call `setLocal`.
+   */
+  changeLocalTopics(delta: TopicsDelta): boolean {
+    const previous = this.#local;
+    if (previous === undefined || delta.fromVersion !== this.#localTopicsVersion) return false;
+    this.#localTopicsVersion = delta.version;
+    this.#local = settleGroup(previous, { ...previous, topics: applyTopicChanges(previous.topics, delta) });
+    if (this.#local !== previous) this.#refresh();
+    return true;
   }
 
   [Symbol.dispose](): void {

@@ -53,6 +53,18 @@ export function sameBesidesTopics(a: BrokerGroupInfo, b: BrokerGroupInfo): boole
   );
 }
 
+/** Whether some topics have changed, and the broker groups are otherwise equal. */
+export function differsOnlyInTopics(
+  { groups: before }: ClusterView,
+  { groups: after }: ClusterView,
+): boolean {
+  return (
+    before.length === after.length &&
+    before.some(({ topics }, at) => topics !== after[at]?.topics) &&
+    before.every((group, at) => sameBesidesTopics(group, after[at] ?? group))
+  );
+}
+
 /**
  * Returns the new description of a broker group (`next`), but reuses the objects of `previous` for the unchanged parts. Returns
  * `previous` itself if nothing changed. Reusing objects prevents spurious updates, because cluster views are compared by

@@ -34,7 +34,10 @@ export function applyRelocationCommand(
     for (const { config } of inheritingFrom(topics, command.source)) stagePart(state, config.name);
     relocations.transfers.set({ ...transfer, partial: Buffer.alloc(0) });
   } else {
-    for (const name of relocations.arrivingFrom(command.source)) relocations.update(name, { phase: 'bound' });
+    for (const name of relocations.arrivingFrom(command.source)) {
+      relocations.update(name, { phase: 'bound' });
+      topics.onChanged(name);
+    }
     for (const topic of inheritingFrom(topics, command.source)) activatePart(state, topic, position);
     relocations.transfers.set({ ...transfer, activated: command.attempt });
     topics.version += 1;

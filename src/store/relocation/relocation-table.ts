@@ -129,7 +129,11 @@ export class RelocationTable extends RowTable<Relocation> {
   /** Returns the topics without the hidden copies. */
   visible(live: ReadonlyMap<string, TopicConfig>): ReadonlyMap<string, TopicConfig> {
     if (this.active.size === 0) return live;
-    return new Map([...live].filter(([name]) => this.active.get(name)?.phase !== 'arriving'));
+    return new Map([...live].filter(([name]) => !this.isHidden(name)));
+  }
+
+  isHidden(name: string): boolean {
+    return this.active.get(name)?.phase === 'arriving';
   }
 
   protected override replaced(old: Relocation | undefined, row: Relocation | undefined): void {

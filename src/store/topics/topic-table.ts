@@ -29,6 +29,8 @@ export class TopicTable {
   groupRows = 0;
   /** Called when a consumer group has lost its progress on a topic, or with the group '' when the topic was deleted. */
   onRemoved: (topic: string, group: string) => void = () => undefined;
+  /** Called when a topic is created, changed or deleted, and when a relocated topic becomes visible. */
+  onChanged: (topic: string) => void = () => undefined;
   #indexes = { version: -1, settings: new Map<string, TopicIndex>() };
   /** Increases whenever a topic is created, changed or deleted. */
   version = 0;
@@ -116,7 +118,7 @@ export class TopicTable {
     const topic = known ?? this.create(config, part);
     if (known === undefined || topic.place(config)) {
       topic.expectQueues(queues);
-      this.#live.set(config.name, topic.routed);
+      this.#setLive(topic);
       this.version += 1;
     }
     return topic;
@@ -167,7 +169,7 @@ export class TopicTable {
     const topic = this.get(change.name);
     if (topic === undefined) return undefined;
     topic.change(change, position);
-    this.#live.set(change.name, topic.routed);
+    this.#setLive(topic);
     this.version += 1;
     return topic;
   }
@@ -184,6 +186,7 @@ export class TopicTable {
     topic.growths = [];
     topic.barriers.clear();
     this.#live.delete(name);
+    this.onChanged(name);
     this.onRemoved(name, '');
     this.version += 1;
     return removed;
@@ -284,13 +287,18 @@ export class TopicTable {
   restore(topic: TopicState): void {
     topic.keepsBelowFloor = this.#keepsBelowFloor;
     this.#all.set(topic.config.name, topic);
-    if (!topic.deleted) this.#live.set(topic.config.name, topic.routed);
+    if (!topic.deleted) this.#setLive(topic);
   }
 
   restoreProgress(progress: QueueProgress): void {
     const topic = this.get(progress.ref.topic);
     assert(topic !== undefined, `progress of the unknown topic ${progress.ref.topic}`);
     this.#addProgress(topic, progress);
+  }
+
+  #setLive({ routed }: TopicState): void {
+    this.#live.set(routed.name, routed);
+    this.onChanged(routed.name);
   }
 
   #addProgress(topic: TopicState, progress: QueueProgress): void {

@@ -281,3 +281,21 @@ test('a drain moves all topics that commits have used to one broker group', asyn
   await groups.until(() => placements().length === names.length);
   t.is(new Set(placements().map(homeOf)).size, 1);
 });
+
+test('the target publishes a relocated topic when it becomes visible, and not before', async (t) => {
+  const scene = await Scene.open(t);
+  const { store } = scene.target;
+  const apply = store.apply.bind(store);
+  store.apply = (batch) => {
+    apply(batch);
+    store.publishTopicChanges();
+  };
+  const shown = new Map(store.topics);
+  store.topicChanges$.subscribe(({ topics, removedTopics }) => {
+    for (const config of topics) shown.set(config.name, config);
+    for (const name of removedTopics) shown.delete(name);
+    t.deepEqual([...shown.keys()].sort(), [...store.topics.keys()].sort());
+  });
+  await scene.round();
+  t.true(shown.has(topic));
+});
