@@ -23,7 +23,7 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'segment ends early before the upgrade is finalized',
     rule: 'S36',
     file: 'src/commitlog/write/batch-placer.ts',
-    old: 'format >= dataFormats.retention',
+    old: 'format >= dataFormats.earlySegmentEnds',
     new: 'format >= dataFormats.first',
   },
   {

@@ -84,7 +84,7 @@ export function isReadOnly(groups: readonly Pick<BrokerGroupInfo, 'mode'>[]): bo
 
 /** Returns the data format that a broker group needs in order to store the mode. */
 export function formatForMode(mode: BrokerGroupMode): number {
-  return mode === 'read-only' ? dataFormats.retention : dataFormats.moves;
+  return mode === 'read-only' ? dataFormats.readOnlyGroups : dataFormats.moves;
 }
 
 /** Whether a broker group other than `without` is open for new messages. */

@@ -41,12 +41,18 @@ export function tokenTimes(
   return { expiresAtMs: toMs(exp), issuedAtMs: toMs(iat) };
 }
 
+/** The texts that `isTokenLapse` recognizes. Released clients match them, so they must not change. */
+export const lapseTexts = {
+  expired: (method: string): string => `the ${method} expired at`,
+  withdrawnKey: "has withdrawn the token's signing key",
+  unpublishedKey: "does not publish the token's signing key",
+} as const;
+
 /**
  * Whether a server's UNAUTHORIZED message says that only a newer token is needed. Clients rely on this text, because their own
  * clock may be wrong.
  */
 export function isTokenLapse(message: string): boolean {
-  return /the token expired at|has withdrawn the token's signing key|does not publish the token's signing key/.test(
-    message,
-  );
+  const { expired, withdrawnKey, unpublishedKey } = lapseTexts;
+  return [expired('token'), withdrawnKey, unpublishedKey].some((text) => message.includes(text));
 }

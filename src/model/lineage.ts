@@ -2,11 +2,11 @@
 export const abandonedProblem =
   'the broker group has continued without this broker, for example after a restore, so the broker replicates nothing and cannot be used for a failover';
 
-/** The obstacle to a recovery on such a broker. */
+/** The recovery problem on such a broker. */
 export const abandonedMemberProblem =
   'the broker group has continued without it, for example after a restore, so it lacks every write since then; start or restore the newer brokers or, to discard those writes, pass --force';
 
-/** The obstacle to a recovery that a broker reports for up to 20 s after its start. Commands wait until it ends. */
+/** The recovery problem that a broker reports for up to 20 s after its start. Commands wait until it ends. */
 export const archiveCheckPending =
   'it is still checking whether a leader writes to the archive; try again in 15 s';
 

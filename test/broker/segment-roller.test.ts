@@ -34,7 +34,7 @@ class FakeLeader {
       boundaries: { bytesAt: () => undefined },
       retention: { ...retention, maxAgeMs: 12 * 60_000 },
       logger: { info: note, warn: note, error: note },
-      format: () => dataFormats.retention,
+      format: () => dataFormats.earlySegmentEnds,
       session: () => ({
         beginSegment: (reply) => {
           this.send(8);
@@ -46,7 +46,7 @@ class FakeLeader {
   }
 
   static async start(): Promise<FakeLeader> {
-    const config = { ...initialConfig, format: dataFormats.retention };
+    const config = { ...initialConfig, format: dataFormats.earlySegmentEnds };
     return new FakeLeader(await new SimMachine(1).open({ segmentBytes: 64 * mib, initialConfig: config }));
   }
 
@@ -122,7 +122,7 @@ test('the limits follow the volume, maxBytes and the size of the snapshots', (t)
 });
 
 test('the warning names what does not suit the volume', (t) => {
-  const log = { format: dataFormats.retention, position: 0 };
+  const log = { format: dataFormats.earlySegmentEnds, position: 0 };
   t.is(volumeWarning(defaults, log), undefined);
   t.regex(volumeWarning(defaults, { ...log, format: 6 }) ?? '', /finalize-upgrade/);
   t.regex(volumeWarning({ ...defaults, snapshotBytes: gib }, log) ?? '', /snapshots/);

@@ -22,7 +22,7 @@ import { onDisk, tempDir } from './helpers.ts';
 import { addFile, flipLastBit, openFiles, rangesOf } from './queue-transfer.ts';
 
 const segmentBytes = 1 << 20;
-const format = dataFormats.retention;
+const format = dataFormats.queueFiles;
 
 function floorAt(segment: number): LogFloor {
   const config = { version: 1, members: [] };

@@ -16,7 +16,7 @@ import { draft, initialConfig, LogDriver, logOptions, onDisk, tempDir } from './
 import { SimMachine } from './sim-machine.ts';
 
 const segmentBytes = 2 ** 30;
-const options = { segmentBytes, initialConfig: { ...initialConfig, format: dataFormats.retention } };
+const options = { segmentBytes, initialConfig: { ...initialConfig, format: dataFormats.earlySegmentEnds } };
 const entryBytes = 1000;
 /** The file size of a sealed segment with three entries. */
 const sealedBytes = 3 * entryBytes + batchHeader.bytes + footerBytes;
@@ -68,7 +68,7 @@ test('S36 a follower ends its segments where the leader did, whatever its own li
 });
 
 test('S36 no segment ends early before the upgrade is finalized', async (t) => {
-  const config = { ...initialConfig, format: dataFormats.retention - 1 };
+  const config = { ...initialConfig, format: dataFormats.earlySegmentEnds - 1 };
   const driver = await new SimMachine(1).open({ initialConfig: config });
   driver.log.placer.endActive();
   t.is(fill(driver, 5).at(-1)?.offset, 4 * entryBytes);

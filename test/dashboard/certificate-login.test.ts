@@ -70,9 +70,9 @@ test.serial('the login page says why a certificate is refused, and accepts a sec
 });
 
 test('the dashboard does not act for a subject if it would call another machine without TLS', (t) => {
-  const obstacleOf = (...addresses: string[]): string | undefined =>
+  const transportProblem = (...addresses: string[]): string | undefined =>
     new Login({ identify: undefined, onFailedLogin: () => t.fail(), addresses: () => addresses })
       .subjectProblem?.message;
-  t.is(obstacleOf('127.0.0.1:10911'), undefined);
-  t.regex(obstacleOf('127.0.0.1:10911', '192.0.2.1:10911') ?? '', /set tls.caFile/);
+  t.is(transportProblem('127.0.0.1:10911'), undefined);
+  t.regex(transportProblem('127.0.0.1:10911', '192.0.2.1:10911') ?? '', /set tls.caFile/);
 });

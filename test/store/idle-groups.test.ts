@@ -110,7 +110,7 @@ test('nothing expires or is written by default, with `never`, or before data for
   await using never = await open(minuteMs);
   await using old = await open(minuteMs);
   await setExpiry(never, Infinity);
-  old.format = dataFormats.retention - 1;
+  old.format = dataFormats.groupLifecycle - 1;
   for (const world of [unset, never, old]) {
     const { length } = world.log.batches;
     await wait(world, 10);

@@ -83,7 +83,7 @@ test('S73 from data format 7 on, checksums cover every byte of a stored pack', a
     return Buffer.from(data.subarray(data.lastIndexOf(plain.name) - packRecord.fixedBytes));
   };
   t.is((await storedIn(dataFormats.releases)).readUInt32LE(packRecord.headerCrc), 0);
-  const pack = await storedIn(dataFormats.retention);
+  const pack = await storedIn(dataFormats.packChecksums);
   t.true(isIntactStoredPack(pack));
   for (const [at, byte] of pack.entries()) {
     t.false(isIntactStoredPack(Buffer.from(pack).fill(byte ^ 1, at, at + 1)), `byte ${at}`);

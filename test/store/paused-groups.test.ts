@@ -121,9 +121,9 @@ test('a paused MQTT shared subscription is kept after its last subscriber has le
 
 test('a pause requires data format 7 and survives a restart', async (t) => {
   await using world = await World.open();
-  world.format = dataFormats.retention - 1;
+  world.format = dataFormats.groupLifecycle - 1;
   t.like(await setPaused(world, true), { kind: 'refused' });
-  world.format = dataFormats.retention;
+  world.format = dataFormats.groupLifecycle;
   await setPaused(world, true);
   await world.store.checkpoint(world.store.appliedIndex);
   await using store = await world.reopened();

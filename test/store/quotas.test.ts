@@ -101,7 +101,7 @@ test('a forwarded request names its user only to a leader that supports data for
     commitOffsets.request.write(writer, { brokerGroup: 'g0', commits }, format);
     return commitOffsets.request.read(new Reader(writer.finish()), 'g0').commits;
   };
-  t.deepEqual(forwarded(dataFormats.retention), commits);
+  t.deepEqual(forwarded(dataFormats.quotas), commits);
   t.deepEqual(forwarded(dataFormats.sessions), [anonymous, anonymous]);
 });
 

@@ -18,6 +18,26 @@ const retired: readonly (readonly [RegExp, string])[] = [
   [/Desk\b|\bdesks?\b/, 'processor'],
 ];
 
+/** Retired identifiers. The field `obstacle` remains, because `RecoverGroupResponse` is public. */
+const retiredNames: typeof retired = [
+  [/\bLeaderSession\b/, 'Leader'],
+  [/\bSessionClocks\b/, 'LeaderClocks'],
+  [/\bHistoryProcessor\b/, 'SearchProcessor'],
+  [/\bSteadyClock\b/, 'StepFilteredClock'],
+  [/\bsteadyClock\b/, 'elapsedMs'],
+  [/\baskFormerMs\b/, 'moveCooldownMs'],
+  [/\b(is|send)Apart\b/, 'NonAtomic'],
+  [/\bhasAgain\b/, 'hasRedeliveries'],
+  [/\b(isLeast|leastMs|mostMs)\b/, 'min or max'],
+  [/\brepeatedId\b/, 'duplicateId'],
+  [/\bExpiringLetters\b/, 'ExpiringDeadLetters'],
+  [/\bnextFloor\b/, 'nextLegacyFloor'],
+  [/\bhasPeriods\b/, 'the name of the feature'],
+  [/parcel/i, 'batch'],
+  [/\bdemand[A-Z(]/, 'require'],
+  [/Obstacle|\bobstacle[\w(]|function \w+Fault\(/, 'Problem or Refusal'],
+];
+
 const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']
   .concat(
     readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
@@ -25,13 +45,23 @@ const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']
   .filter((path) => path.endsWith('.md'))
   .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
 
-test('docs and source use the standard terms', (t) => {
-  t.true(pages.length > 40);
-  const findings = [...pages, ...readSources('src', 'web')].flatMap(({ path, text }) =>
-    retired.flatMap(([pattern, wanted]) => {
+const sources = readSources('src', 'web');
+
+function findings(files: typeof pages, terms: typeof retired): readonly string[] {
+  return files.flatMap(({ path, text }) =>
+    terms.flatMap(([pattern, wanted]) => {
       const found = pattern.exec(text)?.[0];
       return found === undefined ? [] : [`${path}: write "${wanted}" instead of "${found}"`];
     }),
   );
-  t.deepEqual(findings, []);
+}
+
+test('docs and source use the standard terms', (t) => {
+  t.true(pages.length > 40);
+  t.deepEqual(findings([...pages, ...sources], retired), []);
+});
+
+test('source and internal docs use no retired identifier', (t) => {
+  const internals = pages.filter(({ path }) => path.startsWith('docs/internals/'));
+  t.deepEqual(findings([...internals, ...sources], retiredNames), []);
 });

@@ -10,7 +10,7 @@ export function keepsTrueTime({ leader, loop }: SimCluster): boolean {
   const { time } = replica.session;
   const trueMs = wallMsAt(loop.now);
   if (time.wallMs() !== trueMs) return false;
-  if (replica.node.format < dataFormats.retention) return true;
+  if (replica.node.format < dataFormats.groupTime) return true;
   const newestMs = Math.max(time.appliedMs(), replica.store.state.lastTimestampMs);
   return Math.abs(newestMs - trueMs) <= correctionMsMin;
 }

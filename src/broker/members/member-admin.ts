@@ -116,8 +116,8 @@ export class MemberAdmin implements MemberService {
     const removed = this.#member(name);
     if (removed === undefined) return this.#noMember(name);
     if (options.keepAsLearner === true && removed.role === 'learner') return this.members();
-    const obstacle = removalProblem(groupMembers(this.group, this.#deps), name, options);
-    if (obstacle !== undefined) return refused('CHANGE_REFUSED', obstacle);
+    const problem = removalProblem(groupMembers(this.group, this.#deps), name, options);
+    if (problem !== undefined) return refused('CHANGE_REFUSED', problem);
     const members = this.#config.members.filter((member) => member.id !== name);
     const outcome = await this.#change(`removing "${name}"`, { members }, limits);
     if (outcome.kind !== 'done' || options.keepAsLearner !== true) return outcome;
@@ -136,9 +136,9 @@ export class MemberAdmin implements MemberService {
     const member = this.#member(name);
     if (member === undefined) return this.#noMember(name);
     if ((member.mode ?? 'open') === mode) return this.members();
-    const obstacle = mode === 'open' ? undefined : this.#modeProblem();
-    if (obstacle !== undefined)
-      return refused('CHANGE_REFUSED', `cannot set "${name}" to ${mode}: ${obstacle}`);
+    const problem = mode === 'open' ? undefined : this.#modeProblem();
+    if (problem !== undefined)
+      return refused('CHANGE_REFUSED', `cannot set "${name}" to ${mode}: ${problem}`);
     const members = this.#config.members.map((each) => (each === member ? inMode(each, mode) : each));
     return this.#change(`setting "${name}" to ${mode}`, { members }, limits);
   }
@@ -147,8 +147,8 @@ export class MemberAdmin implements MemberService {
     if (!this.#leads) return this.#notLeader();
     const members = groupMembers(this.group, this.#deps);
     if (members.format >= format) return done(members);
-    const obstacle = formatProblem(members, format);
-    if (obstacle !== undefined) return refused('CHANGE_REFUSED', obstacle);
+    const problem = formatProblem(members, format);
+    if (problem !== undefined) return refused('CHANGE_REFUSED', problem);
     return this.#change(`upgrading to data format ${format}`, { format }, limits);
   }
 

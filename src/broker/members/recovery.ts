@@ -36,7 +36,7 @@ export interface RecoveryDeps {
   readonly self: { readonly id: NodeId; readonly diskId: string; readonly site?: string | undefined };
 }
 
-const obstacles: Readonly<Record<Exclude<RecoveryRefusal, 'leaderHeard'>, string>> = {
+const refusalTexts: Readonly<Record<Exclude<RecoveryRefusal, 'leaderHeard'>, string>> = {
   notMember: 'it is not a member of the broker group',
   outdated: 'the broker group was already recovered without this broker',
   damaged: 'its log is damaged, and only other members can repair it',
@@ -58,7 +58,7 @@ export async function survivorOf(deps: RecoveryDeps, options: RecoverOptions = {
     announcedIndex: node.leaderCommit,
     newestMs: newest?.storeTimestampMs,
     voters: voters.map((member) => ({ name: member.id, answers: answers(member, deps) })),
-    obstacle: obstacleOf(deps) ?? (await outsideProblem(deps, options)),
+    obstacle: recoveryProblem(deps) ?? (await outsideProblem(deps, options)),
     archiveUrl: deps.lineage?.takenArchive ?? '',
   };
 }
@@ -75,13 +75,13 @@ export async function recoverAlone(
 ): Promise<Outcome<Survivor>> {
   const { node, self, clock } = deps;
   const earlierProblem = await prepare(deps, options);
-  const obstacle = obstacleOf(deps) ?? earlierProblem;
+  const problem = recoveryProblem(deps) ?? earlierProblem;
   const { config } = node.status();
   const seat = config.members.find(({ id }) => id === self.id);
-  if (obstacle !== undefined || seat === undefined)
+  if (problem !== undefined || seat === undefined)
     return refused(
       'CHANGE_REFUSED',
-      `cannot use "${self.id}" to recover the broker group: ${obstacle ?? obstacles.notMember}`,
+      `cannot use "${self.id}" to recover the broker group: ${problem ?? refusalTexts.notMember}`,
     );
   const kept = options.keepSite === true ? keptMembers(config, self) : [];
   const steps = stepsToOne(config, { ...seat, diskId: self.diskId }, dataFormats.newest, kept);
@@ -132,9 +132,9 @@ function keptMembers(config: GroupConfig, self: RecoveryDeps['self']): readonly 
 /** Prepares the disk for a recovery, or returns the reason to refuse the recovery. */
 async function prepare(deps: RecoveryDeps, options: RecoverOptions): Promise<string | undefined> {
   const outside = await outsideProblem(deps, options);
-  const obstacle = obstacleOf(deps) ?? outside;
-  if (obstacle === undefined) await deps.truncateQueueFiles?.();
-  return obstacle;
+  const problem = recoveryProblem(deps) ?? outside;
+  if (problem === undefined) await deps.truncateQueueFiles?.();
+  return problem;
 }
 
 /** Returns a reason to refuse the recovery that Raft cannot see. The operator can override each of them. */
@@ -145,7 +145,7 @@ async function outsideProblem(deps: RecoveryDeps, options: RecoverOptions): Prom
   );
 }
 
-function obstacleOf(deps: RecoveryDeps): string | undefined {
+function recoveryProblem(deps: RecoveryDeps): string | undefined {
   const { aloneRefusal, config } = deps.node.status();
   if (aloneRefusal !== undefined) return textOf(aloneRefusal, deps);
   const voters = config.members.filter(({ role }) => role === 'voter');
@@ -175,7 +175,7 @@ async function openPortsProblem(
 }
 
 function textOf(refusal: RecoveryRefusal, { node }: RecoveryDeps): string {
-  if (refusal !== 'leaderHeard') return obstacles[refusal];
+  if (refusal !== 'leaderHeard') return refusalTexts[refusal];
   const { leader } = node.soft;
   return leader === undefined
     ? 'it has just started or was recently in contact with a leader; try again in a few seconds'

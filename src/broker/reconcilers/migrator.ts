@@ -92,13 +92,13 @@ export class Migrator implements Disposable {
   async #migratePending(session: Leader, others: readonly string[]): Promise<boolean> {
     const { migrations } = session;
     await migrations.begin(others);
-    const parcels = await migrations.parcels(others);
+    const batches = await migrations.batches(others);
     const arrived = await Promise.all(
-      parcels.map(async (parcel) => {
-        const isThere = await this.#migrateBatch(session, parcel);
+      batches.map(async (batch) => {
+        const isThere = await this.#migrateBatch(session, batch);
         if (!isThere) return false;
         mark('waitingCarried');
-        await migrations.end(parcel);
+        await migrations.end(batch);
         return true;
       }),
     );
@@ -108,15 +108,15 @@ export class Migrator implements Disposable {
   async #migrateDeadLetters(session: Leader, others: readonly string[]): Promise<boolean> {
     const batch = await session.letters.next(others);
     if (batch === undefined) return false;
-    const arrived = await Promise.all(batch.parcels.map((parcel) => this.#migrateBatch(session, parcel)));
+    const arrived = await Promise.all(batch.sends.map((send) => this.#migrateBatch(session, send)));
     if (arrived.includes(false)) return false;
     await batch.end();
     return true;
   }
 
-  async #migrateBatch(session: Leader, parcel: MigrationBatch): Promise<boolean> {
+  async #migrateBatch(session: Leader, batch: MigrationBatch): Promise<boolean> {
     if (session !== this.#session) return false;
-    const problem = await this.#deliver(parcel);
+    const problem = await this.#deliver(batch);
     session.remains.problem = problem ?? '';
     return problem === undefined;
   }

@@ -90,8 +90,8 @@ export class SettingsReconciler implements Disposable {
   async #takeFrom(brokerGroup: string, session: Leader): Promise<boolean> {
     const { backend, clock } = this.#deps;
     for (let part: number | undefined = 0; part !== undefined && session === this.#session;) {
-      const { sums, hasMqttRules, hasPeriods } = session.settingsSync;
-      const query: Placed<RecordQuery> = { brokerGroup, ...sums, part, hasMqttRules, hasPeriods };
+      const { sums, hasMqttRules, hasExtendedSettings } = session.settingsSync;
+      const query: Placed<RecordQuery> = { brokerGroup, ...sums, part, hasMqttRules, hasExtendedSettings };
       const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
       const outcome = await backend.call(compareRecords, query, limits);
       if (outcome.kind !== 'done') return false;
@@ -103,7 +103,7 @@ export class SettingsReconciler implements Disposable {
 
   /** Like `#takeFrom`, for the devices. It applies them in batches, so that a large fleet does not delay other requests. */
   async #takeDevices(other: BrokerGroupInfo, session: Leader): Promise<boolean> {
-    if (!session.settingsSync.hasPeriods || formatOf(other) < dataFormats.retention) return true;
+    if (!session.settingsSync.hasDevices || formatOf(other) < dataFormats.devices) return true;
     const { backend, clock } = this.#deps;
     const { devices } = session;
     for (let part: number | undefined = 0; part !== undefined && session === this.#session;) {

@@ -106,7 +106,7 @@ export class GroupClock implements Disposable {
   #withReading(message: Message): Message {
     const { kind } = message;
     if (kind === 'voteResp' || kind === 'heartbeatResp') return { wallMs: this.#own.wallMs(), ...message };
-    const hasReading = kind === 'heartbeat' && this.#replica().node.format >= dataFormats.retention;
+    const hasReading = kind === 'heartbeat' && this.#replica().node.format >= dataFormats.groupTime;
     return hasReading ? { wallMs: this.#wallMs(), ...message } : message;
   }
 

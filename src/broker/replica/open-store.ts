@@ -107,7 +107,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
   const floor = { index: log.floor.index, position: log.floor.end };
   await using stack = new ResourceStack();
   const queues = stack.use(await ConsumeQueues.open({ disk, random, dir, floor: floor.position }));
-  queues.writesChecksums = () => log.identity.format >= dataFormats.retention;
+  queues.writesChecksums = () => log.identity.format >= dataFormats.queueChecksums;
   const queueFiles = stack.use(new QueueFiles({ disk, dir, skipFsync: options.skipQueueFileSync ?? false }));
   const boundaries = new BoundaryStates({ disk, dir });
   const skipped = new SkippedRecords({ disk, dir }, options.skipRecords);

@@ -167,7 +167,7 @@ export class StoreStateMachine implements StateMachine {
     if (soft?.role !== 'leader' || soft.term !== termStart.term) return;
     const { clock, confirm, format, electionTimeoutMs, index } = this.#options;
     const time = new LeaderClock(clock, this.#store.state, {
-      canCorrect: () => format() >= dataFormats.retention,
+      canCorrect: () => format() >= dataFormats.groupTime,
       onJump: (...jump) => this.#session?.clockJumped(...jump),
     });
     // Estimate when the previous leader stopped, on the clock of the replicated leases. That leader's clock may differ from

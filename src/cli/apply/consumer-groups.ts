@@ -70,7 +70,7 @@ export async function planGroups(planning: Planning, declarations: Declarations<
     const wanted = changedSettings(current, change);
     const fault = settingsProblem(wanted);
     if (fault !== undefined) throw invalid(fault);
-    if (needsRetentionFormat(wanted)) throwIfRefused(everyGroupHas(dataFormats.retention, view));
+    if (needsRetentionFormat(wanted)) throwIfRefused(everyGroupHas(dataFormats.groupLifecycle, view));
     warnOfOmitted(planning, declaration, groupSettings(defaultGroupSettings), groupSettings(current));
     const changes = changesBetween(groupSettings(current), groupSettings(wanted));
     return {

@@ -41,14 +41,14 @@ export async function recoverGroup(options: RecoverOptions): Promise<void> {
   printSurvivors(options, survivors);
   using broker = clientOf(chosen, options, options.timeout);
   const { ignoreOpenPorts, force } = options;
-  const obstacle =
+  const reason =
     chosen.obstacle ??
     respondingMajority(chosen, survivors) ??
     (await broker.survivor(name, { ignoreOpenPorts, force })).obstacle;
-  if (obstacle !== undefined)
+  if (reason !== undefined)
     throw new FlotillaError(
       'CHANGE_REFUSED',
-      `cannot recover broker group "${name}": "${chosen.broker}" has the most complete log, but ${obstacle}`,
+      `cannot recover broker group "${name}": "${chosen.broker}" has the most complete log, but ${reason}`,
     );
   for (const line of consequences(chosen)) note(line);
   for (const problem of (await broker.brokerStatus()).problems) note(`"${chosen.broker}": ${problem}`);

@@ -97,8 +97,8 @@ export function planShrink(
   name: string,
   { force = false }: Partial<RemoveOptions>,
 ): readonly Step[] {
-  const obstacle = removalProblem(group, name, { force });
-  if (obstacle !== undefined) throw new FlotillaError('CHANGE_REFUSED', obstacle);
+  const problem = removalProblem(group, name, { force });
+  if (problem !== undefined) throw new FlotillaError('CHANGE_REFUSED', problem);
   return planRemove(group, name);
 }
 
@@ -150,7 +150,7 @@ const modeActions = { open: 'undrain', drained: 'drain', closed: 'turn-away' } a
 
 export function planFinalize(group: GroupMembers, format: number): readonly Step[] {
   if (group.format >= format) return [];
-  const obstacle = formatProblem(group, format);
-  if (obstacle !== undefined) throw new FlotillaError('CHANGE_REFUSED', obstacle);
+  const problem = formatProblem(group, format);
+  if (problem !== undefined) throw new FlotillaError('CHANGE_REFUSED', problem);
   return [{ action: 'finalize', format }];
 }

@@ -27,8 +27,8 @@ export function votersFor(brokers: number): number {
 export function planSwitch(group: GroupMembers, site: string, { force }: { force: boolean }): SwitchPlan {
   const here = group.members.filter((member) => member.site === site);
   const others = group.members.filter((member) => member.site !== site);
-  const obstacle = siteProblem(group, site) ?? (force ? undefined : sizeProblem(group, here));
-  if (obstacle !== undefined) throw refusal(group, site, obstacle);
+  const problem = siteProblem(group, site) ?? (force ? undefined : sizeProblem(group, here));
+  if (problem !== undefined) throw refusal(group, site, problem);
   const wanted = votersFor(here.length);
   const promoted = here
     .filter((member) => !isVoter(member))

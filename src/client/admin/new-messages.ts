@@ -44,7 +44,7 @@ export function drainBlockers(view: ClusterView, brokerGroup: string): readonly 
     ];
   }
   for (const config of topicsOf(view, brokerGroup)) {
-    const reason = obstacleOf(config, brokerGroup, groups);
+    const reason = exclusionReason(config, brokerGroup, groups);
     waiting.set(reason, [...(waiting.get(reason) ?? []), config.name]);
   }
   return [...waiting].map(([reason, topics]) => {
@@ -58,7 +58,11 @@ export function drainBlockers(view: ClusterView, brokerGroup: string): readonly 
  * Returns the name of a broker group that blocks the topic's move because it has no leader. Returns '' if all of the topic's
  * broker groups have a leader.
  */
-function obstacleOf(config: TopicConfig, brokerGroup: string, groups: readonly BrokerGroupInfo[]): string {
+function exclusionReason(
+  config: TopicConfig,
+  brokerGroup: string,
+  groups: readonly BrokerGroupInfo[],
+): string {
   const holders = usersOf(config, brokerGroup);
   return groups.find(({ name, leader }) => leader === undefined && holders.includes(name))?.name ?? '';
 }

@@ -1,9 +1,9 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Dialer } from '../../net/dialer.ts';
-import { ClusterAdmin } from '../admin/cluster-admin.ts';
+import { SdkAdmin } from '../admin/sdk-admin.ts';
 import type { Consumer, ConsumerOptions } from '../consumer/consumer.ts';
 import { GroupConsumer } from '../consumer/group-consumer.ts';
-import { Subscription } from '../consumer/subscription.ts';
+import { TopicSubscription } from '../consumer/subscription.ts';
 import { expect } from '../arguments/expect.ts';
 import type { Flotilla } from './flotilla.ts';
 import type { Producer } from '../producer/producer.ts';
@@ -32,7 +32,7 @@ export class ClusterClient implements Flotilla {
   readonly #telemetry: Telemetry | undefined;
   readonly #consumers = new Set<Consumer<unknown>>();
   #isClosed = false;
-  readonly admin: ClusterAdmin;
+  readonly admin: SdkAdmin;
   readonly send: Producer['send'];
   readonly sendBatch: Producer['sendBatch'];
   readonly sendAll: Producer['sendAll'];
@@ -45,7 +45,7 @@ export class ClusterClient implements Flotilla {
   constructor(session: Session, telemetry?: Telemetry) {
     this.#session = session;
     this.#telemetry = telemetry;
-    this.admin = new ClusterAdmin(session);
+    this.admin = new SdkAdmin(session);
     this.#producer = new SendingProducer(session);
     const producer = telemetry?.producer(this.#producer, session.namespace) ?? this.#producer;
     this.send = (...call) => producer.send(...call);
@@ -67,10 +67,14 @@ export class ClusterClient implements Flotilla {
     const connectionOptions = { ...session, identity: session.identity.ofConsumer() };
     const subscriptions = topics.map(
       (topic) =>
-        new Subscription<Out>(session, new ClusterConnection(connectionOptions, session.cluster.brokers), {
-          topic,
-          options,
-        }),
+        new TopicSubscription<Out>(
+          session,
+          new ClusterConnection(connectionOptions, session.cluster.brokers),
+          {
+            topic,
+            options,
+          },
+        ),
     );
     const consumer = new GroupConsumer(session, subscriptions, options, () =>
       this.#consumers.delete(consumer),

@@ -16,7 +16,7 @@ import type { HeldMessage } from './prefetch/held-message.ts';
 import { Receiver } from './receiver.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
 import type { Prefetcher, PrefetcherListener } from './prefetch/prefetcher.ts';
-import type { Subscription } from './subscription.ts';
+import type { TopicSubscription } from './subscription.ts';
 import { TurnBudget } from './turn-budget.ts';
 import { Unreadable } from './unreadable.ts';
 import { within } from '../wire/within.ts';
@@ -45,7 +45,7 @@ interface Use<Out> {
 export class GroupConsumer<Out> implements Consumer<Out> {
   readonly #options: ConsumerOptions;
   readonly #session: Session;
-  readonly #subscriptions: readonly Subscription<Out>[];
+  readonly #subscriptions: readonly TopicSubscription<Out>[];
   readonly #uses = new Set<Use<Out>>();
   readonly #mode = new ReadMode();
   #receiver: Receiver<Out> | undefined;
@@ -58,7 +58,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
 
   constructor(
     session: Session,
-    subscriptions: readonly Subscription<Out>[],
+    subscriptions: readonly TopicSubscription<Out>[],
     options: ConsumerOptions,
     onClosed: () => void,
   ) {
@@ -97,7 +97,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
       runner.setPaused(true);
       end(error);
     };
-    const listener = { demand: () => runner.demand, onReady: () => runner.pump(), onFatal: fail };
+    const listener = { freeSlots: () => runner.freeSlots, onReady: () => runner.pump(), onFatal: fail };
     const prefetchers = this.#createPrefetchers(concurrency * batch.max, listener);
     const unreadable = new Unreadable(this.#options.unreadable, fail);
     const runner: Runner<Out> = new Runner({
@@ -123,7 +123,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
   async *[Symbol.asyncIterator](): AsyncGenerator<Delivery<Out>, void> {
     if (this.#closing !== undefined) return;
     this.#mode.enter('for await');
-    const loop: { error?: Error; isOver: boolean; demand: number } = { isOver: false, demand: 1 };
+    const loop: { error?: Error; isOver: boolean; freeSlots: number } = { isOver: false, freeSlots: 1 };
     let wake = (): void => undefined;
     let leave = (): void => undefined;
     const left = new Promise<void>((resolve) => (leave = resolve));
@@ -136,7 +136,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
       wake();
       return left;
     };
-    const listener = { demand: () => loop.demand, onReady: () => wake(), onFatal: fail };
+    const listener = { freeSlots: () => loop.freeSlots, onReady: () => wake(), onFatal: fail };
     const prefetchers = this.#createPrefetchers(this.#options.concurrency ?? defaultConcurrency, listener);
     const [take, turn] = [inTurn(prefetchers), new TurnBudget(listener.onReady)];
     const unreadable = new Unreadable(this.#options.unreadable, fail);
@@ -145,7 +145,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
       while (loop.error === undefined && !loop.isOver) {
         const nowMs = performance.now();
         const message = !this.#isPaused && turn.allows(nowMs) ? take(nowMs) : undefined;
-        loop.demand = message === undefined ? 1 : 0;
+        loop.freeSlots = message === undefined ? 1 : 0;
         if (message === undefined) {
           await new Promise<void>((resolve) => (wake = resolve));
           continue;

@@ -12,7 +12,7 @@ import type { ConsumerOptions, ReceiveOptions } from './consumer.ts';
 import type { Delivery } from './prefetch/delivery.ts';
 import type { HeldMessage } from './prefetch/held-message.ts';
 import type { Prefetcher } from './prefetch/prefetcher.ts';
-import type { Subscription } from './subscription.ts';
+import type { TopicSubscription } from './subscription.ts';
 import { Unreadable } from './unreadable.ts';
 
 /**
@@ -20,10 +20,10 @@ import { Unreadable } from './unreadable.ts';
  * topics are polled one at a time.
  */
 const waitMaxMs = { oneTopic: 10_000, severalTopics: 100 } as const;
-const passive = { demand: () => 0, onReady: () => undefined, onFatal: () => undefined } as const;
+const passive = { freeSlots: () => 0, onReady: () => undefined, onFatal: () => undefined } as const;
 
 interface Polled<Out> {
-  readonly subscription: Subscription<Out>;
+  readonly subscription: TopicSubscription<Out>;
   /** Renews the leases of the received messages, and sends their acks, nacks and rejects. It does not fetch any messages itself. */
   readonly prefetcher: Prefetcher<Out>;
 }
@@ -37,7 +37,7 @@ export class Receiver<Out> {
 
   constructor(
     session: Session,
-    subscriptions: readonly Subscription<Out>[],
+    subscriptions: readonly TopicSubscription<Out>[],
     { unreadable }: ConsumerOptions,
   ) {
     this.#session = session;
@@ -69,7 +69,7 @@ export class Receiver<Out> {
   }
 
   #poll(
-    subscription: Subscription<Out>,
+    subscription: TopicSubscription<Out>,
     untilMs: number,
     options: ReceiveOptions,
   ): Promise<readonly DeliveredRun[]> {

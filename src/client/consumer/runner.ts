@@ -54,7 +54,7 @@ export class Runner<Out> {
   }
 
   /** How many more messages the handlers could process now. */
-  get demand(): number {
+  get freeSlots(): number {
     const { concurrency, batch } = this.#options;
     if (this.#retries.size >= retriesMax) return 0;
     return Math.max(0, (concurrency - this.#active) * batch.max - this.#gathered.length - this.#next.length);

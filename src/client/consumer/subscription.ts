@@ -11,7 +11,7 @@ import { Prefetcher, type PrefetcherOptions, type PrefetcherListener } from './p
  * A consumer's subscription to one topic. Each subscription has its own connection, so that it can connect directly to the
  * topic's leader.
  */
-export class Subscription<Out> implements Disposable {
+export class TopicSubscription<Out> implements Disposable {
   readonly cluster: ClusterConnection;
   /** The consumer group, topic, filter and lease duration that `receive` sends in its requests. */
   readonly open: ConsumeOpen;

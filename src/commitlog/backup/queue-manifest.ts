@@ -23,7 +23,7 @@ interface Manifest extends Listing {
 }
 
 export function mayHaveQueueFiles(format: number, floorIndex: number): boolean {
-  return format >= dataFormats.retention && floorIndex > 0;
+  return format >= dataFormats.queueFiles && floorIndex > 0;
 }
 
 export function saveManifest({ disk, dir }: DataDir, manifest: Manifest): void {

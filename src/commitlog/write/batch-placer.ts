@@ -33,7 +33,9 @@ export class BatchPlacer {
   /** Whether the active segment may end before it is full. Releases with an older data format would reject the next entry. */
   get canEndEarly(): boolean {
     const { format = dataFormats.first } = this.#facts.configs.at(-1)?.config ?? this.#floorConfig();
-    return format >= dataFormats.retention && this.activeBytes > 0 && this.activeBase < earlyEndPositionMax;
+    return (
+      format >= dataFormats.earlySegmentEnds && this.activeBytes > 0 && this.activeBase < earlyEndPositionMax
+    );
   }
 
   /** Makes the next entry that this broker creates start a new segment, provided that `canEndEarly` is true by then. */

@@ -57,7 +57,7 @@ export class LoginRoutes implements Disposable {
   async post(request: IncomingMessage, form: URLSearchParams): Promise<HttpResponse> {
     const { login } = this.#deps;
     const next = localPath(form.get('next'));
-    if (login.obstacleOf(request) !== undefined) return this.#loginPage(request, next);
+    if (login.transportProblem(request) !== undefined) return this.#loginPage(request, next);
     const singleSignOn = form.has('issuer') ? this.#singleSignOnFor(request) : undefined;
     if (singleSignOn !== undefined)
       return this.#start(request, { issuer: form.get('issuer') ?? '', next }, await singleSignOn);
@@ -71,7 +71,7 @@ export class LoginRoutes implements Disposable {
   /** Returns undefined unless this connection may log in through a provider. The first such login loads openid-client. */
   #singleSignOnFor(request: IncomingMessage): Promise<SingleSignOn> | undefined {
     const { subjects, login } = this.#deps;
-    if (subjects === undefined || this.#issuers.length === 0 || login.obstacleOf(request) !== undefined)
+    if (subjects === undefined || this.#issuers.length === 0 || login.transportProblem(request) !== undefined)
       return undefined;
     return (this.#singleSignOn ??= this.#load(subjects));
   }
@@ -142,7 +142,7 @@ export class LoginRoutes implements Disposable {
     const page = loginPage({
       next: localPath(next),
       issuers: this.#issuers,
-      obstacle: login.obstacleOf(request),
+      transportProblem: login.transportProblem(request),
       certificate: login.byCertificate(request),
       ...problems,
     });

@@ -82,7 +82,7 @@ export class Login {
    * Returns an error message if a login on this connection would send its secrets over the network unencrypted. Returns undefined
    * if logging in is safe.
    */
-  obstacleOf(request: IncomingMessage): string | undefined {
+  transportProblem(request: IncomingMessage): string | undefined {
     if (isEncrypted(request) || isLocal(request)) return undefined;
     return 'Login is disabled on this connection because it would send your secret key or session unencrypted. Open this page over HTTPS (requires tls.certFile) or through a tunnel such as ssh -L or kubectl port-forward.';
   }

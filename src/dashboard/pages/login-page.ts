@@ -13,14 +13,14 @@ interface LoginState {
   /** Why the visitor's session is no longer valid. */
   readonly notice?: string | undefined;
   /** Why login is disabled on this connection. Undefined if it is safe to send a secret key. */
-  readonly obstacle?: string | undefined;
+  readonly transportProblem?: string | undefined;
   /** The result of authenticating the connection's client certificate, if it has one. */
   readonly certificate?:
     Admission<{ readonly user: string | undefined; readonly subject: Subject | undefined }> | undefined;
 }
 
 export function loginPage(state: LoginState): Page {
-  const { next, issuers, fault, notice, obstacle } = state;
+  const { next, issuers, fault, notice, transportProblem } = state;
   const failure = fault?.code === 'UNAUTHORIZED' ? 401 : 503;
   return {
     title: 'Log in',
@@ -31,7 +31,7 @@ export function loginPage(state: LoginState): Page {
 ${notice !== undefined && markup`<p class="fault" role="status">${notice}</p>`}
 ${fault !== undefined && refusal('The login failed', fault)}
 ${certificateChoice(state)}
-${obstacle === undefined ? markup`${providerButtons(next, issuers)}${keyForm(next, issuers.length === 0)}` : markup`<p class="fault">${obstacle}</p>`}</section>`,
+${transportProblem === undefined ? markup`${providerButtons(next, issuers)}${keyForm(next, issuers.length === 0)}` : markup`<p class="fault">${transportProblem}</p>`}</section>`,
   };
 }
 

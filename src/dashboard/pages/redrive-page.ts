@@ -31,10 +31,10 @@ ${plan instanceof FlotillaError ? noResponse(plan, 'The change cannot be preview
 function effect(path: string, plan: TimedRedrive): Markup {
   const { moved, isCutShort } = plan;
   return markup`<p class="effect">${isCutShort && 'At least '}${several(moved, 'message')} would be redriven to the original topics and delivered again.</p>
-${obstacles(plan)}${moved > 0 && confirmation(path)}`;
+${problemNotes(plan)}${moved > 0 && confirmation(path)}`;
 }
 
-function obstacles({ skipped, problem, missing }: TimedRedrive): Markup {
+function problemNotes({ skipped, problem, missing }: TimedRedrive): Markup {
   return markup`${skipped > 0 && markup`<p class="fault">${several(skipped, 'message')} cannot be redriven${problem !== undefined && `: ${problem}`}.</p>`}
 ${missing.length > 0 && markup`<p class="fault">Broker group ${missing.join(', ')} has no leader, so its dead letters are not redriven.</p>`}`;
 }
@@ -52,7 +52,7 @@ export function redrivenPage(group: string, result: TimedRedrive): Page {
     commands: [command`flotilla dlq redrive ${group}`],
     isLive: false,
     main: markup`<p class="path"><a href="${path}">${group}</a></p><h1>Dead letters of ${group}</h1>
-<p class="effect">Redrove ${several(result.moved, 'message')}.</p>${obstacles(result)}
+<p class="effect">Redrove ${several(result.moved, 'message')}.</p>${problemNotes(result)}
 ${result.isCutShort && markup`<p class="fault">The redrive reached the dashboard’s time limit. <a href="${path}/redrive">Redrive the rest</a></p>`}
 <p class="line"><a href="${deadLettersPath(group)}">List the remaining dead letters</a></p>`,
   };

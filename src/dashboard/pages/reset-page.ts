@@ -41,7 +41,7 @@ export function resetPage(order: ResetOrder, plan: readonly ResetQueue[] | Floti
     isMiss: isUnknown,
     main: markup`<p class="path"><a href="/groups/${encodeURIComponent(group)}">${group}</a></p>
 <h1>Reset ${group} on ${topic}</h1>
-${plan instanceof FlotillaError ? obstacle(order, plan) : effect(order, plan)}`,
+${plan instanceof FlotillaError ? problemNote(order, plan) : effect(order, plan)}`,
   };
 }
 
@@ -58,7 +58,7 @@ ${
 }
 
 /** Renders the error that prevented the preview, followed by the reset form, so that the visitor can retry or correct the input. */
-function obstacle({ group, topic, to }: ResetOrder, problem: FlotillaError): Markup {
+function problemNote({ group, topic, to }: ResetOrder, problem: FlotillaError): Markup {
   const field = markup`<input name="topic" value="${topic}" required spellcheck="false">`;
   return markup`${noResponse(problem, 'The change cannot be previewed')}${resetForm(group, field, to)}`;
 }

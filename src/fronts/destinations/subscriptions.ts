@@ -20,11 +20,11 @@ export async function joinSubscription(
   const { topic, noLocal = false } = definition;
   if (
     noLocal &&
-    ![topic, scope.store.topic].every((one) => scope.store.hasFormat(one, dataFormats.retention))
+    ![topic, scope.store.topic].every((one) => scope.store.hasFormat(one, dataFormats.destinations))
   )
     return refused(
       'UNSUPPORTED',
-      `noLocal on a durable subscription needs data format ${dataFormats.retention}; run flotilla cluster finalize-upgrade`,
+      `noLocal on a durable subscription needs data format ${dataFormats.destinations}; run flotilla cluster finalize-upgrade`,
     );
   const group = subscriptionGroup(topic, named.name, randomBytes(6).toString('hex'));
   const valid = validated(() => groupKey(writtenName(group), ''));

@@ -81,7 +81,7 @@ function targetOf(
   { kind, isBare }: Destination,
   { name: topic, type }: Pick<TopicConfig, 'name' | 'type'>,
 ): Target {
-  const hasFormat = store.hasFormat(topic, dataFormats.retention);
+  const hasFormat = store.hasFormat(topic, dataFormats.destinations);
   const isSeparate = hasFormat && separateQueuesAndTopics && isBare !== true;
   return { topic, type, sentTo: isSeparate ? destinationHash(kind, topic) : 0, storesTypes: hasFormat };
 }

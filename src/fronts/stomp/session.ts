@@ -14,7 +14,7 @@ import {
   subscriptionToDelete,
   type SubscribeRequest,
 } from './subscribe.ts';
-import { Subscription } from './subscription.ts';
+import { StompSubscription } from './subscription.ts';
 import { TemporaryAddresses } from './temporaries.ts';
 
 interface SessionContext {
@@ -32,7 +32,7 @@ const commitCounters = { done: 'committed', refused: 'rolledBack', unknown: 'unk
 export class Session {
   readonly #client: Client;
   readonly #context: SessionContext;
-  readonly #subscriptions = new Map<string, Subscription>();
+  readonly #subscriptions = new Map<string, StompSubscription>();
   readonly #transactions = new Map<string, Transaction>();
   readonly #temporaries: TemporaryAddresses;
   #subscriptionsOpened = 0;
@@ -139,7 +139,7 @@ export class Session {
     return this.#open(parseSubscribe(head, this.#context.handshake, this.#temporaries.resolve(address)));
   }
 
-  #end({ request, consumer }: Subscription): Promise<Outcome<null>> {
+  #end({ request, consumer }: StompSubscription): Promise<Outcome<null>> {
     this.#subscriptions.delete(request.id);
     return consumer.close('released');
   }
@@ -164,7 +164,7 @@ export class Session {
     if (opened.kind === 'refused') metrics.refused.subscribe += 1;
     if (opened.kind !== 'done') return opened;
     this.#subscriptionsOpened += 1;
-    const subscription = new Subscription(request, opened.value, this.#subscriptionsOpened);
+    const subscription = new StompSubscription(request, opened.value, this.#subscriptionsOpened);
     this.#subscriptions.set(request.id, subscription);
     if (subscription.isBrowser)
       subscription.browse(handshake.version, (end) => {
@@ -215,7 +215,7 @@ export class Session {
     return invalid(`the message ${quote(reference)} is not awaiting an acknowledgement on this connection`);
   }
 
-  #possibleOwners(reference: string, subscriptionId: string | undefined): readonly Subscription[] {
+  #possibleOwners(reference: string, subscriptionId: string | undefined): readonly StompSubscription[] {
     const all = [...this.#subscriptions.values()];
     if (subscriptionId !== undefined) return all.filter(({ request }) => request.id === subscriptionId);
     const owner = all.find(({ ackSuffix }) => reference.endsWith(ackSuffix));

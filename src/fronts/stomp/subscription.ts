@@ -4,7 +4,7 @@ import { toHeaders } from './message.ts';
 import type { SubscribeRequest } from './subscribe.ts';
 
 /** Tracks one subscription's unacknowledged messages, and keeps their number within the prefetch limit. */
-export class Subscription {
+export class StompSubscription {
   readonly request: SubscribeRequest;
   readonly consumer: Consumer;
   /** The `ack` header is the message id with this suffix, because two subscriptions can receive the same message. */

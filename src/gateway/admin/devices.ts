@@ -77,7 +77,7 @@ async function find(
 ): Promise<Outcome<FoundDevices>> {
   const ready = await onceReady(
     backend.clock,
-    () => everyGroupHas(dataFormats.retention, backend.view),
+    () => everyGroupHas(dataFormats.devices, backend.view),
     limits,
   );
   return ready.kind === 'done' ? backend.call(findDevices, request, limits) : ready;

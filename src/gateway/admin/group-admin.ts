@@ -110,7 +110,7 @@ export class GroupAdmin {
   #awaitRetentionFormat(limits: CallLimits): Promise<Outcome<null>> {
     return onceReady(
       this.#backend.clock,
-      () => everyGroupHas(dataFormats.retention, this.#backend.view),
+      () => everyGroupHas(dataFormats.groupLifecycle, this.#backend.view),
       limits,
     );
   }

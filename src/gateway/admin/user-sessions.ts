@@ -14,7 +14,7 @@ export async function deleteSessionsOf(
   limits: CallLimits,
 ): Promise<Outcome<null>> {
   const groups = backend.view.groups.filter(
-    (group) => hasLeader(group) && formatOf(group) >= dataFormats.retention,
+    (group) => hasLeader(group) && formatOf(group) >= dataFormats.revocation,
   );
   for (const { name: brokerGroup } of groups) {
     let round: Outcome<number>;

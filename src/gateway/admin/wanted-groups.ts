@@ -34,7 +34,8 @@ type Shared = Pick<TopicConfig, 'name' | 'type' | 'queues'>;
  */
 export function readyForSettings(settings: Omit<TopicChange, 'name'>, view: ClusterView): Outcome<null> {
   const { type, index } = settings;
-  if (namesRetention(settings) || type === 'MIXED_FIFO') return everyGroupHas(dataFormats.retention, view);
+  if (namesRetention(settings)) return everyGroupHas(dataFormats.retention, view);
+  if (type === 'MIXED_FIFO') return everyGroupHas(dataFormats.mixedFifo, view);
   if (index === 'levels') return everyGroupHas(dataFormats.levels, view);
   return type === 'MIXED' ? everyGroupHas(dataFormats.classic, view) : done(null);
 }

@@ -168,7 +168,7 @@ export class ClientReporter {
 
   #followFormat(): void {
     const group = this.#backend.view.groups.find(({ name }) => name === this.#brokerGroup);
-    const isLegacy = formatOf(group ?? {}) < dataFormats.retention;
+    const isLegacy = formatOf(group ?? {}) < dataFormats.classicClientReports;
     this.#needsRestart ||= isLegacy !== this.#isLegacy;
     this.#isLegacy = isLegacy;
   }

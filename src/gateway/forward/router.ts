@@ -35,6 +35,7 @@ import {
 import { homeFirst, ownersOf, versionOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { ClusterView } from '../../model/cluster.ts';
+import { noTopic } from '../../store/leader/refusals.ts';
 
 export type { RouterDeps } from './leader-calls.ts';
 
@@ -257,7 +258,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
   ): Promise<Outcome<Res>> {
     const found = await this.#places.find(what.topic, limits);
     if (found.kind !== 'done') return found;
-    if (found.value === undefined) return refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
+    if (found.value === undefined) return noTopic(what.topic);
     const { group, config } = found.value;
     const outcome = await (config.placement === undefined || shared === undefined
       ? this.#onTopic(what, group, limits)
@@ -276,7 +277,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const place = found.value && (await this.#places.agreed(found.value));
     const groups = this.#groupsToChange(what.request, route, place);
     const [group] = groups;
-    if (group === undefined) return refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
+    if (group === undefined) return noTopic(what.topic);
     const outcome = await this.#shared.change(what, { groups, route }, limits);
     const config = outcome.kind === 'done' ? route.changed(outcome.value) : undefined;
     if (config === undefined) this.#places.forget(what.topic);

@@ -61,7 +61,7 @@ export class ForwardSession implements StreamEvents {
     this.#deps = deps;
     this.#frames = new ReplyFrames(
       deps.groupName,
-      (stream.format ?? dataFormats.first) >= dataFormats.retention,
+      (stream.format ?? dataFormats.first) >= dataFormats.sharedReplies,
     );
     deps.stats.streams += 1;
   }

@@ -13,6 +13,7 @@ import type { LeaderCalls } from './leader-calls.ts';
 import type { Outages } from './outages.ts';
 import type { SliceSends } from './slice-sends.ts';
 import { isMissing, type FollowRecreated, type TopicPlaces } from './topic-places.ts';
+import { noTopic } from '../../store/leader/refusals.ts';
 
 /**
  * A pretend elapsed time that is longer than any long poll. `Operation.again` subtracts the elapsed time from a request's poll
@@ -144,8 +145,7 @@ export class SharedTopics {
     }));
     const responses = await Promise.all(now.map((call) => this.#calls.call(call, limits)));
     const outcomes = responses.filter((response) => !isYetToCome(placement, response));
-    if (outcomes.length === 0)
-      return responses[0] ?? refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
+    if (outcomes.length === 0) return responses[0] ?? noTopic(what.topic);
     const joined = joinedParts(outcomes, route, request);
     if (joined.kind !== 'done' || route.isReady?.(joined.value, request) !== false) return joined;
     const isThere = (_call: unknown, at: number): boolean => {

@@ -17,6 +17,7 @@ import { wasRedirected, wasMoved, type CallRequest, type TopicRequest } from './
 import type { LeaderCalls } from './leader-calls.ts';
 import type { Outages } from './outages.ts';
 import { isMissing, type FollowRecreated, type TopicPlace, type TopicPlaces } from './topic-places.ts';
+import { noTopic } from '../../store/leader/refusals.ts';
 
 interface SliceSendsDeps {
   readonly clock: Clock;
@@ -127,7 +128,7 @@ export class SliceSends {
     const isOver = (): boolean => limits.signal.aborted || clock.monotonicMs() >= limits.deadlineMs;
     while (!isOver()) {
       const found = await places.newest(what.topic, known);
-      if (isMissing(found)) return refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
+      if (isMissing(found)) return noTopic(what.topic);
       const newest = found.kind === 'done' ? versionOf(found.value.config) : version;
       // No newer placement was found, so the refusing broker group may be the one that is behind. Give it time to catch up.
       if (newest <= version) await this.#pause();

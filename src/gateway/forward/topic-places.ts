@@ -9,6 +9,7 @@ import { placed, versionOf, type Placement } from '../../model/placement.ts';
 import type { TopicConfig, TopicStatus } from '../../model/topics.ts';
 import type { SharedRoute } from '../operations/operation.ts';
 import type { TopicRequest } from './call.ts';
+import { noTopic } from '../../store/leader/refusals.ts';
 
 interface Asking {
   readonly calls: LeaderCalls;
@@ -201,9 +202,7 @@ export class TopicPlaces {
     const [newest] = places.toSorted((a, b) => versionOf(b.config) - versionOf(a.config));
     if (newest === undefined) {
       const isDeleted = responses.every(({ outcome }) => isMissing(outcome)) && led.length === groups.length;
-      return isDeleted
-        ? refused('TOPIC_NOT_FOUND', `topic ${topic} does not exist`)
-        : refused('NO_LEADER', `no leader responded for topic ${topic}`);
+      return isDeleted ? noTopic(topic) : refused('NO_LEADER', `no leader responded for topic ${topic}`);
     }
     this.learn(newest.group, newest.config);
     const holders = this.stillThere(placementOf(newest));

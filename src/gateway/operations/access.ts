@@ -58,7 +58,7 @@ export const readAccess: Operation<string, AccessSnapshot> = {
 export const deleteUserSessions: Operation<Placed<SessionOwners>, number> = {
   name: 'deleteUserSessions',
   code: 187,
-  since: dataFormats.retention,
+  since: dataFormats.revocation,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
   request: struct({ brokerGroup: leaderGroup, user: text, devices: optionalTail(texts, undefined) }),

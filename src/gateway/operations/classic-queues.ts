@@ -94,7 +94,7 @@ export const pull: Operation<Placed<PullRequest>, PullResult> = {
     maxBytes: varint,
     pollMs: varint,
     filter: filterCodec,
-    broadcastGroup: optionalTail(text, undefined, dataFormats.retention),
+    broadcastGroup: optionalTail(text, undefined, dataFormats.broadcastOffsets),
   }),
   result: struct({
     status: enumOf(pullStatuses),

@@ -12,7 +12,7 @@ import { flag, listOf, nothing, optional, struct, text, varint, whole, wholeNumb
 import type { Operation } from './operation.ts';
 
 const onTopic = {
-  since: dataFormats.retention,
+  since: dataFormats.clientEvents,
   route: { to: 'topic', topic: ({ topic }: { readonly topic: string }) => topic },
   changes: false,
 } as const;

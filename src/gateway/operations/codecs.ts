@@ -87,7 +87,7 @@ export function formatOfFilter(request: {
   readonly filter: FilterExpression;
   readonly isSelective?: boolean;
 }): number {
-  if (request.filter.kind === 'destination') return dataFormats.retention;
+  if (request.filter.kind === 'destination') return dataFormats.destinations;
   return request.filter.kind === 'jms' || request.isSelective === true
     ? dataFormats.selectors
     : dataFormats.first;
@@ -178,9 +178,8 @@ const userMarker = Buffer.of(1, 0);
 /** Prefixes a request with its user, if it has one and the leader supports data format 7. The request must start with a name. */
 export function withUser<T extends object>(codec: Codec<T>): Codec<ByUser<T>> {
   return {
-    write(writer, value, format = dataFormats.retention) {
-      if (value.user !== undefined && format >= dataFormats.retention)
-        writer.raw(userMarker).string(value.user);
+    write(writer, value, format = dataFormats.quotas) {
+      if (value.user !== undefined && format >= dataFormats.quotas) writer.raw(userMarker).string(value.user);
       codec.write(writer, value);
     },
     read: (reader, brokerGroup) =>

@@ -17,7 +17,7 @@ const records = listOf<DeviceRecord>({ write: writeDevice, read: readDevice });
 export const changeDevices: Operation<readonly DeviceRecord[], readonly DeviceRecord[]> = {
   name: 'changeDevices',
   code: 209,
-  since: dataFormats.retention,
+  since: dataFormats.devices,
   route: { to: 'every', forOthers: (versioned) => versioned },
   changes: true,
   request: records,
@@ -28,7 +28,7 @@ export const changeDevices: Operation<readonly DeviceRecord[], readonly DeviceRe
 export const findDevices: Operation<DeviceNames, FoundDevices> = {
   name: 'findDevices',
   code: 210,
-  since: dataFormats.retention,
+  since: dataFormats.devices,
   route: { to: 'any' },
   changes: false,
   request: struct({ user: text, names: texts }),
@@ -39,7 +39,7 @@ export const findDevices: Operation<DeviceNames, FoundDevices> = {
 export const listDevices: Operation<DeviceListing, DevicePage> = {
   name: 'listDevices',
   code: 211,
-  since: dataFormats.retention,
+  since: dataFormats.devices,
   route: { to: 'any' },
   changes: false,
   request: struct({ user: text, cursor: varint }),
@@ -51,7 +51,7 @@ export const listDevices: Operation<DeviceListing, DevicePage> = {
 export const compareDevices: Operation<Placed<DeviceComparison>, DeviceDifference> = {
   name: 'compareDevices',
   code: 212,
-  since: dataFormats.retention,
+  since: dataFormats.devices,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: false,
   request: struct({ brokerGroup: leaderGroup, sums: bytes, part: varint }),

@@ -9,7 +9,7 @@ import type { Operation, Placed } from './operation.ts';
 export const deleteOffsets: Operation<OffsetDeletion, null> = {
   name: 'deleteOffsets',
   code: 170,
-  since: dataFormats.retention,
+  since: dataFormats.groupLifecycle,
   route: {
     to: 'topic',
     topic: ({ topic }) => topic,
@@ -25,7 +25,7 @@ export const deleteOffsets: Operation<OffsetDeletion, null> = {
 export const offsetsExpired: Operation<GroupTopic, boolean> = {
   name: 'offsetsExpired',
   code: 171,
-  since: dataFormats.retention,
+  since: dataFormats.groupLifecycle,
   route: {
     to: 'topic',
     topic: ({ topic }) => topic,
@@ -41,7 +41,7 @@ export const offsetsExpired: Operation<GroupTopic, boolean> = {
 export const expireSubscription: Operation<GroupTopic, boolean> = {
   name: 'expireSubscription',
   code: 172,
-  since: dataFormats.retention,
+  since: dataFormats.groupLifecycle,
   route: { to: 'all', join: (results) => done(results.every(Boolean)) },
   changes: true,
   request: struct({ group: text, topic: text }),
@@ -53,7 +53,7 @@ export const expireSubscription: Operation<GroupTopic, boolean> = {
 export const listConsumers: Operation<Placed<{ readonly topics: readonly string[] }>, ConsumersByTopic> = {
   name: 'listConsumers',
   code: 173,
-  since: dataFormats.retention,
+  since: dataFormats.groupLifecycle,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: false,
   request: struct({ brokerGroup: leaderGroup, topics: texts }),

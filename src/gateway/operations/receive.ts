@@ -239,7 +239,7 @@ export const checkLeases: Operation<AckRequest, AckResult> = {
 export const confirmLeases: Operation<AckRequest, null> = {
   name: 'confirmLeases',
   code: 222,
-  since: dataFormats.retention,
+  since: dataFormats.leaseConfirmations,
   route: {
     to: 'handle',
     topic: ({ topic }) => topic,
@@ -311,7 +311,7 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
 export const releaseLeases: Operation<Pick<ReceiveRequest, 'topic' | 'group' | 'clientId'>, null> = {
   name: 'releaseLeases',
   code: 188,
-  since: dataFormats.retention,
+  since: dataFormats.revocation,
   route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
   changes: true,
   request: struct({ group: text, topic: text, clientId: text }),

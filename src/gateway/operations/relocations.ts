@@ -25,7 +25,7 @@ import {
 import type { Operation, Placed } from './operation.ts';
 
 const atTarget = {
-  since: dataFormats.retention,
+  since: dataFormats.relocation,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }: Placed<unknown>) => brokerGroup },
   changes: true,
 } as const;

@@ -67,8 +67,8 @@ const openHead = struct<Omit<SessionOpen, 'isClean' | 'will' | 'address'>>({
 });
 
 const opens = listOf<SessionOpen>({
-  write(writer, open, format = dataFormats.retention) {
-    const address = format < dataFormats.retention ? undefined : open.address;
+  write(writer, open, format = dataFormats.clientEvents) {
+    const address = format < dataFormats.clientEvents ? undefined : open.address;
     openHead.write(writer, open);
     writer.u8((open.isClean ? cleanBit : 0) | (address === undefined ? 0 : eventBit));
     writeWill(writer, open.will);
@@ -121,8 +121,8 @@ const sends = listOf<StepSend>(
 );
 
 const changes = listOf<SessionChange>({
-  write(writer, change, format = dataFormats.retention) {
-    const cause = format < dataFormats.retention ? undefined : change.cause;
+  write(writer, change, format = dataFormats.clientEvents) {
+    const cause = format < dataFormats.clientEvents ? undefined : change.cause;
     ref.write(writer, change);
     writeSessionUpdate(writer, change);
     writer.u8(closes.indexOf(change.close ?? null) | (cause === undefined ? 0 : eventBit));

@@ -36,12 +36,12 @@ export const compareRecords: Operation<Placed<RecordQuery>, RecordResponse> = {
   request: {
     write(
       writer,
-      { users, groups, part, brokerGroups, hasMqttRules = false, hasPeriods = false },
+      { users, groups, part, brokerGroups, hasMqttRules = false, hasExtendedSettings = false },
       format = dataFormats.first,
     ) {
       writer.bytes(users).bytes(groups).varint(part).bytes(brokerGroups);
       if (hasMqttRules && format >= dataFormats.sessions) writer.u8(1);
-      if (hasMqttRules && hasPeriods && format >= dataFormats.retention) writer.u8(1);
+      if (hasMqttRules && hasExtendedSettings && format >= dataFormats.extendedSettings) writer.u8(1);
     },
     read: (reader, brokerGroup) => ({
       brokerGroup,
@@ -50,7 +50,7 @@ export const compareRecords: Operation<Placed<RecordQuery>, RecordResponse> = {
       part: reader.varint(),
       brokerGroups: reader.bytes(),
       ...(reader.remaining > 0 && { hasMqttRules: reader.u8() === 1 }),
-      ...(reader.remaining > 0 && { hasPeriods: reader.u8() === 1 }),
+      ...(reader.remaining > 0 && { hasExtendedSettings: reader.u8() === 1 }),
     }),
   },
   result: struct({

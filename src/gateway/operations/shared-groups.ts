@@ -21,7 +21,7 @@ export const beginGroup: Operation<ByUser<GroupTopic>, null> = {
 export const declareQueue: Operation<ByUser<{ readonly topic: string }>, null> = {
   name: 'declareQueue',
   code: 183,
-  since: dataFormats.retention,
+  since: dataFormats.destinations,
   route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
   changes: true,
   request: withUser(struct<{ readonly topic: string }>({ topic: text })),

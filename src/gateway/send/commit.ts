@@ -12,6 +12,7 @@ import { findTopic } from '../gateway-state.ts';
 import { commit } from '../operations/commit.ts';
 import { describeTopic } from '../operations/topics.ts';
 import type { PreparedMessages } from '../validate/prepare.ts';
+import { namesMissingTopic } from '../../store/leader/refusals.ts';
 
 export interface Commit extends CommitRequest {
   readonly sends: readonly PreparedMessages[];
@@ -82,7 +83,7 @@ async function store(backend: ClusterBackend, given: Commit, limits: CallLimits)
     : atOwner(backend, request, limits));
   if (outcome.kind !== 'refused' || outcome.code !== 'TOPIC_NOT_FOUND') return outcome;
   // A leader cannot distinguish a missing topic from the topic of another broker group.
-  const missing = [...acks, ...given.sends].find(({ topic }) => outcome.message.includes(`topic ${topic} `));
+  const missing = [...acks, ...given.sends].find(({ topic }) => namesMissingTopic(outcome.message, topic));
   if (missing === undefined || missing.topic === firstTopicOf(request)) return outcome;
   const described = await backend.call(describeTopic, missing.topic, limits);
   return described.kind === 'done' ? inOtherGroup(missing.topic) : outcome;

@@ -35,7 +35,7 @@ export class DestinationStore {
 
   /** Older brokers cannot decode the settings of an auto-delete topic, and any broker may request them. */
   get supportsAutoDelete(): boolean {
-    return everyGroupHas(dataFormats.retention, this.#state.backend.view).kind === 'done';
+    return everyGroupHas(dataFormats.autoDelete, this.#state.backend.view).kind === 'done';
   }
 
   /** Creates the topic if it is missing. Refuses until every broker group uses data format 6, because any may host a destination. */

@@ -105,7 +105,7 @@ export class JmsCaller {
   /** Makes a declared queue, or one that has no consumer group, keep its messages. Requires the right `pub` on the topic. */
   async keepQueue(topic: string, isDeclared: boolean, limits: CallLimits): Promise<Outcome<null>> {
     // An older data format would start an ordinary consumer group, even beside others.
-    if (!topicHasFormat(this.#backend.view, topic, dataFormats.retention)) return done(null);
+    if (!topicHasFormat(this.#backend.view, topic, dataFormats.destinations)) return done(null);
     const refusal = authorize(this.#rights, 'pub', 'topic', topic);
     if (isDeclared)
       return refusal ?? this.#backend.call(declareQueue, byUser(this.#rights, { topic }), limits);

@@ -115,8 +115,8 @@ export class ConsumerGroupProcessor {
 
   #log<T>(change: GroupChange, reply: Reply<T>, result: () => T): void {
     const { settingsSync, deleting, state, workQueue } = this.#context;
-    if (changeNeedsRetentionFormat(change) && !settingsSync.hasPeriods)
-      return reply(noFormat(this.#context.groupName, dataFormats.retention));
+    if (changeNeedsRetentionFormat(change) && this.#context.format() < dataFormats.groupLifecycle)
+      return reply(noFormat(this.#context.groupName, dataFormats.groupLifecycle));
     const { groups } = deleting;
     let first = false;
     let backlogs: readonly Discard[] = [];

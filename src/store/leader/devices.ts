@@ -161,7 +161,7 @@ export class DeviceProcessor {
       applied: () => reply(done(records)),
       failed: reply,
     });
-    this.#context.workQueue.submit({ since: dataFormats.retention, ...work });
+    this.#context.workQueue.submit({ since: dataFormats.devices, ...work });
   }
 }
 

@@ -372,7 +372,7 @@ export class Leader implements BrokerGroupLeader {
   /** Writes an entry that changes no state, so that the log can start a new segment with it. */
   beginSegment(reply: Reply<null>): void {
     const work = fixedWork([{ kind: 'beginSegment' }], reply);
-    this.#context.workQueue.submit({ since: dataFormats.retention, ...work });
+    this.#context.workQueue.submit({ since: dataFormats.earlySegmentEnds, ...work });
   }
   /** Only the broker's archiver calls this method. */
   changeArchive(command: ArchiveCommand, reply: Reply<null>): void {

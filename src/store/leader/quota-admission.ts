@@ -66,7 +66,7 @@ export class QuotaAdmission {
         if (!work.emit(draft)) return false;
         // A lock names its owner itself.
         for (const [table, row] of this.#reserved)
-          if (table !== 'locks' && row.user !== '' && this.#context.format() >= dataFormats.retention)
+          if (table !== 'locks' && row.user !== '' && this.#context.format() >= dataFormats.quotas)
             addRecord(draft, encodeCommand({ kind: 'setOwner', ...row }));
         return true;
       },

@@ -56,6 +56,11 @@ export function noTopic(name: string): Outcome<never> {
   return refused('TOPIC_NOT_FOUND', `topic ${name} does not exist`);
 }
 
+/** Whether the message of a `noTopic` refusal names this topic. Older gateways match the same text, so it must not change. */
+export function namesMissingTopic(message: string, topic: string): boolean {
+  return message.includes(`topic ${topic} `);
+}
+
 /** @param change what the topic cannot do, such as `be spread` */
 export function pinnedTopic(name: string, change: string): Outcome<never> {
   return refused(

@@ -84,7 +84,7 @@ export class RelocationGate {
   /** Whether a commit must record its use of the topic. */
   needsBinding(name: string): boolean {
     const { topics, relocations } = this.#state;
-    if (relocations.isBound(name) || this.#format() < dataFormats.retention) return false;
+    if (relocations.isBound(name) || this.#format() < dataFormats.relocation) return false;
     const config = topics.live.get(name);
     return config !== undefined && hasOneOwner(config);
   }
@@ -93,7 +93,8 @@ export class RelocationGate {
   relocates(name: string): boolean {
     const { topics, relocations } = this.#state;
     const config = topics.live.get(name);
-    if (config === undefined || !isInOneGroup(config) || this.#format() < dataFormats.retention) return false;
+    if (config === undefined || !isInOneGroup(config) || this.#format() < dataFormats.relocation)
+      return false;
     if (this.declined.has(name) || relocations.active.get(name)?.phase === 'arriving') return false;
     return this.isBound(name) || this.movesRetained(config);
   }

@@ -29,7 +29,7 @@ export interface RecordQuery extends RecordSumsOfGroup {
   /** Whether the requester's broker group can store `mqtt` rules. @default false */
   readonly hasMqttRules?: boolean;
   /** Whether the requester's broker group can store the settings and modes of data format 7. @default false */
-  readonly hasPeriods?: boolean;
+  readonly hasExtendedSettings?: boolean;
 }
 /** The response to a comparison of settings between two broker groups. It holds the records that the requester may lack. */
 export interface RecordResponse {
@@ -89,9 +89,13 @@ export class SettingsSync {
     return this.#context.format() >= dataFormats.sessions;
   }
 
-  /** Whether the broker group's data format can store a consumer group's dead-letter retention, idle expiry and pause. */
-  get hasPeriods(): boolean {
-    return this.#context.format() >= dataFormats.retention;
+  get hasDevices(): boolean {
+    return this.#context.format() >= dataFormats.devices;
+  }
+
+  /** Whether the broker group has the `groupLifecycle`, `readOnlyGroups` and `identity` formats, which share one flag on the wire. */
+  get hasExtendedSettings(): boolean {
+    return this.#context.format() >= dataFormats.extendedSettings;
   }
 
   /**
@@ -179,11 +183,12 @@ export class SettingsSync {
         for (const group of groups.records.differing(part, request.groups)) {
           const change = changeOf(group);
           // A copy without these settings would have the same version, and could later replace the complete record.
-          if (request.hasPeriods === true || !changeNeedsRetentionFormat(change)) settings.push(change);
+          if (request.hasExtendedSettings === true || !changeNeedsRetentionFormat(change))
+            settings.push(change);
           bytes += settingsBytes;
         }
         for (const group of brokerGroups.records.differing(part, request.brokerGroups)) {
-          if (request.hasPeriods === true || group.mode !== 'read-only') others.push(group);
+          if (request.hasExtendedSettings === true || group.mode !== 'read-only') others.push(group);
           bytes += settingsBytes;
         }
       }
@@ -201,8 +206,8 @@ export class SettingsSync {
  * Omits what the requester cannot store, and the `mqtt` rules unless it can enforce all of them. An older release would ignore a deny
  * rule with a wildcard or `${subject}`.
  */
-function recordFor({ hasMqttRules, hasPeriods }: RecordQuery, record: UserRecord): UserRecord {
-  if (hasPeriods === true) return record;
+function recordFor({ hasMqttRules, hasExtendedSettings }: RecordQuery, record: UserRecord): UserRecord {
+  if (hasExtendedSettings === true) return record;
   const older = withoutIdentityParts(record);
   const isExtended = older.rules.some(({ rule, deleted }) => !deleted && isExtendedRule(rule));
   return hasMqttRules === true && !isExtended ? older : withoutMqttRules(older);

@@ -247,15 +247,14 @@ export function formatProblem(
   settings: Omit<TopicChange, 'name'> & Pick<TopicConfig, 'autoDeleteMs'>,
 ): Outcome<never> | undefined {
   const { type, index, autoDeleteMs } = settings;
-  if (
-    (namesRetention(settings) || type === 'MIXED_FIFO' || autoDeleteMs !== undefined) &&
-    format() < dataFormats.retention
-  )
-    return noFormat(groupName, dataFormats.retention);
-  if (index === 'levels' && format() < dataFormats.levels) return noFormat(groupName, dataFormats.levels);
-  return type === 'MIXED' && format() < dataFormats.classic
-    ? noFormat(groupName, dataFormats.classic)
-    : undefined;
+  const required = Math.max(
+    namesRetention(settings) ? dataFormats.retention : 0,
+    type === 'MIXED_FIFO' ? dataFormats.mixedFifo : 0,
+    autoDeleteMs === undefined ? 0 : dataFormats.autoDelete,
+    index === 'levels' ? dataFormats.levels : 0,
+    type === 'MIXED' ? dataFormats.classic : 0,
+  );
+  return format() < required ? noFormat(groupName, required) : undefined;
 }
 
 function nameProblem({ name, type }: TopicConfig): Outcome<never> | undefined {

@@ -178,7 +178,7 @@ test('a broker group without data format 7 gets neither devices nor the mqtt rul
   for (const outcome of await groups.complete(outcomes)) t.like(outcome, { code: 'CHANGE_PENDING' });
   for (const [format, counts] of [
     [dataFormats.sessions, [0, 0]],
-    [dataFormats.retention, [1, 2]],
+    [dataFormats.devices, [1, 2]],
   ] as const) {
     joining.format = format;
     await groups.catchUp(t, 'g1');

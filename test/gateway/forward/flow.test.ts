@@ -75,8 +75,8 @@ test('messages for a gateway that does not read its replies are given back, not 
 });
 
 for (const { format, copies, served } of [
-  { format: dataFormats.retention, copies: 1, served: 50 },
-  { format: dataFormats.retention - 1, copies: 4, served: 4 },
+  { format: dataFormats.sharedReplies, copies: 1, served: 50 },
+  { format: dataFormats.sharedReplies - 1, copies: 4, served: 4 },
 ])
   test(`50 reads of a large message cost ${copies} times its size for a gateway of format ${format}`, async (t) => {
     const record = Buffer.alloc(300_000, 'message');

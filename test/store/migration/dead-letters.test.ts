@@ -21,7 +21,7 @@ async function migrateDeadLetters(from: World, to: World, isConfirmed = true): P
   await from.settle();
   const batch = await next;
   let count = 0;
-  for (const { request } of batch?.parcels ?? []) {
+  for (const { request } of batch?.sends ?? []) {
     const records = Buffer.from(request.records);
     await to.value((reply) => to.session.migrations.take({ ...request, records }, reply));
     count += request.count;

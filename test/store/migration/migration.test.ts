@@ -2,7 +2,7 @@ import test from 'ava';
 import { later, sendGroup, type World } from '../support.ts';
 import { delayedGroup, delivered, idHashOf, passTime } from '../delay/support.ts';
 import * as transactions from '../transactions/support.ts';
-import { migrate, groupWith, parcelsOf, setMode } from './support.ts';
+import { migrate, groupWith, batchesOf, setMode } from './support.ts';
 import { dumpState } from '../state-dump.ts';
 
 const { payments } = transactions;
@@ -30,9 +30,9 @@ test('a pending message of a leaving group is delivered once, by the group that 
   const [from, to] = await twoGroups('a', 'b', 'c');
   await using _from = from;
   await using _to = to;
-  t.deepEqual(await parcelsOf(from), [], 'an open group keeps what it has');
+  t.deepEqual(await batchesOf(from), [], 'an open group keeps what it has');
   await setMode(from, 'draining');
-  t.deepEqual(await parcelsOf(from), [], 'a drained group, too');
+  t.deepEqual(await batchesOf(from), [], 'a drained group, too');
   await setMode(from, 'leaving');
   t.is(await migrate(from, to), 3);
   t.is(from.session.migrations.remaining, 0);
@@ -61,12 +61,12 @@ test('a migration batch fits an entry even with the smallest segment size', asyn
   const request = { ...sendGroup(...specs), placement: 100 };
   await from.value((reply) => from.session.sends.send(request, reply));
   await setMode(from, 'leaving');
-  const parcels = await parcelsOf(from);
+  const batches = await batchesOf(from);
   t.is(
-    parcels.reduce((sum, parcel) => sum + parcel.request.count, 0),
+    batches.reduce((sum, batch) => sum + batch.request.count, 0),
     specs.length,
   );
-  for (const parcel of parcels) t.true(parcel.request.records.length <= segmentBytesMin / 2);
+  for (const batch of batches) t.true(batch.request.records.length <= segmentBytesMin / 2);
 });
 
 test('once its migration is logged, a message is neither delivered nor recalled at the source', async (t) => {
@@ -74,7 +74,7 @@ test('once its migration is logged, a message is neither delivered nor recalled 
   await using _from = from;
   await using _to = to;
   await setMode(from, 'leaving');
-  t.is((await parcelsOf(from)).length, 1);
+  t.is((await batchesOf(from)).length, 1);
   t.like(await recall(from, 'a'), inTransit);
   await passTime(from, 10_000);
   t.deepEqual(delivered(from), []);
@@ -122,7 +122,7 @@ test('migrations in flight are part of the stored state', async (t) => {
   await using _from = from;
   await using _to = to;
   await setMode(from, 'leaving');
-  await parcelsOf(from);
+  await batchesOf(from);
   await from.store.checkpoint(from.log.last);
   const live = dumpState(from.store.state);
   await using restarted = await from.reopened();
@@ -157,7 +157,7 @@ test('an open transaction ends in the group that it migrated to', async (t) => {
   const half = { ...transactions.halfGroup('m'), placement: 100 };
   await from.value((reply) => from.session.sends.send(half, reply));
   await setMode(from, 'leaving');
-  await parcelsOf(from);
+  await batchesOf(from);
   t.like(await transactions.end(from, 'm', 'commit'), inTransit);
   await passTime(from, 60_000);
   t.deepEqual(await transactions.checksOf(from), [], 'this group does not check its outcome');
@@ -186,13 +186,13 @@ test('the bytes in flight to a group are bounded', async (t) => {
     await from.value((reply) => from.session.sends.send({ ...sendGroup(...specs), placement: 100 }, reply));
   }
   await setMode(from, 'leaving');
-  const count = (await parcelsOf(from)).reduce((sum, { request }) => sum + request.count, 0);
+  const count = (await batchesOf(from)).reduce((sum, { request }) => sum + request.count, 0);
   t.true(count > 200 && count < 300, `${count} of 400 messages`);
   t.is(
-    (await parcelsOf(from)).reduce((sum, { request }) => sum + request.count, 0),
+    (await batchesOf(from)).reduce((sum, { request }) => sum + request.count, 0),
     count,
   );
-  for (const { request } of await parcelsOf(from)) t.true(request.records.length <= 1024 * 1024);
+  for (const { request } of await batchesOf(from)) t.true(request.records.length <= 1024 * 1024);
   while (from.session.migrations.remaining > 0) await migrate(from, to);
   t.is(to.store.state.delays.size, 400);
 });
@@ -203,7 +203,7 @@ test('messages in flight to a permanently lost group are sent to another group',
   await using _to = to;
   await setMode(from, 'leaving');
   await setMode(from, 'open', 'g1');
-  await parcelsOf(from);
+  await batchesOf(from);
   await from.value((reply) => from.session.brokerGroups.forget('g1', reply));
   const { placement } = from.store.topics.get(later.name) ?? {};
   t.truthy(placement);
@@ -211,7 +211,7 @@ test('messages in flight to a permanently lost group are sent to another group',
   const next = { ...placement, version: 9, groups: [...placement.groups, 'g2'], owners: [2, 120] };
   const config = { ...later, placement: next };
   await from.value((reply) => from.session.placements.take({ config, consumers: [] }, reply));
-  const [parcel] = await parcelsOf(from, 'g2');
-  t.is(parcel?.brokerGroup, 'g2');
-  t.deepEqual(await from.session.migrations.parcels(['g1']), []);
+  const [batch] = await batchesOf(from, 'g2');
+  t.is(batch?.brokerGroup, 'g2');
+  t.deepEqual(await from.session.migrations.batches(['g1']), []);
 });

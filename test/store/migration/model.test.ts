@@ -64,10 +64,10 @@ class Model {
   async #migrate(isConfirmed: boolean): Promise<void> {
     const { migrations } = this.#from.session;
     await this.#from.settle();
-    for (const parcel of await migrations.parcels(['g1'])) {
-      const request = { ...parcel.request, records: Buffer.from(parcel.request.records) };
+    for (const batch of await migrations.batches(['g1'])) {
+      const request = { ...batch.request, records: Buffer.from(batch.request.records) };
       await this.#to.value((reply) => this.#to.session.migrations.take(request, reply));
-      if (isConfirmed) void migrations.end(parcel);
+      if (isConfirmed) void migrations.end(batch);
     }
   }
 

@@ -32,9 +32,9 @@ async function afterwards<T>(world: World, change: Promise<T>): Promise<T> {
 }
 
 /** Starts migrating messages, and reads those in flight to the other broker group. */
-export async function parcelsOf(from: World, to = 'g1'): Promise<readonly MigrationBatch[]> {
+export async function batchesOf(from: World, to = 'g1'): Promise<readonly MigrationBatch[]> {
   await afterwards(from, from.session.migrations.begin([to]));
-  return from.session.migrations.parcels([to]);
+  return from.session.migrations.batches([to]);
 }
 
 /**
@@ -43,12 +43,12 @@ export async function parcelsOf(from: World, to = 'g1'): Promise<readonly Migrat
  */
 export async function migrate(from: World, to: World, isConfirmed = true): Promise<number> {
   let count = 0;
-  for (const parcel of await parcelsOf(from, to.store.groupName)) {
-    const { request } = parcel;
+  for (const batch of await batchesOf(from, to.store.groupName)) {
+    const { request } = batch;
     // The leader that gets them owns the bytes.
     const records = Buffer.from(request.records);
     await to.value((reply) => to.session.migrations.take({ ...request, records }, reply));
-    if (isConfirmed) await afterwards(from, from.session.migrations.end(parcel));
+    if (isConfirmed) await afterwards(from, from.session.migrations.end(batch));
     count += request.count;
   }
   return count;

@@ -62,7 +62,7 @@ export function volumeWarning(
 ): string | undefined {
   if (log.position >= earlyEndPositionMax / 2)
     return 'the log has used over half of the positions at which segments can end early; move its topics to a broker group with a smaller commitLog.segmentBytes';
-  const isOldFormat = log.format !== undefined && log.format < dataFormats.retention;
+  const isOldFormat = log.format !== undefined && log.format < dataFormats.earlySegmentEnds;
   if (isOldFormat && roomBytes < (retention.minSegments + 2) * segmentBytes)
     return 'the volume is too small for full segments of commitLog.segmentBytes and may fill up; enlarge it, or run `flotilla cluster finalize-upgrade` so that segments can end early';
   if (roomBytes < segmentsPerVolumeMin * Math.min(segmentBytes, smallestSegment(segmentBytes)))

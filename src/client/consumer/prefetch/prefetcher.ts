@@ -30,7 +30,7 @@ export interface PrefetcherOptions<Out> extends ConsumeConnectionOptions {
 
 export interface PrefetcherListener {
   /** Returns how many more messages the handlers could process now. */
-  demand(): number;
+  freeSlots(): number;
   /** Called when `take` may be able to return a message. */
   onReady(): void;
   /** Called on a permanent error, after which no more messages arrive. */
@@ -272,7 +272,7 @@ export class Prefetcher<Out> {
   }
 
   #onResponse({ deliveries, settled, stopped, batch }: ConsumeResponse): void {
-    const isAwaited = this.#window?.isEmpty === true && this.#listener.demand() > 0;
+    const isAwaited = this.#window?.isEmpty === true && this.#listener.freeSlots() > 0;
     for (const run of deliveries)
       this.#admit(new DeliveryBatch(run, this.#options.terms.leaseMs, this.#batch), isAwaited);
     if (batch !== 0) this.#batch = {};
@@ -326,7 +326,7 @@ export class Prefetcher<Out> {
     const [oldest] = this.#inbox.deliveryBatches();
     const waitedMs = nowMs - (oldest?.arrivedMs ?? nowMs);
     if (oldest !== undefined && waitedMs >= heldMaxMs) this.#dropBatch(oldest.batch);
-    if (this.#window?.isHoarding(waitedMs) === true) this.#shed(this.#listener.demand());
+    if (this.#window?.isHoarding(waitedMs) === true) this.#shed(this.#listener.freeSlots());
     for (const message of this.#held.all()) {
       if (message.state === 'held' && message.deadlineMs <= nowMs) this.#timeOut(message);
       if (message.state === 'over') this.#held.delete(message);
@@ -363,7 +363,7 @@ export class Prefetcher<Out> {
 
   #grant(nowMs = performance.now()): Credit | undefined {
     if (this.#isStopping || this.#isPaused) return undefined;
-    return this.#window?.grant(this.#listener.demand(), nowMs, this.#settler.roundTripMs);
+    return this.#window?.grant(this.#listener.freeSlots(), nowMs, this.#settler.roundTripMs);
   }
 
   #flush(mayDelay = false): void {

@@ -119,17 +119,17 @@ export class Window {
   /**
    * Returns how many more messages and bytes to request from the server, as flow-control credit. Returns undefined if the amount
    * is too small to justify a request.
-   * @param demand how many more messages the handlers could process now
+   * @param freeSlots how many more messages the handlers could process now
    * @param roundTripMs how long the cluster currently takes to commit a request
    */
-  grant(demand: number, nowMs: number, roundTripMs: number): Credit | undefined {
+  grant(freeSlots: number, nowMs: number, roundTripMs: number): Credit | undefined {
     this.#observe(nowMs);
     this.#measure(nowMs, roundTripMs);
     const expected = this.#ready.messages + this.#granted.messages;
-    const messages = demand + this.#ahead - expected;
+    const messages = freeSlots + this.#ahead - expected;
     const bytes = bytesMax - this.#ready.bytes - this.#granted.bytes;
     const isWorth =
-      messages > 0 && (expected <= demand || messages * 4 >= this.#options.capacity + this.#ahead);
+      messages > 0 && (expected <= freeSlots || messages * 4 >= this.#options.capacity + this.#ahead);
     if (!isWorth && bytes * 4 < bytesMax) return undefined;
     const credit = { messages: Math.max(0, messages), bytes: Math.max(0, bytes) };
     this.#granted.messages += credit.messages;

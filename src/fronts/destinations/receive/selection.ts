@@ -36,7 +36,7 @@ export class Selection {
     };
     this.selector = selector.trim();
     const plain = selectorFilter(this.selector);
-    this.exactFilter = context.store.hasFormat(topic, dataFormats.retention)
+    this.exactFilter = context.store.hasFormat(topic, dataFormats.destinations)
       ? destinationFilter(this.#omitted, this.selector)
       : plain;
     this.filter = this.selector === '' ? plain : this.exactFilter;

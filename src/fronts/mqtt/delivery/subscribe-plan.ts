@@ -78,7 +78,7 @@ function limitProblem(
   if (count < pageCapacity(0)) return undefined;
   if (budget.freeBytes <= 0)
     return 'this broker has no memory for more subscriptions; use wildcards, or connect to another broker';
-  const gap = isPersistent ? store.formatGap(dataFormats.retention) : undefined;
+  const gap = isPersistent ? store.formatGap(dataFormats.subscriptionPages) : undefined;
   if (gap === undefined) return undefined;
   return `a persistent session can have at most ${pageCapacity(0)} subscriptions, because ${gap}`;
 }

@@ -9,7 +9,7 @@ import { unwrap, type Response } from '../response.ts';
 /** Serves WIPE_WRITE_PERM_OF_BROKER. Before data format 7 it drains the broker group, which fails only for the last open one. */
 export async function wipeWritePermission(call: Call): Promise<Response> {
   const groups = unwrap(await call.caller.classic.listBrokerGroups(callLimits(call.caller.clock)));
-  const isFinalized = groups.every(({ format = dataFormats.first }) => format >= dataFormats.retention);
+  const isFinalized = groups.every(({ format = dataFormats.first }) => format >= dataFormats.readOnlyGroups);
   return { fields: { wipeTopicCount: String(await setMode(call, isFinalized ? 'read-only' : 'draining')) } };
 }
 

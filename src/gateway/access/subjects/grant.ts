@@ -8,6 +8,7 @@ import {
 } from '../../../model/subjects.ts';
 import type { ClientCertificate } from '../../../net/socket-security.ts';
 import type { Clock } from '../../../runtime/clock.ts';
+import { lapseTexts } from '../../../model/jwt.ts';
 
 /** A verified token or certificate, and the stored user to which it maps. */
 export interface Grant {
@@ -32,13 +33,11 @@ export interface LoginRefusal extends Refusal {
 /** Returns why a grant no longer authenticates its subject, or undefined if it still does. */
 export function lapseOf(clock: Clock, { subject, untilMs, key }: Grant): string | undefined {
   if (clock.wallMs() >= untilMs) return expiryText(subject);
-  return key?.isWithdrawn === true
-    ? "the issuer has withdrawn the token's signing key; get a new token"
-    : undefined;
+  return key?.isWithdrawn === true ? `the issuer ${lapseTexts.withdrawnKey}; get a new token` : undefined;
 }
 
 function expiryText({ method, expiresAtMs }: Subject): string {
-  return `the ${method} expired at ${new Date(expiresAtMs).toISOString()}; connect again with a new one`;
+  return `${lapseTexts.expired(method)} ${new Date(expiresAtMs).toISOString()}; connect again with a new one`;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { verify } from 'jsonwebtoken';
 import { refused, type Refusal } from '../../../errors/outcome.ts';
-import { decodeToken, isWrappedToken } from '../../../model/jwt.ts';
+import { decodeToken, isWrappedToken, lapseTexts } from '../../../model/jwt.ts';
 import {
   claimValues,
   subjectLimits,
@@ -92,8 +92,7 @@ export class TokenVerifier {
     }
     const key = keys.find((candidate) => this.#isSignedBy(candidate, token));
     if (key !== undefined) return grantOf(this.#clock, issuer, claims, key);
-    if (keys.length === 0)
-      return unauthorized(`the issuer does not publish the token's signing key ${quote(keyId)}`);
+    if (keys.length === 0) return unauthorized(`the issuer ${lapseTexts.unpublishedKey} ${quote(keyId)}`);
     // The issuer may have replaced the key and kept its id.
     issuer.refresh();
     const mismatch = unauthorized("the token's signature or algorithm does not match the issuer's key");

@@ -79,7 +79,7 @@ export class Isolation {
 
   /** Returns the topic because of which sends to `topic` are refused: the topic itself, or a dead-letter topic that it feeds. */
   culpritFor(topic: TopicState, queuedBytes = 0): TopicState | undefined {
-    if (this.#allowance === Infinity || this.#context.format() < dataFormats.retention) return undefined;
+    if (this.#allowance === Infinity || this.#context.format() < dataFormats.diskIsolation) return undefined;
     if (this.#exceeds(topic, queuedBytes)) return topic;
     return this.#flooded.find(
       (letters) =>
@@ -123,7 +123,9 @@ export class Isolation {
     if (this.#waiting?.floor !== floor) this.#waiting = { sinceMs: elapsedMs(), floor };
     const isFreeable = expectedBytes - this.holdings.bytes > (roomBytes - cleanupBytes) / 8;
     return (
-      isFreeable && format() >= dataFormats.retention && elapsedMs() - this.#waiting.sinceMs < cleanupWaitMs
+      isFreeable &&
+      format() >= dataFormats.diskIsolation &&
+      elapsedMs() - this.#waiting.sinceMs < cleanupWaitMs
     );
   }
 }

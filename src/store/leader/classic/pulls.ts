@@ -106,7 +106,7 @@ export class PullProcessor {
   #mustWait(request: PullRequest): boolean {
     const topic = this.#context.state.topics.get(request.topic);
     if (topic === undefined) return groupOfRetries(request.topic) !== undefined;
-    return request.offset >= this.#end(topic, request) && this.#obstacle(topic, request) === undefined;
+    return request.offset >= this.#end(topic, request) && this.#earlyOutcome(topic, request) === undefined;
   }
 
   /** Returns the offset below which the consumer may read. Ordering barriers apply only to consumer groups that store offsets. */
@@ -118,7 +118,7 @@ export class PullProcessor {
   }
 
   /** Returns the response for a pull that cannot start at its offset, or undefined if it can. */
-  #obstacle(topic: TopicState, request: PullRequest): Outcome<PullResult> | undefined {
+  #earlyOutcome(topic: TopicState, request: PullRequest): Outcome<PullResult> | undefined {
     const { name, permission } = topic.config;
     const queueId = topic.firstQueue + request.queue;
     if (!topic.has(queueId))
@@ -151,9 +151,9 @@ export class PullProcessor {
     if (topic === undefined) {
       if (groupOfRetries(request.topic) === undefined) reads.read(reply, () => noTopic(request.topic));
       else reply(done(this.#empty(topic, request)));
-    } else if (this.#obstacle(topic, request) !== undefined) {
+    } else if (this.#earlyOutcome(topic, request) !== undefined) {
       // A deposed leader must not move a consumer, because its view of the queue may be outdated.
-      reads.read(reply, () => this.#obstacle(topic, request) ?? done(this.#empty(topic, request)));
+      reads.read(reply, () => this.#earlyOutcome(topic, request) ?? done(this.#empty(topic, request)));
     } else if (request.offset >= this.#end(topic, request)) reply(done(this.#empty(topic, request)));
     else void this.#read(topic, request).then(reply);
   }

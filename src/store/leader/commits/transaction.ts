@@ -110,7 +110,8 @@ export class Transaction {
     { topic, name, user, holder }: Pick<SessionRow, 'topic' | 'name' | 'user' | 'holder'>,
     cause: ClientCause,
   ): void {
-    if (holder === '' || topic === claimsTopic || this.#deps.context.format() < dataFormats.retention) return;
+    if (holder === '' || topic === claimsTopic || this.#deps.context.format() < dataFormats.clientEvents)
+      return;
     const broker = brokerOf(holder);
     addRecord(
       this.#draft,
@@ -227,7 +228,7 @@ export class Transaction {
 
   /** Returns the user of the session that published a message, or '' if the data format cannot store it. */
   #publisherOf(record: Buffer): string {
-    if (this.#deps.context.format() < dataFormats.retention) return '';
+    if (this.#deps.context.format() < dataFormats.quotas) return '';
     return userOfOwner(this.session(readMqttMessages(record)[0]?.sender ?? '')?.user ?? '');
   }
 

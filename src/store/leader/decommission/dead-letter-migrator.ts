@@ -20,11 +20,11 @@ const invisibleMs = 15_000;
 const everything = { kind: 'tag', expression: '*' } as const;
 
 /**
- * A batch of leased dead letters from one topic, ready to be migrated. `parcels` holds one send request per destination broker
+ * A batch of leased dead letters from one topic, ready to be migrated. `sends` holds one send request per destination broker
  * group.
  */
 export interface DeadLetterBatch {
-  readonly parcels: readonly { readonly brokerGroup: string; readonly request: SendRequest }[];
+  readonly sends: readonly { readonly brokerGroup: string; readonly request: SendRequest }[];
   /** Acknowledges the dead letters locally. The caller must first wait until every destination broker group has stored its share. */
   end(): Promise<void>;
 }
@@ -75,7 +75,7 @@ export class DeadLetterMigrator {
     for (const topic of state.topics.live.keys()) {
       if (!holdsDeadLetters(topic) || this.#remainingIn(topic) === 0) continue;
       const batch = this.#batch(topic, await this.#receive(topic), brokerGroups);
-      if (batch.parcels.length > 0) return batch;
+      if (batch.sends.length > 0) return batch;
     }
     return undefined;
   }
@@ -107,11 +107,11 @@ export class DeadLetterMigrator {
       messageView.assign(deadLetter, 0, { queueId: 0, queueOffset: 0, storeTimestampMs: 0 });
       byGroup.set(brokerGroup, [...(byGroup.get(brokerGroup) ?? []), deadLetter]);
     }
-    const parcels = [...byGroup].map(([brokerGroup, records]) => ({
+    const sends = [...byGroup].map(([brokerGroup, records]) => ({
       brokerGroup,
       request: { topic, records: Buffer.concat(records), count: records.length },
     }));
-    return { parcels, end: () => this.#acknowledge(topic, leaving) };
+    return { sends, end: () => this.#acknowledge(topic, leaving) };
   }
 
   /**

@@ -86,7 +86,7 @@ export class MigrationProcessor {
    * Builds the send requests for the messages that are migrating to any of `brokerGroups`. A message whose record cannot be read
    * right now is left out.
    */
-  async parcels(brokerGroups: readonly string[]): Promise<readonly MigrationBatch[]> {
+  async batches(brokerGroups: readonly string[]): Promise<readonly MigrationBatch[]> {
     const byPlace = new Map<
       string,
       { readonly brokerGroup: string; readonly topic: string; list: MigratingMessage[] }
@@ -99,7 +99,7 @@ export class MigrationProcessor {
       byPlace.set(`${brokerGroup} ${topic}`, place);
       place.list.push(message);
     }
-    const parcels: MigrationBatch[] = [];
+    const batches: MigrationBatch[] = [];
     const bytesMax = Math.min(migrationBytesMax, this.#context.limits.maxEntryBytes - copyRoomBytes);
     for (const { brokerGroup, topic, list } of byPlace.values())
       for (const messages of inParts(list, bytesMax)) {
@@ -107,9 +107,9 @@ export class MigrationProcessor {
         const records = read.filter((record) => record !== undefined);
         if (records.length === 0) continue;
         const request = { topic, records: Buffer.concat(records), count: records.length };
-        parcels.push({ brokerGroup, request, messages: messages.filter((_, at) => read[at] !== undefined) });
+        batches.push({ brokerGroup, request, messages: messages.filter((_, at) => read[at] !== undefined) });
       }
-    return parcels;
+    return batches;
   }
 
   /** Records in the log that the destination broker group has stored the messages. If the write fails, they are resent later. */

@@ -70,7 +70,7 @@ export class IdleExpiry {
 
   tick(): void {
     const { state, elapsedMs, format } = this.#context;
-    if (elapsedMs() < (this.#sweepAtMs ?? -Infinity) || format() < dataFormats.retention) return;
+    if (elapsedMs() < (this.#sweepAtMs ?? -Infinity) || format() < dataFormats.groupLifecycle) return;
     const watches = new Map<TopicProgress, Watch>();
     for (const group of this.#candidates())
       for (const topic of state.topics.topicsOf(group)) {

@@ -49,7 +49,7 @@ export class OffsetDeletions {
   /** Also succeeds if the consumer group has no offsets on the topic. */
   delete({ topic: name, group, dryRun }: OffsetDeletion, reply: Reply<null>): void {
     const { state, reads, workQueue } = this.#context;
-    const problem = workQueue.refusal(dataFormats.retention);
+    const problem = workQueue.refusal(dataFormats.groupLifecycle);
     if (problem !== undefined) return reply(problem);
     if (groupOfDeadLetters(name) === group) {
       const text = `the offsets on ${name} record which dead letters were redriven; to discard the dead letters, delete that topic`;
@@ -70,7 +70,7 @@ export class OffsetDeletions {
     let isWritten = false;
     let count = 0;
     workQueue.submit({
-      since: dataFormats.retention,
+      since: dataFormats.groupLifecycle,
       bytes: record.length,
       emit: (draft) => {
         // A duplicate writes nothing, and replies once the deletion in flight has been applied.

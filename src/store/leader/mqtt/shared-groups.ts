@@ -78,7 +78,7 @@ export class SharedGroupProcessor {
 
   /** Commits the start offsets of any consumer group that is new to the topic, so that retention keeps its messages. */
   begin({ topic, group, user = '' }: ByUser<Pick<PeekRequest, 'topic' | 'group'>>, reply: Reply<null>): void {
-    if (group === queueGroup(topic) && this.#context.format() >= dataFormats.retention)
+    if (group === queueGroup(topic) && this.#context.format() >= dataFormats.destinations)
       return beginQueueGroup(this.#context, { name: topic, isDeclared: false, user }, reply);
     this.#inSequence(group, async () => {
       const clientId = clientKey(user, `begin/${group}`);

@@ -15,7 +15,7 @@ export async function writeCommands(
   for (let at = 0; at === 0 || at < commands.length; at += commandsAtOnce) {
     const part = commands.slice(at, at + commandsAtOnce);
     const outcome = await new Promise<Outcome<null>>((resolve) => {
-      workQueue.submit({ since: dataFormats.retention, ...fixedWork(part, resolve) });
+      workQueue.submit({ since: dataFormats.relocation, ...fixedWork(part, resolve) });
     });
     if (outcome.kind !== 'done') return outcome;
   }

@@ -216,7 +216,7 @@ export class SendWork implements Work {
         const queueOffset = tail.next[queue] ?? topic.startOffset;
         tail.next[queue] = queueOffset + perRecord;
         messageView.assign(records, at, { queueId, queueOffset, storeTimestampMs: draft.storeMs });
-        if (isPack(records) && this.#processor.context.format() >= dataFormats.retention)
+        if (isPack(records) && this.#processor.context.format() >= dataFormats.packChecksums)
           writeHeaderCrc(records);
         this.#processor.inFlight.push(records, at + messageRecord.idHash, queueId, queueOffset);
         this.#queueIds.push(queueId);

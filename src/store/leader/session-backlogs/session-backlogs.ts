@@ -64,7 +64,7 @@ export class SessionBacklogs {
 
   get #isEnabled(): boolean {
     const { closed, format } = this.#deps.context;
-    return !closed && format() >= dataFormats.retention;
+    return !closed && format() >= dataFormats.sessionBacklogs;
   }
 
   #start(): Promise<void> {

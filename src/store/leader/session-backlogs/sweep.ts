@@ -32,7 +32,7 @@ export interface SweepInput {
 }
 
 /** An offset that the sweep cannot pass, and the session that needs it. */
-interface Obstacle {
+interface SweepLimit {
   readonly offset: number;
   readonly name: string;
 }
@@ -56,7 +56,7 @@ export class Sweep {
   readonly #swept: number;
   readonly #end: number;
   readonly #backlogs: SessionBacklog[] = [];
-  #limit: Obstacle;
+  #limit: SweepLimit;
   #work = 0;
 
   constructor(deps: TransactionDeps, input: SweepInput) {

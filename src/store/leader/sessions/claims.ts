@@ -170,10 +170,10 @@ export class ClaimProcessor {
     const { change, transaction, rows } = attempt;
     const stored = rows.subscription;
     const isKept = stored !== null && isSame(stored, change.subscription);
-    const obstacle =
+    const blocked =
       pendingTopicProblem(transaction.topic.config, this.#deps.sends.tail(transaction.topic)) ??
       (isKept && stored.isShared ? undefined : this.#evict(attempt));
-    if (obstacle !== undefined) return obstacle;
+    if (blocked !== undefined) return blocked;
     if (!isKept) rows.delete();
     if (rows.holds().length >= claimLimits.members) return tooManyMembers;
     return rows.hold(change, isKept ? stored : change.subscription) ? undefined : transaction.refusal;

@@ -64,13 +64,13 @@ export class QueueSelector {
     const { polls, peeks } = this.#queue;
     const search = this.#index.searchOf(selector, polls.size + peeks.size);
     const matches: number[] = [];
-    const obstacle = search.matches.length > 0 ? this.#collect(search, request, matches, nowMs) : undefined;
+    const blocked = search.matches.length > 0 ? this.#collect(search, request, matches, nowMs) : undefined;
     const expired = discards ? this.#expired(nowMs) : [];
     if (matches.length + expired.length > 0)
       return this.#mayLease()
         ? { kind: 'selected', queueId, matches, expired, groupOf: this.#index.groupOf }
         : pending;
-    return obstacle ?? this.#continue(search) ?? this.#atWindowEnd(search, request, nowMs);
+    return blocked ?? this.#continue(search) ?? this.#atWindowEnd(search, request, nowMs);
   }
 
   /** Appends the available matches to `matches`. Returns the reason if it had to stop at a match that must not be overtaken. */

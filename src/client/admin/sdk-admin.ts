@@ -53,7 +53,7 @@ import { whoami } from './whoami.ts';
 import { brokerGroupsOf } from './whole-groups.ts';
 
 /** Implements `flotilla.admin`. */
-export class ClusterAdmin implements Admin, Disposable {
+export class SdkAdmin implements Admin, Disposable {
   readonly #session: Session;
   readonly #connections: AdminConnections;
 
