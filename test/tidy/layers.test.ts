@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { dirname } from 'node:path';
 import test from 'ava';
-import { systemClock } from '../../src/runtime/clock.ts';
 import {
   findCycle,
   forbiddenArrow,

@@ -8,7 +8,7 @@ import { FakeStore, turns } from './fake-store.ts';
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 const filters = (count: number): string[] => range(count).map((index) => `home/${index}/state`);
 
-function setUp(t: ExecutionContext, options?: SubscribersOptions) {
+function setUp(t: ExecutionContext, options?: Partial<SubscribersOptions>) {
   const store = new FakeStore();
   const broker = new FakeBroker(store, options);
   t.teardown(() => broker.subscribers.close());

@@ -11,7 +11,7 @@ import { readMqttMessages } from '../../../../src/model/mqtt/records.ts';
 import { FakeBroker, FakeClient } from './fake-client.ts';
 import { FakeStore, turns } from './fake-store.ts';
 
-function setUp(t: ExecutionContext, options?: SubscribersOptions) {
+function setUp(t: ExecutionContext, options?: Partial<SubscribersOptions>) {
   const store = new FakeStore();
   const broker = new FakeBroker(store, options);
   t.teardown(() => broker.subscribers.close());
