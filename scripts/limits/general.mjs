@@ -28,7 +28,7 @@ import {
   waitingRequestsMax,
 } from '../../dist/src/object-store/requests.js';
 import { connectionsMax } from '../../dist/src/object-store/s3/messages.js';
-import { inFlightMax as searches } from '../../dist/src/store/leader/history.js';
+import { inFlightMax as searches } from '../../dist/src/store/leader/search.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
 import { fieldLimits } from '../../dist/src/bytes/request-reader.js';

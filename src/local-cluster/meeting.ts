@@ -1,8 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { AdminClient } from '../client/admin/admin-client.ts';
 import type { BrokerGroupInfo } from '../model/cluster.ts';
-import type { TopicType } from '../model/topics.ts';
-import { formatToShare } from '../model/data-formats.ts';
+import { formatToShare, type TopicType } from '../model/topics.ts';
 import { plainDialer, type Dialer } from '../net/dialer.ts';
 
 const timeoutMs = 5000;

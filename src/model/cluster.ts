@@ -111,3 +111,37 @@ export function routedBrokers({ brokers }: Pick<BrokerGroupInfo, 'brokers'>): re
   const open = live.filter((broker) => broker.drained !== true);
   return open.length > 0 ? open : live;
 }
+
+export function hasLeader({ leader, brokers }: BrokerGroupInfo): boolean {
+  return brokers.some(({ name, live }) => live && name === leader);
+}
+
+/** Returns the data format that a broker group has reported, or the first data format if it has reported none. */
+export function formatOf({ format = dataFormats.first }: Pick<BrokerGroupInfo, 'format'>): number {
+  return format;
+}
+
+/**
+ * Checks that the named broker groups use at least the given data format. Returns undefined if they do, and otherwise an error
+ * message that names the first outdated broker group. The check also fails if a NameServer is outdated, because NameServers relay
+ * the formats. Leaders and gateways run this check before they use a feature that older versions do not support.
+ */
+export function formatGap(
+  { groups }: ClusterView,
+  names: Iterable<string>,
+  format: number,
+): string | undefined {
+  for (const name of names) {
+    const group = groups.find((each) => each.name === name);
+    if (group === undefined)
+      return `broker group "${name}" is unknown to this server; check that its brokers are running`;
+    if (formatOf(group) < format && group.hasUnknownTopics === true && group.brokers.length === 0)
+      return `broker group "${name}" has not reported its data format; check that its brokers are running`;
+    if (formatOf(group) < format)
+      return (
+        `broker group "${name}" does not use data format ${format} yet: upgrade its brokers and all NameServers, ` +
+        `then run flotilla cluster finalize-upgrade --group ${name}`
+      );
+  }
+  return undefined;
+}

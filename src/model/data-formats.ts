@@ -1,5 +1,3 @@
-import { isOrdered, namesRetention, type TopicRetentionChange, type TopicType } from './topics.ts';
-
 /**
  * The data format versions, which determine what a broker group's log may contain. Each format adds to the previous one:
  * 1. Individual messages.
@@ -71,13 +69,3 @@ export const dataFormats = {
   topicRestores: 8,
   newest: 8,
 } as const;
-
-/** Returns the data format that a broker group needs in order to share a topic of this type with other broker groups. */
-export function formatToShare(type: TopicType): number {
-  return isOrdered(type) ? dataFormats.moves : dataFormats.spread;
-}
-
-/** Returns the data format that a broker group needs in order to store a topic's retention settings. */
-export function formatForRetention(settings: TopicRetentionChange): number {
-  return namesRetention(settings) ? dataFormats.retention : 0;
-}

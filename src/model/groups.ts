@@ -1,18 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import { periodProblem } from './periods.ts';
 import { groupOfRetries } from './resource-key.ts';
+import { dataFormats } from './data-formats.ts';
+import type { RetryPolicy } from './retry-policy.ts';
+import { rowsOf, changedValues, valuesProblem, isWhole, type Setting } from './setting-table.ts';
 
-/** The backoff before a failed message is redelivered, as a function of the attempt number. */
-export type RetryPolicy =
-  /** One delay for each retry. If there are more retries than delays, the last delay is reused. */
-  | { readonly kind: 'list'; readonly delaysMs: readonly number[] }
-  | {
-      readonly kind: 'exponential';
-      readonly initialMs: number;
-      readonly maxMs: number;
-      /** The factor by which the delay grows after each attempt, rounded to two decimal places. */
-      readonly multiplier: number;
-    };
+export type { RetryPolicy };
 
 export const consumeStarts = ['earliest', 'latest'] as const;
 /** The position at which a consumer group starts consuming a topic that it has not consumed before. */
@@ -170,17 +162,8 @@ export function isDefaultRetry(retry: RetryPolicy): boolean {
 }
 
 export function changedSettings(settings: GroupSettings, change: GroupSettingsChange): GroupSettings {
-  const deadLetterRetentionMs = change.deadLetterRetentionMs ?? settings.deadLetterRetentionMs ?? 0;
-  const idleExpiryMs = change.idleExpiryMs ?? settings.idleExpiryMs ?? 0;
-  const paused = change.paused ?? settings.paused;
-  return {
-    maxAttempts: change.maxAttempts ?? settings.maxAttempts,
-    retry: change.retry ?? settings.retry,
-    consumeFrom: change.consumeFrom ?? settings.consumeFrom,
-    ...(deadLetterRetentionMs === 0 ? {} : { deadLetterRetentionMs }),
-    ...(idleExpiryMs === 0 ? {} : { idleExpiryMs }),
-    ...(paused === true && { paused }),
-  };
+  const { maxAttempts, retry, consumeFrom } = settings;
+  return { maxAttempts, retry, consumeFrom, ...changedValues(groupSettings, settings, change) };
 }
 
 /** Whether the settings include a dead-letter retention, an idle expiry or a pause, which require data format 7. */
@@ -200,19 +183,83 @@ export const groupLimits = {
   multiplier: 100,
 } as const;
 
+/** The flags, resource files, forms, argument checks, validation and audit details of consumer groups are all derived from this table. */
+export const groupSettings: readonly Setting<GroupSettings>[] = rowsOf<GroupSettings>({
+  maxAttempts: {
+    kind: 'count',
+    max: groupLimits.attempts,
+    default: defaultGroupSettings.maxAttempts,
+    isRequired: true,
+    flag: 'max-attempts',
+    argument: 'n',
+    help: 'maximum number of delivery attempts before a message becomes a dead letter',
+    label: 'Delivery attempts',
+    hint: `1 to ${groupLimits.attempts}. After the last attempt, the message becomes a dead letter.`,
+  },
+  retry: {
+    kind: 'retry',
+    default: defaultGroupSettings.retry,
+    isRequired: true,
+    flag: 'retry',
+    argument: 'policy',
+    help: 'delays between attempts: a list such as 1s,5s,10s, or a backoff such as 5s..2h*2 (starts at 5s and doubles up to 2h)',
+    label: 'Retry delays',
+    hint: 'A list such as 1s,5s,10s, whose last delay repeats, or a backoff such as 5s..2h*2. At most 12h each.',
+  },
+  consumeFrom: {
+    kind: 'choice',
+    choices: consumeStarts,
+    default: defaultGroupSettings.consumeFrom,
+    isRequired: true,
+    flag: 'consume-from',
+    argument: 'where',
+    help: 'where the consumer group starts in a topic that it has not consumed before',
+    label: 'Start position on a new topic',
+  },
+  deadLetterRetentionMs: {
+    kind: 'period',
+    unlimited: 'forever',
+    default: 0,
+    format: dataFormats.groupLifecycle,
+    flag: 'dead-letter-retention',
+    argument: 'duration',
+    help: 'how long to keep pending dead letters: a duration such as 90d, forever, or default (30d)',
+    label: 'Dead-letter retention',
+    hint: 'A duration such as 90d, forever, or default (30d). Older dead letters are deleted.',
+  },
+  idleExpiryMs: {
+    kind: 'period',
+    unlimited: 'never',
+    default: 0,
+    format: dataFormats.groupLifecycle,
+    flag: 'idle-expiry',
+    argument: 'duration',
+    help: "delete the group's offsets on a topic after this long without a consumer: a duration such as 7d, never, or default (the broker's setting)",
+    label: 'Idle expiry',
+    hint: "A duration such as 7d, never, or default (the broker's setting). After this long without a consumer on a topic, the group loses its offsets and its backlog there.",
+  },
+  paused: {
+    kind: 'switch',
+    default: false,
+    format: dataFormats.groupLifecycle,
+    flag: 'paused',
+    argument: 'switch',
+    help: 'whether the consumers receive no messages',
+    label: 'Paused',
+  },
+});
+
+/** The settings that `flotilla group set` and the dashboard's form offer. Pausing has its own commands and buttons. */
+export const editableGroupSettings: readonly Setting<GroupSettings>[] = groupSettings.filter(
+  ({ field }) => field !== 'paused',
+);
+
 /** Returns why the settings are invalid, or undefined if they are valid. */
 export function settingsProblem(settings: GroupSettings): string | undefined {
-  return (
-    deliveryProblem(settings) ??
-    periodProblem('dead-letter-retention', settings.deadLetterRetentionMs) ??
-    periodProblem('idle-expiry', settings.idleExpiryMs)
-  );
+  return valuesProblem(groupSettings, settings) ?? retryProblem(settings.retry);
 }
 
-function deliveryProblem({ maxAttempts, retry, consumeFrom }: GroupSettings): string | undefined {
-  if (!isWhole(maxAttempts, 1, groupLimits.attempts))
-    return `max-attempts must be a whole number from 1 to ${groupLimits.attempts}`;
-  if (!consumeStarts.includes(consumeFrom)) return 'consume-from must be earliest or latest';
+function retryProblem(retry: RetryPolicy): string | undefined {
   const delays = retry.kind === 'list' ? retry.delaysMs : [retry.initialMs, retry.maxMs];
   if (delays.length === 0 || delays.length > groupLimits.retryDelays)
     return `a retry policy must have 1 to ${groupLimits.retryDelays} delays`;
@@ -222,10 +269,6 @@ function deliveryProblem({ maxAttempts, retry, consumeFrom }: GroupSettings): st
   if (retry.initialMs > retry.maxMs) return 'the initial retry delay must not exceed the maximum delay';
   const isMultiplier = retry.multiplier >= 1 && retry.multiplier <= groupLimits.multiplier;
   return isMultiplier ? undefined : `the multiplier must be 1 to ${groupLimits.multiplier}`;
-}
-
-function isWhole(value: number, least: number, most: number): boolean {
-  return Number.isSafeInteger(value) && value >= least && value <= most;
 }
 
 /**

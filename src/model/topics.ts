@@ -1,7 +1,15 @@
 import type { MessageType } from './message/fields.ts';
-import { periodProblem } from './periods.ts';
 import { sliceCount, topicQueuesMax, type Placement } from './placement.ts';
 import type { QueueAlias } from './queue-aliases.ts';
+import { dataFormats } from './data-formats.ts';
+import {
+  rowsOf,
+  valuesOf,
+  changedValues,
+  formatToStore,
+  type Setting,
+  type SettingTable,
+} from './setting-table.ts';
 
 export { topicQueuesMax };
 
@@ -99,6 +107,132 @@ export interface TopicChange extends TopicRetentionChange {
 /** A request to change a topic. */
 export type TopicUpdate = TopicChange;
 
+/** The settings that users choose. */
+export type TopicValues = Omit<TopicConfig, 'name' | 'readQueues' | 'placement' | 'autoDeleteMs'>;
+
+/** The flags, resource files, forms, argument checks, validation and audit details of topics are all derived from this table. */
+const table = {
+  type: {
+    kind: 'choice',
+    choices: topicTypes,
+    default: 'NORMAL',
+    isRequired: true,
+    flag: 'type',
+    argument: 'type',
+    help: 'message type; MIXED accepts normal, delayed and transactional messages, and MIXED_FIFO also FIFO messages',
+    label: 'Type',
+  },
+  queues: {
+    kind: 'count',
+    max: topicQueuesMax,
+    default: 8,
+    isRequired: true,
+    flag: 'queues',
+    argument: 'n',
+    help: 'number of queues, 1 to 1024; can be increased but not decreased',
+    label: 'Queues',
+  },
+  permission: {
+    kind: 'choice',
+    choices: permissions,
+    helpChoices: ['READ_WRITE', 'READ', 'WRITE', 'NONE'],
+    default: 'READ_WRITE',
+    isRequired: true,
+    flag: 'permission',
+    argument: 'permission',
+    help: 'whether clients may read from and write to the topic',
+    label: 'Permission',
+  },
+  unconsumed: {
+    kind: 'choice',
+    choices: ['keep', 'drop'],
+    default: 'keep',
+    flag: 'unconsumed',
+    argument: 'what',
+    help: 'whether retention keeps or drops messages that a consumer group has not consumed',
+    label: 'Unconsumed messages past retention',
+  },
+  retentionMs: {
+    kind: 'period',
+    unlimited: 'forever',
+    default: 0,
+    format: dataFormats.retention,
+    flag: 'retention',
+    argument: 'duration',
+    help: "how long to keep messages, even consumed ones: a duration such as 1h or 400d, forever, or default (the broker's retention)",
+    label: 'Retention',
+    hint: 'such as 400d, forever or default',
+  },
+  maxBacklogBytes: {
+    kind: 'size',
+    noun: 'backlog limit',
+    default: 0,
+    format: dataFormats.retention,
+    flag: 'max-backlog',
+    argument: 'bytes',
+    help: 'limit on the size of the backlog in each broker group, for example 10GiB; 0 means no limit',
+    label: 'Max backlog bytes',
+    hint: 'such as 10GiB; 0 = unlimited',
+  },
+  maxBacklogMessages: {
+    kind: 'limit',
+    noun: 'backlog limit',
+    default: 0,
+    format: dataFormats.retention,
+    flag: 'max-backlog-messages',
+    argument: 'messages',
+    help: 'limit on the number of messages in the backlog in each broker group; 0 means no limit',
+    label: 'Max backlog messages',
+    hint: '0 = unlimited',
+  },
+  backlogPolicy: {
+    kind: 'choice',
+    choices: backlogPolicies,
+    default: 'refuse',
+    format: dataFormats.retention,
+    flag: 'backlog-policy',
+    argument: 'policy',
+    help: 'whether a topic at its backlog limit refuses sends (the default) or drops its oldest messages',
+    label: 'At the backlog limit',
+  },
+  maxSendRate: {
+    kind: 'limit',
+    noun: 'quota',
+    default: 0,
+    flag: 'max-send-rate',
+    argument: 'messages',
+    help: 'send quota in messages per second; 0 means no limit',
+    label: 'Max messages per second',
+    hint: '0 = unlimited',
+  },
+  maxSendBytes: {
+    kind: 'size',
+    noun: 'quota',
+    default: 0,
+    flag: 'max-send-bytes',
+    argument: 'bytes',
+    help: 'send quota in bytes per second, for example 500KiB or 16MiB; 0 means no limit',
+    label: 'Max bytes per second',
+    hint: 'such as 16MiB; 0 = unlimited',
+  },
+  index: {
+    kind: 'choice',
+    choices: topicIndexes,
+    default: 'on',
+    flag: 'index',
+    argument: 'switch',
+    help: 'index messages by id and key, so that `flotilla message` finds them quickly; `levels` also indexes MQTT topic levels, and can be chosen only for a new topic',
+    label: 'Message index',
+  },
+} satisfies SettingTable<Omit<TopicChange, 'name'>>;
+
+export const topicSettingsInHelpOrder: readonly Setting<TopicValues>[] = rowsOf<TopicValues>(table);
+
+/** The settings in the order of output, which lists those of later data formats last. */
+export const topicSettings: readonly Setting<TopicValues>[] = topicSettingsInHelpOrder.toSorted(
+  (a, b) => (a.format ?? 0) - (b.format ?? 0),
+);
+
 export interface TopicStatus {
   readonly config: TopicConfig;
   /** The number of messages that are delayed or belong to open transactions. */
@@ -130,25 +264,49 @@ export interface TopicTotal {
  * always serialize to equal bytes.
  */
 export function changedTopic(config: TopicConfig, change: TopicChange): TopicConfig {
-  const { name } = config;
-  const queues = Math.max(config.queues, change.queues ?? 0);
-  const permission = change.permission ?? config.permission;
-  const unconsumed = change.unconsumed ?? config.unconsumed;
-  const maxSendRate = change.maxSendRate ?? config.maxSendRate ?? 0;
-  const maxSendBytes = change.maxSendBytes ?? config.maxSendBytes ?? 0;
-  return {
+  const { name, type, queues, permission } = config;
+  const changed = {
     name,
-    type: typeAfter(config, change),
+    type,
     queues,
     permission,
-    ...(unconsumed === 'drop' ? { unconsumed } : {}),
-    ...(maxSendRate > 0 ? { maxSendRate } : {}),
-    ...(maxSendBytes > 0 ? { maxSendBytes } : {}),
-    ...indexOf(change.index ?? config.index),
-    ...retentionOf(config, change),
+    ...changedValues(topicSettings, config, change),
     ...placementOf(config),
     ...autoDeleteOf(config),
   };
+  changed.queues = Math.max(queues, changed.queues);
+  return changed;
+}
+
+/**
+ * Completes the settings of a new topic. A setting of a later data format is omitted if it has its default value, because a
+ * cluster with an older format would refuse it.
+ */
+export function withTopicDefaults(topic: TopicChange): TopicConfig {
+  return {
+    name: topic.name,
+    type: table.type.default,
+    queues: table.queues.default,
+    permission: table.permission.default,
+    ...valuesOf(topicSettings, (setting) => (setting.format === undefined ? setting.default : undefined)),
+    ...changedValues(topicSettings, topic),
+  };
+}
+
+/** Returns the data format that a topic with these settings needs, or 0 if every format supports them. */
+export function formatForTopic(settings: Omit<TopicChange, 'name'>): number {
+  const { type, index } = settings;
+  return Math.max(
+    formatToStore(topicSettings, settings),
+    type === 'MIXED' ? dataFormats.classic : 0,
+    type === 'MIXED_FIFO' ? dataFormats.mixedFifo : 0,
+    index === 'levels' ? dataFormats.levels : 0,
+  );
+}
+
+/** Returns the data format that a broker group needs in order to share a topic of this type with other broker groups. */
+export function formatToShare(type: TopicType): number {
+  return isOrdered(type) ? dataFormats.moves : dataFormats.spread;
 }
 
 export function permanentTopic({ autoDeleteMs: _autoDeleteMs, ...config }: TopicConfig): TopicConfig {
@@ -163,37 +321,17 @@ export function autoDeleteOf({
   return autoDeleteMs === undefined ? {} : { autoDeleteMs };
 }
 
-/** Returns the retention settings that differ from their defaults after the change. */
-export function retentionOf(config: TopicRetentionChange, change: TopicRetentionChange = {}): TopicRetention {
-  const settings: { -readonly [Key in keyof TopicRetention]: TopicRetention[Key] } = {};
-  for (const key of ['retentionMs', 'maxBacklogBytes', 'maxBacklogMessages'] as const) {
-    const value = change[key] ?? config[key] ?? 0;
-    if (value !== 0) settings[key] = value;
-  }
-  const backlogPolicy = change.backlogPolicy ?? config.backlogPolicy ?? 'refuse';
-  if (backlogPolicy !== 'refuse') settings.backlogPolicy = backlogPolicy;
-  return settings;
+const retentionSettings = topicSettings.filter(({ format }) => format === dataFormats.retention);
+
+/** Returns the retention settings that differ from their defaults. */
+export function retentionOf(config: TopicRetentionChange): TopicRetention {
+  return changedValues(retentionSettings, config);
 }
 
 /** Whether the settings or the change specify a retention setting, which requires data format 7. */
 export function namesRetention(settings: TopicRetentionChange): boolean {
   const { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy } = settings;
   return (retentionMs ?? maxBacklogBytes ?? maxBacklogMessages ?? backlogPolicy) !== undefined;
-}
-
-/** Returns why the retention settings are invalid, or undefined if they are valid. */
-export function retentionProblem(settings: TopicRetentionChange): string | undefined {
-  const { retentionMs, maxBacklogBytes = 0, maxBacklogMessages = 0 } = settings;
-  const wrong = [maxBacklogBytes, maxBacklogMessages].find(
-    (limit) => !Number.isSafeInteger(limit) || limit < 0,
-  );
-  return wrong === undefined
-    ? periodProblem('retention', retentionMs)
-    : `${wrong} is not a valid backlog limit; use a whole number, or 0 for no limit`;
-}
-
-function typeAfter(config: TopicConfig, change: TopicChange): TopicType {
-  return change.type ?? config.type;
 }
 
 const mixedTypes: readonly MessageType[] = ['NORMAL', 'DELAY', 'TRANSACTION'];
@@ -249,10 +387,6 @@ export function growthProblem(
   const next = Math.ceil(wanted / queues) * queues;
   const hint = next <= topicQueuesMax ? `such as ${next}` : `up to ${topicQueuesMax}`;
   return `topic ${name} is a FIFO topic that spans broker groups, so its queue count can only grow to a multiple of ${queues}, ${hint}`;
-}
-
-function indexOf(index: TopicIndex | undefined): Pick<TopicConfig, 'index'> {
-  return index === undefined || index === 'on' ? {} : { index };
 }
 
 export function placementOf({ placement }: TopicConfig): Pick<TopicConfig, 'placement'> {

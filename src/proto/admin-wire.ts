@@ -11,29 +11,26 @@ import type { TopicSettings__Output } from './gen/flotilla/v1/TopicSettings.ts';
 import type { TraceMessageResponse__Output } from './gen/flotilla/v1/TraceMessageResponse.ts';
 import type { UpdateTopicRequest__Output } from './gen/flotilla/v1/UpdateTopicRequest.ts';
 import {
-  type Permission,
-  type TopicConfig,
-  type TopicIndex,
-  type TopicType,
-  type TopicUpdate,
-  type TopicRetentionChange,
   autoDeleteOf,
-  backlogPolicies,
   changedTopic,
-  retentionProblem,
-  namesRetention,
-  permissions,
-  topicIndexes,
   topicQueuesMax,
   topicTypes,
+  topicSettings,
+  withTopicDefaults,
+  type TopicConfig,
+  type TopicUpdate,
+  type TopicValues,
 } from '../model/topics.ts';
 import {
-  type GroupSettings,
-  type GroupStatus,
-  type RetryPolicy,
   changedSettings,
   maximumLag,
   settingsProblem,
+  groupSettings,
+  editableGroupSettings,
+  defaultGroupSettings,
+  type GroupSettings,
+  type GroupStatus,
+  type RetryPolicy,
 } from '../model/groups.ts';
 import { ruleNameProblem } from '../model/mqtt/rule-names.ts';
 import {
@@ -49,71 +46,27 @@ import { subjectNameProblem } from '../model/subjects.ts';
 import type { User as UserMessage, User__Output } from './gen/flotilla/v1/User.ts';
 import { defaultSite, memberModes, type GroupMember, type GroupMembers } from '../model/members.ts';
 import { consumptionStates, traceStepNames, type MessageTrace } from '../model/message-trace.ts';
-
-function isTopicType(value: string): value is TopicType {
-  return topicTypes.some((type) => type === value);
-}
-
-function isPermission(value: string): value is Permission {
-  return permissions.some((permission) => permission === value);
-}
-
-const noSettings: TopicMessage = {
-  name: '',
-  type: '',
-  queues: 0,
-  permission: '',
-  unconsumed: '',
-  maxSendRate: 0,
-  maxSendBytes: 0,
-  index: '',
-  placement: null,
-  mixed: false,
-  indexLevels: false,
-};
+import { valuesOf, valueProblem, currentValue, type Setting } from '../model/setting-table.ts';
 
 type TopicMessage = Pick<
   TopicSettings__Output,
-  | 'name'
-  | 'type'
-  | 'queues'
-  | 'permission'
-  | 'unconsumed'
-  | 'autoDeleteMs'
-  | 'maxSendRate'
-  | 'maxSendBytes'
-  | 'index'
-  | 'placement'
-  | 'mixed'
-  | 'indexLevels'
-  | keyof TopicRetentionChange
+  'name' | 'autoDeleteMs' | 'placement' | 'mixed' | 'indexLevels' | keyof TopicValues
 >;
 
 /** Parses topic settings from a protobuf message. Throws INVALID_ARGUMENT, naming the invalid field. */
 export function topicFrom(message: TopicMessage | null): TopicConfig {
-  const settings = message ?? noSettings;
-  const { name, queues, permission, unconsumed, maxSendRate, maxSendBytes, index, placement } = settings;
-  const type = typeFrom(settings);
-  if (!isPermission(permission)) throw invalid(`permission must be one of ${permissions.join(', ')}`);
-  if (queues < 1 || queues > topicQueuesMax) throw invalid(`queues must be 1 to ${topicQueuesMax}`);
-  if (!['', 'keep', 'drop'].includes(unconsumed)) throw invalid('unconsumed must be keep or drop');
-  const isKept = unconsumed !== 'drop';
-  const change = {
-    name,
-    unconsumed: isKept ? 'keep' : 'drop',
-    maxSendRate,
-    maxSendBytes,
-    index: settings.indexLevels ? 'levels' : indexFrom(index === '' ? 'on' : index),
-    ...retentionFrom(settings),
-  } as const;
-  const config = changedTopic({ name, type, queues, permission, ...autoDeleteOf(settings) }, change);
+  const type = topicTypes.find((known) => known === message?.type);
+  if (message === null || type === undefined) throw invalid(`type must be one of ${topicTypes.join(', ')}`);
+  const { name, queues, placement } = message;
+  const mixedType = type === 'FIFO' ? 'MIXED_FIFO' : 'MIXED';
+  const change = topicUpdateFrom({
+    ...message,
+    type: message.mixed ? mixedType : type,
+    unconsumed: message.unconsumed || 'keep',
+    index: message.indexLevels ? 'levels' : message.index || 'on',
+  });
+  const config = changedTopic({ ...withTopicDefaults({ name, queues }), ...autoDeleteOf(message) }, change);
   return placement === null ? config : { ...config, placement };
-}
-
-function typeFrom({ type, mixed }: TopicMessage): TopicType {
-  if (!isTopicType(type)) throw invalid(`type must be one of ${topicTypes.join(', ')}`);
-  if (!mixed) return type;
-  return type === 'FIFO' ? 'MIXED_FIFO' : 'MIXED';
 }
 
 /**
@@ -143,42 +96,26 @@ export function topicMessage({ placement, ...settings }: TopicConfig): TopicSett
 
 /** Parses a topic update from a protobuf message. Throws INVALID_ARGUMENT, naming the invalid field. */
 export function topicUpdateFrom(message: UpdateTopicRequest__Output): TopicUpdate {
-  const { name, type, queues, permission, unconsumed, maxSendRate, maxSendBytes } = message;
-  if (type !== undefined && !isTopicType(type)) throw invalid(`type must be one of ${topicTypes.join(', ')}`);
-  if (permission !== undefined && !isPermission(permission))
-    throw invalid(`permission must be one of ${permissions.join(', ')}`);
-  if (queues !== undefined && (queues < 1 || queues > topicQueuesMax))
-    throw invalid(`queues must be 1 to ${topicQueuesMax}`);
-  if (unconsumed !== undefined && unconsumed !== 'keep' && unconsumed !== 'drop')
-    throw invalid('unconsumed must be keep or drop');
-  const index = message.index === undefined ? undefined : indexFrom(message.index);
-  return {
-    name,
-    type,
-    queues,
-    permission,
-    unconsumed,
-    maxSendRate,
-    maxSendBytes,
-    index,
-    ...retentionFrom(message),
-  };
+  const { name, queues = 1 } = message;
+  if (queues < 1 || queues > topicQueuesMax) throw invalid(`queues must be 1 to ${topicQueuesMax}`);
+  return { name, ...validValues(topicSettings, message) };
 }
 
-function retentionFrom(message: Pick<TopicMessage, keyof TopicRetentionChange>): TopicRetentionChange {
-  const { retentionMs, maxBacklogBytes, maxBacklogMessages } = message;
-  const backlogPolicy = backlogPolicies.find((policy) => policy === message.backlogPolicy);
-  if (backlogPolicy !== message.backlogPolicy) throw invalid('backlog_policy must be refuse or drop-oldest');
-  const retention = { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy };
-  const fault = retentionProblem(retention);
-  if (fault !== undefined) throw invalid(fault);
-  return namesRetention(retention) ? retention : {};
-}
-
-function indexFrom(text: string): TopicIndex {
-  const index = topicIndexes.find((other) => other === text);
-  if (index === undefined) throw invalid('index must be on, off or levels');
-  return index;
+/** Returns the settings that a message specifies. The error for an invalid choice names the protobuf field. */
+function validValues<T>(
+  settings: readonly Setting<T>[],
+  message: NoInfer<{ readonly [Field in keyof T]?: unknown }>,
+): Partial<T> {
+  return valuesOf<T>(settings, (setting) => {
+    const { kind, flag, field } = setting;
+    const problem = valueProblem(
+      setting,
+      message[field],
+      kind === 'choice' ? flag.replaceAll('-', '_') : flag,
+    );
+    if (problem !== undefined) throw invalid(problem);
+    return message[field];
+  });
 }
 
 export function queueFrom(message: GroupQueue__Output): GroupStatus['queues'][number] {
@@ -187,13 +124,10 @@ export function queueFrom(message: GroupQueue__Output): GroupStatus['queues'][nu
 }
 
 export function settingsMessage(settings: GroupSettings): GroupSettingsMessage {
-  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs = 0, idleExpiryMs = 0, paused } = settings;
-  const message = {
-    maxAttempts,
-    consumeFrom,
-    deadLetterRetentionMs,
-    idleExpiryMs,
-    ...(paused !== undefined && { paused }),
+  // The server keeps the value of an omitted setting, so defaults are explicit. Only an explicit `paused` pauses or resumes.
+  const { retry, ...message } = {
+    ...settings,
+    ...valuesOf(editableGroupSettings, (setting) => currentValue(setting, settings)),
   };
   if (retry.kind === 'list') return { ...message, retryDelaysMs: [...retry.delaysMs] };
   const { initialMs, maxMs, multiplier } = retry;
@@ -202,17 +136,16 @@ export function settingsMessage(settings: GroupSettings): GroupSettingsMessage {
 
 /** Parses consumer group settings from a protobuf message. Throws INVALID_ARGUMENT with the reason. */
 export function settingsFrom(message: GroupSettings__Output | null): GroupSettings {
-  if (message === null) throw new FlotillaError('INVALID_ARGUMENT', 'the settings are missing');
-  const { maxAttempts, consumeFrom, deadLetterRetentionMs, idleExpiryMs, paused } = message;
-  if (consumeFrom !== 'earliest' && consumeFrom !== 'latest')
-    throw new FlotillaError('INVALID_ARGUMENT', 'consume_from must be earliest or latest');
-  const settings = changedSettings(
-    { maxAttempts, consumeFrom, retry: retryFrom(message) },
-    { deadLetterRetentionMs, idleExpiryMs, paused },
-  );
-  const fault = settingsProblem(settings);
-  if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', fault);
+  const settings = changedSettings(defaultGroupSettings, groupChangeFrom(message));
+  const problem = settingsProblem(settings);
+  if (problem !== undefined) throw invalid(problem);
   return settings;
+}
+
+/** Returns only the settings that a message specifies, because older clients omit the settings that they do not know. */
+export function groupChangeFrom(message: GroupSettings__Output | null): Partial<GroupSettings> {
+  if (message === null) throw invalid('the settings are missing');
+  return { retry: retryFrom(message), ...validValues(groupSettings, message) };
 }
 
 function retryFrom({ exponentialRetry, retryDelaysMs }: GroupSettings__Output): RetryPolicy {

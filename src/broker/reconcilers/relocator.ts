@@ -7,13 +7,13 @@ import type { RelocationPlan, RelocationStep } from '../../model/relocation.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { RelocationSource } from '../../store/leader/relocation/source.ts';
 import type { Leader } from '../../store/leader/leader.ts';
-import { everyGroupHas } from '../../gateway/admin/wanted-groups.ts';
 import { isMissing } from '../../gateway/forward/topic-places.ts';
 import { redirectBarriers } from '../../gateway/operations/barriers.ts';
 import { describeTopic } from '../../gateway/operations/topics.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { aliasesOf } from '../../model/queue-aliases.ts';
 import { isOrdered } from '../../model/topics.ts';
+import { everyGroupHas } from '../../model/setting-checks.ts';
 
 interface RelocatorDeps {
   readonly clock: Clock;

@@ -1,16 +1,12 @@
 import type { AdminClient } from '../../client/admin/admin-client.ts';
-import { formatRetryPolicy } from '../../config/retry-policy.ts';
-import { formatPeriod } from '../../config/units.ts';
-import { everyGroupHas } from '../../gateway/admin/wanted-groups.ts';
 import { groupKey, writtenName } from '../../gateway/validate/names.ts';
 import { validated } from '../../gateway/validate/rejected.ts';
-import { dataFormats } from '../../model/data-formats.ts';
 import { isSubscriptionGroup } from '../../model/generated-groups.ts';
 import {
   changedSettings,
   defaultGroupSettings,
-  needsRetentionFormat,
   settingsProblem,
+  groupSettings,
   type GroupSettings,
   type GroupSummary,
 } from '../../model/groups.ts';
@@ -18,13 +14,14 @@ import { queueGroup } from '../../model/jms.ts';
 import { isSharedGroup } from '../../model/mqtt/shared-groups.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { TopicConfig } from '../../model/topics.ts';
+import { throwIfRefused, readyForGroupSettings } from '../../model/setting-checks.ts';
+import { settingsIn, valuesByKey } from '../shared/settings.ts';
 import { several } from '../shared/table.ts';
 import {
   actionFor,
   changesBetween,
   invalid,
   planEach,
-  throwIfRefused,
   warnOfOmitted,
   type Planning,
   type Settings,
@@ -35,15 +32,9 @@ import type { GroupSpec } from './schema.ts';
 
 const kind = 'consumer group';
 
-export function groupSettings(settings: GroupSettings): Settings<keyof GroupSpec> {
-  return {
-    maxAttempts: settings.maxAttempts,
-    retry: formatRetryPolicy(settings.retry),
-    consumeFrom: settings.consumeFrom,
-    deadLetterRetention: formatPeriod(settings.deadLetterRetentionMs),
-    idleExpiry: formatPeriod(settings.idleExpiryMs, 'never'),
-    paused: settings.paused === true,
-  };
+/** Returns a consumer group's settings as a resource file would declare them. */
+export function declaredGroup(settings: GroupSettings): Settings {
+  return valuesByKey(groupSettings, settings);
 }
 
 /** Lists the consumer groups, except reserved ones and those that the brokers generate for JMS and MQTT subscriptions. */
@@ -64,15 +55,14 @@ export async function planGroups(planning: Planning, declarations: Declarations<
   return planEach(planning, declarations, async (declaration): Promise<Step> => {
     const { name, spec } = declaration;
     throwIfRefused(validated(() => groupKey(writtenName(name), '')));
-    const { deadLetterRetention, idleExpiry, ...others } = spec;
-    const change = { deadLetterRetentionMs: deadLetterRetention, idleExpiryMs: idleExpiry, ...others };
+    const change = settingsIn(groupSettings, spec);
     const current = await admin.groupSettings(name);
     const wanted = changedSettings(current, change);
     const fault = settingsProblem(wanted);
     if (fault !== undefined) throw invalid(fault);
-    if (needsRetentionFormat(wanted)) throwIfRefused(everyGroupHas(dataFormats.groupLifecycle, view));
-    warnOfOmitted(planning, declaration, groupSettings(defaultGroupSettings), groupSettings(current));
-    const changes = changesBetween(groupSettings(current), groupSettings(wanted));
+    throwIfRefused(readyForGroupSettings(wanted, view));
+    warnOfOmitted(planning, declaration, declaredGroup(defaultGroupSettings), declaredGroup(current));
+    const changes = changesBetween(declaredGroup(current), declaredGroup(wanted));
     return {
       kind,
       name,

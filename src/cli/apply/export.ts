@@ -4,8 +4,8 @@ import { effects, patternOf, type UserInfo } from '../../model/access.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
-import { applicationGroups, groupSettings } from './consumer-groups.ts';
-import { isGeneratedTopic, topicSettings } from './topics.ts';
+import { applicationGroups, declaredGroup } from './consumer-groups.ts';
+import { isGeneratedTopic, declaredTopic } from './topics.ts';
 
 type Entry = readonly [name: string, value: unknown];
 
@@ -15,13 +15,13 @@ export async function exportResources(options: ClusterOptions & OutputOptions): 
     const topics = await admin.listTopics();
     const groups: Entry[] = [];
     for (const { group } of await applicationGroups(admin, topics)) {
-      const { paused, ...settings } = groupSettings(await admin.groupSettings(group));
+      const { paused, ...settings } = declaredGroup(await admin.groupSettings(group));
       // With `paused: false`, every deployment would resume a consumer group that an operator has paused.
       groups.push([group, { ...settings, ...(paused === true && { paused }) }]);
     }
     return {
       topics: sorted(
-        topics.filter((topic) => !isGeneratedTopic(topic)).map((topic) => [topic.name, topicSettings(topic)]),
+        topics.filter((topic) => !isGeneratedTopic(topic)).map((topic) => [topic.name, declaredTopic(topic)]),
       ),
       consumerGroups: sorted(groups),
       users: await exportUsers(admin),

@@ -1,7 +1,6 @@
 import type { AdminClient } from '../../client/admin/admin-client.ts';
 import { whoami } from '../../client/admin/whoami.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Outcome } from '../../errors/outcome.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { clusterAccess } from '../shared/cluster-client.ts';
@@ -89,11 +88,6 @@ export async function planEach<Spec, Result>(
     }
   }
   return results;
-}
-
-/** Throws the result of one of the broker's own checks if it is a refusal. */
-export function throwIfRefused(outcome: Outcome<unknown> | undefined): void {
-  if (outcome?.kind === 'refused') throw new FlotillaError(outcome.code, outcome.message);
 }
 
 export function invalid(message: string): FlotillaError {

@@ -1,20 +1,13 @@
 /** The settings that a resource file may contain. Their names and values are those of the equivalent command-line flags. */
 import { z } from 'zod';
-import { parseRetryPolicy } from '../../config/retry-policy.ts';
 import { toError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
-import { consumeStarts, groupLimits } from '../../model/groups.ts';
-import {
-  backlogPolicies,
-  permissions,
-  topicIndexes,
-  topicQueuesMax,
-  topicTypes,
-} from '../../model/topics.ts';
+import { groupSettings } from '../../model/groups.ts';
+import { topicSettingsInHelpOrder } from '../../model/topics.ts';
+import type { Setting, SettingValue, SettingDeclaration } from '../../model/setting-table.ts';
+import { parseFlag } from '../shared/settings.ts';
 import { parseActions } from '../access/rules.ts';
-import { readDuration, wholeNumber } from '../shared/options.ts';
-import { period } from '../shared/period.ts';
-import { byteQuota } from '../topic/commands.ts';
+import { readDuration } from '../shared/options.ts';
 
 /** Helm writes large numbers in scientific notation, such as 1e+06. */
 const scalar = z
@@ -54,7 +47,6 @@ function normalized(text: string): string {
 }
 
 const flag = choice(['true', 'false']).transform((text) => text === 'true');
-const quota = parsed(scalar, wholeNumber(0, Number.MAX_SAFE_INTEGER));
 const rules = z.record(
   z.string(),
   parsed(list, parseActions),
@@ -67,33 +59,25 @@ export function unknownKeyText(key: string, known: readonly string[]): string {
   return `unknown key "${key}"${suggestion || `, expected one of ${known.join(', ')}`}`;
 }
 
-export const topicSchema = z
-  .strictObject({
-    type: choice(topicTypes),
-    queues: parsed(scalar, wholeNumber(1, topicQueuesMax)),
-    groups: list,
-    permission: choice(permissions),
-    unconsumed: choice(['keep', 'drop']),
-    retention: parsed(scalar, period('forever')),
-    maxBacklog: parsed(scalar, byteQuota),
-    maxBacklogMessages: quota,
-    backlogPolicy: choice(backlogPolicies),
-    maxSendRate: quota,
-    maxSendBytes: parsed(scalar, byteQuota),
-    index: choice(topicIndexes),
-  })
-  .partial();
+function schemaOf(setting: SettingDeclaration): z.ZodType<SettingValue> {
+  if (setting.kind === 'choice') return choice(setting.choices);
+  if (setting.kind === 'switch') return flag;
+  if (setting.kind === 'retry') return parsed(list, (delays) => parseFlag(setting, delays.join()));
+  return parsed(scalar, (text) => parseFlag(setting, text));
+}
 
-export const groupSchema = z
-  .strictObject({
-    maxAttempts: parsed(scalar, wholeNumber(1, groupLimits.attempts)),
-    retry: parsed(list, (delays) => parseRetryPolicy(delays.join())),
-    consumeFrom: choice(consumeStarts),
-    deadLetterRetention: parsed(scalar, period('forever')),
-    idleExpiry: parsed(scalar, period('never')),
-    paused: flag,
-  })
-  .partial();
+function shapeOf<T>(settings: readonly Setting<T>[]): Record<string, z.ZodType<SettingValue>> {
+  return Object.fromEntries(settings.map((setting) => [setting.key, schemaOf(setting)]));
+}
+
+/** Inserts `groups`, which is a topic's placement and not one of its settings, after `type` and `queues`. */
+export function withGroups<Groups>(settings: Record<string, unknown>, groups: Groups): { groups: Groups } {
+  const entries = Object.entries(settings);
+  return { ...Object.fromEntries(entries.slice(0, 2)), groups, ...Object.fromEntries(entries.slice(2)) };
+}
+
+export const topicSchema = z.strictObject(withGroups(shapeOf(topicSettingsInHelpOrder), list)).partial();
+export const groupSchema = z.strictObject(shapeOf(groupSettings)).partial();
 
 export const userSchema = z
   .strictObject({

@@ -1,59 +1,44 @@
 import { mqttThrough } from '../../client/admin/mqtt.ts';
-import { formatBytes, formatPeriod } from '../../config/units.ts';
 import { newTopicKey } from '../../gateway/admin/topic-admin.ts';
-import { readyForSettings, wantedPlacement, wantedSpread } from '../../gateway/admin/wanted-groups.ts';
+import { wantedPlacement, wantedSpread } from '../../gateway/admin/wanted-groups.ts';
 import { traceTopic } from '../../gateway/classic/names.ts';
 import { validated } from '../../gateway/validate/rejected.ts';
 import { defaultMqttTopic } from '../../model/mqtt/inspection.ts';
 import { ownersOf, versionOf } from '../../model/placement.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
-import { changedTopic, type TopicConfig, type TopicUpdate } from '../../model/topics.ts';
+import {
+  changedTopic,
+  topicSettings,
+  topicSettingsInHelpOrder,
+  withTopicDefaults,
+  type TopicConfig,
+  type TopicUpdate,
+} from '../../model/topics.ts';
+import { readyForSettings, previewUpdate, throwIfRefused } from '../../model/setting-checks.ts';
+import { settingsIn, valuesByKey } from '../shared/settings.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { topicProblem } from '../../store/leader/topics.ts';
 import { several } from '../shared/table.ts';
-import { topicDefaults } from '../topic/commands.ts';
 import { expiryOf } from '../topic/retention.ts';
-import { messagesOf, mqttExtent, previewUpdate } from '../topic/run.ts';
+import { messagesOf, mqttExtent } from '../topic/run.ts';
 import { waitForPlacement } from '../topic/spread.ts';
 import {
   actionFor,
   changesBetween,
   invalid,
   planEach,
-  throwIfRefused,
   warnOfOmitted,
   type Planning,
   type Settings,
   type Step,
 } from './plan.ts';
 import type { Declaration, Declarations } from './resource-file.ts';
-import type { TopicSpec } from './schema.ts';
+import { withGroups, type TopicSpec } from './schema.ts';
 
-export function topicSettings(config: TopicConfig): Settings<keyof TopicSpec> {
-  return {
-    type: config.type,
-    queues: config.queues,
-    groups: brokerGroupsOf(config),
-    permission: config.permission,
-    unconsumed: config.unconsumed ?? 'keep',
-    retention: formatPeriod(config.retentionMs),
-    maxBacklog: size(config.maxBacklogBytes),
-    maxBacklogMessages: config.maxBacklogMessages ?? 0,
-    backlogPolicy: config.backlogPolicy ?? 'refuse',
-    maxSendRate: config.maxSendRate ?? 0,
-    maxSendBytes: size(config.maxSendBytes),
-    index: config.index ?? 'on',
-  };
-}
-
-/** Formats a limit in a decimal unit if that needs fewer digits, so that 40GB is not exported as 39062500KiB. */
-function size(bytes = 0): string | number {
-  if (bytes === 0) return 0;
-  return Object.entries({ kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12 })
-    .filter(([, factor]) => bytes % factor === 0)
-    .map(([unit, factor]) => `${bytes / factor}${unit}`)
-    .reduce((best, text) => (text.length < best.length - 1 ? text : best), formatBytes(bytes));
+/** Returns a topic's settings as a resource file would declare them. */
+export function declaredTopic(config: TopicConfig): Settings {
+  return withGroups(valuesByKey(topicSettingsInHelpOrder, config), brokerGroupsOf(config));
 }
 
 function brokerGroupsOf({ placement }: TopicConfig): string | undefined {
@@ -77,26 +62,19 @@ export function planTopics(planning: Planning, declarations: Declarations<TopicS
   });
 }
 
-function defaultTopic(name: string): TopicConfig {
-  return { name, type: 'NORMAL', ...topicDefaults };
-}
-
-function updateOf(
-  name: string,
-  { retention, maxBacklog, groups: _groups, ...others }: TopicSpec,
-): TopicUpdate {
-  return { name, retentionMs: retention, maxBacklogBytes: maxBacklog, ...others };
+function updateOf(name: string, spec: object): TopicUpdate {
+  return { name, ...settingsIn(topicSettings, spec) };
 }
 
 function planCreation({ admin, view }: Planning, { name, spec }: Declaration<TopicSpec>): Step {
-  const defaults = defaultTopic(name);
-  const config = changedTopic({ ...defaults, queues: spec.queues ?? defaults.queues }, updateOf(name, spec));
+  const defaults = withTopicDefaults({ name });
+  const config = changedTopic(withTopicDefaults(updateOf(name, spec)), { name });
   throwIfRefused(validated(() => newTopicKey(name)));
   throwIfRefused(topicProblem(config));
   throwIfRefused(readyForSettings(config, view));
   throwIfRefused(wantedPlacement(systemClock, config, spec.groups ?? [], view));
-  const changes = changesBetween(topicSettings(defaults), {
-    ...topicSettings(config),
+  const changes = changesBetween(declaredTopic(defaults), {
+    ...declaredTopic(config),
     groups: spec.groups?.join(),
   });
   return {
@@ -115,14 +93,15 @@ async function planUpdate(
 ): Promise<Step> {
   const { admin, view, options } = planning;
   const { name, spec } = declaration;
-  const before = topicSettings(current);
-  warnOfOmitted(planning, declaration, topicSettings(defaultTopic(name)), before);
-  const wanted = { ...changedTopic(current, updateOf(name, spec)), queues: spec.queues ?? current.queues };
-  const changes = changesBetween(before, topicSettings(wanted));
+  const before = declaredTopic(current);
+  warnOfOmitted(planning, declaration, declaredTopic(withTopicDefaults({ name })), before);
+  const declared = updateOf(name, spec);
+  const wanted = { ...changedTopic(current, declared), queues: declared.queues ?? current.queues };
+  const changes = changesBetween(before, declaredTopic(wanted));
   // Send only what differs, because a cluster with an older data format refuses newer settings even at their defaults.
   const differing = Object.entries(spec).filter(([key]) => changes.some(({ setting }) => setting === key));
   const update = updateOf(name, Object.fromEntries(differing));
-  previewUpdate(current, update, view);
+  previewUpdate(current, update, view, Date.now());
   const { groups = [] } = spec;
   const spreads = await needsSpread(planning, current, wanted, groups);
   if (spreads) changes.push({ setting: 'groups', before: brokerGroupsOf(current), after: groups.join() });

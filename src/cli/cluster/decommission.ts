@@ -13,8 +13,8 @@ import { printSteps, removeMember, type ChangeOptions } from './members.ts';
 import { planMode, planShrink } from './plan.ts';
 import { leftLines, type RemainsSample } from './remains.ts';
 import { subjectOf } from './subject.ts';
-import { everyGroupHas } from '../../gateway/admin/wanted-groups.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import { everyGroupHas } from '../../model/setting-checks.ts';
 
 const recheckMs = 1000;
 /** The minimum interval between two progress reports, which list what still blocks the decommission. */

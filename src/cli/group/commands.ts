@@ -1,12 +1,19 @@
 import { Option } from 'commander';
 import type { CliCommand } from '../shared/command.ts';
 import { wholeNumber, withCluster, withOutput } from '../shared/options.ts';
-import { period } from '../shared/period.ts';
 import { sliceCount, topicQueuesMax } from '../../model/placement.ts';
-import { groupLimits } from '../../model/groups.ts';
+import { editableGroupSettings } from '../../model/groups.ts';
+import { withSettings } from '../shared/settings.ts';
 
 export function addGroupCommands(program: CliCommand): void {
   const group = program.command('group').description('manage the settings and progress of consumer groups');
+  addReadCommands(group);
+  addSettingsCommands(group);
+  addOffsetCommands(group);
+  addDeleteCommands(group);
+}
+
+function addReadCommands(group: CliCommand): void {
   withOutput(withCluster(group.command('ls')))
     .description('list all consumer groups and their lag (read-only)')
     .addOption(
@@ -20,34 +27,12 @@ export function addGroupCommands(program: CliCommand): void {
     .description('show settings, subscriptions, and the lag of each queue (read-only)')
     .examples('flotilla group describe billing', 'flotilla group describe billing --json')
     .runs(async () => (await import('./run.ts')).describeGroup);
-  withOutput(withCluster(group.command('set <name>')))
+}
+
+function addSettingsCommands(group: CliCommand): void {
+  withSettings(withOutput(withCluster(group.command('set <name>'))), editableGroupSettings)
     .description(
       "change a consumer group's settings; classic consumers ignore those for retries and the start position; the group does not need to exist yet (modifies state)",
-    )
-    .option(
-      '--max-attempts <n>',
-      'maximum number of delivery attempts before a message becomes a dead letter',
-      wholeNumber(1, groupLimits.attempts),
-    )
-    .option(
-      '--retry <policy>',
-      'delays between attempts: a list such as 1s,5s,10s, or a backoff such as 5s..2h*2 (starts at 5s and doubles up to 2h)',
-    )
-    .addOption(
-      new Option(
-        '--consume-from <where>',
-        'where the consumer group starts in a topic that it has not consumed before',
-      ).choices(['earliest', 'latest']),
-    )
-    .option(
-      '--dead-letter-retention <duration>',
-      'how long to keep pending dead letters: a duration such as 90d, forever, or default (30d)',
-      period('forever'),
-    )
-    .option(
-      '--idle-expiry <duration>',
-      "delete the group's offsets on a topic after this long without a consumer: a duration such as 7d, never, or default (the broker's setting)",
-      period('never'),
     )
     .option('--defaults', 'reset all other settings to their defaults; a paused group stays paused', false)
     .examples(
@@ -68,6 +53,9 @@ export function addGroupCommands(program: CliCommand): void {
     .description('resume delivering messages to a paused consumer group (modifies state)')
     .examples('flotilla group resume billing', 'flotilla group resume billing --json')
     .runs(async () => (await import('./run.ts')).resumeGroup);
+}
+
+function addOffsetCommands(group: CliCommand): void {
   withOutput(withCluster(group.command('reset <name>')))
     .description(
       "reset a consumer group's offsets in a topic, even while its consumers are connected (modifies state)",
@@ -98,6 +86,9 @@ export function addGroupCommands(program: CliCommand): void {
     .option('--dry-run', 'only count the messages', false)
     .examples('flotilla group purge billing --dry-run', 'flotilla group purge billing --topic orders --yes')
     .runs(async () => (await import('./purge.ts')).purgeBacklog);
+}
+
+function addDeleteCommands(group: CliCommand): void {
   withCluster(group.command('delete <name>'))
     .description(
       "delete a consumer group's settings and progress; its consumers must be stopped (modifies state)",

@@ -7,30 +7,21 @@ import type { ClusterOptions } from '../shared/options.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { MissingGroups } from '../shared/missing.ts';
 import { count, several, span } from '../shared/table.ts';
-import { formatRetryPolicy, parseRetryPolicy } from '../../config/retry-policy.ts';
-import { formatPeriod } from '../../config/units.ts';
 import {
-  changedSettings,
   classicNotice,
-  type ConsumeFrom,
-  defaultGroupSettings,
+  groupSettings,
+  editableGroupSettings,
   type GroupSettings,
   type GroupSummary,
 } from '../../model/groups.ts';
 import { retriesImmediately } from '../../model/jms.ts';
 import { countsAsLag } from '../../model/resource-key.ts';
+import { formatRetryPolicy } from '../../model/retry-policy.ts';
+import { valuesOf, formatValue, currentValue } from '../../model/setting-table.ts';
+import { settingsIn, valuesByKey } from '../shared/settings.ts';
 import { noteLiteralStar, prune, type PruneOptions } from '../shared/prune.ts';
 
 interface SetGroupOptions extends ClusterOptions, OutputOptions {
-  /**
-   * The maximum number of delivery attempts. Like every setting here, it keeps its current value if omitted, unless `defaults` is
-   * true.
-   */
-  readonly maxAttempts?: number | undefined;
-  readonly retry?: string | undefined;
-  readonly consumeFrom?: ConsumeFrom | undefined;
-  readonly deadLetterRetention?: number | undefined;
-  readonly idleExpiry?: number | undefined;
   /** Resets all omitted settings to their defaults. */
   readonly defaults: boolean;
 }
@@ -74,15 +65,10 @@ export async function listGroups(
 }
 
 function shown(settings: GroupSettings): Readonly<Record<string, unknown>> {
-  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs, idleExpiryMs } = settings;
-  return {
-    maxAttempts,
-    retry: formatRetryPolicy(retry),
-    consumeFrom,
-    ...(deadLetterRetentionMs !== undefined && { deadLetterRetention: formatPeriod(deadLetterRetentionMs) }),
-    ...(idleExpiryMs !== undefined && { idleExpiry: formatPeriod(idleExpiryMs, 'never') }),
-    ...(settings.paused === true && { paused: true }),
-  };
+  return valuesByKey(
+    groupSettings.filter(({ field }) => settings[field] !== undefined),
+    settings,
+  );
 }
 
 function printDeliverySettings(
@@ -97,14 +83,13 @@ function printDeliverySettings(
   if (isImmediate) print(`a message that an AMQP consumer keeps releasing is retried ${delays}`);
 }
 
-function printOptionalSettings(
-  group: string,
-  { deadLetterRetentionMs, idleExpiryMs, paused }: GroupSettings,
-): void {
-  if (paused === true) print(`paused; to resume: flotilla group resume ${group}`);
-  if (deadLetterRetentionMs !== undefined)
-    print(`dead-letter retention ${formatPeriod(deadLetterRetentionMs)}`);
-  if (idleExpiryMs !== undefined) print(`idle expiry ${formatPeriod(idleExpiryMs, 'never')}`);
+function printOptionalSettings(group: string, settings: GroupSettings): void {
+  if (settings.paused === true) print(`paused; to resume: flotilla group resume ${group}`);
+  for (const setting of editableGroupSettings) {
+    const value = settings[setting.field];
+    if (setting.isRequired !== true && value !== undefined)
+      print(`${setting.label.toLowerCase()} ${String(formatValue(setting, value))}`);
+  }
 }
 
 /** Counts a consumer group's pending dead letters. Returns undefined if the count is unavailable or would be incomplete. */
@@ -191,29 +176,13 @@ async function isUnknown(admin: AdminClient, group: string): Promise<boolean> {
 
 /** Updates a consumer group and prints all of its settings. */
 export async function setGroup(group: string, options: SetGroupOptions): Promise<void> {
-  const { maxAttempts, retry, consumeFrom, deadLetterRetention, idleExpiry, defaults } = options;
-  if (
-    [maxAttempts, retry, consumeFrom, deadLetterRetention, idleExpiry].every(
-      (value) => value === undefined,
-    ) &&
-    !defaults
-  )
-    throw new FlotillaError(
-      'USAGE',
-      'specify at least one of --max-attempts, --retry, --consume-from, --dead-letter-retention, --idle-expiry or --defaults',
-    );
-  const change = {
-    maxAttempts,
-    retry: retry === undefined ? undefined : parseRetryPolicy(retry),
-    consumeFrom,
-    deadLetterRetentionMs: deadLetterRetention,
-    idleExpiryMs: idleExpiry,
-  };
-  const complete = {
-    deadLetterRetentionMs: 0,
-    idleExpiryMs: 0,
-    ...changedSettings(defaultGroupSettings, change),
-  };
+  const { defaults } = options;
+  const change = settingsIn(editableGroupSettings, options);
+  if (Object.keys(change).length === 0 && !defaults) {
+    const flags = editableGroupSettings.map(({ flag }) => `--${flag}`);
+    throw new FlotillaError('USAGE', `specify at least one of ${flags.join(', ')} or --defaults`);
+  }
+  const complete = valuesOf(editableGroupSettings, (setting) => currentValue(setting, change));
   const settings = await withAdmin(options, async (admin) => {
     const isNew = await isUnknown(admin, group);
     const updated = await admin.updateGroup(group, defaults ? complete : change);

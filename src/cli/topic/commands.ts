@@ -1,122 +1,31 @@
-import { InvalidArgumentError, Option } from 'commander';
-import { parseBytes } from '../../config/units.ts';
+import { Option } from 'commander';
 import type { CliCommand } from '../shared/command.ts';
-import { wholeNumber, withCluster, withOutput } from '../shared/options.ts';
-import { period } from '../shared/period.ts';
-import { backlogPolicies, topicIndexes, topicTypes, type TopicConfig } from '../../model/topics.ts';
-
-const permissions = ['READ_WRITE', 'READ', 'WRITE', 'NONE'];
-
-export function byteQuota(text: string): number {
-  const bytes = /^\d+$/.test(text) ? Number(text) : parseBytes(text);
-  if (bytes !== undefined && Number.isSafeInteger(bytes)) return bytes;
-  throw new InvalidArgumentError('expected a size such as 500KiB, 16MiB or 10GB, or 0 for no limit');
-}
-
-/** Creates an option whose choices are upper case, but may be typed in any case. */
-function upperCaseOption(flags: string, description: string, choices: readonly string[]): Option {
-  return new Option(flags, description).choices(choices).argParser((text) => {
-    const choice = text.toUpperCase();
-    if (choices.includes(choice)) return choice;
-    throw new InvalidArgumentError(`Allowed choices are ${choices.join(', ')}.`);
-  });
-}
+import { withCluster, withOutput } from '../shared/options.ts';
+import { topicSettingsInHelpOrder, withTopicDefaults, type TopicValues } from '../../model/topics.ts';
+import type { Setting } from '../../model/setting-table.ts';
+import { withSettings } from '../shared/settings.ts';
 
 function groupNames(text: string): readonly string[] {
   return text.split(',').map((name) => name.trim());
 }
 
-/**
- * Adds the options for the topic settings that can be changed after creation. If an option has no value in `defaults`, omitting
- * the option leaves the setting unchanged.
- */
-function withSettings(command: CliCommand, defaults: Partial<TopicConfig>): CliCommand {
-  const quota = wholeNumber(0, Number.MAX_SAFE_INTEGER);
-  return command
-    .option(
-      '--queues <n>',
-      'number of queues, 1 to 1024; can be increased but not decreased',
-      wholeNumber(1, 1024),
-      defaults.queues,
-    )
-    .addOption(
-      upperCaseOption(
-        '--permission <permission>',
-        'whether clients may read from and write to the topic',
-        permissions,
-      ).default(defaults.permission),
-    )
-    .addOption(
-      new Option(
-        '--unconsumed <what>',
-        'whether retention keeps or drops messages that a consumer group has not consumed',
-      )
-        .choices(['keep', 'drop'])
-        .default(defaults.unconsumed),
-    )
-    .option(
-      '--retention <duration>',
-      "how long to keep messages, even consumed ones: a duration such as 1h or 400d, forever, or default (the broker's retention)",
-      period('forever'),
-    )
-    .option(
-      '--max-backlog <bytes>',
-      'limit on the size of the backlog in each broker group, for example 10GiB; 0 means no limit',
-      byteQuota,
-    )
-    .option(
-      '--max-backlog-messages <messages>',
-      'limit on the number of messages in the backlog in each broker group; 0 means no limit',
-      quota,
-    )
-    .addOption(
-      new Option(
-        '--backlog-policy <policy>',
-        'whether a topic at its backlog limit refuses sends (the default) or drops its oldest messages',
-      ).choices(backlogPolicies),
-    )
-    .option(
-      '--max-send-rate <messages>',
-      'send quota in messages per second; 0 means no limit',
-      quota,
-      defaults.maxSendRate,
-    )
-    .option(
-      '--max-send-bytes <bytes>',
-      'send quota in bytes per second, for example 500KiB or 16MiB; 0 means no limit',
-      byteQuota,
-      defaults.maxSendBytes,
-    )
-    .addOption(
-      new Option(
-        '--index <switch>',
-        'index messages by id and key, so that `flotilla message` finds them quickly; `levels` also indexes MQTT topic levels, and can be chosen only for a new topic',
-      )
-        .choices(topicIndexes)
-        .default(defaults.index),
-    );
-}
-
-export const topicDefaults = {
-  queues: 8,
-  permission: 'READ_WRITE',
-  unconsumed: 'keep',
-  maxSendRate: 0,
-  maxSendBytes: 0,
-  index: 'on',
-} as const;
+/** The help lists `--type` last, and describes it differently for an existing topic. */
+const createSettings = topicSettingsInHelpOrder.toSorted(
+  (a, b) => Number(a.field === 'type') - Number(b.field === 'type'),
+);
+const updateSettings = createSettings.map((setting): Setting<TopicValues> =>
+  setting.field === 'type'
+    ? {
+        ...setting,
+        help: 'MIXED converts a NORMAL, DELAY or TRANSACTION topic permanently; no other change is allowed',
+      }
+    : setting,
+);
 
 export function addTopicCommands(program: CliCommand): void {
   const topic = program.command('topic').description('manage topics');
-  withSettings(withCluster(topic.command('create <name>')), topicDefaults)
+  withSettings(withCluster(topic.command('create <name>')), createSettings, withTopicDefaults({ name: '' }))
     .description('create a topic; succeeds if an identical one exists (modifies state)')
-    .addOption(
-      upperCaseOption(
-        '--type <type>',
-        'message type; MIXED accepts normal, delayed and transactional messages, and MIXED_FIFO also FIFO messages',
-        topicTypes,
-      ).default('NORMAL'),
-    )
     .option(
       '--groups <groups>',
       'broker groups to spread the topic across: all, a number, or names such as g0,g1 (default: one group)',
@@ -130,15 +39,8 @@ export function addTopicCommands(program: CliCommand): void {
       "flotilla topic create 'tenant%orders'",
     )
     .runs(async () => (await import('./run.ts')).createTopic);
-  withSettings(withOutput(withCluster(topic.command('update <name>'))), {})
+  withSettings(withOutput(withCluster(topic.command('update <name>'))), updateSettings)
     .description("change a topic's settings (modifies state)")
-    .addOption(
-      upperCaseOption(
-        '--type <type>',
-        'MIXED converts a NORMAL, DELAY or TRANSACTION topic permanently; no other change is allowed',
-        topicTypes,
-      ),
-    )
     .addOption(
       new Option(
         '--spread [groups]',

@@ -14,7 +14,7 @@ import { LoggedProgress } from '../shared/progress.ts';
 import { bytes, count, several } from '../shared/table.ts';
 import { timeOf } from '../shared/time.ts';
 import { restoreCommand } from './restore-command.ts';
-import { settingsOf } from './run.ts';
+import { settingChanges } from './run.ts';
 
 const pollMs = 200;
 const retryMs = 1000;
@@ -93,13 +93,10 @@ function notePlan(heading: string, plan: Status, notRestored: readonly string[])
 /** An existing topic keeps its settings, because a restored retention or limit could delete its messages. */
 function keptSettings({ archived, existing }: Status): string[] {
   if (existing === null) return [];
-  const current = settingsOf(topicFrom(existing));
-  return settingsOf(topicFrom(archived)).flatMap(({ setting, value }, at) => {
-    const now = current[at]?.value ?? value;
-    return now === value
-      ? []
-      : `the setting "${setting}" was ${value} and is now ${now}; see \`flotilla topic update\``;
-  });
+  return settingChanges(topicFrom(archived), topicFrom(existing)).map(
+    ({ setting, before, after }) =>
+      `the setting "${setting}" was ${before} and is now ${after}; see \`flotilla topic update\``,
+  );
 }
 
 async function copy(

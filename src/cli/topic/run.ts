@@ -1,59 +1,36 @@
-import { formatBytes } from '../../config/units.ts';
+import { formatBytes, formatPeriod } from '../../config/units.ts';
 import type { MqttAdmin } from '../../client/admin/types/mqtt.ts';
 import { mqttThrough } from '../../client/admin/mqtt.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { readyForSettings, readyToGrow } from '../../gateway/admin/wanted-groups.ts';
-import type { ClusterView } from '../../model/cluster.ts';
-import { cooldownRefusal } from '../../store/leader/refusals.ts';
-import { indexProblem } from '../../store/leader/topic-updates.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { MissingGroups } from '../shared/missing.ts';
 import { count, several } from '../shared/table.ts';
-import {
-  confirmExpiry,
-  printable,
-  retentionChange,
-  retentionLines,
-  retentionRows,
-  type RetentionOptions,
-} from './retention.ts';
+import { confirmExpiry } from './retention.ts';
 import { spreadTopic } from './spread.ts';
 import { groupOfQueue, ownersOf } from '../../model/placement.ts';
 import {
-  canBecome,
-  changedTopic,
   isOrdered,
-  isSharedInOrder,
-  retentionOf,
-  type Permission,
+  topicSettings,
+  withTopicDefaults,
   type TopicConfig,
-  type TopicIndex,
   type TopicStatus,
-  type TopicType,
-  type TopicUpdate,
-  type Unconsumed,
+  type TopicValues,
 } from '../../model/topics.ts';
+import { previewUpdate } from '../../model/setting-checks.ts';
+import { formatValue, currentValue, valuesForJson, type Setting } from '../../model/setting-table.ts';
+import { settingsIn } from '../shared/settings.ts';
 import { restoreCommand } from './restore-command.ts';
 
-interface CreateOptions extends ClusterOptions, RetentionOptions {
-  readonly type: TopicType;
-  readonly queues: number;
-  readonly permission: Permission;
-  readonly unconsumed: Unconsumed;
-  readonly maxSendRate: number;
-  readonly maxSendBytes: number;
-  readonly index: TopicIndex;
+interface CreateOptions extends ClusterOptions {
   readonly groups?: readonly string[];
 }
 
 export async function createTopic(name: string, options: CreateOptions): Promise<void> {
-  const { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index, groups } = options;
-  const config = { name, type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
-  const retention = retentionOf(retentionChange(options));
-  const created = await withAdmin(options, (admin) => admin.createTopic({ ...config, ...retention }, groups));
+  const config = withTopicDefaults({ name, ...settingsIn(topicSettings, options) });
+  const created = await withAdmin(options, (admin) => admin.createTopic(config, options.groups));
   note(
     `topic "${created.name}" is ready: ${created.type}, ${several(created.queues, 'queue')}${placeOf(created)}, ${created.permission}`,
   );
@@ -67,14 +44,7 @@ function placeOf({ type, placement }: TopicConfig): string {
   return ` ${isOrdered(type) ? 'divided among' : 'in each of'} ${owners.join(', ')}`;
 }
 
-interface UpdateOptions extends ClusterOptions, OutputOptions, RetentionOptions {
-  readonly type?: TopicType;
-  readonly queues?: number;
-  readonly permission?: Permission;
-  readonly unconsumed?: Unconsumed;
-  readonly maxSendRate?: number;
-  readonly maxSendBytes?: number;
-  readonly index?: TopicIndex;
+interface UpdateOptions extends ClusterOptions, OutputOptions {
   readonly spread?: readonly string[];
   readonly dryRun: boolean;
   readonly yes: boolean;
@@ -82,20 +52,9 @@ interface UpdateOptions extends ClusterOptions, OutputOptions, RetentionOptions 
 
 /** Updates a topic and prints the changed settings. With `--dry-run`, prints the changes without applying them. */
 export async function updateTopic(name: string, options: UpdateOptions): Promise<void> {
-  const { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index } = options;
-  const update: TopicUpdate = {
-    name,
-    type,
-    queues,
-    permission,
-    unconsumed,
-    maxSendRate,
-    maxSendBytes,
-    index,
-    ...retentionChange(options),
-  };
+  const update = { name, ...settingsIn(topicSettings, options) };
   const { spread } = options;
-  const isAlone = Object.values(update).filter((value) => value !== undefined).length === 1;
+  const isAlone = Object.keys(update).length === 1;
   if (spread !== undefined && isAlone) return spreadTopic(name, { ...options, spread });
   if (spread !== undefined)
     throw new FlotillaError(
@@ -108,12 +67,13 @@ export async function updateTopic(name: string, options: UpdateOptions): Promise
   const { before, after } = await withAdmin(options, async (admin) => {
     const { config } = await admin.describeTopic(name);
     if (options.dryRun)
-      return { before: config, after: previewUpdate(config, update, await admin.clusterStatus()) };
+      return {
+        before: config,
+        after: previewUpdate(config, update, await admin.clusterStatus(), Date.now()),
+      };
     return { before: config, after: await admin.updateTopic(update) };
   });
-  const changes = settingsOf(after)
-    .map(({ setting, value }, at) => ({ setting, before: settingsOf(before)[at]?.value ?? '', after: value }))
-    .filter((change) => change.before !== change.after);
+  const changes = settingChanges(before, after);
   if (changes.length === 0) note(`topic "${name}" already has these settings`);
   else note(options.dryRun ? `would change topic "${name}"` : `changed topic "${name}"`);
   const format = formatOf(options);
@@ -130,51 +90,48 @@ export async function updateTopic(name: string, options: UpdateOptions): Promise
   });
 }
 
-/** Computes the updated settings for `--dry-run`. @throws FlotillaError the error that the cluster would return */
-export function previewUpdate(config: TopicConfig, update: TopicUpdate, view: ClusterView): TopicConfig {
-  const { queues = config.queues } = update;
-  checkSettings(config, update, view);
-  if (queues < config.queues)
-    throw new FlotillaError(
-      'INVALID_ARGUMENT',
-      `topic ${config.name} has ${config.queues} queues, and the number of queues cannot be reduced`,
-    );
-  if (isSharedInOrder(config) && queues > config.queues) {
-    const ready = readyToGrow(config, queues, view);
-    const problem = ready.kind === 'done' ? cooldownRefusal(config, Date.now()) : ready;
-    if (problem?.kind === 'refused') throw new FlotillaError(problem.code, problem.message);
-  }
-  return changedTopic(config, update);
+/** Lists the settings that differ, formatted for display. */
+export function settingChanges(
+  before: TopicConfig,
+  after: TopicConfig,
+): { setting: string; before: string; after: string }[] {
+  return topicSettings
+    .map((setting) => ({
+      setting: nameOf(setting),
+      before: textOf(setting, before),
+      after: textOf(setting, after),
+    }))
+    .filter((change) => change.before !== change.after);
 }
 
-function checkSettings(config: TopicConfig, update: TopicUpdate, view: ClusterView): void {
-  const { type } = update;
-  const ready = indexProblem(config, update) ?? readyForSettings(update, view);
-  if (ready.kind === 'refused') throw new FlotillaError(ready.code, ready.message);
-  if (type !== undefined && !canBecome(config.type, type))
-    throw new FlotillaError(
-      'INVALID_ARGUMENT',
-      `topic ${config.name} has type ${config.type}, and a topic's type cannot be changed, except from NORMAL, DELAY or TRANSACTION to MIXED`,
+function nameOf({ flag }: Setting<TopicValues>): string {
+  return flag.replaceAll('-', ' ');
+}
+
+function textOf(setting: Setting<TopicValues>, config: TopicConfig): string {
+  const value = currentValue(setting, config);
+  if (setting.kind !== 'limit' && setting.kind !== 'size') return String(formatValue(setting, value));
+  const limit = Number(value);
+  if (limit === 0) return 'none';
+  return `${setting.kind === 'size' ? formatBytes(limit) : limit}${setting.noun === 'quota' ? '/s' : ''}`;
+}
+
+/** Describes the settings of later data formats that differ from their defaults. The others have their own sentences. */
+function laterSettingLines(config: TopicConfig): string[] {
+  return topicSettings
+    .filter(({ field, format }) => format !== undefined && config[field] !== undefined)
+    .map((setting) => `${nameOf(setting)}: ${textOf(setting, config)}`)
+    .concat(
+      config.autoDeleteMs === undefined
+        ? []
+        : `auto-delete: after ${formatPeriod(config.autoDeleteMs)} without use`,
     );
 }
 
-export function settingsOf(config: TopicConfig): { setting: string; value: string }[] {
-  return [
-    { setting: 'type', value: config.type },
-    { setting: 'queues', value: String(config.queues) },
-    { setting: 'permission', value: config.permission },
-    { setting: 'unconsumed', value: config.unconsumed ?? 'keep' },
-    {
-      setting: 'max send rate',
-      value: config.maxSendRate === undefined ? 'none' : `${config.maxSendRate}/s`,
-    },
-    {
-      setting: 'max send bytes',
-      value: config.maxSendBytes === undefined ? 'none' : `${formatBytes(config.maxSendBytes)}/s`,
-    },
-    { setting: 'index', value: config.index ?? 'on' },
-    ...retentionRows(config),
-  ];
+/** Returns a topic's settings for JSON and YAML output. */
+function printable(config: TopicConfig): Pick<TopicConfig, 'name' | 'type' | 'queues' | 'permission'> {
+  const { type, queues, permission } = config;
+  return { ...config, ...valuesForJson(topicSettings, config), type, queues, permission };
 }
 
 export async function listTopics(options: ClusterOptions & OutputOptions): Promise<void> {
@@ -241,7 +198,7 @@ export async function describeTopic(name: string, options: ClusterOptions & Outp
     print(`${name}  ${type}  ${permission}  ${missing.atLeast(several(messages, 'message'))}${waiting}`);
     const quotas = quotasOf(status.config);
     if (quotas.length > 0) print(`quotas: ${quotas.join(', ')}`);
-    for (const line of retentionLines(status.config)) print(line);
+    for (const line of laterSettingLines(status.config)) print(line);
     if (placement?.goal[0] === 'all')
       print('spread across all broker groups, including those that join later');
     if (status.config.index === 'off') print('messages are not indexed by id and key');

@@ -17,7 +17,6 @@ import {
   text,
   whole,
   type Rule,
-  type Rules,
 } from '../arguments/expect.ts';
 import {
   actions,
@@ -28,17 +27,11 @@ import {
   type RuleKey,
   keepOldMsMax,
 } from '../../model/access.ts';
-import { consumeStarts, type GroupSettingsChange, type RetryPolicy } from '../../model/groups.ts';
+import { groupSettings, type RetryPolicy } from '../../model/groups.ts';
 import type { HistoryQuery } from '../../model/history.ts';
 import { deadLetterLimits } from '../../model/dead-letters.ts';
 import { searchLimits, searchOrders } from '../../model/message-search.ts';
-import {
-  backlogPolicies,
-  permissions,
-  topicIndexes,
-  topicTypes,
-  type TopicUpdate,
-} from '../../model/topics.ts';
+import { topicSettings, type TopicUpdate, type TopicValues } from '../../model/topics.ts';
 import type { DryRunOptions, HealthOptions, MemberOptions } from './types/cluster.ts';
 import type { PurgeGroup, ResetGroup } from './types/consumer-groups.ts';
 import type { Redrive, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
@@ -47,6 +40,7 @@ import type { NewTopic, SpreadTopic } from './types/topics.ts';
 import type { UserChange } from './types/users.ts';
 import { durationMs } from './retry-list.ts';
 import type { DeviceCredentials } from '../../model/devices.ts';
+import type { Setting } from '../../model/setting-table.ts';
 
 /** Validation rules for the arguments of `flotilla.admin`. The cluster, not the client, checks each setting's allowed range. */
 
@@ -63,43 +57,6 @@ const withoutDryRun = {
 };
 export const adminOptions = shape<CallOptions>({ ...callRules, ...withoutDryRun });
 export const partialOptions = shape<PartialOptions>({ ...callRules, onMissing: optional(callback) });
-
-const topicRules = {
-  ...withoutDryRun,
-  name: named('a topic'),
-  type: optional(oneOf(...topicTypes)),
-  queues: amount,
-  permission: optional(oneOf(...permissions)),
-  unconsumed: optional(oneOf('keep', 'drop')),
-  maxSendRate: amount,
-  maxSendBytes: amount,
-  index: optional(oneOf(...topicIndexes)),
-  retentionMs: period,
-  maxBacklogBytes: amount,
-  maxBacklogMessages: amount,
-  backlogPolicy: optional(oneOf(...backlogPolicies)),
-} satisfies Rules<TopicUpdate>;
-/** Accepts the `placement` field in topic settings, so that callers can pass back the settings that an admin call has returned. */
-const returned = { placement: anything };
-export const topicUpdate = options<TopicUpdate>('updateTopic', { ...topicRules, ...returned });
-
-const groupNames = listOf(named('a broker group'));
-const brokerGroups: Rule = (value) =>
-  Array.isArray(value)
-    ? groupNames(value)
-    : expected('all, a number, or names', () => value === 'all' || whole(1)(value) === undefined)(value);
-export const topicSpread = options<SpreadTopic>('spreadTopic', {
-  name: named('a topic'),
-  brokerGroups,
-  dryRun: optional(flag),
-  force: optional(flag),
-});
-export const dryRunOptions = shape<DryRunOptions>({ ...callRules, dryRun: optional(flag) });
-export const newTopic = options<NewTopic>('createTopic', {
-  ...topicRules,
-  ...returned,
-  brokerGroups: optional(brokerGroups),
-});
 
 type Kind<K extends RetryPolicy['kind']> = Extract<RetryPolicy, { readonly kind: K }>;
 const kind = oneOf('list', 'exponential');
@@ -121,20 +78,48 @@ const retryPolicy: Rule = (value) => {
   return (value['kind'] === 'exponential' ? exponential : list)(value);
 };
 
-const settings = {
-  ...withoutDryRun,
-  maxAttempts: amount,
-  retry: optional(retryPolicy),
-  consumeFrom: optional(oneOf(...consumeStarts)),
-  deadLetterRetentionMs: period,
-  idleExpiryMs: period,
-  paused: optional(flag),
-};
-const changeByName = options<GroupSettingsChange & { readonly name: string }>('updateGroup', {
+function settingRules<T>(table: readonly Setting<T>[]): Readonly<Record<string, Rule>> {
+  const rules = { count: amount, limit: amount, size: amount, period, retry: retryPolicy, switch: flag };
+  return Object.fromEntries(
+    table.map((setting) => [
+      setting.field,
+      optional(setting.kind === 'choice' ? oneOf(...setting.choices) : rules[setting.kind]),
+    ]),
+  );
+}
+
+const topicRules = { ...withoutDryRun, name: named('a topic'), ...settingRules(topicSettings) };
+/** Accepts the `placement` field in topic settings, so that callers can pass back the settings that an admin call has returned. */
+const returned = { placement: anything };
+export const topicUpdate = options<Omit<TopicUpdate, keyof TopicValues>>('updateTopic', {
+  ...topicRules,
+  ...returned,
+});
+
+const groupNames = listOf(named('a broker group'));
+const brokerGroups: Rule = (value) =>
+  Array.isArray(value)
+    ? groupNames(value)
+    : expected('all, a number, or names', () => value === 'all' || whole(1)(value) === undefined)(value);
+export const topicSpread = options<SpreadTopic>('spreadTopic', {
+  name: named('a topic'),
+  brokerGroups,
+  dryRun: optional(flag),
+  force: optional(flag),
+});
+export const dryRunOptions = shape<DryRunOptions>({ ...callRules, dryRun: optional(flag) });
+export const newTopic = options<Omit<NewTopic, keyof TopicValues>>('createTopic', {
+  ...topicRules,
+  ...returned,
+  brokerGroups: optional(brokerGroups),
+});
+
+const settings = { ...withoutDryRun, ...settingRules(groupSettings) };
+const changeByName = options<{ readonly name: string }>('updateGroup', {
   name: named('a consumer group'),
   ...settings,
 });
-const changeByGroup = options<GroupSettingsChange & { readonly group: string }>('updateGroup', {
+const changeByGroup = options<{ readonly group: string }>('updateGroup', {
   group: named('a consumer group'),
   ...settings,
 });

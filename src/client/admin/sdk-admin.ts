@@ -8,7 +8,12 @@ import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 import type { GroupSettings, GroupStatus, GroupSummary, ResetQueue } from '../../model/groups.ts';
 import type { History, HistoryQuery } from '../../model/history.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
-import { retentionOf, type TopicConfig, type TopicStatus, type TopicUpdate } from '../../model/topics.ts';
+import {
+  withTopicDefaults,
+  type TopicConfig,
+  type TopicStatus,
+  type TopicUpdate,
+} from '../../model/topics.ts';
 import { keyIn } from '../../model/resource-key.ts';
 import { callOptions } from '../arguments/rules.ts';
 import { expect, named, optional } from '../arguments/expect.ts';
@@ -64,12 +69,9 @@ export class SdkAdmin implements Admin, Disposable {
 
   async createTopic(topic: NewTopic, options?: CallOptions): Promise<TopicConfig> {
     expect('topic', topic, rules.newTopic);
-    const { type = 'NORMAL', queues = 8, permission = 'READ_WRITE' } = topic;
-    const { unconsumed = 'keep', maxSendRate = 0, maxSendBytes = 0, index = 'on' } = topic;
-    const config = { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
     const groups = rules.groupsOf(topic.brokerGroups ?? []);
     return this.#call(options, (client) =>
-      client.createTopic({ ...config, ...retentionOf(topic), name: this.key(topic.name) }, groups),
+      client.createTopic({ ...withTopicDefaults(topic), name: this.key(topic.name) }, groups),
     );
   }
 

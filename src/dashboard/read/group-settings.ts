@@ -1,21 +1,18 @@
-import { formatRetryPolicy, parseRetryPolicy } from '../../config/retry-policy.ts';
-import { formatPeriod } from '../../config/units.ts';
-import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
+import { asFlotillaError } from '../../errors/flotilla-error.ts';
 import {
   changedSettings,
   classicNotice,
-  consumeStarts,
   settingsProblem,
+  editableGroupSettings,
   type GroupSettings,
-  type GroupSettingsChange,
 } from '../../model/groups.ts';
+import { readyForGroupSettings, throwIfRefused } from '../../model/setting-checks.ts';
+import { formatValue, currentValue } from '../../model/setting-table.ts';
+import { fieldName, settingsInForm } from './setting-fields.ts';
 import type { ClusterLink } from './cluster-link.ts';
-import { periodIn } from './period-field.ts';
 
 /** A consumer group's settings as the text of form fields. */
-export type SettingsFields = Readonly<
-  Record<'maxAttempts' | 'retry' | 'consumeFrom' | 'deadLetterRetention' | 'idleExpiry', string>
->;
+export type SettingsFields = Readonly<Record<string, string>>;
 
 export interface SettingsPlan {
   readonly group: string;
@@ -31,14 +28,12 @@ export interface SettingsPlan {
 }
 
 export function fieldsOf(settings: GroupSettings): SettingsFields {
-  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs, idleExpiryMs } = settings;
-  return {
-    maxAttempts: String(maxAttempts),
-    retry: formatRetryPolicy(retry),
-    consumeFrom,
-    deadLetterRetention: formatPeriod(deadLetterRetentionMs),
-    idleExpiry: formatPeriod(idleExpiryMs, 'never'),
-  };
+  return Object.fromEntries(
+    editableGroupSettings.map((setting) => [
+      fieldName(setting),
+      String(formatValue(setting, currentValue(setting, settings))),
+    ]),
+  );
 }
 
 /** Reads a consumer group's settings, and previews the change that the form's fields describe. */
@@ -52,8 +47,10 @@ export async function planSettings(
   const isPreview = Object.keys(before).some((name) => form.has(name));
   const plan = { group, before, isPreview, notice: classicNotice(subscriptions) };
   const typed = { ...before, ...Object.fromEntries(form) };
+  const view = isPreview ? await link.cluster.clusterStatus() : undefined;
   try {
-    const after = changedSettings(settings, changeIn(form));
+    const after = changedSettings(settings, settingsInForm(editableGroupSettings, form));
+    if (view !== undefined) throwIfRefused(readyForGroupSettings(after, view));
     const fault = settingsProblem(after);
     return { ...plan, after: fault === undefined ? fieldsOf(after) : typed, fault };
   } catch (error) {
@@ -63,21 +60,5 @@ export async function planSettings(
 
 /** Changes the settings that the form contains, and keeps the others. */
 export async function changeSettings(link: ClusterLink, group: string, form: URLSearchParams): Promise<void> {
-  await link.admin.updateGroup({ group, ...changeIn(form) });
-}
-
-function changeIn(form: URLSearchParams): GroupSettingsChange {
-  const [attempts, retry, start] = ['maxAttempts', 'retry', 'consumeFrom'].map((name) =>
-    form.get(name)?.replaceAll(/\s/g, ''),
-  );
-  const consumeFrom = consumeStarts.find((known) => known === start);
-  if (start !== consumeFrom)
-    throw new FlotillaError('USAGE', 'the start position must be earliest or latest');
-  return {
-    maxAttempts: attempts === undefined ? undefined : Number(attempts),
-    retry: retry === undefined ? undefined : parseRetryPolicy(retry),
-    consumeFrom,
-    deadLetterRetentionMs: periodIn(form, 'deadLetterRetention'),
-    idleExpiryMs: periodIn(form, 'idleExpiry'),
-  };
+  await link.admin.updateGroup({ group, ...settingsInForm(editableGroupSettings, form) });
 }

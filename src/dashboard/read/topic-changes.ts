@@ -1,22 +1,19 @@
 import { retentionEffect } from '../../client/admin/retention-effect.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import {
-  backlogPolicies,
   canBecome,
-  changedTopic,
-  permissions,
-  topicIndexes,
-  topicTypes,
+  topicSettings,
+  withTopicDefaults,
   type TopicChange,
   type TopicConfig,
-  type TopicType,
 } from '../../model/topics.ts';
+import { previewUpdate, readyForSettings, throwIfRefused } from '../../model/setting-checks.ts';
+import { valuesOf, currentValue } from '../../model/setting-table.ts';
+import { settingsInForm } from './setting-fields.ts';
 import type { NewTopic, TopicPlan } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
-import { periodIn } from './period-field.ts';
 
 const timeoutMs = 5000;
-const queuesByDefault = 8;
 
 /**
  * Returns a topic's settings before and after the requested change, without applying the change.
@@ -29,12 +26,18 @@ export async function planTopic(
 ): Promise<TopicPlan> {
   // Ignore unavailable broker groups, because any broker group that hosts the topic can report its settings.
   const { config: before } = await link.cluster.describeTopic(name, () => undefined);
-  const change = changeFrom(name, fields);
+  const entered = changeFrom(name, fields);
+  // Check only what the confirmation submits, because an older data format refuses newer settings even at their defaults.
+  const differing = topicSettings.filter(
+    (setting) => entered[setting.field] !== currentValue(setting, before),
+  );
+  const change = { name, ...valuesOf(differing, ({ field }) => entered[field]) };
   if ((change.queues ?? before.queues) < before.queues)
     throw invalid(`the topic has ${before.queues} queues, and queues cannot be removed`);
   if (change.type !== undefined && !canBecome(before.type, change.type))
     throw invalid(`a ${before.type} topic cannot be changed to ${change.type}`);
-  const plan = { before, after: changedTopic(before, change) };
+  const view = await link.cluster.clusterStatus();
+  const plan = { before, after: previewUpdate(before, change, view, Date.now()) };
   return { ...plan, expiry: await retentionEffect(link.admin, plan, { timeoutMs }) };
 }
 
@@ -51,9 +54,11 @@ export async function planNewTopic(
   name: string,
   fields: URLSearchParams,
 ): Promise<NewTopic> {
-  const { groups } = await link.cluster.clusterStatus();
-  if (groups.some(({ topics }) => topics.has(name))) throw invalid(`topic "${name}" already exists`);
-  return { name, type: typeIn(fields) ?? 'NORMAL', queues: numberIn(fields, 'queues') ?? queuesByDefault };
+  const view = await link.cluster.clusterStatus();
+  if (view.groups.some(({ topics }) => topics.has(name))) throw invalid(`topic "${name}" already exists`);
+  const topic = withTopicDefaults(changeFrom(name, fields));
+  throwIfRefused(readyForSettings(topic, view));
+  return topic;
 }
 
 /** Creates the topic and returns its name. */
@@ -73,35 +78,8 @@ export async function deleteTopic(link: ClusterLink, name: string, fields: URLSe
   await link.admin.deleteTopic(name, { timeoutMs });
 }
 
-function typeIn(fields: URLSearchParams): TopicType | undefined {
-  return topicTypes.find((known) => known === fields.get('type'));
-}
-
 function changeFrom(name: string, fields: URLSearchParams): TopicChange {
-  const unconsumed = fields.get('unconsumed');
-  return {
-    name,
-    type: typeIn(fields),
-    queues: numberIn(fields, 'queues'),
-    permission: permissions.find((known) => known === fields.get('permission')),
-    unconsumed: unconsumed === 'keep' || unconsumed === 'drop' ? unconsumed : undefined,
-    maxSendRate: numberIn(fields, 'maxSendRate'),
-    maxSendBytes: numberIn(fields, 'maxSendBytes'),
-    index: topicIndexes.find((known) => known === fields.get('index')),
-    retentionMs: periodIn(fields, 'retention'),
-    maxBacklogBytes: numberIn(fields, 'maxBacklogBytes'),
-    maxBacklogMessages: numberIn(fields, 'maxBacklogMessages'),
-    backlogPolicy: backlogPolicies.find((known) => known === fields.get('backlogPolicy')),
-  };
-}
-
-/** Parses a numeric form field. Returns undefined for an empty field, which leaves the setting unchanged. */
-function numberIn(fields: URLSearchParams, name: string): number | undefined {
-  const text = fields.get(name)?.trim() ?? '';
-  const number = Number(text);
-  if (text === '') return undefined;
-  if (!Number.isSafeInteger(number) || number < 0) throw invalid(`"${text}" is not a non-negative integer`);
-  return number;
+  return { name, ...settingsInForm(topicSettings, fields) };
 }
 
 function invalid(message: string): FlotillaError {

@@ -7,6 +7,7 @@ import {
   type DeviceCounts,
   type DeviceCredentials,
 } from '../../model/devices.ts';
+import { everyGroupHas } from '../../model/setting-checks.ts';
 import { mapInTurns, weightPerTurn } from '../../runtime/map-in-turns.ts';
 import type { DeviceNames, FoundDevices } from '../../store/leader/devices.ts';
 import { tombstoneOf, type DeviceRecord } from '../../store/settings/device-record.ts';
@@ -17,7 +18,6 @@ import type { CallLimits } from '../call-limits.ts';
 import { changeDevices, findDevices } from '../operations/devices.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { deleteSessionsOf } from './user-sessions.ts';
-import { everyGroupHas } from './wanted-groups.ts';
 
 export interface DeviceImport {
   readonly user: string;

@@ -8,17 +8,17 @@ import type {
   RedriveRequest,
   RedriveResult,
 } from '../../model/dead-letters.ts';
-import {
-  needsRetentionFormat,
-  type GroupReset,
-  type GroupSettings,
-  type GroupStatus,
-  type GroupSummary,
-  type GroupTopic,
-  type ResetQueue,
+import type {
+  GroupReset,
+  GroupSettings,
+  GroupStatus,
+  GroupSummary,
+  GroupTopic,
+  ResetQueue,
 } from '../../model/groups.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { groupOfDeadLetters, isPerBrokerGroup } from '../../model/resource-key.ts';
+import { everyGroupHas, readyForGroupSettings } from '../../model/setting-checks.ts';
 import { authorize, maySeeGroup, type Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
@@ -37,7 +37,6 @@ import { validated } from '../validate/rejected.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { groupsWith } from '../view/topics.ts';
 import { askParts, sentTo, type Parts } from './parts.ts';
-import { everyGroupHas } from './wanted-groups.ts';
 
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
 export type GroupQueries = Pick<
@@ -101,7 +100,7 @@ export class GroupAdmin {
   async set(group: string, settings: GroupSettings, limits: CallLimits): Promise<Outcome<unknown>> {
     const key = this.#authorize(group) ?? validated(() => groupKey(writtenName(group), ''));
     if (key.kind !== 'done') return key;
-    const ready = needsRetentionFormat(settings) ? await this.#awaitRetentionFormat(limits) : key;
+    const ready = await onceReady(() => readyForGroupSettings(settings, this.#backend.view), limits);
     return ready.kind === 'done'
       ? this.#backend.call(changeGroup, { kind: 'set', group: key.value, settings }, limits)
       : ready;

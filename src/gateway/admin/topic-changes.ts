@@ -1,11 +1,11 @@
 import type { Outcome } from '../../errors/outcome.ts';
 import { isSharedInOrder, type TopicConfig, type TopicUpdate } from '../../model/topics.ts';
+import { readyToGrow } from '../../model/setting-checks.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { growTopic } from '../operations/placements.ts';
 import { updateTopic } from '../operations/topics.ts';
 import { onceReady } from '../view/once-ready.ts';
-import { readyToGrow } from './wanted-groups.ts';
 
 /**
  * Changes a topic's settings in all of its broker groups. If the update adds queues to a multi-group FIFO topic, the topic's home

@@ -2,20 +2,13 @@ import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import {
   brokerGroupModes,
   formatForMode,
-  isComplete,
   isOpen,
   type BrokerGroupInfo,
   type ClusterView,
 } from '../../model/cluster.ts';
 import { inOrderFor, placed, type Placement } from '../../model/placement.ts';
-import {
-  growthProblem,
-  namesRetention,
-  slicesOf,
-  type TopicChange,
-  type TopicConfig,
-} from '../../model/topics.ts';
-import { dataFormats, formatToShare } from '../../model/data-formats.ts';
+import { slicesOf, formatToShare, type TopicConfig } from '../../model/topics.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { BrokerGroupRecord } from '../../store/settings/broker-groups.ts';
 import { unversioned } from '../../store/settings/version.ts';
@@ -24,30 +17,10 @@ import { hasLeader } from '../forward/every-group.ts';
 import { formatGap } from '../view/formats.ts';
 import { topicInView } from '../view/topics.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
+import { leaderGap } from '../../model/setting-checks.ts';
 
 /** The topic settings that determine how the topic can be spread across broker groups. */
 type Shared = Pick<TopicConfig, 'name' | 'type' | 'queues'>;
-
-/**
- * Checks whether a topic can get these settings now. Every broker group must support them, even one that
- * does not host the topic, because any broker may serve requests for the topic and an older broker cannot decode them.
- */
-export function readyForSettings(settings: Omit<TopicChange, 'name'>, view: ClusterView): Outcome<null> {
-  const { type, index } = settings;
-  if (namesRetention(settings)) return everyGroupHas(dataFormats.retention, view);
-  if (type === 'MIXED_FIFO') return everyGroupHas(dataFormats.mixedFifo, view);
-  if (index === 'levels') return everyGroupHas(dataFormats.levels, view);
-  return type === 'MIXED' ? everyGroupHas(dataFormats.classic, view) : done(null);
-}
-
-/** Returns a refusal unless every broker group of the cluster uses the data format. */
-export function everyGroupHas(format: number, view: ClusterView): Outcome<null> {
-  if (!isComplete(view))
-    return refused('CHANGE_PENDING', 'this server has not discovered the broker groups yet; retry later');
-  const known = view.groups.map(({ name }) => name);
-  const gap = formatGap(view, known, format);
-  return gap === undefined ? done(null) : refused('CHANGE_PENDING', gap);
-}
 
 /**
  * Returns the placement for a new topic, or undefined if the cluster should choose a single broker group for the topic.
@@ -131,22 +104,6 @@ export function wantedSpread(
 }
 
 /**
- * Checks whether the queue count of a multi-group FIFO topic can be raised to `queues` now. Returns CHANGE_PENDING if a broker
- * group has no leader or its data format is too old.
- */
-export function readyToGrow(topic: TopicConfig, queues: number, view: ClusterView): Outcome<null> {
-  const problem = growthProblem(topic, queues);
-  if (problem !== undefined) return refused('INVALID_ARGUMENT', problem);
-  const known = view.groups.map(({ name }) => name);
-  // Every broker group that hosts the topic needs a leader to apply the change. A broker group that missed the change would keep
-  // appending messages to the old queues.
-  const holders = topic.placement?.groups.filter((name) => known.includes(name)) ?? [];
-  const led = view.groups.filter(hasLeader).map(({ name }) => name);
-  const gap = formatGap(view, known, dataFormats.growth) ?? leaderGap(led, holders, 1);
-  return gap === undefined ? done(null) : refused('CHANGE_PENDING', gap);
-}
-
-/**
  * Splits the user's choice of broker groups into those to use now (`asked`) and the rule for later rebalancing (`goal`). The two
  * differ only if `wanted` is a count followed by broker group names.
  */
@@ -185,12 +142,6 @@ export function wantedMode(
   const gap = formatGap(view, known, formatForMode(mode));
   if (gap !== undefined) return refused('CHANGE_PENDING', gap);
   return done({ name, deleted: false, mode, stamp: unversioned });
-}
-
-function leaderGap(led: readonly string[], needed: readonly string[], count: number): string | undefined {
-  const missing = needed.find((name) => !led.includes(name));
-  if (missing !== undefined) return `broker group "${missing}" has no leader`;
-  return led.length < count ? `only ${led.length} broker groups have a leader` : undefined;
 }
 
 function isCount([word = '', ...others]: readonly string[]): boolean {

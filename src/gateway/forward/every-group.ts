@@ -1,5 +1,5 @@
 import { unknown, type Outcome } from '../../errors/outcome.ts';
-import type { BrokerGroupInfo } from '../../model/cluster.ts';
+import { hasLeader, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { EveryRoute } from '../operations/operation.ts';
@@ -95,9 +95,7 @@ export function catchesUp(group: BrokerGroupInfo): boolean {
   return formatOf(group) >= dataFormats.spread;
 }
 
-export function hasLeader({ leader, brokers }: BrokerGroupInfo): boolean {
-  return brokers.some(({ name, live }) => live && name === leader);
-}
+export { hasLeader };
 
 function agreed<T>(outcomes: readonly Outcome<T>[]): Outcome<T> {
   const [first] = outcomes;

@@ -1,5 +1,5 @@
-import { dataFormats, formatForRetention } from '../../model/data-formats.ts';
-import type { TopicConfig } from '../../model/topics.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { topicSettings, type TopicConfig } from '../../model/topics.ts';
 import type { PlacedTopic, TopicGrowth } from '../../store/leader/placements/placements.ts';
 import { readLastTopic, writeLastTopic } from '../../store/codecs/topics.ts';
 import {
@@ -16,6 +16,7 @@ import {
 import type { Codec, Operation, Placed } from './operation.ts';
 import type { SpreadRequest } from '../../store/leader/placements/spreading.ts';
 import { spreadModes } from '../../model/placement.ts';
+import { formatToStore } from '../../model/setting-table.ts';
 
 const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastTopic };
 const nestedTopic = asLogged(writeLastTopic, readLastTopic);
@@ -66,7 +67,7 @@ export const takePlacement: Operation<Placed<PlacedTopic>, null> = {
   name: 'takePlacement',
   code: 39,
   since: dataFormats.spread,
-  formatOf: ({ config }) => formatForRetention(config),
+  formatOf: ({ config }) => formatToStore(topicSettings, config),
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
   request: struct({ brokerGroup: leaderGroup, config: nestedTopic, consumers: texts }),

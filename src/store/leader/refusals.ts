@@ -1,13 +1,5 @@
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import { moveCooldownMs } from '../../model/placement.ts';
-import type { TopicConfig } from '../../model/topics.ts';
-
-/**
- * Extra time that a refusal adds when it tells the user how long a topic's cooldown will last. The topic's home needs up to one
- * second to announce a slice move, and another second to announce the end of the cooldown.
- */
-const settlingMs = 2000;
 
 export const notLeader: Outcome<never> = refused('NOT_LEADER', 'this broker no longer leads its group');
 export const overloaded: Outcome<never> = refused(
@@ -79,23 +71,6 @@ export function lastOpen(name: string): Outcome<never> {
   return refused(
     'CHANGE_REFUSED',
     `broker group "${name}" is the last open group and cannot be drained, because no other broker group accepts new messages; ${next}`,
-  );
-}
-
-/**
- * Returns a refusal while the topic is in the cooldown after a placement change, and undefined otherwise.
- * @param nowMs the current time, in ms since 1970
- */
-export function cooldownRefusal({ name, placement }: TopicConfig, nowMs: number): Outcome<never> | undefined {
-  if (placement === undefined || placement.formerOwners.length === 0) return undefined;
-  const leftMs = Math.min(moveCooldownMs, placement.version + moveCooldownMs - nowMs) + settlingMs;
-  const why =
-    leftMs > 0
-      ? `less than a minute ago; try again in ${Math.ceil(leftMs / 1000)} s`
-      : 'and stays in cooldown until all its broker groups have had a leader for 60 s; see flotilla cluster health';
-  return refused(
-    'CHANGE_PENDING',
-    `topic ${name} cannot be changed yet: it was moved or its queue count was increased ${why}`,
   );
 }
 

@@ -15,11 +15,13 @@ import {
   canBecome,
   isOrdered,
   isSharedInOrder,
-  retentionOf,
+  topicSettings,
   type TopicConfig,
   type TopicUpdate,
 } from '../../model/topics.ts';
 import { isFrontTopic } from '../../model/front-topics.ts';
+import { indexProblem } from '../../model/setting-checks.ts';
+import { changedValues } from '../../model/setting-table.ts';
 
 const updateBytes = 512;
 
@@ -40,29 +42,12 @@ export class TopicUpdateProcessor {
     const problem =
       typeProblem(topic, update) ??
       indexProblem(topic.config, update) ??
-      topicProblem({ ...topic.config, ...onlyGiven(update), ...retentionOf(update) }) ??
+      topicProblem({ ...topic.config, ...changedValues(topicSettings, update) }) ??
       formatProblem(this.#context, update);
     if (problem !== undefined) return reply(problem);
     const work = new UpdateWork(this.#sends, update, reply);
     this.#context.workQueue.submit(work);
   }
-}
-
-/** Returns only the settings that the update specifies. */
-function onlyGiven({ type, queues, maxSendRate, maxSendBytes }: TopicUpdate): Partial<TopicConfig> {
-  return {
-    ...(type === undefined ? {} : { type }),
-    ...(queues === undefined ? {} : { queues }),
-    ...(maxSendRate === undefined ? {} : { maxSendRate }),
-    ...(maxSendBytes === undefined ? {} : { maxSendBytes }),
-  };
-}
-
-/** Reads rely on the levels of all of a topic's messages being indexed, and a change does not reindex old messages. */
-export function indexProblem(config: TopicConfig, { name, index }: TopicUpdate): Outcome<never> | undefined {
-  if (index !== 'levels' || config.index === 'levels') return undefined;
-  const text = `the index of topic ${name} cannot be changed to levels; choose it when you create a topic`;
-  return refused('INVALID_ARGUMENT', text);
 }
 
 function typeProblem({ config }: TopicState, { name, type }: TopicUpdate): Outcome<never> | undefined {

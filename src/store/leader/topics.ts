@@ -3,7 +3,7 @@ import { ownersOf } from '../../model/placement.ts';
 import { fileNameBytesMax, topicFolder } from '../../commitlog/format/paths.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
-import { dataFormats, formatToShare } from '../../model/data-formats.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import type { TopicCommand } from '../commands/topics.ts';
 import {
@@ -24,30 +24,22 @@ import type { SendProcessor } from './send/sends.ts';
 import {
   accepts,
   changedTopic,
-  namesRetention,
-  retentionProblem,
+  topicQueuesMax,
+  formatToShare,
+  topicSettings,
+  formatForTopic,
   type TopicChange,
   type TopicConfig,
-  topicQueuesMax,
   type TopicStatus,
   type TopicTotal,
 } from '../../model/topics.ts';
 import { QuotaAdmission } from './quota-admission.ts';
 import { groupOwning, type ByUser } from '../../model/quotas.ts';
 import { withAliases } from '../../model/queue-aliases.ts';
+import { valuesOf, valuesProblem } from '../../model/setting-table.ts';
 
 const topicPattern = /^[%|a-zA-Z0-9_-]+$/;
-/** The defaults of the optional topic settings. */
-const noSettings = {
-  unconsumed: 'keep',
-  maxSendRate: 0,
-  maxSendBytes: 0,
-  index: 'on',
-  retentionMs: 0,
-  maxBacklogBytes: 0,
-  maxBacklogMessages: 0,
-  backlogPolicy: 'refuse',
-} as const;
+const defaultSettings = valuesOf(topicSettings, (setting) => setting.default);
 
 /** Creates and deletes topics, and serves queries about them from the applied state. */
 export class TopicProcessor {
@@ -226,19 +218,13 @@ export class TopicProcessor {
 
 /** Returns a refusal if the topic's settings are invalid regardless of the current state. */
 export function topicProblem(config: TopicConfig): Outcome<never> | undefined {
-  const { queues, maxSendRate = 0, maxSendBytes = 0 } = config;
+  const { queues } = config;
   const problem = nameProblem(config);
   if (problem !== undefined) return problem;
   if (!Number.isSafeInteger(queues) || queues < 1 || queues > topicQueuesMax)
     return refused('LIMIT_EXCEEDED', `a topic must have 1 to ${topicQueuesMax} queues, not ${queues}`);
-  for (const quota of [maxSendRate, maxSendBytes])
-    if (!Number.isSafeInteger(quota) || quota < 0)
-      return refused(
-        'INVALID_ARGUMENT',
-        `${quota} is not a valid quota; use a whole number, or 0 for no limit`,
-      );
-  const fault = retentionProblem(config);
-  return fault === undefined ? undefined : refused('INVALID_ARGUMENT', fault);
+  const text = valuesProblem(topicSettings, config);
+  return text === undefined ? undefined : refused('INVALID_ARGUMENT', text);
 }
 
 /** Returns a refusal if the broker group's data format cannot store a topic with these settings yet. */
@@ -246,15 +232,11 @@ export function formatProblem(
   { format, groupName }: LeaderContext,
   settings: Omit<TopicChange, 'name'> & Pick<TopicConfig, 'autoDeleteMs'>,
 ): Outcome<never> | undefined {
-  const { type, index, autoDeleteMs } = settings;
-  const required = Math.max(
-    namesRetention(settings) ? dataFormats.retention : 0,
-    type === 'MIXED_FIFO' ? dataFormats.mixedFifo : 0,
-    autoDeleteMs === undefined ? 0 : dataFormats.autoDelete,
-    index === 'levels' ? dataFormats.levels : 0,
-    type === 'MIXED' ? dataFormats.classic : 0,
+  const needed = Math.max(
+    formatForTopic(settings),
+    settings.autoDeleteMs === undefined ? 0 : dataFormats.autoDelete,
   );
-  return format() < required ? noFormat(groupName, required) : undefined;
+  return format() < needed ? noFormat(groupName, needed) : undefined;
 }
 
 function nameProblem({ name, type }: TopicConfig): Outcome<never> | undefined {
@@ -300,7 +282,7 @@ function hasSameGoal({ placement }: TopicConfig, wanted: TopicConfig['placement'
 function created(topic: TopicState, wanted: TopicConfig, groupName: string): Outcome<TopicConfig> {
   const { config } = topic;
   const { name, type } = wanted;
-  const isAsWanted = isDeepStrictEqual(changedTopic(config, { ...noSettings, ...wanted }), config);
+  const isAsWanted = isDeepStrictEqual(changedTopic(config, { ...defaultSettings, ...wanted }), config);
   const holders = holdersOf(topic, groupName);
   const groups = wanted.placement?.groups.toSorted() ?? holders;
   const isThere =

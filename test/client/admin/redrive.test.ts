@@ -1,5 +1,4 @@
 import test from 'ava';
-import { formatRetryPolicy, parseRetryPolicy } from '../../../src/config/retry-policy.ts';
 import {
   redriveAll,
   type RedriveCounts,
@@ -9,6 +8,7 @@ import {
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import type { Placed } from '../../../src/gateway/operations/operation.ts';
 import type { RedriveRequest, RedriveResult } from '../../../src/model/dead-letters.ts';
+import { formatRetryPolicy, parseRetryPolicy } from '../../../src/model/retry-policy.ts';
 
 const queue = { group: 'g', topic: '%DLQ%g', brokerGroup: 'g0', queueId: 0, from: 10, end: 110, left: 100 };
 

@@ -1,14 +1,10 @@
 import test from 'ava';
 import { onceReady } from '../../../src/gateway/view/once-ready.ts';
-import {
-  readyToGrow,
-  wantedMode,
-  wantedPlacement,
-  wantedSpread,
-} from '../../../src/gateway/admin/wanted-groups.ts';
+import { wantedMode, wantedPlacement, wantedSpread } from '../../../src/gateway/admin/wanted-groups.ts';
 import type { BrokerGroupInfo, ClusterView } from '../../../src/model/cluster.ts';
 import { placed } from '../../../src/model/placement.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
+import { readyToGrow } from '../../../src/model/setting-checks.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import { plain } from '../../store/support.ts';
 import { groupInfo, within } from '../forward/harness.ts';

@@ -7,11 +7,12 @@ import {
   type CallLimits,
   type Gateway,
   type GroupAdmin,
+  type Details,
 } from '../../../gateway/api.ts';
-import { changedSettings, type GroupTopic } from '../../../model/groups.ts';
-import { periodForJson } from '../../../model/periods.ts';
+import { changedSettings, groupSettings, type GroupTopic } from '../../../model/groups.ts';
+import { valuesForJson } from '../../../model/setting-table.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
-import { settingsFrom, settingsMessage } from '../../../proto/admin-wire.ts';
+import { settingsFrom, settingsMessage, groupChangeFrom } from '../../../proto/admin-wire.ts';
 import type { DescribeGroupRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeGroupRequest.ts';
 import type { DescribeGroupResponse } from '../../../proto/gen/flotilla/v1/DescribeGroupResponse.ts';
 import type { PurgeGroupRequest__Output } from '../../../proto/gen/flotilla/v1/PurgeGroupRequest.ts';
@@ -64,20 +65,7 @@ export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
       mapDone(await groups.list(partial, limits), ({ value, missing }) => ({ groups: value, missing })),
     ),
     SetGroup: unaryMethod(gateway, ({ change }, { group, settings }: SetGroupRequest__Output, limits) => {
-      const { maxAttempts, retryDelaysMs, exponentialRetry, consumeFrom, paused } = settings ?? {};
-      const [deadLetterRetentionMs, idleExpiryMs] = [
-        settings?.deadLetterRetentionMs,
-        settings?.idleExpiryMs,
-      ].map((periodMs) => (periodMs === 0 ? undefined : periodForJson(periodMs)));
-      const details = {
-        maxAttempts,
-        retryDelaysMs,
-        exponentialRetry,
-        consumeFrom,
-        deadLetterRetentionMs,
-        idleExpiryMs,
-        paused,
-      };
+      const details = settings === null ? {} : auditDetails(settings);
       return change.group({ action: 'group.set', name: group, details }, limits, async (groups) =>
         mapDone(await setGroup(groups, { group, settings }, limits), () => ({ knowsPeriods: true })),
       );
@@ -138,9 +126,17 @@ async function setGroup(
   limits: CallLimits,
 ): Promise<Outcome<unknown>> {
   const settings = settingsFrom(request.settings);
-  const { deadLetterRetentionMs, idleExpiryMs, paused } = request.settings ?? {};
   const current = await groups.settings(request.group, limits);
   if (current.kind !== 'done') return current;
-  const change = { ...settings, deadLetterRetentionMs, idleExpiryMs, paused };
+  const change = { ...settings, ...groupChangeFrom(request.settings) };
   return groups.set(request.group, changedSettings(current.value, change), limits);
+}
+
+/** Returns the settings that a request contains, except for periods that have their default value. */
+function auditDetails(message: NonNullable<SetGroupRequest__Output['settings']>): Details {
+  const { maxAttempts, retryDelaysMs, exponentialRetry } = message;
+  const recorded = groupSettings.filter(
+    ({ kind, field }) => field !== 'retry' && (kind !== 'period' || message[field] !== 0),
+  );
+  return { maxAttempts, retryDelaysMs, exponentialRetry, ...valuesForJson(recorded, message) };
 }

@@ -1,5 +1,5 @@
 import { done, mapDone, type Outcome } from '../../../errors/outcome.ts';
-import type { Details, Gateway } from '../../../gateway/api.ts';
+import type { Gateway } from '../../../gateway/api.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
 import { topicFrom, topicMessage, topicUpdateFrom } from '../../../proto/admin-wire.ts';
 import type { CreateTopicRequest__Output } from '../../../proto/gen/flotilla/v1/CreateTopicRequest.ts';
@@ -7,15 +7,12 @@ import type { DescribeTopicRequest__Output } from '../../../proto/gen/flotilla/v
 import type { DescribeTopicResponse } from '../../../proto/gen/flotilla/v1/DescribeTopicResponse.ts';
 import type { ListTopicsRequest__Output } from '../../../proto/gen/flotilla/v1/ListTopicsRequest.ts';
 import type { SpreadTopicRequest__Output } from '../../../proto/gen/flotilla/v1/SpreadTopicRequest.ts';
-import type {
-  UpdateTopicRequest,
-  UpdateTopicRequest__Output,
-} from '../../../proto/gen/flotilla/v1/UpdateTopicRequest.ts';
-import { periodForJson } from '../../../model/periods.ts';
-import { permanentTopic, type TopicConfig } from '../../../model/topics.ts';
+import type { UpdateTopicRequest__Output } from '../../../proto/gen/flotilla/v1/UpdateTopicRequest.ts';
+import { permanentTopic, topicSettings, type TopicConfig } from '../../../model/topics.ts';
 import type { RestoreTopicRequest__Output } from '../../../proto/gen/flotilla/v1/RestoreTopicRequest.ts';
 import { aliasesOf } from '../../../model/queue-aliases.ts';
 import type { AdminHandlers } from './handlers.ts';
+import { valuesForJson } from '../../../model/setting-table.ts';
 
 type TopicMethod =
   | 'CreateTopic'
@@ -39,7 +36,7 @@ export function topicMethods(gateway: Gateway): AdminHandlers<TopicMethod> {
             {
               action: 'topic.create',
               name: topic?.name ?? '',
-              details: { ...settingsOf(topic), brokerGroups },
+              details: { ...valuesForJson(topicSettings, topic ?? {}), brokerGroups },
             },
             limits,
             (topics) => topics.create(permanentTopic(topicFrom(topic)), brokerGroups, limits),
@@ -49,7 +46,7 @@ export function topicMethods(gateway: Gateway): AdminHandlers<TopicMethod> {
     UpdateTopic: unaryMethod(gateway, async ({ change }, request: UpdateTopicRequest__Output, limits) =>
       topicResponse(
         await change.topic(
-          { action: 'topic.update', name: request.name, details: settingsOf(request) },
+          { action: 'topic.update', name: request.name, details: valuesForJson(topicSettings, request) },
           limits,
           (topics) => topics.update(topicUpdateFrom(request), limits),
         ),
@@ -123,19 +120,6 @@ export function topicMethods(gateway: Gateway): AdminHandlers<TopicMethod> {
       mapDone(await caller.topics.totals(brokerGroup, limits), (topics) => ({ topics })),
     ),
   };
-}
-
-/** Returns the topic settings that a request contains, for the audit log. */
-function settingsOf(request: Omit<UpdateTopicRequest, 'name'> | null): Details {
-  const { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index } = request ?? {};
-  const { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy } = request ?? {};
-  const retention = {
-    retentionMs: periodForJson(retentionMs),
-    maxBacklogBytes,
-    maxBacklogMessages,
-    backlogPolicy,
-  };
-  return { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index, ...retention };
 }
 
 function topicResponse(outcome: Outcome<TopicConfig>): Outcome<object> {

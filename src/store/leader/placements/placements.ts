@@ -11,12 +11,19 @@ import {
   versionOf,
   type Placement,
 } from '../../../model/placement.ts';
-import { growthProblem, isSharedInOrder, slicesOf, type TopicConfig } from '../../../model/topics.ts';
-import { dataFormats, formatForRetention, formatToShare } from '../../../model/data-formats.ts';
+import {
+  growthProblem,
+  isSharedInOrder,
+  slicesOf,
+  formatToShare,
+  topicSettings,
+  type TopicConfig,
+} from '../../../model/topics.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
 import type { LeaderContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
-import { noFormat, noTopic, notLeader, pinnedTopic, cooldownRefusal } from '../refusals.ts';
+import { noFormat, noTopic, notLeader, pinnedTopic } from '../refusals.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { hasMissed, nextPlacement, type Situation } from './dealing.ts';
 import { PlaceWork } from './place-work.ts';
@@ -24,6 +31,8 @@ import { topicProblem, type TopicProcessor } from '../topics.ts';
 import { fixedWork } from '../command-work.ts';
 import { bindingRefusal, changed, confined, unfinished, type SpreadRequest } from './spreading.ts';
 import { isFrontTopic } from '../../../model/front-topics.ts';
+import { cooldownRefusal } from '../../../model/setting-checks.ts';
+import { formatToStore } from '../../../model/setting-table.ts';
 
 /*
  * Placement. A topic that spans broker groups is divided into slices (hash slots), and its placement assigns each slice to one
@@ -211,7 +220,7 @@ export class PlacementProcessor {
           `the placement of topic ${config.name} does not include broker group ${groupName}`,
         ),
       );
-    const needed = Math.max(formatToShare(config.type), formatForRetention(config));
+    const needed = Math.max(formatToShare(config.type), formatToStore(topicSettings, config));
     if (format() < needed) return reply(noFormat(groupName, needed));
     if (this.#isDeletedHere(config)) return reply(noTopic(config.name));
     const known = state.topics.get(config.name);

@@ -9,8 +9,9 @@ import {
   type SpreadMode,
 } from '../../../model/placement.ts';
 import { isOrdered, type TopicConfig } from '../../../model/topics.ts';
+import { cooldownRefusal } from '../../../model/setting-checks.ts';
 import type { LeaderContext } from '../context.ts';
-import { cooldownRefusal, noFormat } from '../refusals.ts';
+import { noFormat } from '../refusals.ts';
 
 /** A request to a topic's home to redistribute the topic's slices. */
 export interface SpreadRequest {

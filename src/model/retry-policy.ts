@@ -1,6 +1,17 @@
-import { formatDuration, parseDuration } from './units.ts';
+import { formatDuration, parseDuration } from './unit-syntax.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { RetryPolicy } from '../model/groups.ts';
+
+/** The backoff before a failed message is redelivered, as a function of the attempt number. */
+export type RetryPolicy =
+  /** One delay for each retry. If there are more retries than delays, the last delay is reused. */
+  | { readonly kind: 'list'; readonly delaysMs: readonly number[] }
+  | {
+      readonly kind: 'exponential';
+      readonly initialMs: number;
+      readonly maxMs: number;
+      /** The factor by which the delay grows after each attempt, rounded to two decimal places. */
+      readonly multiplier: number;
+    };
 
 const exponential = /^([^,*]+)\.\.([^,*]+)\*\s*(\d+(?:\.\d+)?)$/;
 

@@ -1,0 +1,63 @@
+// Derives flags and their values from the tables of topic and consumer group settings.
+import { InvalidArgumentError, Option } from 'commander';
+import type { CliCommand } from './command.ts';
+import {
+  valuesOf,
+  parseValue,
+  formatValue,
+  valueProblem,
+  type Setting,
+  type SettingValue,
+  type SettingDeclaration,
+} from '../../model/setting-table.ts';
+
+/** Adds a flag for each setting. A flag that has no value in `defaults` leaves its setting unchanged if it is omitted. */
+export function withSettings<T>(
+  command: CliCommand,
+  settings: readonly Setting<T>[],
+  defaults: NoInfer<Partial<T>> = {},
+): CliCommand {
+  for (const setting of settings) {
+    const option = new Option(`--${setting.flag} <${setting.argument}>`, setting.help).default(
+      defaults[setting.field],
+    );
+    if (setting.kind === 'choice') option.choices(setting.helpChoices ?? setting.choices);
+    command.addOption(option.argParser((text) => parseFlag(setting, text)));
+  }
+  return command;
+}
+
+/** Parses a setting's value from a flag or a resource file, and throws if it is invalid. */
+export function parseFlag(setting: SettingDeclaration, text: string): SettingValue {
+  const value = parseValue(setting, text);
+  const problem = valueProblem(setting, value, 'the duration');
+  if (value !== undefined && problem === undefined) return value;
+  throw new InvalidArgumentError(
+    setting.kind === 'period' && problem !== undefined ? problem : expectation(setting),
+  );
+}
+
+function expectation(setting: SettingDeclaration): string {
+  if (setting.kind === 'choice')
+    return `Allowed choices are ${(setting.helpChoices ?? setting.choices).join(', ')}.`;
+  if (setting.kind === 'period')
+    return `expected a duration such as 1h or 400d, ${setting.unlimited}, or default`;
+  if (setting.kind === 'size') return 'expected a size such as 500KiB, 16MiB or 10GB, or 0 for no limit';
+  if (setting.kind === 'switch') return 'expected true or false';
+  return `expected a whole number from ${setting.kind === 'count' ? `1 to ${setting.max}` : `0 to ${Number.MAX_SAFE_INTEGER}`}`;
+}
+
+/** Returns the settings that a command's parsed options or a resource's parsed declaration specify. */
+export function settingsIn<T>(settings: readonly Setting<T>[], parsed: object): Partial<T> {
+  return valuesOf<T>(settings, ({ key }) => Reflect.get(parsed, key));
+}
+
+/** Returns the value of each setting as a resource file would declare it. */
+export function valuesByKey<T>(
+  settings: readonly Setting<T>[],
+  values: NoInfer<{ readonly [Field in keyof T & string]?: SettingValue }>,
+): Record<string, string | number | boolean> {
+  return Object.fromEntries(
+    settings.map((setting) => [setting.key, formatValue(setting, values[setting.field] ?? setting.default)]),
+  );
+}
