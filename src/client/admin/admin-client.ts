@@ -23,10 +23,8 @@ import {
 } from '../../model/groups.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
 import {
-  namesRetention,
-  retentionOf,
+  topicSettings,
   type TopicConfig,
-  type TopicRetentionChange,
   type TopicStatus,
   type TopicTotal,
   type TopicUpdate,
@@ -51,6 +49,7 @@ import {
 } from '../../proto/admin-wire.ts';
 import type { SpreadMode } from '../../model/placement.ts';
 import { withAliases } from '../../model/queue-aliases.ts';
+import { changedValues, formatToStore } from '../../model/setting-table.ts';
 import { retryKindOf } from './retry-kinds.ts';
 
 export type { AdminClientOptions } from './admin-calls.ts';
@@ -81,13 +80,13 @@ export class AdminClient implements Disposable {
   /** @param brokerGroups a list of broker group names, `['all']`, or a count such as `['2']`. If empty, the cluster chooses. */
   async createTopic(config: TopicConfig, brokerGroups: readonly string[] = []): Promise<TopicConfig> {
     const response = await this.call('CreateTopic', { topic: config, brokerGroups });
-    return checkRetention(config, topicFrom(response.topic));
+    return checkStored(config, topicFrom(response.topic));
   }
 
   /** Changes the topic settings that `update` contains, and keeps the others. Returns all of the topic's settings. */
   async updateTopic(update: TopicUpdate): Promise<TopicConfig> {
     const response = await this.call('UpdateTopic', update);
-    return checkRetention(update, topicFrom(response.topic));
+    return checkStored(update, topicFrom(response.topic));
   }
 
   /**
@@ -376,9 +375,13 @@ function ifSet<T extends string | number>(value: T): T | undefined {
 }
 
 /** An older server ignores the fields that it does not know. This check and `checkPeriods` report that as an error. */
-function checkRetention(wanted: TopicRetentionChange, stored: TopicConfig): TopicConfig {
-  if (namesRetention(retentionOf(wanted)) && !namesRetention(stored))
-    throw ignored('retention and backlog limits');
+function checkStored(wanted: TopicUpdate, stored: TopicConfig): TopicConfig {
+  const expected = changedValues(topicSettings, wanted);
+  const lost = topicSettings.find(
+    ({ field, format = 0 }) => expected[field] !== undefined && format > formatToStore(topicSettings, stored),
+  );
+  if (lost !== undefined)
+    throw ignored(lost.format === dataFormats.retention ? 'retention and backlog limits' : lost.flag);
   return stored;
 }
 
