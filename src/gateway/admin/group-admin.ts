@@ -100,7 +100,11 @@ export class GroupAdmin {
   async set(group: string, settings: GroupSettings, limits: CallLimits): Promise<Outcome<unknown>> {
     const key = this.#authorize(group) ?? validated(() => groupKey(writtenName(group), ''));
     if (key.kind !== 'done') return key;
-    const ready = await onceReady(() => readyForGroupSettings(settings, this.#backend.view), limits);
+    const ready = await onceReady(
+      this.#backend.clock,
+      () => readyForGroupSettings(settings, this.#backend.view),
+      limits,
+    );
     return ready.kind === 'done'
       ? this.#backend.call(changeGroup, { kind: 'set', group: key.value, settings }, limits)
       : ready;
