@@ -8,7 +8,7 @@ import { canShare, haveMet } from './meeting.ts';
 import type { LocalClusterOptions } from './options.ts';
 import { joining, planBroker, planCluster, type BrokerPlan, type ClusterPlan } from './plan.ts';
 import { HeldPorts } from './ports.ts';
-import { LocalProcess } from './process.ts';
+import { LocalProcess, type ProcessSpec } from './process.ts';
 import type { BrokerStatus } from '../model/brokers.ts';
 import type { BrokerGroupInfo, ClusterView } from '../model/cluster.ts';
 import type { TopicConfig } from '../model/topics.ts';
@@ -38,6 +38,8 @@ export interface LocalNamesrv {
   readonly running: boolean;
 }
 
+type CreateProcess = (spec: ProcessSpec) => LocalProcess;
+
 const READY_DEADLINE_MS = 60_000;
 const READY_POLL_MS = 40;
 /**
@@ -59,31 +61,41 @@ export class LocalCluster implements AsyncDisposable {
   readonly #options: LocalClusterOptions;
   readonly #plan: ClusterPlan;
   readonly #ports: HeldPorts;
+  readonly #createProcess: CreateProcess;
   #brokers: readonly BrokerPlan[];
   readonly #processes = new Map<string, LocalProcess>();
   readonly #admins = new Map<string, AdminClient>();
 
-  private constructor(options: LocalClusterOptions, plan: ClusterPlan, ports: HeldPorts) {
+  private constructor(
+    options: LocalClusterOptions,
+    plan: ClusterPlan,
+    ports: HeldPorts,
+    createProcess: CreateProcess,
+  ) {
     this.clusterName = plan.clusterName;
     this.dataDir = plan.dataDir;
     this.#removeData = options.dataDir === undefined && options.keepData !== true;
     this.#options = options;
     this.#plan = plan;
     this.#ports = ports;
+    this.#createProcess = createProcess;
     this.#brokers = plan.brokers;
     for (const { spec } of [...plan.namesrvs, ...plan.brokers])
-      this.#processes.set(spec.name, new LocalProcess(spec));
+      this.#processes.set(spec.name, this.#createProcess(spec));
   }
 
   /** Starts all processes. If any process exits or is not ready in time, stops all processes and throws. */
-  static async start(options: LocalClusterOptions): Promise<LocalCluster> {
+  static async start(
+    options: LocalClusterOptions,
+    createProcess: CreateProcess = (spec) => new LocalProcess(spec),
+  ): Promise<LocalCluster> {
     const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'flotilla-'));
     mkdirSync(options.logDir ?? dataDir, { recursive: true });
     const held = new HeldPorts(options.host);
     let cluster: LocalCluster | undefined;
     try {
       const plan = await planCluster(options, dataDir, held);
-      cluster = new LocalCluster(options, plan, held);
+      cluster = new LocalCluster(options, plan, held, createProcess);
       for (const { spec, ports } of [...plan.namesrvs, ...plan.brokers]) {
         await held.release(ports);
         cluster.#process(spec.name).start(options.program);
@@ -151,7 +163,7 @@ export class LocalCluster implements AsyncDisposable {
     );
     const plan = isNewGroup ? alone : joining(alone);
     this.#brokers = [...this.#brokers, plan];
-    const added = new LocalProcess(plan.spec);
+    const added = this.#createProcess(plan.spec);
     this.#processes.set(plan.spec.name, added);
     await this.#ports.release(plan.ports);
     added.start();
@@ -165,7 +177,7 @@ export class LocalCluster implements AsyncDisposable {
     rmSync(dataDir, { recursive: true, force: true });
     this.#brokers = this.#brokers.map((plan) => (plan.spec.name === name ? joining(plan) : plan));
     const plan = this.#brokers.find(({ spec }) => spec.name === name);
-    if (plan !== undefined) this.#processes.set(name, new LocalProcess(plan.spec));
+    if (plan !== undefined) this.#processes.set(name, this.#createProcess(plan.spec));
   }
 
   /**
