@@ -6,8 +6,8 @@ let isTuned = false;
 export function tuneRuntime(): void {
   if (isTuned) return;
   isTuned = true;
-  // With the default of 8 KiB, each page of a simulated disk would need its own native allocation.
-  Buffer.poolSize = 128 * 1024;
+  // With Node.js 20's default of 8 KiB, most reads from a simulated disk would need their own native allocation.
+  Buffer.poolSize = 64 * 1024;
   // Faults keep reaching new paths, so V8 recompiles many functions. Less inlining makes each compilation cheaper.
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=150');
 }

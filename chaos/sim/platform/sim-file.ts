@@ -4,6 +4,8 @@ export const pageBytes = 4096;
 const sectorBytes = 512;
 const versionsMax = 4;
 const zeroPage = Buffer.alloc(pageBytes);
+/** Page versions that a sync has made obsolete, for reuse. */
+const spareBuffers: Buffer[] = [];
 
 interface Page {
   /** The content that reads see. Each write replaces the buffer instead of modifying it. */
@@ -67,7 +69,7 @@ export class SimFile {
       const inPage = at - number * pageBytes;
       const count = Math.min(pageBytes - inPage, bytes.length - done);
       const page = this.#page(number);
-      const next = Buffer.from(page.cached);
+      const next = copyOf(page.cached);
       next.set(bytes.subarray(done, done + count), inPage);
       this.#replace(number, page, next);
       this.#allocated.add(number);
@@ -85,6 +87,8 @@ export class SimFile {
     for (const number of this.#dirty) {
       const page = this.#pages[number];
       if (page === undefined) continue;
+      for (const old of [page.durable, ...page.between])
+        if (old !== page.cached && old !== zeroPage) spareBuffers.push(old);
       page.durable = page.cached;
       page.between = [];
     }
@@ -118,7 +122,7 @@ export class SimFile {
   rot(position: number, mask: number): void {
     const number = Math.floor(position / pageBytes);
     const page = this.#page(number);
-    const damaged = Buffer.from(page.cached);
+    const damaged = copyOf(page.cached);
     const at = position - number * pageBytes;
     damaged[at] = (damaged[at] ?? 0) ^ mask;
     page.cached = damaged;
@@ -128,9 +132,11 @@ export class SimFile {
   /** Returns a fully durable copy of the file's current content. */
   image(): SimFile {
     const file = new SimFile();
-    file.#pages = this.#pages.map((page) =>
-      page === undefined ? undefined : { cached: page.cached, durable: page.cached, between: [] },
-    );
+    file.#pages = this.#pages.map((page) => {
+      if (page === undefined) return undefined;
+      const content = page.cached === zeroPage ? zeroPage : copyOf(page.cached);
+      return { cached: content, durable: content, between: [] };
+    });
     file.#allocated = new Set(this.#allocated);
     file.#size = this.#size;
     file.#durableSize = this.#size;
@@ -151,7 +157,7 @@ export class SimFile {
     const choices = [page.durable, ...page.between, page.cached];
     const chosen = random.pick(choices);
     if (!random.chance(0.05)) return chosen;
-    const torn = Buffer.from(chosen);
+    const torn = copyOf(chosen);
     const other = random.pick(choices);
     const from = sectorBytes * random.below(pageBytes / sectorBytes);
     other.copy(torn, from, from);
@@ -183,9 +189,16 @@ export class SimFile {
         this.#replace(number, page, zeroPage);
         continue;
       }
-      const next = Buffer.from(page.cached);
+      const next = copyOf(page.cached);
       next.fill(0, inPage);
       this.#replace(number, page, next);
     }
   }
+}
+
+/** Pages stay out of Node.js's buffer pool, where each would keep a whole chunk of short-lived buffers from being collected. */
+function copyOf(content: Buffer): Buffer {
+  const copy = spareBuffers.pop() ?? Buffer.allocUnsafeSlow(pageBytes);
+  copy.set(content);
+  return copy;
 }

@@ -24,9 +24,9 @@ export function chainOf(previous: Buffer, headerCrc: number, bodyCrc: number): B
   previous.copy(chainInput, 0, 0, 8);
   chainInput.writeUInt32LE(headerCrc, 8);
   chainInput.writeUInt32LE(bodyCrc, 12);
-  // A digest in a Buffer needs a native allocation, which a string and a small Buffer avoid.
+  // A digest in a Buffer needs a native allocation, which a string and a pooled Buffer avoid.
   const digest = hash('sha256', chainInput, 'binary');
-  const chain = Buffer.alloc(8);
+  const chain = Buffer.allocUnsafe(8);
   for (let i = 0; i < chain.length; i++) chain[i] = digest.charCodeAt(i);
   return chain;
 }

@@ -12,8 +12,9 @@ test.serial(
   async (t) => {
     const seen = new Set<string>();
     for (let seed = 1; seed <= 10; seed++) {
-      const { failure, effects } = await run(seed);
+      const { failure, effects, digest } = await run(seed);
       t.is(failure, undefined, `npm run sim -- --sessions --seed ${seed}`);
+      if (seed === 7) t.is((await run(seed)).digest, digest, 'equal plans give equal traces');
       for (const effect of effects.keys()) seen.add(effect);
     }
     for (const effect of [
@@ -27,10 +28,6 @@ test.serial(
       t.true(seen.has(effect), effect);
   },
 );
-
-test.serial('equal plans with sessions give equal traces', async (t) => {
-  t.is((await run(7)).digest, (await run(7)).digest);
-});
 
 test.serial('the transfers detect a leader that does not check the leases of a commit', async (t) => {
   const simulation = new Simulation(withSessions(drawPlan(1)), {

@@ -1,29 +1,23 @@
 import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { drawPlan, type SimPlan } from '../../../chaos/sim/plan.ts';
 import { Shrinker } from '../../../chaos/sim/runs/shrink.ts';
 import { Simulation } from '../../../chaos/sim/simulation.ts';
 import { grpcSabotageKinds } from '../../../src/config/sabotage.ts';
 import type { Sabotage } from '../../../src/config/types.ts';
-import { root } from '../../tidy/sources.ts';
 import { run, testSeeds } from './seeds.ts';
 
 // smoke.test.ts runs the first seeds.
 testSeeds(21, 80);
 
 test.serial('equal plans give equal traces, whatever the size of the heap', async (t) => {
-  const main = join(root, 'dist', 'chaos', 'sim', 'main.js');
-  for (const seed of [7, 12]) {
-    const { digest } = await run(drawPlan(seed));
-    const { stdout } = spawnSync(
-      process.execPath,
-      ['--max-semi-space-size=1', '--stack-size=2000', main, '--seed', String(seed)],
-      { encoding: 'utf8' },
-    );
-    t.true(stdout.includes(`trace ${digest}`), stdout);
-    t.not((await run(drawPlan(seed + 1))).digest, digest);
-  }
+  const digests = [(await run(drawPlan(7))).digest, (await run(drawPlan(12))).digest];
+  t.not(digests[0], digests[1]);
+  const program = fileURLToPath(new URL('print-digests.js', import.meta.url));
+  const args = ['--max-semi-space-size=1', '--stack-size=2000', program, '7', '12'];
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  t.deepEqual(stdout.trim().split('\n'), digests, stderr);
 });
 
 async function firstBroken(sabotage: Sabotage): Promise<{ plan: SimPlan; id: string } | undefined> {
