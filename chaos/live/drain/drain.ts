@@ -11,7 +11,7 @@ import { filesIn } from '../watch/data-files.ts';
 import type { GroupWatch } from '../watch/group-watch.ts';
 import type { Probe } from '../watch/probe.ts';
 import { decodeRecord, type LoggedMessage } from './stored-message.ts';
-import { waitFor } from '../../host/wait.ts';
+import { allEnded, waitFor } from '../../host/wait.ts';
 import { nameIn, type WorkloadDeps, type WorkloadTopic } from '../workloads/workload.ts';
 
 const holdMs = 20_000;
@@ -27,7 +27,7 @@ export async function holdMessages(
   { topics, run }: { readonly topics: readonly WorkloadTopic[]; readonly run: string },
 ): Promise<void> {
   const group = nameIn(run, 'chaos-drain');
-  for (const topic of topics) {
+  const holds = topics.map(async (topic) => {
     let turn = 0;
     await waitFor(
       `a group that holds the messages of ${topic.name}`,
@@ -52,7 +52,8 @@ export async function holdMessages(
       },
       { timeoutMs: holdMs },
     );
-  }
+  });
+  await allEnded(holds);
 }
 
 /** The first retained offset of each queue, by the queue's number in the history. */

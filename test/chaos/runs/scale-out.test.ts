@@ -1,24 +1,13 @@
 import { rm } from 'node:fs/promises';
 import test from 'ava';
 import { readHistory } from '../../../chaos/history/reader.ts';
-import { noRedirects, type Profile } from '../../../chaos/live/profile.ts';
 import { drainGroup } from '../../../chaos/live/rounds/drain-group.ts';
-import { joinAndLeave } from '../../../chaos/live/rounds/join-and-leave.ts';
 import { spreadTopic } from '../../../chaos/live/rounds/spread-topic.ts';
 import { mixed } from '../../../chaos/live/workloads/mixed/mixed.ts';
 import { sdk } from '../../../chaos/live/workloads/sdk.ts';
 import { queueIdsOf, type WorkloadKind, type WorkloadTopic } from '../../../chaos/live/workloads/workload.ts';
+import { cluster, profile } from './moves.ts';
 import { survive } from './short-run.ts';
-
-const profile = {
-  name: 'moves',
-  summary: 'topics get other broker groups',
-  workload: mixed.name,
-  maxUnavailableMs: 10_000,
-  pauseMs: [500, 500],
-  cluster: { sets: [noRedirects] },
-} satisfies Omit<Profile, 'rounds'>;
-const cluster = { brokers: 1, groups: 2, sets: [noRedirects] } as const;
 
 test('topics of two broker groups keep their guarantees while their slices move', async (t) => {
   const rounds = [spreadTopic];
@@ -50,16 +39,6 @@ test('a drained broker group keeps its messages, and all groups of its topic are
     stored.some(([before = 0, after = 0]) => before > 0 && after > 0),
     JSON.stringify(stored),
   );
-  t.is(result.missing, 0);
-  await rm(result.outDir, { recursive: true });
-});
-
-test('a broker group joins, stores messages, and leaves the cluster without taking needed data', async (t) => {
-  const plan = { workload: mixed, durationMs: 3_000, rate: 60, cluster };
-  const result = await survive(t, { ...plan, profile: { ...profile, rounds: [joinAndLeave] } });
-  const left = result.report.results.find(({ id }) => id === 'C29');
-  t.is(left?.counts['retired'], 1);
-  t.true((left?.counts['messages'] ?? 0) > 0, 'it had messages');
   t.is(result.missing, 0);
   await rm(result.outDir, { recursive: true });
 });

@@ -7,6 +7,7 @@ import type { Profile } from '../../../chaos/live/profile.ts';
 import { profiles } from '../../../chaos/live/profiles.ts';
 import { runProfile, type RunResult } from '../../../chaos/live/run.ts';
 import type { WorkloadKind } from '../../../chaos/live/workloads/workload.ts';
+import { seconds } from '../../../chaos/report/format.ts';
 import { seed } from '../../support/seed.ts';
 
 interface Plan {
@@ -18,7 +19,10 @@ interface Plan {
   readonly minFaults?: number;
   readonly rate: number;
   readonly cluster?: Partial<
-    Pick<LocalDeploymentOptions, 'brokers' | 'groups' | 'segmentBytes' | 'sets' | 'restoreWindowMs'>
+    Pick<
+      LocalDeploymentOptions,
+      'brokers' | 'groups' | 'segmentBytes' | 'sets' | 'restoreWindowMs' | 'hasIssuer'
+    >
   >;
 }
 
@@ -35,6 +39,8 @@ export async function survive(
   const outDir = await mkdtemp(join(tmpdir(), `flotilla-${plan.workload.name}-`));
   const profile = typeof wanted === 'string' ? profiles.find(({ name }) => name === wanted) : wanted;
   if (profile === undefined) throw new Error('no such profile');
+  const startedMs = performance.now();
+  const log = (line: string): void => t.log(`[${seconds(performance.now() - startedMs)}] ${line}`);
   const result = await runProfile({
     ...plan,
     profile,
@@ -55,7 +61,7 @@ export async function survive(
     outDir,
     minFaults,
     settings: {},
-    log: (line) => t.log(line),
+    log,
     signal: new AbortController().signal,
   });
   const { verdict, reasons, results } = result.report;

@@ -28,17 +28,6 @@ test.serial('a sabotaged chaos run fails the soak, and the printed command repea
   t.deepEqual(settingsIn(out), settingsIn(field(soak, 'evidence')));
 });
 
-test.serial(
-  'a soak that passes exits with 0 and keeps only the log and the report of a chaos run',
-  async (t) => {
-    const soak = start(t, `${oneRun} ${shortChaos} --out ${tempDir(t)}`);
-    t.is(await soak.exitCode, 0, soak.output());
-    const seed = field(soak, 'passed: kill-all with 1 broker group, seed');
-    const runDir = join(field(soak, 'output in'), `kill-all-1-${seed}`);
-    t.deepEqual(readdirSync(runDir).sort(), ['output.log', 'report.json']);
-  },
-);
-
 for (const [name, flags, progress] of [
   ['simulation', '--only sim --first-seed 1 --batch 100000 --threads 1', /^/u],
   [

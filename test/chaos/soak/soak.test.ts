@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
@@ -9,6 +9,7 @@ import { ChildRunner, type ChildResult } from '../../../chaos/soak/child.ts';
 import type { Outcome } from '../../../chaos/soak/outcome.ts';
 import { SimRuns } from '../../../chaos/soak/sim-runs.ts';
 import { problemsMax, soak } from '../../../chaos/soak/soak.ts';
+import { soakExitCodes } from '../../../chaos/soak/summary.ts';
 import { variantsOf } from '../../../chaos/soak/variants.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
@@ -28,16 +29,17 @@ const exited = (exitCode: number, lines: readonly string[] = []): ChildResult =>
 });
 
 /** Chaos runs that all exit with this code and leave a report with this verdict. */
-function chaosRuns(t: ExecutionContext, exitCode: number, verdict?: string): ChaosRuns {
+function chaosRuns(t: ExecutionContext, exitCode: number, verdict?: string, outDir = tempDir(t)): ChaosRuns {
   const run = async (_: unknown, logFile: string): Promise<ChildResult> => {
     const write = (name: string, text: string): void => writeFileSync(join(dirname(logFile), name), text);
     writeFileSync(logFile, '');
     write('history.ndjson', '');
+    mkdirSync(join(dirname(logFile), 'data'));
     if (verdict !== undefined) write('report.json', JSON.stringify({ verdict, reasons: [], results: [] }));
     return exited(exitCode);
   };
   const variants = [1, 3].map((groups) => ({ profile: 'mix', groups, without: ['loss' as const] }));
-  const options = { variants, durationSeconds: 5, sabotage: [], outDir: tempDir(t) };
+  const options = { variants, durationSeconds: 5, sabotage: [], outDir };
   return new ChaosRuns({ run, isInterrupted: false }, options);
 }
 
@@ -84,6 +86,17 @@ test('a chaos run passes only with a valid report and exit code 0, and only then
     t.is(readdirSync(outcome?.evidence ?? '').includes('history.ndjson'), verdict !== 'passed');
     t.regex(outcome?.replay ?? '', / --without loss$/u);
   }
+});
+
+test('a soak that passes exits with 0 and keeps only the log and the report of a chaos run', async (t) => {
+  const outDir = tempDir(t);
+  const runner = { isInterrupted: false, lastLine: '' };
+  const lines: string[] = [];
+  const sources = [chaosRuns(t, 0, 'valid', outDir)];
+  const verdict = await soak({ sources, runner, durationMs: 0, outDir, log: (line) => lines.push(line) });
+  t.is(soakExitCodes[verdict], 0);
+  const [, groups, seed] = /passed: mix with (\d) broker groups?, seed (\d+)/u.exec(lines.join('\n')) ?? [];
+  t.deepEqual(readdirSync(join(outDir, `mix-${groups}-${seed}`)).sort(), ['output.log', 'report.json']);
 });
 
 test('simulation batches are consecutive, and a seed that is not repeatable fails', async (t) => {
