@@ -167,7 +167,7 @@ export function changedSettings(settings: GroupSettings, change: GroupSettingsCh
 }
 
 /** Whether the settings include a dead-letter retention, an idle expiry or a pause, which require data format 7. */
-export function needsRetentionFormat({
+export function needsLifecycleFormat({
   deadLetterRetentionMs = 0,
   idleExpiryMs = 0,
   paused = false,

@@ -84,17 +84,7 @@ export function startStorageServices(
     }),
   );
   const dataBytes = (): number => log.bytesBetween(0, Infinity) + replica.queueFiles.totalBytes;
-  const local = stack.use(
-    new DiskSpace({
-      disk: platform.disk,
-      clock,
-      dir: config.dataDir,
-      settings: config.commitLog.disk,
-      logger,
-      dataBytes,
-      onLevel: (level) => node.notify({ kind: 'diskFull', level }),
-    }),
-  );
+  const local = stack.use(watchDisk(replica, deps, dataBytes));
   const onUrgent = (): void => {
     const oldest = replica.session?.trims.isEnabled === true ? log.boundaries()[0] : undefined;
     if (oldest === undefined) return;
@@ -107,13 +97,7 @@ export function startStorageServices(
   const persist = checkpointer.persist.bind(checkpointer);
   const files = { disk: platform.disk, dir: config.dataDir, queueFiles: replica.queueFiles, clock, logger };
   const isSeeding = (): boolean => node.status().seeding !== undefined || deps.seeder.progress !== undefined;
-  const disk = (): DiskView => ({
-    cleanupBytes: space.cleanupBytes,
-    dataBytes: dataBytes(),
-    retainedBytes:
-      replica.queueFiles.totalBytes + store.state.delays.bytes + store.state.transactions.messages.bytes,
-    isFull: local.level !== 'none',
-  });
+  const disk = (): DiskView => diskView(replica, { space, local }, dataBytes());
   const copies = stack.use(deps.archiver.keepCopies({ disk, persist, isSeeding }));
   const copier = new SegmentCopier({
     log,
@@ -176,6 +160,31 @@ export function startStorageServices(
   );
   const scrubber = stack.use(startScrubber(replica, deps));
   return { space, usage, retention, scrubber };
+}
+
+function watchDisk({ time, node }: ServedReplica, deps: StorageDeps, dataBytes: () => number): DiskSpace {
+  return new DiskSpace({
+    disk: deps.platform.disk,
+    clock: time.clock,
+    dir: deps.config.dataDir,
+    settings: deps.config.commitLog.disk,
+    logger: deps.logger,
+    dataBytes,
+    onLevel: (level) => node.notify({ kind: 'diskFull', level }),
+  });
+}
+
+function diskView(
+  { queueFiles, store: { state } }: ServedReplica,
+  { space, local }: { readonly space: GroupSpace; readonly local: DiskSpace },
+  dataBytes: number,
+): DiskView {
+  return {
+    cleanupBytes: space.cleanupBytes,
+    dataBytes,
+    retainedBytes: queueFiles.totalBytes + state.delays.bytes + state.transactions.messages.bytes,
+    isFull: local.level !== 'none',
+  };
 }
 
 function startScrubber({ time, log, store, node, transport }: ServedReplica, deps: StorageDeps): Scrubber {

@@ -13,7 +13,7 @@ import type { Accounts, AccessRule, RuleKey, UserInfo, UserUpdate } from '../../
 import {
   changedSettings,
   defaultGroupSettings,
-  needsRetentionFormat,
+  needsLifecycleFormat,
   type GroupReset,
   type GroupSettings,
   type GroupSettingsChange,
@@ -386,7 +386,7 @@ function checkStored(wanted: TopicUpdate, stored: TopicConfig): TopicConfig {
 }
 
 function checkPeriods(wanted: GroupSettings, response: { readonly knowsPeriods: boolean }): void {
-  if (needsRetentionFormat(wanted) && !response.knowsPeriods)
+  if (needsLifecycleFormat(wanted) && !response.knowsPeriods)
     throw ignored('dead-letter retention, idle expiry and pausing');
 }
 

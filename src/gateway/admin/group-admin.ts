@@ -110,7 +110,7 @@ export class GroupAdmin {
       : ready;
   }
 
-  #awaitRetentionFormat(limits: CallLimits): Promise<Outcome<null>> {
+  #awaitLifecycleFormat(limits: CallLimits): Promise<Outcome<null>> {
     return onceReady(
       this.#backend.clock,
       () => everyGroupHas(dataFormats.groupLifecycle, this.#backend.view),
@@ -124,7 +124,7 @@ export class GroupAdmin {
 
   /** Deletes the consumer group's offsets on one topic. A dry run comes first, so that a refusal leaves every broker group unchanged. */
   async deleteOffsets({ group, topic }: GroupTopic, limits: CallLimits): Promise<Outcome<null>> {
-    const ready = this.#authorize(group) ?? (await this.#awaitRetentionFormat(limits));
+    const ready = this.#authorize(group) ?? (await this.#awaitLifecycleFormat(limits));
     if (ready.kind !== 'done') return ready;
     const { groups } = this.#backend.view;
     const hosts = isPerBrokerGroup(topic) ? groupsWith(topic, groups).map(({ name }) => name) : [];

@@ -5,7 +5,7 @@ import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import { lagMs } from '../queues/backlog.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { changeNeedsRetentionFormat, type GroupChange } from '../settings/group-settings.ts';
+import { changeNeedsLifecycleFormat, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf, recordOf } from '../settings/groups.ts';
 import type { Discard } from '../retention/discards.ts';
 import { commandWork } from './command-work.ts';
@@ -115,7 +115,7 @@ export class ConsumerGroupProcessor {
 
   #log<T>(change: GroupChange, reply: Reply<T>, result: () => T): void {
     const { settingsSync, deleting, state, workQueue } = this.#context;
-    if (changeNeedsRetentionFormat(change) && this.#context.format() < dataFormats.groupLifecycle)
+    if (changeNeedsLifecycleFormat(change) && this.#context.format() < dataFormats.groupLifecycle)
       return reply(noFormat(this.#context.groupName, dataFormats.groupLifecycle));
     const { groups } = deleting;
     let first = false;

@@ -11,7 +11,7 @@ import {
 } from '../settings/user-record.ts';
 import type { RecordVersion } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
-import { changeNeedsRetentionFormat, type GroupChange } from '../settings/group-settings.ts';
+import { changeNeedsLifecycleFormat, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf } from '../settings/groups.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { ReadProcessor } from './reads.ts';
@@ -183,7 +183,7 @@ export class SettingsSync {
         for (const group of groups.records.differing(part, request.groups)) {
           const change = changeOf(group);
           // A copy without these settings would have the same version, and could later replace the complete record.
-          if (request.hasExtendedSettings === true || !changeNeedsRetentionFormat(change))
+          if (request.hasExtendedSettings === true || !changeNeedsLifecycleFormat(change))
             settings.push(change);
           bytes += settingsBytes;
         }

@@ -4,7 +4,7 @@ import { readPeriod, writePeriod } from '../codecs/periods.ts';
 import {
   changedSettings,
   consumeStarts,
-  needsRetentionFormat,
+  needsLifecycleFormat,
   type GroupSettings,
   type RetryPolicy,
 } from '../../model/groups.ts';
@@ -27,8 +27,8 @@ export type GroupChange = (
 };
 
 /** Whether the change sets a dead-letter retention, an idle expiry or a pause, which require data format 7. */
-export function changeNeedsRetentionFormat(change: GroupChange): boolean {
-  return change.kind === 'set' && needsRetentionFormat(change.settings);
+export function changeNeedsLifecycleFormat(change: GroupChange): boolean {
+  return change.kind === 'set' && needsLifecycleFormat(change.settings);
 }
 
 const settingsVersion = 1;
@@ -44,7 +44,7 @@ const policyKinds = ['list', 'exponential'] as const;
  */
 export function writeSettings(writer: Writer, settings: GroupSettings): void {
   const { maxAttempts, retry, consumeFrom } = settings;
-  if (needsRetentionFormat(settings)) {
+  if (needsLifecycleFormat(settings)) {
     writer.u8(settings.paused === true ? pausedVersion : periodsVersion);
     writePeriod(writer, settings.deadLetterRetentionMs);
     writePeriod(writer, settings.idleExpiryMs);
