@@ -17,7 +17,7 @@ import { RpcTimes } from '../metrics/rpc-times.ts';
 import { SendTimes } from '../metrics/send-times.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { callProblem, joinAddress, splitAddress } from '../net/address.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock, type Clock } from '../runtime/clock.ts';
 import { NameService } from './name-service.ts';
 import { serveAdmin } from './observe.ts';
 import { Registry } from './registry.ts';
@@ -25,7 +25,9 @@ import { Gateway } from '../gateway/gateway.ts';
 import { fronts } from '../fronts/fronts.ts';
 import { memoryBudget } from '../net/memory/budget.ts';
 
-interface LogParts {
+interface StartOptions {
+  /** The clock of the gateway, the fronts and the router. @default the system clock */
+  readonly gatewayClock?: Clock;
   /** Returns the most recent log lines of this process, which the dashboard displays. @default none */
   readonly logLines?: () => readonly string[];
   /** Receives the audit records. @default the NameServer's logger */
@@ -66,12 +68,12 @@ export class NameServer implements AsyncDisposable {
   static async start(
     config: NamesrvConfig,
     logger: Logger = pino({ level: config.logLevel, base: { namesrv: config.listen } }),
-    logs?: LogParts,
+    options?: StartOptions,
   ): Promise<NameServer> {
-    const { logLines, auditLogger } = { auditLogger: logger, ...logs };
+    const { gatewayClock: clock = systemClock, logLines, auditLogger } = { auditLogger: logger, ...options };
     await using opening = new ResourceStack();
     const { clusterName, listen, adminListen } = config;
-    const security = await Security.open(config.security, { clock: systemClock, stack: opening, logger });
+    const security = await Security.open(config.security, { clock, stack: opening, logger });
     const registry = new Registry({ clusterName });
     memoryBudget.configure(config.memoryBudgetBytes);
     const metrics = new Metrics();
@@ -81,7 +83,7 @@ export class NameServer implements AsyncDisposable {
     const rpcTimes = new RpcTimes();
     const backend = opening.use(
       new Router({
-        platform: systemPlatform(systemClock, security.peerDialer.credentials, security.connections),
+        platform: systemPlatform(clock, security.peerDialer.credentials, security.connections),
         view: () => registry.view,
         onViewChange: (listener) => registry.onChange(listener),
         localLeader: () => undefined,
@@ -133,7 +135,7 @@ export class NameServer implements AsyncDisposable {
     };
     clientPort = opening.use(
       await ClientPort.listen({
-        clock: systemClock,
+        clock,
         address: listen,
         tls,
         gateway,

@@ -12,6 +12,7 @@ import {
   type OptionalAddresses,
   type OptionalProtocol,
 } from '../../src/net/optional-ports.ts';
+import { ScaledClock, slowRate } from '../support/scaled-clock.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 /** The administrator of a broker that was started with `hasUsers`. */
@@ -20,6 +21,8 @@ export const root = { accessKey: 'root', secretKey: 'a-secret-of-enough-characte
 export interface TestBrokerOptions extends Partial<Record<OptionalProtocol, boolean>> {
   /** Enables authentication. */
   readonly hasUsers?: boolean;
+  /** Slows down the gateway's clock while the broker leads, so that a busy machine cannot time out a request. */
+  readonly hasSlowDeadlines?: boolean;
   /** Additional `KEY=VALUE` settings. */
   readonly sets?: readonly string[];
   readonly logger?: Logger;
@@ -65,13 +68,21 @@ export async function startBroker(
   });
   await held.release(ports);
   const logger = options.logger ?? pino({ level: process.env['FLOTILLA_TEST_LOG'] ?? 'silent' });
-  let broker = await Broker.start(config, logger, options.parts);
-  t.teardown(() => broker.close());
+  const gatewayClock = new ScaledClock();
+  const parts = { ...(options.hasSlowDeadlines === true && { gatewayClock }), ...options.parts };
+  let broker = await Broker.start(config, logger, parts);
+  const close = (): Promise<void> => {
+    gatewayClock.runAt(1);
+    return broker.close();
+  };
+  t.teardown(close);
   const flotilla = await connect({ addresses: clientAddress, ...(hasUsers && { credentials: root }) });
   t.teardown(() => flotilla.close());
   // A change is committed only once the broker leads.
-  const leads = (): Promise<unknown> =>
-    flotilla.admin.createTopic({ name: 'ready', queues: 1 }, { timeoutMs: 60_000 });
+  const leads = async (): Promise<void> => {
+    await flotilla.admin.createTopic({ name: 'ready', queues: 1 }, { timeoutMs: 60_000 });
+    gatewayClock.runAt(slowRate);
+  };
   await leads();
   return {
     ...optionalAddresses((protocol) => others[protocols.indexOf(protocol)] ?? ''),
@@ -79,8 +90,8 @@ export async function startBroker(
     dataDir: config.dataDir,
     flotilla,
     async restart() {
-      await broker.close();
-      broker = await Broker.start(config, logger, options.parts);
+      await close();
+      broker = await Broker.start(config, logger, parts);
       await leads();
     },
   };

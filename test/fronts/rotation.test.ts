@@ -4,7 +4,6 @@ import { ClassicClient } from '../../src/classic-client/client.ts';
 import { sendMessage } from '../../src/classic-client/requests/produce.ts';
 import { connect } from '../../src/client/index.ts';
 import { freePort } from '../support/free-port.ts';
-import { extendLockTimeout } from '../support/lock-timeout.ts';
 import { within } from '../support/wait.ts';
 import { root, sharedBroker } from './broker.ts';
 import { waitMs } from './matrix/drivers/driver.ts';
@@ -12,8 +11,8 @@ import { Fixture } from './matrix/fixture.ts';
 import { drivers } from './matrix/rows.ts';
 
 const adminListen = `127.0.0.1:${await freePort()}`;
-extendLockTimeout();
 const broker = sharedBroker({
+  hasSlowDeadlines: true,
   hasUsers: true,
   mqtt: true,
   amqp: true,

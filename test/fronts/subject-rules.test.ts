@@ -7,7 +7,6 @@ import { connect } from '../../src/client/index.ts';
 import { parsePattern, type AccessRule } from '../../src/model/access.ts';
 import { flotilla as cli } from '../cli/flotilla.ts';
 import { audience, TestIssuer } from '../support/issuer.ts';
-import { extendLockTimeout } from '../support/lock-timeout.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
 import { root, sharedBroker } from './broker.ts';
@@ -19,9 +18,9 @@ const persistent = { clean: false, properties: { sessionExpiryInterval: 600 } };
 const teardowns: (() => unknown)[] = [];
 const issuer = await TestIssuer.start({ teardown: (stop) => void teardowns.push(stop) });
 test.after.always(async () => void (await Promise.all(teardowns.map(async (stop) => stop()))));
-extendLockTimeout();
 const mappings = ['fleet', 'pods', 'operators'].map((user) => ({ claim: 'azp', value: user, user }));
 const broker = sharedBroker({
+  hasSlowDeadlines: true,
   hasUsers: true,
   mqtt: true,
   sets: [`auth.oidc=${JSON.stringify([{ issuer: issuer.url, audience, users: mappings }])}`],

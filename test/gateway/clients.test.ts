@@ -10,6 +10,7 @@ import { languageOf, type ClientLanguage } from '../../src/fronts/rocketmq5/clie
 import { SessionTable, type ClientStream } from '../../src/gateway/clients/sessions.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import { message } from '../support/messages.ts';
+import { ScaledClock } from '../support/scaled-clock.ts';
 import { call, headers, messagesOf, openTelemetry, receive, startGateway } from './harness.ts';
 import { RawConnection, grpcFrame } from './edge/raw-call.ts';
 import { eventually } from './wait.ts';
@@ -216,16 +217,15 @@ test('Rust: a receive whose deadline is its polling time waits for less than tha
 });
 
 test('Go: a receive without a polling time waits, and returns before its deadline', async (t) => {
-  await using gateway = await startGateway();
+  const clock = new ScaledClock(0);
+  await using gateway = await startGateway({ clock });
   gateway.backend.addTopic('orders');
-  // Connect first and let the concurrent tests start, because the server leaves only 1.5 s for its response.
-  await call(gateway, 'Heartbeat', {});
-  const start = performance.now();
   const { longPollingTimeout: _, ...request } = receiving;
-  const frames = await receive(gateway, request, { deadlineMs: 6000 });
-  const tookMs = performance.now() - start;
-  t.is(frames[0]?.status?.code, 'MESSAGE_NOT_FOUND');
-  t.true(tookMs > 800);
+  const frames = receive(gateway, request, { deadlineMs: 20_000 });
+  await eventually(() => gateway.backend.parked === 1);
+  t.true((gateway.backend.received[0]?.pollMs ?? 0) > 800);
+  clock.advance(19_000);
+  t.is((await frames)[0]?.status?.code, 'MESSAGE_NOT_FOUND');
 });
 
 test('Java, Rust: a send and an ack have one entry per entry of the request, also when refused', async (t) => {
@@ -244,9 +244,8 @@ test('Java, Rust: a send and an ack have one entry per entry of the request, als
 });
 
 test('Node: parked polls end when their client terminates', async (t) => {
-  await using gateway = await startGateway();
+  await using gateway = await startGateway({ clock: new ScaledClock(0) });
   gateway.backend.addTopic('orders');
-  const start = performance.now();
   const parked = receive(
     gateway,
     { ...receiving, longPollingTimeout: { seconds: 20 } },
@@ -255,7 +254,6 @@ test('Node: parked polls end when their client terminates', async (t) => {
   await eventually(() => gateway.stats().parkedPolls === 1);
   await call(gateway, 'NotifyClientTermination', { group });
   t.is((await parked)[0]?.status?.code, 'MESSAGE_NOT_FOUND');
-  t.true(performance.now() - start < 10_000);
   t.is(gateway.stats().clients, 0);
 });
 

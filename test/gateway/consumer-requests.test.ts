@@ -5,9 +5,10 @@ import type { ChangeInvisibleDurationRequest } from '../../src/proto/gen/apache/
 import type { Code__Output } from '../../src/proto/gen/apache/rocketmq/v2/Code.ts';
 import type { ForwardMessageToDeadLetterQueueRequest } from '../../src/proto/gen/apache/rocketmq/v2/ForwardMessageToDeadLetterQueueRequest.ts';
 import type { ReceiveMessageRequest } from '../../src/proto/gen/apache/rocketmq/v2/ReceiveMessageRequest.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { message } from '../support/messages.ts';
+import { ScaledClock } from '../support/scaled-clock.ts';
 import { call, headers, messagesOf, receive, startGateway, type TestGateway } from './harness.ts';
-import { serverDeadlines } from '../support/server-deadline.ts';
 
 /** The gateway's response, followed by the code in the RocketMQ 5 proxy's source if that differs. */
 type Row<Request> = readonly [what: string, change: Request, code: Code__Output, reference?: Code__Output];
@@ -134,8 +135,8 @@ const good = {
   noWait: { longPollingTimeout: { seconds: 0 } },
 };
 
-async function startWithTopics(): Promise<TestGateway> {
-  const gateway = await startGateway();
+async function startWithTopics(clock = systemClock): Promise<TestGateway> {
+  const gateway = await startGateway({ clock });
   for (const name of ['orders', 'shop%bills', '%DLQ%billing']) gateway.backend.addTopic(name);
   gateway.backend.addTopic('writeonly', { permission: 'WRITE' });
   gateway.backend.addTopic('steps', { type: 'FIFO' });
@@ -152,17 +153,15 @@ async function hold(gateway: TestGateway): Promise<string> {
 test.serial(
   'ReceiveMessage: every parameter matches the RocketMQ proxy, or differs for a reason',
   async (t) => {
-    const withServerDeadline = serverDeadlines(t);
-    await using gateway = await startWithTopics();
+    await using gateway = await startWithTopics(new ScaledClock(100));
     for (const [what, change, code] of receives) {
       const [response] = await receive(gateway, { ...good.receive, ...good.noWait, ...change });
       t.is(response?.status?.code, code, what);
     }
     // The RocketMQ proxy refuses a deadline within 5 s with ILLEGAL_POLLING_TIME.
     const waits = { longPollingTimeout: { seconds: 20 } };
-    const [shortDeadline] = await withServerDeadline(1000, () =>
-      receive(gateway, { ...good.receive, ...waits }, { deadlineMs: 15_000 }),
-    );
+    const [shortDeadline] = await receive(gateway, { ...good.receive, ...waits }, { deadlineMs: 4900 });
+    t.true((gateway.backend.received.at(-1)?.pollMs ?? Infinity) <= 4500);
     t.is(shortDeadline?.status?.code, nothing);
     const [anonymous] = await receive(gateway, good.receive, { metadata: headers({ 'x-mq-client-id': '' }) });
     t.is(anonymous?.status?.code, 'CLIENT_ID_REQUIRED');

@@ -41,6 +41,7 @@ import type {
   TelemetryCommand,
   TelemetryCommand__Output,
 } from '../../src/proto/gen/apache/rocketmq/v2/TelemetryCommand.ts';
+import type { Clock } from '../../src/runtime/clock.ts';
 import { FakeBackend } from '../support/fake-backend.ts';
 import { methodOf } from '../support/raw/client.ts';
 import { serveGrpc, type GrpcPortOptions } from '../support/serve-grpc.ts';
@@ -67,10 +68,14 @@ export interface TestGateway extends AsyncDisposable {
 }
 
 export async function startGateway(
-  options: ClientLimits & { readonly delayMsMax?: number; readonly hasTls?: boolean } = {},
+  options: ClientLimits & {
+    readonly clock?: Clock;
+    readonly delayMsMax?: number;
+    readonly hasTls?: boolean;
+  } = {},
   authenticatorOf: (backend: FakeBackend) => Authenticator = () => noAuthentication,
   {
-    backend = new FakeBackend([]),
+    backend = new FakeBackend([], options.clock),
     selfName = 'broker-0',
     ...port
   }: Pick<GrpcPortOptions, 'tls' | 'keepalive' | 'rpcTimes'> & {

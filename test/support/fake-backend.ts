@@ -93,11 +93,12 @@ export class FakeBackend implements ClusterBackend {
     return this.#calls.count;
   }
   readonly #leases = new FakeLeases();
-  readonly #calls = new ParkedCalls();
+  readonly #calls: ParkedCalls;
   #nextQueue = 0;
 
   constructor(brokers: readonly FakeBroker[], clock = systemClock) {
     this.clock = clock;
+    this.#calls = new ParkedCalls(clock);
     this.brokers = brokers;
   }
 
@@ -270,8 +271,8 @@ export class FakeBackend implements ClusterBackend {
     this.checkPolls.push({ group, topics });
     const failure = this.failures.get('pollChecks');
     if (failure !== undefined) return failure;
-    const end = performance.now() + pollMs;
-    while (this.checks.length === 0 && !signal.aborted && performance.now() < end)
+    const end = this.clock.monotonicMs() + pollMs;
+    while (this.checks.length === 0 && !signal.aborted && this.clock.monotonicMs() < end)
       await this.#calls.wait(20, signal);
     return done(signal.aborted ? [] : this.checks.splice(0));
   }

@@ -1,9 +1,15 @@
 import type { CallLimits } from '../../src/gateway/call-limits.ts';
+import type { Clock } from '../../src/runtime/clock.ts';
 
 /** Calls that wait until something changes. */
 export class ParkedCalls {
   count = 0;
+  readonly #clock: Clock;
   readonly #wakers = new Set<() => void>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   wake(): void {
     for (const waker of this.#wakers) waker();
@@ -15,10 +21,10 @@ export class ParkedCalls {
     signal: CallLimits['signal'],
     { read, isFound }: { readonly read: () => T; readonly isFound: (result: T) => boolean },
   ): Promise<T> {
-    const end = performance.now() + pollMs;
+    const end = this.#clock.monotonicMs() + pollMs;
     for (;;) {
       const result = read();
-      const left = end - performance.now();
+      const left = end - this.#clock.monotonicMs();
       if (isFound(result) || left <= 0 || signal.aborted) return result;
       await this.wait(Math.min(left, 20), signal);
     }

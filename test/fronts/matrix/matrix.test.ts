@@ -11,19 +11,16 @@ import { sharedBroker } from '../broker.ts';
 import { waitMs, type Driver } from './drivers/driver.ts';
 import { Fixture } from './fixture.ts';
 import { drivers, rows } from './rows.ts';
-import { extendLockTimeout } from '../../support/lock-timeout.ts';
-
-extendLockTimeout();
 
 type Case = (t: ExecutionContext, fixture: Fixture, driver: Driver) => Promise<void>;
 
-const broker = sharedBroker({ hasUsers: true, mqtt: true, amqp: true, stomp: true });
+const broker = sharedBroker({ hasSlowDeadlines: true, hasUsers: true, mqtt: true, amqp: true, stomp: true });
 const newSecret = 'another-secret-of-enough-characters';
 const forbidden = Buffer.from('forbidden');
 /** Matches every error except the timeout of a wait. */
 const refusal = { message: /^(?!not within)/u };
 
-/** The latest test of each lane. Only one test per lane runs at a time, because requests time out if all tests share the thread at once. */
+/** The latest test of each lane. Only one test per lane runs at a time, because the SDK times out if all tests share the thread at once. */
 const lanes: Promise<unknown>[] = Array.from({ length: 2 * rows.length }, () => Promise.resolve());
 
 function inNextLane(run: () => Promise<void>): Promise<void> {

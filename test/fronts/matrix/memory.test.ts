@@ -8,11 +8,8 @@ import { sharedBroker } from '../broker.ts';
 import { waitMs, type Sharing } from './drivers/driver.ts';
 import { Fixture } from './fixture.ts';
 import { rows } from './rows.ts';
-import { extendLockTimeout } from '../../support/lock-timeout.ts';
 
-extendLockTimeout();
-
-const broker = sharedBroker({ mqtt: true, amqp: true, stomp: true, hasUsers: true });
+const broker = sharedBroker({ hasSlowDeadlines: true, mqtt: true, amqp: true, stomp: true, hasUsers: true });
 const sharings: readonly Sharing[] = ['private', 'shared'];
 
 for (const row of rows)

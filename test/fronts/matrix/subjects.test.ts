@@ -6,15 +6,12 @@ import { parsePattern } from '../../../src/model/access.ts';
 import { tokenUserName } from '../../../src/model/subjects.ts';
 import { replaceFile, testAuthority, writeIdentity } from '../../support/certificates.ts';
 import { TestIssuer } from '../../support/issuer.ts';
-import { extendLockTimeout } from '../../support/lock-timeout.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { eventually, within } from '../../support/wait.ts';
 import { startBroker, type TestBroker } from '../broker.ts';
 import { waitMs } from './drivers/driver.ts';
 import { Fixture, type LoginOptions, type Peer } from './fixture.ts';
 import { rows, type Row } from './rows.ts';
-
-extendLockTimeout();
 
 const dayMs = 86_400_000;
 const forbidden = Buffer.from('forbidden');
@@ -48,7 +45,14 @@ test.before(async () => {
     `auth.certificates.caFile=${join(dir, 'devices.crt')}`,
     `auth.certificates.users=${JSON.stringify(users('cn'))}`,
   ];
-  broker = await startBroker(shared, { hasUsers: true, mqtt: true, amqp: true, stomp: true, sets });
+  broker = await startBroker(shared, {
+    hasSlowDeadlines: true,
+    hasUsers: true,
+    mqtt: true,
+    amqp: true,
+    stomp: true,
+    sets,
+  });
 });
 
 test.after.always(async () => {
@@ -227,7 +231,13 @@ test.serial(
 
 test.serial('a token that is sent under another user name is refused with the name to use', async (t) => {
   // The other cases can exhaust the shared broker's audit records for failed logins.
-  const own = await startBroker(t, { hasUsers: true, mqtt: true, amqp: true, stomp: true });
+  const own = await startBroker(t, {
+    hasSlowDeadlines: true,
+    hasUsers: true,
+    mqtt: true,
+    amqp: true,
+    stomp: true,
+  });
   for (const row of rows.filter(({ name }) => ['mqtt', 'amqp', 'stomp'].includes(name))) {
     const fixture = await Fixture.create(t, own, row);
     const secretKey = issuer.sign({ sub: `${fixture.alice}.a` });

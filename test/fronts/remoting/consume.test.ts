@@ -24,10 +24,11 @@ import { getRoute } from '../../../src/classic-client/requests/routes.ts';
 import { requestCodes, responseCodes, sysFlags } from '../../../src/proto/remoting/codes.ts';
 import type { Command } from '../../../src/proto/remoting/command.ts';
 import { decompressBody } from '../../../src/proto/remoting/compression.ts';
+import { slowRate } from '../../support/scaled-clock.ts';
 import { within } from '../../support/wait.ts';
 import { propertiesOf, startBroker, textOf } from './support.ts';
 
-const { flotilla, peer } = await startBroker();
+const { flotilla, peer, gatewayClock } = await startBroker();
 const { call, oneWay } = peer();
 
 /** Creates a topic of one queue, and sends one message per tag. The body is the tag. */
@@ -249,6 +250,7 @@ test.serial(
 );
 
 test.serial('a queue is locked by one client at a time', async (t) => {
+  using _slow = gatewayClock.runAt(slowRate);
   const { topic } = await queueWith('shop%locked');
   const queues = [topic, '%RETRY%shop%orderly'].map((name) => ({
     brokerName: 'g0',

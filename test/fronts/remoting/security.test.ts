@@ -18,10 +18,11 @@ import { getRoute } from '../../../src/classic-client/requests/routes.ts';
 import type { AccessRule } from '../../../src/model/access.ts';
 import { responseCodes } from '../../../src/proto/remoting/codes.ts';
 import type { Command } from '../../../src/proto/remoting/command.ts';
+import { slowRate } from '../../support/scaled-clock.ts';
 import { within } from '../../support/wait.ts';
 import { authority, secretKey, startBroker, type Peer } from './support.ts';
 
-const { flotilla, peer, port } = await startBroker({
+const { flotilla, peer, gatewayClock, port } = await startBroker({
   isSecure: true,
   sets: ['transactions.firstCheck=1s', 'transactions.checkInterval=1s'],
 });
@@ -72,6 +73,7 @@ test.serial('requests need a valid signature, with or without TLS', async (t) =>
 });
 
 test.serial('every request checks the rights on its topic and its consumer group', async (t) => {
+  using _slow = gatewayClock.runAt(slowRate);
   const queue = await create('guarded');
   await root.call(sendMessage(queue, hello));
   const [message = t.fail()] = (await root.call(pullMessages('g', queue, { offset: 0 }))).messages;

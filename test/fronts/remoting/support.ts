@@ -12,7 +12,7 @@ import { HeldPorts } from '../../../src/local-cluster/ports.ts';
 import type { DecodedMessage } from '../../../src/proto/remoting/message.ts';
 import { decodeProperties } from '../../../src/proto/remoting/properties.ts';
 import { testAuthority, writeIdentity } from '../../support/certificates.ts';
-import { extendLockTimeout } from '../../support/lock-timeout.ts';
+import { ScaledClock } from '../../support/scaled-clock.ts';
 
 export const secretKey = 'a-secret-of-enough-characters';
 export const authority = testAuthority();
@@ -28,6 +28,7 @@ export interface TestBroker {
   readonly address: string;
   readonly port: number;
   readonly broker: Broker;
+  readonly gatewayClock: ScaledClock;
   /** An SDK client, which is the administrator if the broker has users. */
   readonly flotilla: Flotilla;
   /** Opens a classic client with its own connection. It signs as the administrator unless the options say otherwise. */
@@ -57,10 +58,8 @@ export async function startBroker(options: BrokerOptions = {}, t?: ExecutionCont
     await cleanUp();
     throw error;
   });
-  if (t === undefined) {
-    extendLockTimeout();
-    test.after.always(cleanUp);
-  } else t.teardown(cleanUp);
+  if (t === undefined) test.after.always(cleanUp);
+  else t.teardown(cleanUp);
   return started;
 }
 
@@ -87,7 +86,8 @@ async function start(
     ],
   });
   await held.release([port, peerPort]);
-  const broker = await Broker.start(config, logger);
+  const gatewayClock = new ScaledClock();
+  const broker = await Broker.start(config, logger, { gatewayClock });
   cleanups.push(() => broker.close());
   const credentials = isSecure ? { accessKey: 'root', secretKey } : undefined;
   const flotilla = await connect({ addresses: address, ...(credentials && { credentials }) });
@@ -102,7 +102,7 @@ async function start(
       oneWay: (request) => client.oneWay(address, request),
     };
   };
-  return { address, port, broker, flotilla, peer };
+  return { address, port, broker, gatewayClock, flotilla, peer };
 }
 
 function securityOf(dir: string): readonly string[] {

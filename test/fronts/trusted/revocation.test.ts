@@ -14,15 +14,12 @@ import { sharedBroker, type TestBroker } from '../broker.ts';
 import { RawClient } from '../mqtt/raw-client.ts';
 import { StompClient } from '../stomp/client.ts';
 import { password } from './users.ts';
-import { extendLockTimeout } from '../../support/lock-timeout.ts';
-
-extendLockTimeout();
 
 /** Shorter than the 60 s after which locks and leases expire by themselves. */
 const waitMs = 40_000;
 const [notAuthorized, administrativeAction] = [0x87, 0x98];
 const persistent = { clean: false, properties: { sessionExpiryInterval: 600 } };
-const broker = sharedBroker({ hasUsers: true, mqtt: true, stomp: true });
+const broker = sharedBroker({ hasSlowDeadlines: true, hasUsers: true, mqtt: true, stomp: true });
 
 function ruleFor(resource: ResourceKind): AccessRule {
   return { effect: 'allow', resource, match: 'prefix', name: '', actions: ['pub', 'sub'] };

@@ -19,10 +19,11 @@ import { clientKey } from '../../../src/model/client-key.ts';
 import { requestCodes } from '../../../src/proto/remoting/codes.ts';
 import type { DecodedMessage } from '../../../src/proto/remoting/message.ts';
 import { propertiesOf, secretKey, startBroker, type Peer } from '../../fronts/remoting/support.ts';
+import { slowRate } from '../../support/scaled-clock.ts';
 import { call } from '../harness.ts';
 import { addUser, rule, signedBy, startGuarded } from './support.ts';
 
-const { flotilla, peer, address } = await startBroker({ isSecure: true });
+const { flotilla, peer, gatewayClock, address } = await startBroker({ isSecure: true });
 const root = peer();
 const credentials = { accessKey: 'guest', secretKey };
 test.before(async () => {
@@ -95,18 +96,22 @@ test("a client cannot register the return address of the SDK's requests", async 
   t.is(String((await reply).value), 'confidential');
 });
 
-test("a client can neither share nor release the lock of another user's client with the same id", async (t) => {
-  const queue = await create('public-ordered');
-  const [owner, guest] = [peer(), peer({ credentials })];
-  for (const client of [owner, guest])
-    await client.call(heartbeat('twin', { consumers: [{ groupName: 'guests', subscriptions: [queue] }] }));
-  const lock = { clientId: 'twin', consumerGroup: 'guests', queues: [{ ...queue, brokerName: 'g0' }] };
-  t.is((await owner.call(lockQueues(lock))).length, 1);
-  await guest.call(unlockQueues(lock));
-  t.is((await guest.call(lockQueues(lock))).length, 0);
-  t.deepEqual(await guest.call(listConsumers('guests')), ['twin']);
-  t.like(await flotilla.admin.group('guests'), { subscriptions: [{ clientId: 'twin' }] });
-});
+test.serial(
+  "a client can neither share nor release the lock of another user's client with the same id",
+  async (t) => {
+    using _slow = gatewayClock.runAt(slowRate);
+    const queue = await create('public-ordered');
+    const [owner, guest] = [peer(), peer({ credentials })];
+    for (const client of [owner, guest])
+      await client.call(heartbeat('twin', { consumers: [{ groupName: 'guests', subscriptions: [queue] }] }));
+    const lock = { clientId: 'twin', consumerGroup: 'guests', queues: [{ ...queue, brokerName: 'g0' }] };
+    t.is((await owner.call(lockQueues(lock))).length, 1);
+    await guest.call(unlockQueues(lock));
+    t.is((await guest.call(lockQueues(lock))).length, 0);
+    t.deepEqual(await guest.call(listConsumers('guests')), ['twin']);
+    t.like(await flotilla.admin.group('guests'), { subscriptions: [{ clientId: 'twin' }] });
+  },
+);
 
 test("a gRPC client's shutdown ends only the leases of its own user", async (t) => {
   await using gateway = await startGuarded();

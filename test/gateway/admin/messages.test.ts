@@ -1,15 +1,17 @@
 import test, { type ExecutionContext } from 'ava';
-import { Server } from '@grpc/grpc-js';
+import { credentials, Server } from '@grpc/grpc-js';
 import { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { createAdminService } from '../../../src/fronts/native/admin/admin.ts';
+import { systemPlatform } from '../../../src/gateway/forward/grpc-streams.ts';
 import { storedMessage } from '../../../src/model/message/stored-message.ts';
 import { placed } from '../../../src/model/placement.ts';
 import { messageRecord } from '../../../src/model/message/message-record.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
+import { ScaledClock } from '../../support/scaled-clock.ts';
 import { FakeLeader, record } from '../forward/fake-leader.ts';
 import { FakeView, groupInfo, topic } from '../forward/harness.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
-import { serverDeadlines } from '../../support/server-deadline.ts';
 
 const names = ['g0', 'g1'];
 const bothWithTopic = names.map((name) => groupInfo([], undefined, { name }));
@@ -17,10 +19,11 @@ const bothWithTopic = names.map((name) => groupInfo([], undefined, { name }));
 /** The admin service of a process that leads two broker groups, or only the first of them. */
 async function twoGroups(
   t: ExecutionContext,
-  { view = bothWithTopic, led = names } = {},
+  { view = bothWithTopic, led = names, clock = systemClock } = {},
 ): Promise<{ readonly admin: AdminClient; readonly leaders: readonly FakeLeader[] }> {
   const leaders = names.map((name) => new FakeLeader(name));
   const router = new FakeView(view).router({
+    platform: systemPlatform(clock, credentials.createInsecure()),
     localLeader: (group) => (led.includes(group) ? leaders[names.indexOf(group)] : undefined),
   });
   const { definition, implementation } = createAdminService(new Gateway({ backend: router }));
@@ -69,16 +72,15 @@ test('messages are searched for in all broker groups, by time and page by page',
 });
 
 test.serial('a broker group that is down is named when it may have messages of the topic', async (t) => {
-  const withServerDeadline = serverDeadlines(t);
   const shared = { ...topic('t'), placement: placed(names, 1) };
   const view = [
     { ...groupInfo([], undefined), topics: new Map([['t', shared]]) },
     { ...groupInfo([], undefined, { name: 'g1', topics: [] }), hasUnknownTopics: true },
   ];
-  const { admin, leaders } = await twoGroups(t, { view, led: ['g0'] });
+  const { admin, leaders } = await twoGroups(t, { view, led: ['g0'], clock: new ScaledClock(10) });
   leaders[0]?.found.push({ position: 1, record: stored('a', 1) });
   const wanted = { messageId: 'a', key: '', tag: '', fromMs: 0, toMs: 0, max: 2, after: '' };
-  const found = await withServerDeadline(2000, () => admin.call('SearchMessages', { ...wanted, topic: 't' }));
+  const found = await admin.call('SearchMessages', { ...wanted, topic: 't' });
   t.like(found, { messages: [{ brokerGroup: 'g0' }], missing: ['g1'] });
 });
 

@@ -2,12 +2,11 @@ import test from 'ava';
 import { connect } from '../../../src/client/index.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { topicMessage } from '../../../src/proto/admin-wire.ts';
+import { ScaledClock } from '../../support/scaled-clock.ts';
 import { startGateway } from '../harness.ts';
-import { serverDeadlines } from '../../support/server-deadline.ts';
 
-test.serial('no topic becomes MIXED while any broker group uses an older data format', async (t) => {
-  const withServerDeadline = serverDeadlines(t);
-  await using gateway = await startGateway();
+test('no topic becomes MIXED while any broker group uses an older data format', async (t) => {
+  await using gateway = await startGateway({ clock: new ScaledClock(20) });
   const { backend } = gateway;
   backend.addTopic('orders');
   const { view } = backend;
@@ -19,12 +18,10 @@ test.serial('no topic becomes MIXED while any broker group uses an older data fo
   await using flotilla = await connect({ addresses: gateway.address });
   const refusal = { code: 'CHANGE_PENDING', message: /finalize-upgrade --group old/ };
   const limits = { timeoutMs: 60_000 };
-  await withServerDeadline(1000, () =>
-    Promise.all([
-      t.throwsAsync(flotilla.admin.createTopic({ name: 'new', type: 'MIXED' }, limits), refusal),
-      t.throwsAsync(flotilla.admin.updateTopic({ name: 'orders', type: 'MIXED' }, limits), refusal),
-    ]),
-  );
+  await Promise.all([
+    t.throwsAsync(flotilla.admin.createTopic({ name: 'new', type: 'MIXED' }, limits), refusal),
+    t.throwsAsync(flotilla.admin.updateTopic({ name: 'orders', type: 'MIXED' }, limits), refusal),
+  ]);
 });
 
 test('a response reports a MIXED topic with a type that older clients know', (t) => {

@@ -1,4 +1,3 @@
-import { mock } from 'node:test';
 import test from 'ava';
 import { done, refused, unknown, type Outcome } from '../../../src/errors/outcome.ts';
 import { AuditLog } from '../../../src/gateway/audit/audit-log.ts';
@@ -13,6 +12,7 @@ import { systemClock } from '../../../src/runtime/clock.ts';
 import { AuditTable } from '../../../src/store/audit/audit-table.ts';
 import { auditQuery, auditRecord } from '../../support/audit.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 import { eventually } from '../wait.ts';
 
 /** Two broker groups that store audit records, and the audit log of one gateway. */
@@ -30,8 +30,8 @@ class Cluster extends FakeBackend {
     },
   });
 
-  constructor() {
-    super([]);
+  constructor(clock = systemClock) {
+    super([], clock);
   }
 
   override get view(): ClusterView {
@@ -122,19 +122,18 @@ test('a flood of failed logins writes 41 records, which account for every attemp
   t.like(logged.at(-1), { action: 'login', address: '', suppressed: 8000 });
 });
 
-test.serial('a summary is written when its window ends, and the next failure starts a new window', (t) => {
-  mock.timers.enable({ apis: ['setTimeout'] });
-  t.teardown(() => mock.timers.reset());
-  const { audit, logged } = new Cluster();
+test('a summary is written when its window ends, and the next failure starts a new window', (t) => {
+  const clock = new FakeClock();
+  const { audit, logged } = new Cluster(clock);
   const fail = (forwardedFor: string): void =>
     audit.loginFailed({ user: 'alice', origin: { ...from('10.0.0.1').origin, forwardedFor } }, wrongKey);
   for (const second of ['192.0.2.1', '192.0.2.2']) {
     fail('192.0.2.1');
-    mock.timers.tick(throttleWindowMs - 1);
+    clock.advance(throttleWindowMs - 1);
     const before = logged.length;
     fail(second);
     t.is(logged.length, before);
-    mock.timers.tick(1);
+    clock.advance(1);
   }
   t.deepEqual(
     logged.map(({ suppressed, forwardedFor }) => [suppressed, forwardedFor]),

@@ -19,9 +19,9 @@ import { NameServer } from '../../../src/namesrv/name-server.ts';
 import { plainDialer, signingDialer } from '../../../src/net/dialer.ts';
 import { repoRoot } from '../../../src/proto/loader.ts';
 import { wordsOf } from '../../dashboard/support.ts';
+import { ScaledClock } from '../../support/scaled-clock.ts';
 import { within } from '../../support/wait.ts';
 import { keys } from '../access/support.ts';
-import { serverDeadlines } from '../../support/server-deadline.ts';
 
 const root = { accessKey: 'root', secretKey: 'secret-of-the-root-user' };
 const wrong = { accessKey: 'root', secretKey: 'a-mistyped-secret-of-root' };
@@ -48,6 +48,7 @@ async function start(t: ExecutionContext, groups: readonly (readonly string[])[]
     `auth.secretsKeyFile=${dir}/secrets.key`,
   ];
   const lines: string[] = [];
+  const namesrvClock = new ScaledClock();
   const logger = pino({}, { write: (line: string) => void lines.push(line) });
   const ports = new Map<string, readonly [number, number]>();
   for (const name of ['namesrv', ...groups.flat()]) ports.set(name, [await held.hold(), await held.hold()]);
@@ -58,7 +59,7 @@ async function start(t: ExecutionContext, groups: readonly (readonly string[])[]
     const sets = [...auth, 'cluster=local', `listen=${address(name)}`];
     if (at < 0) {
       const config = resolveNamesrvConfig({ env: {}, sets: [...sets, `adminListen=${address(name, 1)}`] });
-      return void servers.set(name, await NameServer.start(config, logger));
+      return void servers.set(name, await NameServer.start(config, logger, { gatewayClock: namesrvClock }));
     }
     const members = groups[at]?.map((one) => `${one}=${address(one, 1)},${address(one)}`);
     const config = resolveBrokerConfig({
@@ -96,7 +97,7 @@ async function start(t: ExecutionContext, groups: readonly (readonly string[])[]
     const { records } = await admin.auditLog({ action }, { ...patient, onMissing: () => undefined });
     return records.map(({ resource, outcome }) => `${resource} ${outcome}`).toReversed();
   };
-  return { admin, address, lines, run, stop, leaders, stored };
+  return { admin, address, lines, run, stop, leaders, stored, namesrvClock };
 }
 
 async function connectTo(t: ExecutionContext, addresses: string): Promise<Flotilla> {
@@ -113,8 +114,10 @@ function logIn(origin: string, form: Record<string, string>): Promise<Response> 
 test.serial(
   'changes are recorded while a broker group has no majority, and reach it afterwards',
   async (t) => {
-    const withServerDeadline = serverDeadlines(t);
-    const { admin, address, run, stop, leaders, stored } = await start(t, [['a'], ['b', 'c', 'd']]);
+    const { admin, address, run, stop, leaders, stored, namesrvClock } = await start(t, [
+      ['a'],
+      ['b', 'c', 'd'],
+    ]);
     await admin.createTopic({ name: 'before' }, patient);
     t.deepEqual(await stored('topic'), ['topic:before done'], 'the copies are listed once');
 
@@ -124,10 +127,10 @@ test.serial(
     // Unlike the SDK, this client does not retry until its timeout.
     const dialer = signingDialer(plainDialer, keys(root.accessKey, root.secretKey));
     using native = new AdminClient({ addresses: [address('namesrv')], dialer, ...patient });
-    await t.throwsAsync(
-      withServerDeadline(800, () => readAuditLog(native, {})),
-      { code: 'NO_LEADER' },
-    );
+    {
+      using _fast = namesrvClock.runAt(30);
+      await t.throwsAsync(readAuditLog(native, {}), { code: 'NO_LEADER' });
+    }
     const missing: string[] = [];
     const onMissing = (names: readonly string[]): void => void missing.push(...names);
     t.like((await admin.auditLog({ action: 'user' }, { ...patient, onMissing })).records, [

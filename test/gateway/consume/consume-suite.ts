@@ -5,8 +5,10 @@ import test from 'ava';
 import { refused } from '../../../src/errors/outcome.ts';
 import { deliveryMemory } from '../../../src/net/memory/delivery-memory.ts';
 import { settlementsMax, type ConsumeRequest } from '../../../src/proto/consume/requests.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
 import { limitDeliveries } from '../../support/delivery-limit.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 import { message, idOf } from '../../support/messages.ts';
 import { call, headers, startGateway, type TestGateway } from '../harness.ts';
 import { eventually } from '../wait.ts';
@@ -191,12 +193,16 @@ test.serial('while clients leave too many bytes unread, no stream gets more', as
 });
 
 test.serial('an idle stream sends keepalives and keeps its client alive', async (t) => {
-  await using gateway = await startGateway();
+  const ticks = new FakeClock();
+  await using gateway = await startGateway({
+    clock: { ...systemClock, every: (ms, run) => ticks.every(ms, run) },
+  });
   gateway.backend.addTopic('orders');
   using stream = TestStream.open(gateway.client);
-  const startMs = performance.now();
+  await eventually(() => gateway.backend.parked > 0);
+  // Clients wait 8 seconds for a keepalive.
+  ticks.advance(7999);
   await eventually(() => stream.signs > 0);
-  t.true(performance.now() - startMs < 8000, 'clients wait so long');
   t.true(gateway.backend.alive.includes('client-1'));
 });
 

@@ -1,0 +1,46 @@
+import test from 'ava';
+import { ClassicClient } from '../../src/classic-client/client.ts';
+import { lockQueues } from '../../src/classic-client/requests/membership.ts';
+import { getRoute } from '../../src/classic-client/requests/routes.ts';
+import { delay, systemClock, type Clock } from '../../src/runtime/clock.ts';
+import { FakeClock } from '../support/fake-clock.ts';
+import { ScaledClock, stallable } from '../support/scaled-clock.ts';
+import { startBroker } from './broker.ts';
+import { RawClient } from './mqtt/raw-client.ts';
+
+test.serial("a lock request times out after 900 ms on the gateway's clock", async (t) => {
+  const [clock, gatewayClock] = [stallable(systemClock), new ScaledClock()];
+  const { clientAddress } = await startBroker(t, { parts: { clock, gatewayClock } });
+  const client = new ClassicClient({ timeoutMs: 60_000 });
+  t.teardown(() => client.close());
+  const queues = [{ topic: 'ready', brokerName: 'g0', queueId: 0 }];
+  const lock = (consumerGroup: string) =>
+    client.call(clientAddress, lockQueues({ clientId: 'c', consumerGroup, queues }));
+  const roundTrip = () => client.call(clientAddress, getRoute('ready'));
+  await roundTrip();
+  using _stopped = gatewayClock.runAt(0);
+  t.deepEqual(await lock('first'), queues, "Raft runs while the gateway's clock stands still");
+
+  using _stalled = clock.stall();
+  const failure = t.throwsAsync(lock('second'), { message: /UNKNOWN/ });
+  await roundTrip();
+  gatewayClock.advance(899);
+  // The router checks its deadlines every 40 ms.
+  await delay(gatewayClock, 50);
+  t.is(await Promise.race([failure, roundTrip().then(() => 'pending')]), 'pending');
+  gatewayClock.advance(2);
+  await failure;
+});
+
+test.serial('an idle MQTT connection closes after one and a half keep-alive periods', async (t) => {
+  const ticks = new FakeClock();
+  const gatewayClock: Clock = { ...systemClock, every: (ms, run) => ticks.every(ms, run) };
+  const { mqttAddress } = await startBroker(t, { mqtt: true, parts: { gatewayClock } });
+  const client = new RawClient(t, mqttAddress);
+  await client.connect({ keepalive: 600 });
+  ticks.advance(900_000);
+  client.send({ cmd: 'pingreq' });
+  await client.next('pingresp');
+  ticks.advance(901_000);
+  t.like(await client.closed(), [{ cmd: 'disconnect', reasonCode: 0x8d }]);
+});
