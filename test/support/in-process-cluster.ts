@@ -14,11 +14,16 @@ import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import type { LocalClusterOptions } from '../../src/local-cluster/options.ts';
 import { LocalProcess, type ProcessSpec } from '../../src/local-cluster/process.ts';
 import { NameServer } from '../../src/namesrv/name-server.ts';
+import type { Clock } from '../../src/runtime/clock.ts';
 import { soon } from './wait.ts';
+
+type Clocks = Partial<Record<'clock' | 'gatewayClock', Clock>>;
 
 export interface InProcessOptions extends LocalClusterOptions {
   /** The names of the servers that run as child processes, so that the test can kill or pause them. @default none */
   readonly processes?: readonly string[];
+  /** Returns a server's clocks. @default the system clock */
+  readonly clocksOf?: (name: string) => Clocks;
 }
 
 /** The brokers of a cluster with one three-member broker group. */
@@ -28,14 +33,24 @@ export const threeBrokers: readonly string[] = ['broker-0', 'broker-1', 'broker-
  * Starts a cluster whose servers run in the test's thread, with real ports and files. They share their compiled code, and so need
  * much less CPU time than child processes. They cannot crash: `kill` accepts only SIGTERM, and SIGINT, which skips the drain.
  */
-export function startInProcess({ processes = [], ...options }: InProcessOptions): Promise<LocalCluster> {
+export function startInProcess({
+  processes = [],
+  clocksOf,
+  ...options
+}: InProcessOptions): Promise<LocalCluster> {
   return LocalCluster.start(options, (spec) =>
-    processes.includes(spec.name) ? new LocalProcess(spec) : new InProcessServer(spec),
+    processes.includes(spec.name) ? new LocalProcess(spec) : new InProcessServer(spec, clocksOf?.(spec.name)),
   );
 }
 
 class InProcessServer extends LocalProcess {
+  readonly #clocks: Clocks;
   #service: Promise<Service> | undefined;
+
+  constructor(spec: ProcessSpec, clocks: Clocks = {}) {
+    super(spec);
+    this.#clocks = clocks;
+  }
 
   override get running(): boolean {
     return this.#service !== undefined;
@@ -49,7 +64,7 @@ class InProcessServer extends LocalProcess {
       program === undefined && launch === undefined,
       `list ${name} in "processes" to change its command`,
     );
-    this.#service = startService(this.spec);
+    this.#service = startService(this.spec, this.#clocks);
     void this.#service.then(({ failed }) => failed?.then((error) => Promise.reject(error)));
   }
 
@@ -81,14 +96,18 @@ function sourcesOf({ args, env }: ProcessSpec): Sources {
   return { ...serviceSources({ ...Object.fromEntries(values), untilStdinEnds: false }).sources, env };
 }
 
-async function startService(spec: ProcessSpec): Promise<Service> {
+async function startService(spec: ProcessSpec, clocks: Clocks): Promise<Service> {
   const tail = new LogTail();
   const write = (line: string): void => {
     tail.add(line);
     appendFileSync(spec.logFile, line);
   };
   appendFileSync(spec.logFile, '');
-  const partsWith = (logger: Logger) => ({ logLines: () => tail.lines, auditLogger: auditLoggerOf(logger) });
+  const partsWith = (logger: Logger) => ({
+    logLines: () => tail.lines,
+    auditLogger: auditLoggerOf(logger),
+    ...clocks,
+  });
   if (spec.args[0] === 'namesrv') {
     const config = resolveNamesrvConfig(sourcesOf(spec));
     const logger = pino({ level: config.logLevel, base: { namesrv: config.listen } }, { write });

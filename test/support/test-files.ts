@@ -52,7 +52,7 @@ const serial = [
   /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups|upgrade-from-format-5)|client\/consumer\/leases\.long)/,
   /^test\/chaos\/runs\/(guests|join-and-leave)/,
   // These mostly wait for a timer in the broker.
-  /^test\/cluster\/(delay|history|rpc\/polls)\.test/,
+  /^test\/cluster\/(delay|history)\.test/,
 ];
 
 /** Returns all test files as sorted paths relative to the repository root. */

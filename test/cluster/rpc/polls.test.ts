@@ -1,18 +1,30 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
+import { withWallTime } from '../../../src/runtime/clock.ts';
+import { threeBrokers } from '../../support/in-process-cluster.ts';
 import { Proxy } from '../../support/proxy.ts';
 import { message, onlyMessage } from '../../support/messages.ts';
 import { RawClient, receiveOf, type Receive } from '../../support/raw/client.ts';
 import { places, sharedCluster, type EntryPoint } from '../../support/raw/cluster.ts';
+import { ScaledClock, slowRate, stallable } from '../../support/scaled-clock.ts';
+import { within } from '../../support/wait.ts';
 
-const raw = sharedCluster();
+const clock = new ScaledClock();
+let wallAheadMs = Date.now() - clock.monotonicMs();
+/** A leader times its polls by the wall clock, so a test can skip that time without starting an election. */
+const replicaClock = withWallTime(clock, () => Math.floor(clock.monotonicMs() + wallAheadMs));
+const replicas = new Map(threeBrokers.map((name) => [name, stallable(replicaClock)]));
+const raw = sharedCluster({
+  clocksOf: (name) => ({ clock: replicas.get(name) ?? clock, gatewayClock: clock }),
+});
 
-/** Clock and timer differences between two processes can make a poll appear to end this much early. */
-const slackMs = 30;
 /** Long enough for a poll to be parked at the leader. */
 const parkMs = 300;
-/** The upper bound for an immediate response, even on a slow machine. */
-const atOnceMs = 8000;
+/** Long enough for the leader to check its polls. */
+const leaderTickMs = 120;
+const heartbeatMs = 100;
+/** The upper bound for an immediate response, on the servers' slowed clock. */
+const atOnceMs = 1000;
 const long = { longPollingTimeout: { seconds: 20 } };
 
 async function send(t: ExecutionContext, place: EntryPoint, topic: string, body = 'x'): Promise<void> {
@@ -31,11 +43,13 @@ async function arrivesImmediately(
 ): Promise<void> {
   const other = await raw().client(t, place);
   const bodies: string[] = [];
-  const start = performance.now();
-  while (bodies.length < wanted.bodies.length && performance.now() - start < atOnceMs) {
+  using _slow = clock.runAt(slowRate);
+  const start = clock.monotonicMs();
+  while (bodies.length < wanted.bodies.length) {
     const poll = receiveOf(wanted.topic, 'billing', { longPollingTimeout: { seconds: 2 } });
     bodies.push(...(await other.receive(poll).done()).bodies);
   }
+  t.true(clock.monotonicMs() - start < atOnceMs);
   const heads = (all: readonly string[]): string[] => all.map((body) => body.slice(0, 12)).sort();
   t.deepEqual(heads(bodies), heads(wanted.bodies));
 }
@@ -53,24 +67,43 @@ for (const place of places)
       const client = await raw().client(t, place);
       const poll = async (overrides: Parameters<typeof receiveOf>[2], deadlineMs: number): Promise<Receive> =>
         client.receive(receiveOf(topic, 'billing', overrides), { deadlineMs }).done();
-      // Run the polls concurrently, because they only wait.
-      const [requested, atDeadline, unspecified, none, auto] = await Promise.all([
-        poll({ longPollingTimeout: { seconds: 2, nanos: 500_000_000 } }, 30_000),
-        poll({ longPollingTimeout: { seconds: 3 } }, 3000),
-        poll({ longPollingTimeout: null }, 4000),
-        poll({ longPollingTimeout: { seconds: 0 } }, 30_000),
-        poll({ longPollingTimeout: { seconds: 2 }, autoRenew: true, attemptId: 'one' }, 30_000),
-      ]);
-      for (const receive of [requested, atDeadline, unspecified, none, auto]) assertEmpty(t, receive);
-      t.true(
-        requested.tookMs >= 2500 - slackMs && requested.tookMs < 2500 + atOnceMs,
-        `took ${requested.tookMs} ms`,
-      );
-      t.true(auto.tookMs >= 2000 - slackMs && auto.tookMs < 2000 + atOnceMs, `took ${auto.tookMs} ms`);
-      t.true(none.tookMs < atOnceMs, `took ${none.tookMs} ms`);
+      using _stopped = clock.runAt(0);
+      const pollNow = async (): Promise<void> =>
+        assertEmpty(t, await poll({ longPollingTimeout: { seconds: 0 } }, 60_000));
+      await pollNow();
+      const ended: string[] = [];
+      const polls = Object.entries({
+        auto: poll({ longPollingTimeout: { seconds: 2 }, autoRenew: true, attemptId: 'one' }, 60_000),
+        requested: poll({ longPollingTimeout: { seconds: 2, nanos: 500_000_000 } }, 60_000),
+        atDeadline: poll({ longPollingTimeout: { seconds: 20 } }, 20_000),
+        unspecified: poll({ longPollingTimeout: null }, 20_000),
+      }).map(async ([name, receive]) => {
+        assertEmpty(t, await receive);
+        ended.push(name);
+      });
+      // This poll follows the others on every connection, so they have reached the leader when it returns.
+      await pollNow();
+      const startMs = replicaClock.wallMs();
+      const expectAt = async (ms: number, names: readonly string[]): Promise<void> => {
+        const stepMs = startMs + ms - replicaClock.wallMs();
+        // Raft needs one heartbeat to agree on the new time.
+        const raftMs = Math.min(stepMs, heartbeatMs);
+        clock.advance(raftMs);
+        wallAheadMs += stepMs - raftMs;
+        await within(20_000, () => ended.length >= names.length, `${names.length} polls end after ${ms} ms`);
+        await delay(leaderTickMs);
+        await pollNow();
+        t.deepEqual(ended.toSorted(), names, `after ${ms} ms`);
+      };
+      await expectAt(1990, []);
+      await expectAt(2010, ['auto']);
+      await expectAt(2490, ['auto']);
+      await expectAt(2510, ['auto', 'requested']);
+      // A broker ignores a step of more than 10 seconds.
+      await expectAt(10_000, ['auto', 'requested']);
       // The response is sent shortly before the call's deadline.
-      t.true(atDeadline.tookMs >= 2000 && atDeadline.tookMs < 3000, `took ${atDeadline.tookMs} ms`);
-      t.true(unspecified.tookMs >= 2000 && unspecified.tookMs < 4000, `took ${unspecified.tookMs} ms`);
+      await expectAt(19_900, ['atDeadline', 'auto', 'requested', 'unspecified']);
+      await Promise.all(polls);
     },
   );
 
@@ -81,12 +114,13 @@ for (const place of places)
     for (const from of places) {
       const poll = client.receive(receiveOf(topic, 'billing', long));
       await delay(parkMs);
-      const start = performance.now();
+      using _slow = clock.runAt(slowRate);
+      const start = clock.monotonicMs();
       await send(t, from, topic, from);
       await poll.done();
       t.deepEqual(poll.kinds, ['status', 'message', 'deliveryTimestamp']);
       t.deepEqual(poll.bodies, [from]);
-      t.true(performance.now() - start < atOnceMs);
+      t.true(clock.monotonicMs() - start < atOnceMs);
       t.is(onlyMessage(poll).system.deliveryAttempt, 1);
     }
   });
@@ -131,10 +165,12 @@ test.serial('the polls of a terminating client end at once, and those of others 
     const polls = [1, 2].map(() => leaving.receive(receiveOf(topic, 'billing', long)));
     const stays = staying.receive(receiveOf(topic, 'billing', long));
     await delay(parkMs);
+    using _slow = clock.runAt(slowRate);
+    const start = clock.monotonicMs();
     t.is((await leaving.call('NotifyClientTermination', { group: { name: 'billing' } })).status?.code, 'OK');
     for (const poll of polls) {
       assertEmpty(t, await poll.done());
-      t.true(poll.tookMs < parkMs + atOnceMs);
+      t.true(clock.monotonicMs() - start < atOnceMs);
     }
     t.deepEqual(stays.frames, []);
     await send(t, 'leader', topic, place);
@@ -224,13 +260,14 @@ for (const place of ['leader', 'namesrv'] as const)
       const leader = await cluster.leader();
       const followers = cluster.brokers.map(({ name }) => name).filter((name) => name !== leader);
       // Nothing commits without followers, so the lease stays in flight. The pause is shorter than an election timeout.
-      for (const name of followers) await cluster.kill(name, 'SIGSTOP');
+      using _slow = clock.runAt(slowRate);
+      const stalls = followers.map((name) => replicas.get(name)?.stall());
       const poll = client.receive(receiveOf(topic, 'billing', long));
       await delay(300);
       poll.cancel();
       await poll.status;
       await delay(100);
-      for (const name of followers) await cluster.kill(name, 'SIGCONT');
+      for (const stall of stalls) stall?.[Symbol.dispose]();
       t.deepEqual(poll.frames, []);
       await arrivesImmediately(t, 'leader', { topic, bodies: ['precious'] });
     },

@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import { AdminClient } from '../../../src/client/admin/admin-client.ts';
+import { startInProcess, type InProcessOptions } from '../in-process-cluster.ts';
 import { within } from '../wait.ts';
 import { RawClient } from './client.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
@@ -8,6 +9,9 @@ import type { TopicConfig } from '../../../src/model/topics.ts';
 /** The kinds of process that a client can connect to. */
 export const places = ['leader', 'follower', 'namesrv'] as const;
 export type EntryPoint = (typeof places)[number];
+
+/** With `clocksOf`, the servers run in the test's thread. */
+type Options = Pick<InProcessOptions, 'segmentBytes' | 'sets' | 'clocksOf'>;
 
 /** Three brokers and a NameServer that the tests of one file share. */
 class RawCluster {
@@ -20,8 +24,11 @@ class RawCluster {
     this.admin = new AdminClient({ addresses: cluster.brokers.map((broker) => broker.clientAddress) });
   }
 
-  static async start(segmentBytes: number, sets: readonly string[]): Promise<RawCluster> {
-    return new RawCluster(await LocalCluster.start({ brokers: 3, segmentBytes, sets }));
+  static async start(options: Options): Promise<RawCluster> {
+    const all = { brokers: 3, segmentBytes: 4 << 20, ...options } as const;
+    return new RawCluster(
+      await (options.clocksOf === undefined ? LocalCluster.start(all) : startInProcess(all)),
+    );
   }
 
   async stop(): Promise<void> {
@@ -91,13 +98,11 @@ class RawCluster {
  * Shares one cluster among all tests in the calling file. Tests get it by calling the returned function.
  * @param options `sets` holds configuration overrides for the processes, as `key=value`
  */
-export function sharedCluster(
-  options: { segmentBytes?: number; sets?: readonly string[] } = {},
-): () => RawCluster {
+export function sharedCluster(options: Options = {}): () => RawCluster {
   let shared: RawCluster | undefined;
   test.serial.before(async (t) => {
     t.timeout(300_000);
-    shared = await RawCluster.start(options.segmentBytes ?? 4 << 20, options.sets ?? []);
+    shared = await RawCluster.start(options);
   });
   test.after.always(async () => shared?.stop());
   return () => {
