@@ -77,7 +77,6 @@ function ownSeat(member: Member, { self }: MemberSources, status: Status): Group
 
 function seat(member: Member, sources: MemberSources, status: Status): GroupMember {
   const { node, transport, log } = sources;
-  const { clock } = sources.time ?? sources;
   const { electionTimeoutMs, windowBytesMax } = node.options;
   const peer = status.peers.find(({ id }) => id === member.id) ?? unknownPeer;
   const lagEntries = Math.max(0, status.last - peer.match);
@@ -88,7 +87,7 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
   // A new leader starts with a recent contact time for every member, even one that has never responded. A member therefore counts
   // as alive only if it is also connected and reports the expected disk id.
   const linked = transport.reachable(member.id) && (member.diskId ?? seenDiskId) === seenDiskId;
-  const lastContactMs = Math.max(0, Math.round(clock.monotonicMs() - peer.lastAckAt));
+  const lastContactMs = Math.max(0, Math.round(nodeTimeMs(sources) - peer.lastAckAt));
   const stalledMs = node.stalledFollowers.get(member.id) ?? 0;
   return {
     name: member.id,
@@ -132,4 +131,8 @@ function isReplicating({ state, incomplete }: typeof unknownPeer): boolean {
 function bytesAbove(match: Index, log: LogSizes, { floor, last }: Status): number {
   const from = toIndex(Math.max(match, floor) + 1);
   return from > last ? 0 : log.fit(from, last, Number.MAX_SAFE_INTEGER).bytes;
+}
+
+function nodeTimeMs({ clock, time }: MemberSources): number {
+  return (time?.clock ?? clock).monotonicMs();
 }

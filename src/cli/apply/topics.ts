@@ -72,7 +72,7 @@ function planCreation({ admin, view }: Planning, { name, spec }: Declaration<Top
   throwIfRefused(validated(() => newTopicKey(name)));
   throwIfRefused(topicProblem(config));
   throwIfRefused(readyForSettings(config, view));
-  throwIfRefused(wantedPlacement(systemClock, config, spec.groups ?? [], view));
+  throwIfRefused(wantedPlacement(config, spec.groups ?? [], { clock: systemClock, view }));
   const changes = changesBetween(declaredTopic(defaults), {
     ...declaredTopic(config),
     groups: spec.groups?.join(),

@@ -74,7 +74,7 @@ export class TopicAdmin {
     const groups = brokerGroups.length > 0 ? brokerGroups : (like?.groups ?? []);
     const placement = await onceReady(
       this.#backend.clock,
-      (isLast) => wantedPlacement(this.#backend.clock, topic, groups, this.#backend.view, isLast),
+      (isLast) => wantedPlacement(topic, groups, this.#backend, isLast),
       limits,
     );
     if (placement.kind !== 'done') return placement;

@@ -18,21 +18,20 @@ export function secretsAfter(
   box: SecretBox,
 ): Checked<Secrets | undefined> {
   const { name, secretKey = '', noSecret = false, keepOldMs = 0, dropOld = false } = update;
-  if (noSecret) return replaced(clock, update, undefined, known, box);
-  if (secretKey !== '') return replaced(clock, update, Buffer.from(secretKey), known, box);
+  if (noSecret || secretKey !== '') return replaced(clock, update, known, box);
   if (known === undefined) return done(undefined);
   if (dropOld) return done(known.oldSecret && { sealedSecret: known.sealedSecret });
   return keepOldMs === 0 ? done(undefined) : withNewExpiry(clock, name, known, keepOldMs);
 }
 
-/** @param secret the new secret key, or undefined to remove it */
+/** Replaces or removes the secret key. */
 function replaced(
   clock: Clock,
-  { name, keepOldMs = 0 }: UserUpdate,
-  secret: Buffer | undefined,
+  { name, secretKey = '', noSecret = false, keepOldMs = 0 }: UserUpdate,
   known: Secrets | undefined,
   box: SecretBox,
 ): Checked<Secrets> {
+  const secret = noSecret ? undefined : Buffer.from(secretKey);
   const sealedSecret = secret === undefined ? absentSecret : box.seal(name, secret);
   if (known === undefined || keepOldMs === 0) return done({ sealedSecret });
   const isGiven = (sealed: Buffer): boolean =>

@@ -9,10 +9,10 @@ import {
 import { inOrderFor, placed, type Placement } from '../../model/placement.ts';
 import { slicesOf, formatToShare, type TopicConfig } from '../../model/topics.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { BrokerGroupRecord } from '../../store/settings/broker-groups.ts';
 import { unversioned } from '../../store/settings/version.ts';
 import type { SpreadRequest } from '../../store/leader/placements/spreading.ts';
+import type { ClusterBackend } from '../backend.ts';
 import { hasLeader } from '../forward/every-group.ts';
 import { formatGap } from '../view/formats.ts';
 import { topicInView } from '../view/topics.ts';
@@ -28,10 +28,9 @@ type Shared = Pick<TopicConfig, 'name' | 'type' | 'queues'>;
  * @param isLast true on the caller's last try, when it can no longer wait for broker groups that are starting
  */
 export function wantedPlacement(
-  clock: Clock,
   topic: Shared,
   wanted: readonly string[],
-  view: ClusterView,
+  { clock, view }: Pick<ClusterBackend, 'clock' | 'view'>,
   isLast = true,
 ): Outcome<Placement | undefined> {
   const known = view.groups.map(({ name }) => name);

@@ -14,10 +14,13 @@ const topic = { ...plain, name: 't' };
 test('while no broker group is known, topic creation fails as temporary, not as a typo', (t) => {
   const view = { clusterName: 'test', groups: [] };
   for (const wanted of [['all'], ['2'], ['g0', 'g1']])
-    t.like(wantedPlacement(systemClock, topic, wanted, view), { kind: 'refused', code: 'NO_LEADER' });
-  t.deepEqual(wantedPlacement(systemClock, topic, [], view), { kind: 'done', value: undefined });
+    t.like(wantedPlacement(topic, wanted, { clock: systemClock, view }), {
+      kind: 'refused',
+      code: 'NO_LEADER',
+    });
+  t.deepEqual(wantedPlacement(topic, [], { clock: systemClock, view }), { kind: 'done', value: undefined });
   const known = { ...view, groups: [groupInfo([], undefined)] };
-  t.like(wantedPlacement(systemClock, topic, ['g0', 'g1'], known), {
+  t.like(wantedPlacement(topic, ['g0', 'g1'], { clock: systemClock, view: known }), {
     kind: 'refused',
     code: 'INVALID_ARGUMENT',
   });
@@ -36,7 +39,7 @@ test('a topic can be shared only while all brokers support placements', (t) => {
   const view = viewOf({}, {}, { format: dataFormats.packs });
   const message = /"g2" does not use data format 3 yet/;
   for (const outcome of [
-    wantedPlacement(systemClock, topic, ['g0', 'g1'], view),
+    wantedPlacement(topic, ['g0', 'g1'], { clock: systemClock, view }),
     wantedSpread(topic, ['g0', 'g1'], view),
   ]) {
     t.like(outcome, { kind: 'refused', code: 'CHANGE_PENDING' });
@@ -46,9 +49,11 @@ test('a topic can be shared only while all brokers support placements', (t) => {
 
 test('a topic spread over all broker groups keeps that goal while only one exists', (t) => {
   const only = viewOf({ format: dataFormats.newest });
-  t.like(wantedPlacement(systemClock, topic, ['all'], only), { value: { groups: ['g0'], goal: ['all'] } });
+  t.like(wantedPlacement(topic, ['all'], { clock: systemClock, view: only }), {
+    value: { groups: ['g0'], goal: ['all'] },
+  });
   t.deepEqual(
-    wantedPlacement(systemClock, topic, ['all'], viewOf({})),
+    wantedPlacement(topic, ['all'], { clock: systemClock, view: viewOf({}) }),
     { kind: 'done', value: undefined },
     'not yet known',
   );
@@ -74,7 +79,7 @@ test('a mode can be set only for a known broker group, once all groups support m
 test('a topic is created as soon as newly started broker groups report their data format', async (t) => {
   let view = viewOf({}, { format: dataFormats.first });
   setTimeout(() => (view = viewOf({}, {})), 100);
-  const check = () => wantedPlacement(systemClock, topic, ['all'], view);
+  const check = () => wantedPlacement(topic, ['all'], { clock: systemClock, view });
   const placement = await onceReady(systemClock, check, within(60_000));
   t.is(placement.kind === 'done' && placement.value?.groups.length, 2);
   view = viewOf({}, { format: dataFormats.first });
@@ -88,7 +93,7 @@ test('a topic is created as soon as newly started broker groups report their dat
 test('a topic for the only broker group that has started so far goes to no other', async (t) => {
   const format = dataFormats.first;
   let view = viewOf({ format });
-  const check = (isLast: boolean) => wantedPlacement(systemClock, topic, ['g0'], view, isLast);
+  const check = (isLast: boolean) => wantedPlacement(topic, ['g0'], { clock: systemClock, view }, isLast);
   const creation = onceReady(systemClock, check, within(60_000));
   view = viewOf({}, {});
   t.like(await creation, { value: { groups: ['g0'] } });
@@ -131,12 +136,15 @@ test('no part of a new topic is placed in a broker group that does not run', (t)
   const silent = { ...groupInfo([], undefined, { name: 'g1' }), format };
   const view = { clusterName: 'test', groups: [running, silent] };
   for (const wanted of [['all'], ['2'], ['g0', 'g1']]) {
-    const outcome = wantedPlacement(systemClock, topic, wanted, view);
+    const outcome = wantedPlacement(topic, wanted, { clock: systemClock, view });
     t.like(outcome, { kind: 'refused', code: 'NO_LEADER' });
     t.regex(outcome.kind === 'refused' ? outcome.message : '', /cluster forget g1/);
   }
   for (const wanted of [['1'], ['g0']])
-    t.like(wantedPlacement(systemClock, topic, wanted, view), { kind: 'done', value: { groups: ['g0'] } });
+    t.like(wantedPlacement(topic, wanted, { clock: systemClock, view }), {
+      kind: 'done',
+      value: { groups: ['g0'] },
+    });
 });
 
 test('the queues of a shared FIFO topic can be multiplied while all its groups have a leader', (t) => {
@@ -162,22 +170,22 @@ test('broker groups share a FIFO topic by its queues, with data format 4', (t) =
   const { spread, moves: format } = dataFormats;
   const [old, view] = [viewOf({ format }, { format: spread }), viewOf({ format }, { format }, { format })];
   for (const outcome of [
-    wantedPlacement(systemClock, fifo, ['all'], old),
+    wantedPlacement(fifo, ['all'], { clock: systemClock, view: old }),
     wantedSpread(fifo, ['all'], old),
   ]) {
     t.like(outcome, { kind: 'refused', code: 'CHANGE_PENDING' });
     t.regex(outcome.kind === 'refused' ? outcome.message : '', /"g1" does not use data format 4 yet/);
   }
   t.like(
-    wantedPlacement(systemClock, fifo, ['g0'], old),
+    wantedPlacement(fifo, ['g0'], { clock: systemClock, view: old }),
     { kind: 'done' },
     'one broker group needs no more than before',
   );
-  const all = wantedPlacement(systemClock, fifo, ['all'], view);
+  const all = wantedPlacement(fifo, ['all'], { clock: systemClock, view });
   t.deepEqual(all.kind === 'done' && all.value?.owners, [0, 1, 1, 1]);
   for (const wanted of [['3'], ['g0', 'g1', 'g2']])
     for (const outcome of [
-      wantedPlacement(systemClock, fifo, wanted, view),
+      wantedPlacement(fifo, wanted, { clock: systemClock, view }),
       wantedSpread(fifo, wanted, view),
     ])
       t.like(outcome, { kind: 'refused', code: 'INVALID_ARGUMENT' }, wanted.join());
@@ -188,6 +196,9 @@ test('every broker group of a new FIFO topic owns a queue', (t) => {
   const view = viewOf({ format }, { format }, { format });
   const fifo = { ...topic, type: 'FIFO', queues: 2 } as const;
   for (const wanted of [['g0', 'g1', 'g2'], ['3']])
-    t.like(wantedPlacement(systemClock, fifo, wanted, view), { kind: 'refused', code: 'INVALID_ARGUMENT' });
-  t.like(wantedPlacement(systemClock, fifo, ['all'], view), { value: { owners: [0, 1, 1, 1] } });
+    t.like(wantedPlacement(fifo, wanted, { clock: systemClock, view }), {
+      kind: 'refused',
+      code: 'INVALID_ARGUMENT',
+    });
+  t.like(wantedPlacement(fifo, ['all'], { clock: systemClock, view }), { value: { owners: [0, 1, 1, 1] } });
 });

@@ -48,11 +48,11 @@ export class FailedQueries {
     const queue = queueOf(command);
     const own = this.#byConnection.get(session) ?? new Map<string, QueryResult>();
     this.#byConnection.set(session, own);
-    remember(this.#clock, own, queue, result, entriesPerConnectionMax);
+    this.#remember(own, queue, result, entriesPerConnectionMax);
     // Without authentication, all clients are one user. Only a timeout then outlives its connection, because no client can cause one.
     if (!hasFailed || user === undefined || (user === '' && response !== undefined)) return;
     for (const client of ['any', clientOf(session)])
-      remember(this.#clock, this.#byClient, `${bounded(user)} ${client} ${queue}`, result, entriesMax);
+      this.#remember(this.#byClient, `${bounded(user)} ${client} ${queue}`, result, entriesMax);
   }
 
   has({ session, command, user }: Request): boolean {
@@ -65,6 +65,17 @@ export class FailedQueries {
         session.openedMs >=
         (recall(this.#clock, this.#byClient, `${user} ${client} ${queue}`)?.startMs ?? Infinity),
     );
+  }
+
+  /** Keeps the earliest `startMs`, so that a second failure does not exempt a client that reconnected after the first. */
+  #remember(results: Results, key: string, result: QueryResult, sizeMax: number): void {
+    const startMs = Math.min(result.startMs, recall(this.#clock, results, key)?.startMs ?? Infinity);
+    results.delete(key);
+    for (const [oldest, { untilMs }] of results) {
+      if (untilMs > this.#clock.monotonicMs() && results.size < sizeMax) break;
+      results.delete(oldest);
+    }
+    results.set(key, { ...result, startMs });
   }
 }
 
@@ -90,15 +101,4 @@ function clientOf({ membership }: Session): string {
 function recall(clock: Clock, results: Results | undefined, key: string): QueryResult | undefined {
   const result = results?.get(key);
   return result !== undefined && result.untilMs > clock.monotonicMs() ? result : undefined;
-}
-
-/** Keeps the earliest `startMs`, so that a second failure does not exempt a client that reconnected after the first. */
-function remember(clock: Clock, results: Results, key: string, result: QueryResult, sizeMax: number): void {
-  const startMs = Math.min(result.startMs, recall(clock, results, key)?.startMs ?? Infinity);
-  results.delete(key);
-  for (const [oldest, { untilMs }] of results) {
-    if (untilMs > clock.monotonicMs() && results.size < sizeMax) break;
-    results.delete(oldest);
-  }
-  results.set(key, { ...result, startMs });
 }
