@@ -11,6 +11,10 @@ import { statusCode } from '../../src/fronts/rocketmq5/status.ts';
 
 const attemptMs = 3000;
 const workers = 8;
+/** The pause between a worker's sends under the full load, which saturates a core, and under the light load. */
+const pauseMs = { full: 4, light: 400 };
+/** How long the full load outlasts `more`, so that a fault that the test injects next interrupts sends in flight. */
+const lingerMs = 500;
 
 export interface LoadOptions {
   /** The body size of each message. @default 512 */
@@ -21,11 +25,9 @@ export interface LoadOptions {
 
 /**
  * Sends continuously to the listed brokers. Like a real client, it retries a failed send at the next broker with the same id.
- * Records the acknowledged messages, retries and failures.
+ * Records the acknowledged messages, retries and failures. The load is light, except in `more` and `during`.
  */
 export class Load {
-  /** The pause between a worker's sends. The default saturates a core, and at least one test of each kind of failover must keep it. */
-  pauseMs = 4;
   readonly acked = new Set<string>();
   /** Sends that no broker acknowledged before their timeout. */
   readonly failed: string[] = [];
@@ -43,6 +45,7 @@ export class Load {
   #next = 0;
   #running: readonly Promise<void>[] = [];
   #stopped = false;
+  #fullUntil = 0;
 
   constructor(
     topic: string,
@@ -74,11 +77,18 @@ export class Load {
 
   /** Resolves when `count` more sends are acknowledged. @throws if no send is acknowledged for a minute */
   async more(count: number): Promise<void> {
+    await this.during(() => Promise.resolve(), count);
+  }
+
+  /** Runs the action under the full load, once `count` more sends are acknowledged. */
+  async during<T>(action: () => Promise<T>, count = 50): Promise<T> {
+    this.#fullUntil = Infinity;
     const target = this.acked.size + count;
     while (this.acked.size < target) {
       const before = this.acked.size;
       await within(60_000, () => this.acked.size > before, `another one to ${this.#topic}`);
     }
+    return action().finally(() => (this.#fullUntil = performance.now() + lingerMs));
   }
 
   /** Stops sending and waits for the outcome of every send. */
@@ -92,7 +102,7 @@ export class Load {
   async #work(): Promise<void> {
     while (!this.#stopped) {
       await this.#send(this.#next++);
-      await sleep(this.pauseMs);
+      await sleep(performance.now() < this.#fullUntil ? pauseMs.full : pauseMs.light);
     }
   }
 
@@ -109,7 +119,7 @@ export class Load {
         return;
       }
       this.reasons.add('response' in end ? end.response.status.message : end.error.details);
-      await sleep(20);
+      await sleep(Math.min(20 * (attempt + 1), 200));
     }
     this.failed.push(id);
   }

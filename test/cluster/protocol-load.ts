@@ -7,6 +7,8 @@ import { protocolClients, type OpenClient } from './protocol-clients.ts';
 
 /** The pause between a client's sends, and before it reconnects. */
 const pauseMs = 200;
+/** The pause between a client's sends while `progress` is not waiting for its protocol. */
+const idlePauseMs = 1600;
 /** The number of messages that a connection must both send and receive to have made progress. */
 const progressMessages = 3;
 const waitMs = 90_000;
@@ -28,6 +30,7 @@ export class ProtocolLoad implements AsyncDisposable {
   /** The acknowledged and the delivered messages, each as `TOPIC ID`. */
   readonly #acked: string[] = [];
   readonly #delivered = new Set<string>();
+  #stalled: readonly Worker[] = [];
   #next = 0;
   #isStopped = false;
 
@@ -56,17 +59,19 @@ export class ProtocolLoad implements AsyncDisposable {
   /** Waits until every client has sent and received more messages at its broker, with no error in between. */
   async progress(phase: string): Promise<void> {
     for (const { counts } of this.#workers) if (counts !== undefined) counts.sent = counts.received = 0;
-    const stalled = (): readonly string[] =>
-      this.#workers.flatMap(({ topic, index, counts, lastError = 'none' }) => {
-        const broker = this.#brokers[index];
-        const { sent = 0, received = 0 } = (counts?.broker === broker ? counts : undefined) ?? {};
-        if (Math.min(sent, received) >= progressMessages) return [];
-        return `${topic} at ${broker?.name} sent ${sent} and received ${received} (last error: ${lastError})`;
-      });
+    const countsOf = ({ index, counts }: Worker): { sent: number; received: number } =>
+      counts !== undefined && counts.broker === this.#brokers[index] ? counts : { sent: 0, received: 0 };
+    const isStalled = (worker: Worker): boolean =>
+      Math.min(countsOf(worker).sent, countsOf(worker).received) < progressMessages;
+    const describe = (worker: Worker): string => {
+      const { topic, index, lastError = 'none' } = worker;
+      const { sent, received } = countsOf(worker);
+      return `${topic} at ${this.#brokers[index]?.name} sent ${sent} and received ${received} (last error: ${lastError})`;
+    };
     await within(
       waitMs,
-      () => stalled().length === 0,
-      () => `progress with ${phase}: ${stalled().join('; ')}`,
+      () => (this.#stalled = this.#workers.filter(isStalled)).length === 0,
+      () => `progress with ${phase}: ${this.#stalled.map(describe).join('; ')}`,
     );
   }
 
@@ -95,6 +100,13 @@ export class ProtocolLoad implements AsyncDisposable {
     }
   }
 
+  async #pause(topic: string): Promise<void> {
+    for (let pausedMs = 0; pausedMs < idlePauseMs && !this.#isStopped; pausedMs += pauseMs) {
+      await sleep(pauseMs);
+      if (this.#stalled.some((worker) => worker.topic === topic)) return;
+    }
+  }
+
   async #runConnection(worker: Worker, open: OpenClient): Promise<void> {
     const { topic, index } = worker;
     const broker = this.#brokers[index];
@@ -114,7 +126,7 @@ export class ProtocolLoad implements AsyncDisposable {
         this.#acked.push(`${topic} ${id}`);
         counts.sent += 1;
         await client.poll?.();
-        await sleep(pauseMs);
+        await this.#pause(topic);
       }
     } finally {
       await client.close();

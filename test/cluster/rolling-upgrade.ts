@@ -40,7 +40,16 @@ export async function rollingUpgrade(
   t.timeout(600_000);
   const program = buildRelease(release);
   const fronts = { mqtt: true, amqp: true, stomp: true };
-  const cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 4 << 20, program, sets, ...fronts });
+  // The classic clients of this test ignore routes, so a stopping broker waits for its whole drain timeout.
+  const env = { FLOTILLA_DRAIN_TIMEOUT: '2s' };
+  const cluster = await LocalCluster.start({
+    brokers: 3,
+    segmentBytes: 4 << 20,
+    program,
+    sets,
+    env,
+    ...fronts,
+  });
   t.teardown(async () => cluster.stop());
   await using client = await connect({
     addresses: cluster.brokers.map(({ clientAddress }) => clientAddress),

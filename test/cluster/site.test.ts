@@ -64,7 +64,7 @@ async function produce(t: ExecutionContext, cluster: LocalCluster) {
     isOver: false,
   };
   const loop = (async (): Promise<void> => {
-    for (let number = 0; !state.isOver; await sleep(20)) {
+    for (let number = 0; !state.isOver; await sleep(100)) {
       state.isIdle = state.isPaused;
       if (state.isPaused) continue;
       const body = `m${number++}`;

@@ -35,8 +35,6 @@ const termMs = 5000;
     const [first, ...others] = cluster.brokers;
     if (first === undefined) throw new Error('no brokers');
     const load = Load.start(t, topic, cluster, { sendMs: 60_000 });
-    // upgrade.test.ts covers rolling upgrades under the full load.
-    load.pauseMs = 40;
     await load.more(100);
 
     const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };

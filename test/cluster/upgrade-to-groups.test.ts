@@ -25,8 +25,6 @@ const pauseMs = 2_000;
     t.teardown(async () => cluster.stop());
     await cluster.createTopic({ name: topic, queues: 2 });
     const load = Load.start(t, topic, cluster);
-    // upgrade.test.ts covers rolling upgrades under the full load.
-    load.pauseMs = 40;
     await load.more(100);
 
     // The commands of docs/operations/upgrade.md and docs/multi-group-topics.md, in their order.
@@ -46,17 +44,13 @@ const pauseMs = 2_000;
 
     const other = await startSecondBrokerGroup(t, cluster);
     await must('cluster health --wait 60s');
-    load.pauseMs = 4;
-    await must('cluster balance');
+    await load.during(() => must('cluster balance'));
     await load.more(100);
 
     await using client = await connect({ addresses: cluster.namesrvAddresses });
     const isCooldownOver = async (): Promise<boolean> =>
       (await client.admin.topic(topic)).config.placement?.formerOwners.length === 0;
-    // Only the two moves need the full load.
-    load.pauseMs = 400;
     await eventually(cooldownTimeoutMs, isCooldownOver, 'the cooldown ends');
-    load.pauseMs = 4;
     await load.more(100);
     const giveBack = async (): Promise<boolean> => {
       const { code } = await flotilla(['topic', 'update', topic, '--spread', 'g0'], env);

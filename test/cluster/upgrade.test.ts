@@ -59,6 +59,8 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
       program: firstRelease,
     });
     t.teardown(async () => cluster.stop());
+    await cluster.createTopic({ name: topic, queues: 4 });
+    const load = Load.start(t, topic, cluster);
     const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };
     const run = (...args: readonly string[]): Promise<Run> => flotilla(['cluster', ...args], env);
     const must = async (...args: readonly string[]): Promise<string> => {
@@ -67,14 +69,12 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
       return stdout + stderr;
     };
     const upgrade = async ({ name }: LocalBroker): Promise<void> => {
-      await cluster.kill(name, 'SIGTERM');
+      await load.during(() => cluster.kill(name, 'SIGTERM'));
       cluster.restart(name);
       await cluster.waitReady({ name });
       await must('health', '--wait', '50s');
     };
 
-    await cluster.createTopic({ name: topic, queues: 4 });
-    const load = Load.start(t, topic, cluster);
     const packs = new PackLoad(topic);
     await load.more(300);
     t.deepEqual(formatsOf(cluster.brokers), [1, 1, 1]);

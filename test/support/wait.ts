@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const pollMs = 10;
-const backoffAfterMs = 2000;
+const backoffAfterMs = 1000;
 const backoffMsMax = 1000;
 
 type Wait = (
@@ -22,12 +22,12 @@ function polling(pauseAfter: (waitedMs: number, checkMs: number) => number): Wai
 }
 
 /**
- * Polls until the condition holds. In a long wait, it pauses for as long as a check takes, so that a condition that runs a command
- * does not occupy a core.
+ * Polls until the condition holds. In a long wait, it pauses three times as long as a check takes, so that a condition that sends
+ * requests does not occupy a core.
  * @throws Error after `ms`
  */
 export const within: Wait = polling((waitedMs, checkMs) =>
-  waitedMs < backoffAfterMs ? pollMs : Math.max(pollMs, Math.min(checkMs, backoffMsMax)),
+  waitedMs < backoffAfterMs ? pollMs : Math.max(pollMs, Math.min(3 * checkMs, backoffMsMax)),
 );
 
 /** Like `within`, but backs off. Use it for a long wait whose condition sends requests, and stays true once it holds. */
