@@ -4,17 +4,17 @@ import test, { type ExecutionContext } from 'ava';
 import { z } from 'zod';
 import { connect, type Flotilla } from '../../src/client/index.ts';
 import { listQueueFiles } from '../../src/commitlog/offline/queue-files.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
-import type { LocalClusterOptions } from '../../src/local-cluster/options.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import type { BrokerStatus } from '../../src/model/brokers.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { flotilla } from '../cli/flotilla.ts';
+import { startInProcess, threeBrokers, type InProcessOptions } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { eventually } from '../support/wait.ts';
 
 const waitMs = 90_000;
-const count = 1200;
-const bodies = Array.from({ length: count }, (_, number) => `${number} `.padEnd(4096, 'x'));
+const count = 300;
+const bodies = Array.from({ length: count }, (_, number) => `${number} `.padEnd(16_384, 'x'));
 const histories = z.array(
   z.object({ history: z.string(), restorable: z.array(z.object({ from: z.string(), to: z.string() })) }),
 );
@@ -27,9 +27,9 @@ interface Running {
 async function start(
   t: ExecutionContext,
   url: string,
-  { sets = ['archive.maxLocalBytes=0B'], ...options }: Partial<LocalClusterOptions> = {},
+  { sets = ['archive.maxLocalBytes=0B'], ...options }: Partial<InProcessOptions> = {},
 ): Promise<Running> {
-  const cluster = await LocalCluster.start({
+  const cluster = await startInProcess({
     brokers: 1,
     segmentBytes: 1 << 20,
     sets: [
@@ -95,7 +95,7 @@ test.serial('the archive restores a deleted topic, and a destroyed cluster with 
   t.timeout(600_000);
   const root = tempDir(t);
   const url = `file://${root}`;
-  const first = await start(t, url, { brokers: 3 });
+  const first = await start(t, url, { brokers: 3, processes: threeBrokers });
   await fill(first);
   const killed = await first.cluster.leader();
   await first.cluster.kill(killed);
@@ -235,7 +235,7 @@ test.serial('an emptied store loses no message, and the command that health prin
 test.serial('a broker whose disk was rolled back does not continue its history', async (t) => {
   t.timeout(600_000);
   const [url, dataDir, snapshot] = [`file://${tempDir(t)}`, tempDir(t), tempDir(t)];
-  const running = await start(t, url, { dataDir });
+  const running = await start(t, url, { dataDir, processes: ['broker-0'] });
   const { cluster, client } = running;
   const disk = join(dataDir, 'broker-0');
   await leaderShows(running, 'the history has begun', isArchived);
@@ -268,7 +268,7 @@ test.serial(
       'a second object is archived',
       ({ archive }) => (archive?.bytes ?? 0) > 6 << 20,
     );
-    await cluster.kill('broker-0');
+    await cluster.kill('broker-0', 'SIGINT');
     const [history = ''] = readdirSync(join(root, 'local', 'g0'));
     const folder = join(root, 'local', 'g0', history, 'queues', 'orders', '0');
     const [, second = 'no second object'] = readdirSync(folder).sort();

@@ -7,10 +7,11 @@ import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { connect } from '../../src/client/index.ts';
 import { runBackup } from '../../src/commitlog/backup/run-backup.ts';
 import type { LogExtent, LogPart } from '../../src/model/log-copy.ts';
-import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster, LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { listSegments, paths } from '../../src/commitlog/format/paths.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { flotilla, startFlotilla, type Run } from '../cli/flotilla.ts';
+import { startInProcess, threeBrokers, type InProcessOptions } from '../support/in-process-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
@@ -39,8 +40,8 @@ function commandsFor(t: ExecutionContext, cluster: LocalCluster): Commands {
   return { run, must };
 }
 
-async function start(t: ExecutionContext, sets: readonly string[] = []): Promise<LocalCluster> {
-  const cluster = await LocalCluster.start({ brokers: 3, segmentBytes, sets, mqtt: true });
+async function start(t: ExecutionContext, options: Partial<InProcessOptions>): Promise<LocalCluster> {
+  const cluster = await startInProcess({ brokers: 3, segmentBytes, mqtt: true, ...options });
   t.teardown(async () => cluster.stop());
   await cluster.createTopic({ name: topic, queues: 4 });
   return cluster;
@@ -86,20 +87,23 @@ test.serial(
   'a backup under load has all acknowledged messages, and restores to a working cluster',
   async (t) => {
     t.timeout(300_000);
-    const cluster = await start(t);
+    const cluster = await start(t, { processes: threeBrokers });
     const { run, must } = commandsFor(t, cluster);
     const dir = tempDir(t);
-    const load = Load.start(t, topic, cluster);
-    await load.more(3000);
-    await must('backup', 'create', dir);
+    const bodyBytes = 8 << 10;
+    const load = Load.start(t, topic, cluster, { bodyBytes });
+    await load.more(400);
+    const backedUp = load.acked.size;
+    await load.during(() => must('backup', 'create', dir));
     const sealed = sealedOf(dir);
     t.true(sealed.size > 0);
     t.is((await run('consume', topic, '-g', 'audit', '-n', '100', '-o', 'name')).code, 0);
-    await load.more(1500);
+    await load.more(150);
     const leader = await cluster.leader();
     const acked = new Set(load.acked);
     const [second] = await Promise.all([must('backup', 'create', dir), cluster.kill(leader)]);
-    t.true(created.parse(second).copiedBytes < 3000 * 700, 'only new data is copied');
+    const newBytesMax = (load.acked.size - backedUp) * (bodyBytes + 500) + segmentBytes;
+    t.true(created.parse(second).copiedBytes < newBytesMax, 'only new data is copied');
     for (const [base, bytes] of sealed) t.is(readFileSync(paths.segment(dir, base), 'latin1'), bytes);
     t.like(await must('backup', 'verify', dir), { cluster: 'local', group: 'g0' });
     await load.stop();
@@ -124,7 +128,7 @@ test.serial(
     t.is(unconfirmed.code, 2);
     t.regex(unconfirmed.stderr, /never start the old brokers[\s\S]*pass --yes/);
     await must(...order, '--yes');
-    const restored = await LocalCluster.start({ brokers: 1, dataDir: home, segmentBytes });
+    const restored = await startInProcess({ brokers: 1, dataDir: home, segmentBytes });
     t.teardown(async () => restored.stop());
     const there = commandsFor(t, restored);
     t.is(consumed(await there.must('group', 'describe', 'audit')), before);
@@ -158,10 +162,9 @@ test.serial(
   'a backup starts at the retention floor, and does not continue if it missed deleted messages',
   async (t) => {
     t.timeout(300_000);
-    const cluster = await start(t, [
-      'commitLog.retention.maxBytes=3MiB',
-      'commitLog.retention.minSegments=1',
-    ]);
+    const cluster = await start(t, {
+      sets: ['commitLog.retention.maxBytes=3MiB', 'commitLog.retention.minSegments=1'],
+    });
     const { run, must } = commandsFor(t, cluster);
     const [broker] = cluster.brokers;
     if (broker === undefined) throw new Error('no broker');
@@ -169,6 +172,7 @@ test.serial(
     const load = Load.start(t, topic, cluster, { bodyBytes: 16 << 10 });
     const early = tempDir(t);
     const { lastIndex } = created.parse(await must('backup', 'create', early));
+    await load.more(320);
     await within(
       60_000,
       async () => (await floorOf(must, { ...broker, name: await cluster.leader() })) > lastIndex,
@@ -200,7 +204,7 @@ test.serial(
     const before = await ends({ run, must });
     t.true(Math.min(...before) > 0);
     await cluster.stop();
-    const restored = await LocalCluster.start({ brokers: 1, dataDir: home, segmentBytes, mqtt: true });
+    const restored = await startInProcess({ brokers: 1, dataDir: home, segmentBytes, mqtt: true });
     t.teardown(async () => restored.stop());
     t.deepEqual(await ends(commandsFor(t, restored)), before);
     await checkMqttState(t, restored.brokers[0]?.mqttAddress);
@@ -210,7 +214,7 @@ test.serial(
 test.serial('a new backup restarts if retention overtakes it, and an existing one is kept', async (t) => {
   t.timeout(300_000);
   const sets = ['commitLog.retention.maxBytes=3MiB', 'commitLog.retention.minSegments=1'];
-  const cluster = await LocalCluster.start({ brokers: 1, segmentBytes, sets });
+  const cluster = await startInProcess({ brokers: 1, segmentBytes, sets });
   t.teardown(() => cluster.stop());
   await cluster.createTopic({ name: topic, queues: 1 });
   const addresses = cluster.brokers.map(({ clientAddress }) => clientAddress);

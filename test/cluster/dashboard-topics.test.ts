@@ -1,8 +1,9 @@
 import test from 'ava';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { connect, type Flotilla } from '../../src/client/index.ts';
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
 import { wordsOf } from '../dashboard/support.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { within } from '../support/wait.ts';
 
 const opened = new ResourceStack();
@@ -10,7 +11,7 @@ let cluster: LocalCluster;
 let flotilla: Flotilla;
 
 test.before(async () => {
-  cluster = opened.use(await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 16 << 20 }));
+  cluster = opened.use(await startInProcess({ brokers: 1, groups: 2, segmentBytes: 16 << 20 }));
   await cluster.groupsMet();
   flotilla = opened.use(
     await connect({ addresses: cluster.brokers.map(({ clientAddress }) => clientAddress) }),

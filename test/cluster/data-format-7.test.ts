@@ -3,10 +3,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { connect } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { repoRoot } from '../../src/proto/loader.ts';
 import { flotilla } from '../cli/flotilla.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const backlog = Array.from({ length: 18 }, (_, at) => `order ${at + 2}`);
@@ -22,7 +22,7 @@ function unpack(t: ExecutionContext): string {
 }
 
 async function start(t: ExecutionContext, dataDir: string, ...sets: string[]) {
-  const cluster = await LocalCluster.start({ brokers: 1, dataDir, segmentBytes: 1 << 20, sets });
+  const cluster = await startInProcess({ brokers: 1, dataDir, segmentBytes: 1 << 20, sets });
   t.teardown(() => cluster.stop());
   const client = await connect({ addresses: cluster.namesrvAddresses });
   t.teardown(() => client.close());

@@ -5,7 +5,6 @@ import test, { type ExecutionContext } from 'ava';
 import { messageIdOf } from '../../chaos/client/messages.ts';
 import { ClassicClient } from '../../src/classic-client/client.ts';
 import { queryOffset } from '../../src/classic-client/requests/consume.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { connect } from '../../src/client/index.ts';
 import { readIdentity } from '../../src/commitlog/open/identity.ts';
@@ -16,6 +15,7 @@ import { systemDisk } from '../../src/runtime/disk.ts';
 import { flotilla as runCli } from '../cli/flotilla.ts';
 import { connectClient } from '../fronts/mqtt/connection/clients.ts';
 import { StompClient } from '../fronts/stomp/client.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
 
@@ -33,7 +33,7 @@ async function start(t: ExecutionContext, format: number, groups: number) {
     writeFileSync(join(dataDir, name), text);
     return join(dataDir, name);
   };
-  const cluster = await LocalCluster.start({
+  const cluster = await startInProcess({
     brokers: 1,
     groups,
     dataDir,
@@ -272,7 +272,7 @@ test('a backup of format 6 is verified and restored', async (t) => {
   t.like(await runCli(['backup', 'verify', backup]), { code: 0 });
   const identity = ['--cluster', 'local', '--name', 'broker-0', '--yes'];
   t.like(await runCli(['backup', 'restore', backup, join(dataDir, 'broker-0'), ...identity]), { code: 0 });
-  const cluster = await LocalCluster.start({ brokers: 1, dataDir, segmentBytes: 1 << 20 });
+  const cluster = await startInProcess({ brokers: 1, dataDir, segmentBytes: 1 << 20 });
   t.teardown(() => cluster.stop());
   const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join() };
   const { stdout } = await runCli(['consume', 'orders', '-g', 'billing', '-n', '3', '-o', 'body'], env);

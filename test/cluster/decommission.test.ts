@@ -12,7 +12,7 @@ const delayMs = 45_000;
 
 test('a broker group is decommissioned with a backlog and active consumers: each message arrives once', async (t) => {
   t.timeout(300_000);
-  const { cluster, flotilla } = await startTwoBrokerGroups(t);
+  const { cluster, flotilla } = await startTwoBrokerGroups(t, { processes: ['broker-1'] });
   const { admin } = flotilla;
   const isNewest = async (): Promise<boolean> =>
     (await admin.cluster()).groups.every(({ format = 0 }) => format >= dataFormats.moves);
@@ -73,6 +73,7 @@ test('a broker group is decommissioned with a backlog and active consumers: each
 test('sessions, subscriptions and queues move to another broker group while their clients keep working', async (t) => {
   t.timeout(300_000);
   const { cluster, flotilla } = await startTwoBrokerGroups(t, {
+    processes: ['broker-0'],
     mqtt: true,
     stomp: true,
     sets: ['createTopicsOnUse=true'],
@@ -155,7 +156,7 @@ test('sessions, subscriptions and queues move to another broker group while thei
   await t.throwsAsync(connectClient(t, leavingMqtt), { code: reasonCode.useAnotherServer });
   t.regex((await leftClient.next('ERROR')).body, /group has left the cluster/);
   await t.throwsAsync(StompClient.connect(t, leavingStomp), { message: /group has left the cluster/ });
-  for (const { name } of cluster.brokers) if (name !== staying) await cluster.kill(name);
+  for (const { name } of cluster.brokers) if (name !== staying) await cluster.kill(name, 'SIGINT');
   await work();
   const published = sent.map((body) => `n ${body}`);
   t.deepEqual(await online.take(sent.length), published);

@@ -1,3 +1,4 @@
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { within } from '../support/wait.ts';
 import { statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -5,7 +6,6 @@ import test from 'ava';
 import { MessageStamp, messageIdOf } from '../../chaos/client/messages.ts';
 import { MessagingClient } from '../../chaos/client/messaging-client.ts';
 import { connect } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 
 test.serial(
   'a broker whose disk is above the soft limit refuses only messages, with DISK_FULL (S16)',
@@ -14,7 +14,7 @@ test.serial(
     const { bavail, blocks } = statfsSync(tmpdir());
     const used = Math.floor(100 * (1 - bavail / blocks));
     t.true(used >= 1, 'this test needs a disk that is not empty');
-    const cluster = await LocalCluster.start({
+    const cluster = await startInProcess({
       brokers: 1,
       segmentBytes: 4 << 20,
       sets: ['commitLog.disk.softLimit=1%', 'commitLog.disk.hardLimit=99%'],
@@ -45,7 +45,7 @@ test.serial(
   'a broker group whose disks are all at the hard limit can still delete a topic (S39)',
   async (t) => {
     t.timeout(300_000);
-    const cluster = await LocalCluster.start({
+    const cluster = await startInProcess({
       brokers: 3,
       segmentBytes: 4 << 20,
       sets: ['commitLog.disk.softLimit=0%', 'commitLog.disk.hardLimit=1%'],

@@ -28,7 +28,7 @@ for (const { title, brokerGroups, change, queues } of changes)
     `a FIFO topic ${title} under load, and a leader is killed: all message groups keep their order`,
     async (t) => {
       t.timeout(300_000);
-      const { cluster, flotilla } = await startTwoBrokerGroups(t);
+      const { cluster, flotilla } = await startTwoBrokerGroups(t, { processes: ['broker-1'] });
       const { admin } = flotilla;
       await admin.createTopic({ name: 'accounts', type: 'FIFO', queues: 4, brokerGroups });
       const received = new Map<string, number[]>(messageGroups.map((messageGroup) => [messageGroup, []]));

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
 import { connect, type History } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { seriesOf } from '../../src/model/history.ts';
 import { flotilla as cli, startFlotilla } from '../cli/flotilla.ts';
+import { startInProcess, threeBrokers } from '../support/in-process-cluster.ts';
 import { eventually, within } from '../support/wait.ts';
 import { startTwoBrokerGroups } from './two-broker-groups.ts';
 
@@ -13,7 +13,7 @@ function hasTraffic(history: History): boolean {
 
 test('history that nobody watched survives the leader, and so does a live tail', async (t) => {
   t.timeout(300_000);
-  await using cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 16 << 20 });
+  await using cluster = await startInProcess({ brokers: 3, segmentBytes: 16 << 20, processes: threeBrokers });
   await using flotilla = await connect({
     addresses: cluster.brokers.map(({ clientAddress }) => clientAddress),
   });
@@ -68,7 +68,7 @@ test('history that nobody watched survives the leader, and so does a live tail',
 
 test('history adds up several broker groups, and marks the sum as partial without one', async (t) => {
   t.timeout(300_000);
-  const { cluster, flotilla } = await startTwoBrokerGroups(t);
+  const { cluster, flotilla } = await startTwoBrokerGroups(t, { processes: ['broker-1'] });
   const { admin } = flotilla;
   for (const [topic, brokerGroup, backlog] of [
     ['orders', 'g0', 3],

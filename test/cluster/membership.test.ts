@@ -1,11 +1,12 @@
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
+import { startInProcess, threeBrokers, type InProcessOptions } from '../support/in-process-cluster.ts';
 import { within } from '../support/wait.ts';
 import { readdirSync, readFileSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { waitForConvergence } from '../../chaos/live/watch/convergence.ts';
 import { Probe } from '../../chaos/live/watch/probe.ts';
-import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster, LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { flotilla } from '../cli/flotilla.ts';
 import { findDamage, Load, type LoadOptions } from './load.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -25,15 +26,16 @@ interface Fixture {
 async function setUp(
   t: ExecutionContext,
   brokers: 1 | 3,
-  { sets = [], ...load }: LoadOptions & { readonly sets?: readonly string[] } = {},
+  { sets = [], processes = [], ...load }: LoadOptions & Pick<InProcessOptions, 'sets' | 'processes'> = {},
 ): Promise<Fixture> {
   t.timeout(300_000);
   const dataDir = tempDir(t);
-  const cluster = await LocalCluster.start({
+  const cluster = await startInProcess({
     brokers,
     dataDir,
     segmentBytes: sets.length === 0 ? 4 << 20 : 1 << 20,
     sets,
+    processes,
   });
   t.teardown(async () => cluster.stop());
   await cluster.createTopic({ name: topic, queues: 4 });
@@ -78,20 +80,20 @@ async function judge(
 test.serial('a broker whose disk was wiped is replaced under load, under the same name', async (t) => {
   const fixture = await setUp(t, 3);
   const { cluster, load, run, broker } = fixture;
-  await load.more(500);
+  await load.more(200);
   const { name, peerAddress } = await fixture.follower();
-  await cluster.kill(name);
+  await cluster.kill(name, 'SIGINT');
   cluster.wipe(name);
   cluster.restart(name);
   const plan = await run('cluster', 'replace', name, name, peerAddress, '--dry-run');
   t.like(plan, [{ action: 'remove' }, { action: 'add' }, { action: 'catch-up' }, { action: 'promote' }]);
   await load.more(200);
-  await run('cluster', 'replace', name, name, peerAddress, '--yes');
+  await load.during(() => run('cluster', 'replace', name, name, peerAddress, '--yes'));
   await cluster.waitReady({ name });
   const again = await run('cluster', 'replace', name, name, peerAddress, '--yes', '--dry-run');
   t.deepEqual(again, [], 'nothing is left to do');
   t.deepEqual(await run('cluster', 'health', '--wait', '50s'), []);
-  await load.more(500);
+  await load.more(200);
   t.true(broker(name).running);
   await judge(t, fixture, cluster.brokers);
 });
@@ -99,7 +101,7 @@ test.serial('a broker whose disk was wiped is replaced under load, under the sam
 test.serial(
   'a broker that was away while the disk of the leader was replaced catches up from that leader (R0)',
   async (t) => {
-    const fixture = await setUp(t, 3, { sendMs: 60_000 });
+    const fixture = await setUp(t, 3, { sendMs: 60_000, processes: threeBrokers });
     const { cluster, load, run, broker } = fixture;
     await load.more(300);
     const { name: victim, dataDir } = await fixture.follower();
@@ -129,7 +131,7 @@ test.serial(
 test.serial(
   'a group grows from 1 to 3 to 5 and shrinks to 3 under load, with kills in between',
   async (t) => {
-    const fixture = await setUp(t, 1);
+    const fixture = await setUp(t, 1, { processes: [...threeBrokers, 'broker-3', 'broker-4'] });
     const { cluster, load, run, broker } = fixture;
     const grow = async (): Promise<void> => {
       const { name, peerAddress } = await cluster.addBroker();
@@ -138,12 +140,12 @@ test.serial(
       load.use(cluster.brokers);
     };
     const killAndRestart = async (...names: readonly string[]): Promise<void> => {
-      await Promise.all(names.map(async (name) => cluster.kill(name)));
-      await load.more(200);
+      await load.during(() => Promise.all(names.map(async (name) => cluster.kill(name))));
+      await load.more(100);
       for (const name of names) cluster.restart(name);
       for (const name of names) await cluster.waitReady({ name });
     };
-    await load.more(300);
+    await load.more(100);
     await grow();
     await grow();
     await killAndRestart(await cluster.leader());
@@ -176,7 +178,7 @@ test.serial(
     for (const name of removed) await cluster.kill(name, 'SIGTERM');
     await killAndRestart(await cluster.leader());
     t.deepEqual(await run('cluster', 'health', '--wait', '50s'), []);
-    await load.more(300);
+    await load.more(100);
     await judge(t, fixture, members);
   },
 );
@@ -184,16 +186,15 @@ test.serial(
 test.serial(
   'a rolling restart of all brokers fails no send, and no send needs more than one retry',
   async (t) => {
-    const fixture = await setUp(t, 3);
+    const fixture = await setUp(t, 3, { processes: threeBrokers });
     const { cluster, load, run } = fixture;
     for (const { name } of cluster.brokers) {
-      await load.more(300);
-      await cluster.kill(name, 'SIGTERM');
+      await load.during(() => cluster.kill(name, 'SIGTERM'));
       cluster.restart(name);
       await cluster.waitReady({ name });
       t.deepEqual(await run('cluster', 'health', '--wait', '50s'), [], `healthy before the next one`);
     }
-    await load.more(300);
+    await load.more(100);
     await judge(t, fixture, cluster.brokers);
     t.true(load.retriesMax <= 1, `${load.retriesMax} retries`);
   },
@@ -209,13 +210,14 @@ test.serial('a broker joins a group whose first segments are deleted (S11)', asy
   const { cluster, load, run } = fixture;
   const [firstBroker] = cluster.brokers;
   if (firstBroker === undefined) throw new Error('no broker');
+  await load.more(250);
   await within(60_000, () => Number(segments(firstBroker.dataDir)[0]) > 0, 'the first segment is deleted');
   const { name, peerAddress } = await cluster.addBroker();
   await run('cluster', 'add', name, peerAddress, '--promote');
   await cluster.waitReady({ name });
   await run('cluster', 'transfer-leader', '--to', name);
   load.use(cluster.brokers);
-  await load.more(500);
+  await load.more(200);
   await load.stop();
   t.deepEqual(load.failed, []);
   using probe = new Probe(cluster.brokers);

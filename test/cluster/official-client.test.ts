@@ -1,7 +1,8 @@
+import { startInProcess, threeBrokers } from '../support/in-process-cluster.ts';
 import { within } from '../support/wait.ts';
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { runProgram } from '../support/official/program.ts';
 import type { ClientRunReport, ClientRun } from './official-run.ts';
 import { RawClient } from '../support/raw/client.ts';
@@ -29,8 +30,8 @@ async function runClient(
   return { sent, received };
 }
 
-async function start(t: ExecutionContext): Promise<LocalCluster> {
-  const cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 16 << 20 });
+async function start(t: ExecutionContext, processes: readonly string[] = []): Promise<LocalCluster> {
+  const cluster = await startInProcess({ brokers: 3, segmentBytes: 16 << 20, processes });
   t.teardown(async () => cluster.stop());
   return cluster;
 }
@@ -40,7 +41,7 @@ test.serial(
   async (t) => {
     t.timeout(300_000);
     const total = Number(process.env['FLOTILLA_TEST_MESSAGES'] ?? 4000);
-    const cluster = await start(t);
+    const cluster = await start(t, threeBrokers);
     await cluster.createTopic({ name: 'orders', queues: 8 });
     const leader = await cluster.leader();
     const follower = cluster.brokers.find((broker) => broker.name !== leader);

@@ -1,9 +1,10 @@
 /** Backup, restore, replace, decommission and recover, for each size of a broker group and with old and new names. */
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { Listener } from '../../src/net/listener.ts';
 import { flotilla, startFlotilla, type Run } from '../cli/flotilla.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
@@ -46,7 +47,7 @@ async function start(
   brokers: 1 | 3 | 5,
 ): Promise<{ cluster: LocalCluster; operator: Operator; names: string[] }> {
   t.timeout(400_000);
-  const cluster = await LocalCluster.start({ brokers, segmentBytes: 1 << 20, sets });
+  const cluster = await startInProcess({ brokers, segmentBytes: 1 << 20, sets });
   t.teardown(() => cluster.stop());
   const operator = new Operator(t, cluster.namesrvAddresses.join());
   await cluster.createTopic({ name: 'orders', queues: 1 });
@@ -88,7 +89,7 @@ for (const size of [1, 3, 5] as const)
       await operator.must('cluster', 'replace', 'broker-0', fresh.name, fresh.peerAddress, '--yes');
       const members = [...names.slice(1), fresh.name];
       await operator.expect(members);
-      await cluster.kill('broker-0');
+      await cluster.kill('broker-0', 'SIGINT');
       await operator.must('cluster', 'health', '--wait', '60s');
 
       if (size === 1) {
@@ -99,7 +100,7 @@ for (const size of [1, 3, 5] as const)
         t.regex((await operator.run('broker', 'recover', '--yes')).stderr, /leads the broker group/);
         return operator.expect(members);
       }
-      await cluster.kill(fresh.name);
+      await cluster.kill(fresh.name, 'SIGINT');
       cluster.wipe(fresh.name);
       cluster.restart(fresh.name);
       await operator.must('cluster', 'replace', fresh.name, fresh.name, fresh.peerAddress, '--yes');
@@ -116,7 +117,7 @@ for (const size of [3, 5] as const)
       const { cluster, operator, names } = await start(t, size);
       await operator.must('cluster', 'health', '--wait', '60s');
       const lost = cluster.brokers.slice((size - 1) / 2);
-      await Promise.all(lost.map(({ name }) => cluster.kill(name)));
+      await Promise.all(lost.map(({ name }) => cluster.kill(name, 'SIGINT')));
       const [old = t.fail()] = lost;
       const proxy = await Listener.listen(old.peerAddress, (socket) => socket.destroy());
       t.teardown(() => proxy.close());

@@ -7,11 +7,12 @@ import { connect } from '../../src/client/index.ts';
 import { paths } from '../../src/commitlog/format/paths.ts';
 import { listQueueFiles } from '../../src/commitlog/offline/queue-files.ts';
 import { queueFilePath } from '../../src/commitlog/queue-files/queue-file.ts';
-import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster, LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { flotilla } from '../cli/flotilla.ts';
 import { flipLastBit } from '../commitlog/queue-transfer.ts';
 import { connectClient } from '../fronts/mqtt/connection/clients.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { eventually, within } from '../support/wait.ts';
 import { protocolClients } from './protocol-clients.ts';
@@ -87,7 +88,7 @@ async function consumeBacklogs(t: ExecutionContext, broker: LocalBroker): Promis
 
 test('a replaced broker and a restored backup serve queue files through every protocol', async (t) => {
   t.timeout(300_000);
-  const cluster = await LocalCluster.start({ brokers: 3, ...options });
+  const cluster = await startInProcess({ brokers: 3, ...options });
   t.teardown(async () => cluster.stop());
   const leader = await cluster.leader();
   const [replaced, damaged] = cluster.brokers.filter(({ name }) => name !== leader);
@@ -96,7 +97,7 @@ test('a replaced broker and a restored backup serve queue files through every pr
   const backup = tempDir(t);
   await run(cluster, 'backup', 'create', backup);
 
-  await cluster.kill(damaged.name);
+  await cluster.kill(damaged.name, 'SIGINT');
   const removed = pathsOf(damaged.dataDir, 'spare');
   t.true(removed.length > 0);
   for (const path of pathsOf(damaged.dataDir, 'via-sdk')) flipLastBit(path);
@@ -106,7 +107,7 @@ test('a replaced broker and a restored backup serve queue files through every pr
   await within(waitMs, () => removed.every(existsSync), 'the missing files are fetched');
 
   const { name, peerAddress } = replaced;
-  await cluster.kill(name);
+  await cluster.kill(name, 'SIGINT');
   cluster.wipe(name);
   cluster.restart(name);
   await run(cluster, 'cluster', 'replace', name, name, peerAddress, '--yes');
@@ -134,7 +135,7 @@ test('a replaced broker and a restored backup serve queue files through every pr
   ]);
   t.true(ids.every((id) => dump.includes(id)));
   for (const path of pathsOf(restoredDir, 'spare')) rmSync(path);
-  const restored = await LocalCluster.start({ brokers: 1, dataDir, ...options });
+  const restored = await startInProcess({ brokers: 1, dataDir, ...options });
   t.teardown(async () => restored.stop());
   for (const broker of restored.brokers) await consumeBacklogs(t, broker);
   const health = await flotilla(['cluster', 'health', '--namesrv', restored.namesrvAddresses.join()]);

@@ -1,3 +1,4 @@
+import { startInProcess, threeBrokers } from '../support/in-process-cluster.ts';
 import { within } from '../support/wait.ts';
 import {
   closeSync,
@@ -10,19 +11,21 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { MessageStamp, messageIdOf } from '../../chaos/client/messages.ts';
 import { MessagingClient } from '../../chaos/client/messaging-client.ts';
-import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster, LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 
 const queues = 4;
 const segmentBytes = 1 << 20;
 
-async function start(t: ExecutionContext): Promise<LocalCluster> {
-  const cluster = await LocalCluster.start({
+async function start(t: ExecutionContext, processes: readonly string[] = []): Promise<LocalCluster> {
+  const cluster = await startInProcess({
     brokers: 3,
+    processes,
     segmentBytes,
     sets: ['commitLog.scrubBytesPerSecond=64MiB', 'commitLog.cacheBytes=1MiB'],
   });
@@ -33,7 +36,7 @@ async function start(t: ExecutionContext): Promise<LocalCluster> {
 
 /** Sends until `count` messages are acknowledged, and returns their ids. */
 async function send(cluster: LocalCluster, count: number, first = 0): Promise<Set<string>> {
-  const stamp = new MessageStamp('orders', 4000);
+  const stamp = new MessageStamp('orders', 16_500);
   const acked = new Set<string>();
   const clients = cluster.brokers
     .filter((broker) => broker.running)
@@ -146,10 +149,11 @@ async function hitsDamage(broker: LocalBroker): Promise<boolean> {
   }
 }
 
-/** A cluster with 800 messages, and the broker whose files are to be damaged. */
+/** A cluster with 200 messages, and the broker whose files are to be damaged. */
 async function prepare(
   t: ExecutionContext,
   role: 'leader' | 'follower',
+  processes: readonly string[] = [],
 ): Promise<{
   cluster: LocalCluster;
   acked: Set<string>;
@@ -157,13 +161,13 @@ async function prepare(
   before: Map<string, string>;
 }> {
   t.timeout(300_000);
-  const cluster = await start(t);
-  const acked = await send(cluster, 800);
+  const cluster = await start(t, processes);
+  const acked = await send(cluster, 200);
   const leader = await cluster.leader();
   const victim = cluster.brokers.find(({ name }) => (name === leader) === (role === 'leader'));
   if (victim === undefined) throw new Error(`no ${role}`);
   const before = await served(victim);
-  t.is(before.size, 800);
+  t.is(before.size, 200);
   return { cluster, acked, victim, before };
 }
 
@@ -190,7 +194,7 @@ test.serial('a follower finds and repairs damage in a sealed segment while it se
 test.serial(
   'a leader with damage below its flush mark restarts as a follower and refetches its entries (S14)',
   async (t) => {
-    const { cluster, acked, victim, before } = await prepare(t, 'leader');
+    const { cluster, acked, victim, before } = await prepare(t, 'leader', threeBrokers);
     const { name } = victim;
     await cluster.kill(name);
     const files = segments(victim);
@@ -217,7 +221,7 @@ test.serial(
   "a leader that can't read an old entry hands over, and the entry is repaired (S17)",
   async (t) => {
     const { cluster, acked, victim, before } = await prepare(t, 'leader');
-    const { name, pid } = victim;
+    const { name } = victim;
     const path = join(victim.dataDir, 'commitlog', segments(victim)[0] ?? '');
     const whole = readFileSync(path);
     flip(path, 400_000);
@@ -228,7 +232,8 @@ test.serial(
     );
     await within(60_000, () => readFileSync(path).equals(whole), 'the bytes are as before');
     await within(60_000, async () => (await cluster.leader()) !== name, 'another broker leads');
-    t.is(cluster.brokers.find((broker) => broker.name === name)?.pid, pid, 'the process is still running');
+    using admin = new AdminClient({ addresses: [victim.clientAddress], timeoutMs: 60_000 });
+    t.like(await admin.brokerStatus(), { name }, 'the broker is still running');
     await allEqual(t, cluster, { before, acked });
   },
 );
@@ -253,7 +258,7 @@ test.serial('missing and damaged derived files are rebuilt', async (t) => {
 test.serial('a group that has lost entries on all replicas stops and says why', async (t) => {
   t.timeout(300_000);
   const cluster = await start(t);
-  await send(cluster, 100);
+  await send(cluster, 25);
   await Promise.all(cluster.brokers.map(async (broker) => cluster.kill(broker.name, 'SIGTERM')));
   for (const broker of cluster.brokers)
     flip(join(broker.dataDir, 'commitlog', segments(broker)[0] ?? ''), 100_000);
@@ -270,7 +275,7 @@ test.serial('a group that has lost entries on all replicas stops and says why', 
     'all brokers report the damage',
   );
   const until = performance.now() + 5000;
-  while (performance.now() < until)
+  for (; performance.now() < until; await sleep(100))
     for (const { role, faulty } of await cluster.statuses()) {
       t.true(faulty);
       t.not(role, 'leader');

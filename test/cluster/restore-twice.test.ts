@@ -3,9 +3,9 @@ import test from 'ava';
 import { ClassicClient } from '../../src/classic-client/client.ts';
 import { pullMessages, updateOffset } from '../../src/classic-client/requests/consume.ts';
 import { connect } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { flotilla } from '../cli/flotilla.ts';
 import { connectClient } from '../fronts/mqtt/connection/clients.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const topic = 'orders';
@@ -14,7 +14,7 @@ const session = { clientId: 'device', clean: false, properties: { sessionExpiryI
 
 test('S48 clients miss no new message if one backup is restored twice', async (t) => {
   t.timeout(120_000);
-  const cluster = await LocalCluster.start({ brokers: 1, segmentBytes: 1 << 20, mqtt: true });
+  const cluster = await startInProcess({ brokers: 1, segmentBytes: 1 << 20, mqtt: true });
   t.teardown(() => cluster.stop());
   const [{ name, dataDir, clientAddress, mqttAddress = '' } = t.fail()] = cluster.brokers;
   const backup = async (...args: string[]): Promise<void> => {
@@ -32,7 +32,7 @@ test('S48 clients miss no new message if one backup is restored twice', async (t
   await sdk.send(topic, 'lost');
 
   for (const body of ['first', 'second']) {
-    await cluster.kill(name);
+    await cluster.kill(name, 'SIGINT');
     rmSync(dataDir, { recursive: true });
     await backup('restore', dir, dataDir, '--cluster', cluster.clusterName, '--name', name, '--yes');
     cluster.restart(name);

@@ -1,15 +1,15 @@
 import test from 'ava';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { connect } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { defaultGroupSettings } from '../../src/model/groups.ts';
 import { flotilla } from '../cli/flotilla.ts';
 import { StompClient } from '../fronts/stomp/client.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { within } from '../support/wait.ts';
 
 const sets = ['consumerGroups.idleExpiry=2s'];
-const cluster = await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 4 << 20, stomp: true, sets });
+const cluster = await startInProcess({ brokers: 1, groups: 2, segmentBytes: 4 << 20, stomp: true, sets });
 const client = await connect({ addresses: cluster.namesrvAddresses });
 const { admin } = client;
 const run = (line: string) =>

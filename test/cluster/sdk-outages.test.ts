@@ -7,7 +7,7 @@ import { startTwoBrokerGroups } from './two-broker-groups.ts';
 const timeoutMs = 60_000;
 
 test.serial('a broker group that is down holds up only its own message groups', async (t) => {
-  const { cluster, flotilla } = await startTwoBrokerGroups(t);
+  const { cluster, flotilla } = await startTwoBrokerGroups(t, { processes: ['broker-1'] });
   await cluster.createTopic({ name: 'accounts', type: 'FIFO', queues: 4 }, ['all']);
   const { placement } = (await flotilla.admin.topic('accounts')).config;
   const [healthy, down]: [string[], string[]] = [[], []];
@@ -36,7 +36,7 @@ test.serial('a broker group that is down holds up only its own message groups', 
 test.serial(
   'a producer and a consumer keep working when their only address, a NameServer, is gone',
   async (t) => {
-    const { cluster, flotilla } = await startTwoBrokerGroups(t);
+    const { cluster, flotilla } = await startTwoBrokerGroups(t, { processes: ['namesrv-0'] });
     await cluster.createTopic({ name: 'orders', queues: 1 }, ['all']);
     await using other = await connect({ addresses: cluster.namesrvAddresses });
     const got = new Set<string>();

@@ -13,8 +13,11 @@ const burstSize = 10;
 const timeoutMs = 60_000;
 
 /** Two broker groups of one broker each, which share the topic `clicks`. */
-async function start(t: ExecutionContext): Promise<{ cluster: LocalCluster; flotilla: Flotilla }> {
-  const { cluster, flotilla } = await startTwoBrokerGroups(t);
+async function start(
+  t: ExecutionContext,
+  processes: readonly string[] = [],
+): Promise<{ cluster: LocalCluster; flotilla: Flotilla }> {
+  const { cluster, flotilla } = await startTwoBrokerGroups(t, { processes });
   const { admin } = flotilla;
   const created = await admin.createTopic({ name: 'clicks', queues: 2, brokerGroups: 'all' });
   t.deepEqual(created.placement?.groups.toSorted(), ['g0', 'g1']);
@@ -25,7 +28,7 @@ test.serial(
   'two broker groups share a topic: each message is stored once, though a leader is killed meanwhile',
   async (t) => {
     t.timeout(300_000);
-    const { cluster, flotilla } = await start(t);
+    const { cluster, flotilla } = await start(t, ['broker-0']);
     const name = cluster.brokers[0]?.name ?? '';
     const parts = new Set<number | undefined>();
     for (let from = 0; from < texts.length; from += burstSize) {
@@ -85,7 +88,7 @@ test.serial('both broker groups of a MIXED topic deliver delayed and transaction
 
 test.serial('the other broker group stores sends in time when one group is lost', async (t) => {
   t.timeout(300_000);
-  const { cluster, flotilla } = await start(t);
+  const { cluster, flotilla } = await start(t, ['broker-1']);
   using admin = new AdminClient({ addresses: [cluster.brokers[0]?.clientAddress ?? ''] });
   await flotilla.send('clicks', 'before');
   await cluster.kill(cluster.brokers[1]?.name ?? '');

@@ -16,8 +16,8 @@ interface Started {
 }
 
 /** Two broker groups of one broker each. */
-async function start(t: ExecutionContext): Promise<Started> {
-  const { cluster, flotilla } = await startTwoBrokerGroups(t);
+async function start(t: ExecutionContext, processes: readonly string[] = []): Promise<Started> {
+  const { cluster, flotilla } = await startTwoBrokerGroups(t, { processes });
   const { admin } = flotilla;
   t.is((await admin.createTopic({ name: 'clicks', queues: 2 })).placement, undefined);
   let home = '';
@@ -43,7 +43,7 @@ test.serial(
   'a topic is spread though the leader of its home is killed: each message is stored once',
   async (t) => {
     t.timeout(300_000);
-    const { flotilla, cluster, home } = await start(t);
+    const { flotilla, cluster, home } = await start(t, ['broker-0', 'broker-1']);
     const texts = Array.from({ length: 300 }, (_, at) => `message ${at}`);
     for (let from = 0; from < texts.length; from += burstSize) {
       const sending = texts

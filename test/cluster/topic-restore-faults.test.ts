@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import test from 'ava';
 import { clusterConnection, withAdmin } from '../../src/cli/shared/cluster-client.ts';
 import { connect } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { flotilla, flotillaInShell, startFlotilla } from '../cli/flotilla.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { eventually } from '../support/wait.ts';
 import { startTlsCluster } from './tls-cluster.ts';
@@ -111,7 +111,7 @@ test.serial(
   'without an archive, a deletion promises nothing and a restore says why it cannot work',
   async (t) => {
     t.timeout(300_000);
-    const cluster = await LocalCluster.start({ brokers: 1, segmentBytes: 1 << 20 });
+    const cluster = await startInProcess({ brokers: 1, segmentBytes: 1 << 20 });
     t.teardown(() => cluster.stop());
     const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join() };
     await flotilla(['topic', 'create', 'orders'], env);

@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, json, topic as typed, type Flotilla } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { flotilla, flotillaInShell, type Run } from '../cli/flotilla.ts';
 import { connectClient } from '../fronts/mqtt/connection/clients.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { eventually } from '../support/wait.ts';
 import { storeMqttState } from './mqtt-state.ts';
 import { drain, numbers, printedCommand, processOnly, stored } from './topic-restores.ts';
@@ -21,7 +22,7 @@ test.before(async (t) => {
   t.timeout(300_000);
   const root = mkdtempSync(join(tmpdir(), 'flotilla-archive-'));
   const sets = [`archive.url=file://${root}`, 'archive.interval=200ms'];
-  const cluster = await LocalCluster.start({
+  const cluster = await startInProcess({
     brokers: 1,
     groups: 2,
     segmentBytes: 4 << 20,

@@ -1,23 +1,23 @@
 import type { ExecutionContext } from 'ava';
 import { pino } from 'pino';
 import { Broker } from '../../src/broker/broker.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
-import type { LocalClusterOptions } from '../../src/local-cluster/options.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { connect } from '../../src/client/connect/connect.ts';
 import type { Flotilla } from '../../src/client/connect/flotilla.ts';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
+import { startInProcess, type InProcessOptions } from '../support/in-process-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
 
-/** Two broker groups of one broker each, once every process knows that they can share topics. They stop with the test. */
+/** Two broker groups of one broker each, once every server knows that they can share topics. They stop with the test. */
 export async function startTwoBrokerGroups(
   t: ExecutionContext,
-  options: Partial<LocalClusterOptions> = {},
+  options: Partial<InProcessOptions> = {},
 ): Promise<{ readonly cluster: LocalCluster; readonly flotilla: Flotilla }> {
-  const cluster = await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 4 << 20, ...options });
+  const cluster = await startInProcess({ brokers: 1, groups: 2, segmentBytes: 4 << 20, ...options });
   t.teardown(async () => cluster.stop());
   const flotilla = await connect({ addresses: cluster.namesrvAddresses });
   t.teardown(async () => flotilla.close());

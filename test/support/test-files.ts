@@ -42,7 +42,7 @@ const needsBrowser = /from 'playwright-core'/;
 
 /** These tests judge outage times, or need both cores to keep a loaded cluster responsive. */
 const exclusive =
-  /^test\/(chaos\/runs\/(?!archive|guests|join-and-leave|soak|target|wipe)|cluster\/(backup|operations-matrix|stalled-follower|upgrade-and-back))/;
+  /^test\/(chaos\/runs\/(?!archive|guests|join-and-leave|soak|target|wipe)|cluster\/(stalled-follower|upgrade-and-back))/;
 
 /** These tests use little CPU time, so one of them runs beside the shared stage. */
 const serial = [

@@ -39,7 +39,7 @@ test.serial('a reader follows a topic that gets more queues while messages come'
 });
 
 test.serial('a reader follows a topic to a new broker group, and continues while one is down', async (t) => {
-  const { cluster, flotilla } = await startTwoBrokerGroups(t);
+  const { cluster, flotilla } = await startTwoBrokerGroups(t, { processes: ['broker-0', 'broker-1'] });
   await cluster.createTopic({ name: 'clicks', queues: 1 }, ['g0']);
   const loop = flotilla.reader('clicks', { follow: true })[Symbol.asyncIterator]();
   /** Sends until the queue gets a message; each one is read once. */

@@ -14,7 +14,7 @@ import { places, sharedCluster } from '../../support/raw/cluster.ts';
 import { within, soon } from '../../support/wait.ts';
 import { splitAddress } from '../../../src/net/address.ts';
 
-const raw = sharedCluster();
+const raw = sharedCluster({ inProcess: true });
 const group = { name: 'billing' };
 
 /** The queues that every process must return for a topic, in a fixed order and with adjacent queues at different brokers. */

@@ -9,7 +9,7 @@ import { RawClient, receiveOf, type Telemetry } from '../../support/raw/client.t
 import { places, sharedCluster } from '../../support/raw/cluster.ts';
 import { splitAddress } from '../../../src/net/address.ts';
 
-const raw = sharedCluster();
+const raw = sharedCluster({ inProcess: true });
 
 /** The fields that every client sends about itself and that the server echoes. */
 const common: Settings = {

@@ -10,8 +10,10 @@ import type { TopicConfig } from '../../../src/model/topics.ts';
 export const places = ['leader', 'follower', 'namesrv'] as const;
 export type EntryPoint = (typeof places)[number];
 
-/** With `clocksOf`, the servers run in the test's thread. */
-type Options = Pick<InProcessOptions, 'segmentBytes' | 'sets' | 'clocksOf'>;
+interface Options extends Pick<InProcessOptions, 'segmentBytes' | 'sets' | 'clocksOf'> {
+  /** Whether the servers run in the test's thread. @default true only with `clocksOf` */
+  readonly inProcess?: boolean;
+}
 
 /** Three brokers and a NameServer that the tests of one file share. */
 class RawCluster {
@@ -25,10 +27,9 @@ class RawCluster {
   }
 
   static async start(options: Options): Promise<RawCluster> {
+    const { inProcess = options.clocksOf !== undefined } = options;
     const all = { brokers: 3, segmentBytes: 4 << 20, ...options } as const;
-    return new RawCluster(
-      await (options.clocksOf === undefined ? LocalCluster.start(all) : startInProcess(all)),
-    );
+    return new RawCluster(await (inProcess ? startInProcess(all) : LocalCluster.start(all)));
   }
 
   async stop(): Promise<void> {
@@ -100,7 +101,7 @@ class RawCluster {
  */
 export function sharedCluster(options: Options = {}): () => RawCluster {
   let shared: RawCluster | undefined;
-  test.serial.before(async (t) => {
+  test.before(async (t) => {
     t.timeout(300_000);
     shared = await RawCluster.start(options);
   });

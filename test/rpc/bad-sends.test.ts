@@ -1,13 +1,13 @@
 import test from 'ava';
-import type { Code__Output } from '../../../src/proto/gen/apache/rocketmq/v2/Code.ts';
-import type { Message } from '../../../src/proto/gen/apache/rocketmq/v2/Message.ts';
-import { reservedKeys, systemTopics } from '../../support/contract-names.ts';
-import { idOf, message as valid, onlyMessage } from '../../support/messages.ts';
-import { receiveOf } from '../../support/raw/client.ts';
-import { places, sharedCluster } from '../../support/raw/cluster.ts';
+import type { Code__Output } from '../../src/proto/gen/apache/rocketmq/v2/Code.ts';
+import type { Message } from '../../src/proto/gen/apache/rocketmq/v2/Message.ts';
+import { reservedKeys, systemTopics } from '../support/contract-names.ts';
+import { idOf, message as valid, onlyMessage } from '../support/messages.ts';
+import { receiveOf } from '../support/raw/client.ts';
+import { places, sharedCluster } from '../support/raw/cluster.ts';
 
 // A body of 4 MiB, the largest allowed, needs segments that can hold it.
-const raw = sharedCluster({ segmentBytes: 16 << 20 });
+const raw = sharedCluster({ inProcess: true, segmentBytes: 16 << 20 });
 
 /** Every topic that the rows name. `offsets` of all of them must stay 0. */
 const topics = {

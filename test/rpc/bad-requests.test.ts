@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import type { Code__Output } from '../../../src/proto/gen/apache/rocketmq/v2/Code.ts';
-import type { ReceiveMessageRequest } from '../../../src/proto/gen/apache/rocketmq/v2/ReceiveMessageRequest.ts';
-import { systemGroups } from '../../support/contract-names.ts';
-import { message, onlyMessage } from '../../support/messages.ts';
-import { receiveOf, type Messages, type UnaryRpc } from '../../support/raw/client.ts';
-import { places, sharedCluster } from '../../support/raw/cluster.ts';
+import type { Code__Output } from '../../src/proto/gen/apache/rocketmq/v2/Code.ts';
+import type { ReceiveMessageRequest } from '../../src/proto/gen/apache/rocketmq/v2/ReceiveMessageRequest.ts';
+import { systemGroups } from '../support/contract-names.ts';
+import { message, onlyMessage } from '../support/messages.ts';
+import { receiveOf, type Messages, type UnaryRpc } from '../support/raw/client.ts';
+import { places, sharedCluster } from '../support/raw/cluster.ts';
 
-const raw = sharedCluster();
+const raw = sharedCluster({ inProcess: true });
 
 test.serial.before('topics', async () => {
   await raw().topic('orders');

@@ -1,14 +1,14 @@
 import { hash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
-import type { Message } from '../../../src/proto/gen/apache/rocketmq/v2/Message.ts';
-import type { Timestamp__Output } from '../../../src/proto/gen/google/protobuf/Timestamp.ts';
-import type { SendMessageResponse__Output } from '../../../src/proto/gen/apache/rocketmq/v2/SendMessageResponse.ts';
-import { idOf, lies, message, onlyMessage } from '../../support/messages.ts';
-import { receiveOf, type RawClient, type Receive } from '../../support/raw/client.ts';
-import { places, sharedCluster, type EntryPoint } from '../../support/raw/cluster.ts';
+import type { Message } from '../../src/proto/gen/apache/rocketmq/v2/Message.ts';
+import type { Timestamp__Output } from '../../src/proto/gen/google/protobuf/Timestamp.ts';
+import type { SendMessageResponse__Output } from '../../src/proto/gen/apache/rocketmq/v2/SendMessageResponse.ts';
+import { idOf, lies, message, onlyMessage } from '../support/messages.ts';
+import { receiveOf, type RawClient, type Receive } from '../support/raw/client.ts';
+import { places, sharedCluster, type EntryPoint } from '../support/raw/cluster.ts';
 
-const raw = sharedCluster();
+const raw = sharedCluster({ inProcess: true });
 
 const md5 = (body: Buffer): string => hash('md5', body, 'hex').toUpperCase();
 const millis = (time: Timestamp__Output | null | undefined): number =>

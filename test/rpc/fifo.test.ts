@@ -1,11 +1,11 @@
 import test, { type ExecutionContext } from 'ava';
-import type { Status__Output } from '../../../src/proto/gen/apache/rocketmq/v2/Status.ts';
-import { message, onlyMessage } from '../../support/messages.ts';
-import { receiveOf, type RawClient, type Receive } from '../../support/raw/client.ts';
-import { places, sharedCluster, type EntryPoint } from '../../support/raw/cluster.ts';
-import { within } from '../../support/wait.ts';
+import type { Status__Output } from '../../src/proto/gen/apache/rocketmq/v2/Status.ts';
+import { message, onlyMessage } from '../support/messages.ts';
+import { receiveOf, type RawClient, type Receive } from '../support/raw/client.ts';
+import { places, sharedCluster, type EntryPoint } from '../support/raw/cluster.ts';
+import { within } from '../support/wait.ts';
 
-const raw = sharedCluster();
+const raw = sharedCluster({ inProcess: true });
 
 async function send(t: ExecutionContext, topic: string, ...bodies: string[]): Promise<void> {
   const client = await raw().client(t, 'follower');
