@@ -26,10 +26,11 @@ function run(cwd: string, command: string, args: readonly string[]): string {
   return execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
 }
 
-/** Copies the tracked and untracked source files, without build output. */
+/** Copies the tracked and untracked source files, without build output and test files. */
 function copySources(target: string): void {
   const listed = run(root, 'git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard']);
-  for (const file of listed.split('\0').filter((name) => name !== '' && existsSync(join(root, name)))) {
+  const files = listed.split('\0').filter((name) => name !== '' && !name.endsWith('.test.ts'));
+  for (const file of files.filter((name) => existsSync(join(root, name)))) {
     mkdirSync(dirname(join(target, file)), { recursive: true });
     cpSync(join(root, file), join(target, file));
   }
@@ -119,6 +120,7 @@ for (const [title, compiler] of Object.entries(compilers))
           module,
           moduleResolution,
           types: ['node'],
+          skipDefaultLibCheck: true,
           ...strictness,
         };
         writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
