@@ -61,7 +61,7 @@ export function flotillaInNewProcess(
 
 /** Runs `flotilla` in a shell, for redirections and arguments that are not UTF-8. */
 export function flotillaInShell(args: string, env: Readonly<Record<string, string>> = {}): Promise<Run> {
-  const words = ['-c', `"$0" "$1" ${args}`, process.execPath, MAIN];
+  const words = ['-c', `"$0" "$@" ${args}`, process.execPath, ...nodeFlags, MAIN];
   return ended(spawn('sh', words, { env: { ...cleanEnv, ...env }, timeout: commandTimeoutMs }), '');
 }
 

@@ -1,17 +1,20 @@
 import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { ClassicClient } from '../../src/classic-client/client.ts';
 import { heartbeat } from '../../src/classic-client/requests/membership.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { connect } from '../../src/client/index.ts';
+import { fastStartEnv } from '../runner/fast-start.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { flotilla, type Run } from './flotilla.ts';
 
 let cluster: LocalCluster;
 const hostile = 'a\u001B]0;title\u0007\u009B2J\rb';
+const terminalScript = fileURLToPath(new URL('../../../test/cli/as-terminal.cjs', import.meta.url));
 const asTerminal = {
-  NODE_OPTIONS: '--import=data:text/javascript,process.stdout.isTTY=process.stderr.isTTY=true',
+  NODE_OPTIONS: `${fastStartEnv['NODE_OPTIONS'] ?? ''} --require ${JSON.stringify(terminalScript)}`,
 };
 let env = {};
 const run = (args: readonly string[], more = {}): Promise<Run> => flotilla(args, { ...env, ...more });

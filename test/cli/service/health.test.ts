@@ -10,6 +10,7 @@ import test from 'ava';
 import { Broker } from '../../../src/broker/broker.ts';
 import { paths } from '../../../src/commitlog/format/paths.ts';
 import { resolveBrokerConfig } from '../../../src/config/broker-config.ts';
+import { nodeFlags } from '../../../src/local-cluster/process.ts';
 import { freePort } from '../../support/free-port.ts';
 import { HealthClient, watchHealth } from '../../support/health-client.ts';
 
@@ -32,7 +33,8 @@ test('a broker reports its recovery progress, and exits immediately if stopped d
       return '';
     }
   };
-  const start = () => spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'ignore', 'inherit'] });
+  const start = () =>
+    spawn(process.execPath, [...nodeFlags, MAIN, ...args], { stdio: ['ignore', 'ignore', 'inherit'] });
   const until = async (path: string, wanted: RegExp): Promise<string> => {
     const deadline = performance.now() + 60_000;
     for (;;) {

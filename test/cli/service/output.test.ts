@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
+import { nodeFlags } from '../../../src/local-cluster/process.ts';
 import { freePort } from '../../support/free-port.ts';
 
 const MAIN = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url));
@@ -43,7 +44,15 @@ async function plan(what: 'broker' | 'namesrv'): Promise<Plan> {
   const common = ['--cluster', 'test', '--listen', listen, '--admin-listen', admin];
   const place = ['--data-dir', join(dir, `data-${listen}`), '--peer-listen', `127.0.0.1:${await freePort()}`];
   const broker = ['--group', 'g0', '--name', 'b0', ...place, '--member', `b0=127.0.0.1:1,${listen}`];
-  const words = [process.execPath, MAIN, what, 'start', ...common, ...(what === 'broker' ? broker : [])];
+  const words = [
+    process.execPath,
+    ...nodeFlags,
+    MAIN,
+    what,
+    'start',
+    ...common,
+    ...(what === 'broker' ? broker : []),
+  ];
   return { words, admin, listen };
 }
 
@@ -204,10 +213,14 @@ test.serial('a service writes its exit reason to stderr if stdout is blocked', a
 
 test.serial('a command that cannot write its output reports that and exits 1', (t) => {
   const full = openSync('/dev/full', 'w');
-  const result = spawnSync(process.execPath, [MAIN, 'errors', 'ls'], { stdio: ['ignore', full, 'pipe'] });
+  const result = spawnSync(process.execPath, [...nodeFlags, MAIN, 'errors', 'ls'], {
+    stdio: ['ignore', full, 'pipe'],
+  });
   t.is(result.status, 1);
   t.regex(result.stderr.toString(), /^error: cannot write the output\n {2}why {3}ENOSPC[^]*OUTPUT_FAILED/);
-  const silent = spawnSync(process.execPath, [MAIN, 'errors', 'lss'], { stdio: ['ignore', full, full] });
+  const silent = spawnSync(process.execPath, [...nodeFlags, MAIN, 'errors', 'lss'], {
+    stdio: ['ignore', full, full],
+  });
   t.is(silent.status, 2, 'the exit code of wrong usage does not depend on stderr');
   closeSync(full);
 });
@@ -215,7 +228,7 @@ test.serial('a command that cannot write its output reports that and exits 1', (
 test.serial('a local cluster stops cleanly when its terminal is closed', async (t) => {
   const temporary = mkdtempSync(join(dir, 'dev-'));
   const full = openSync('/dev/full', 'w');
-  const dev = spawn(process.execPath, [MAIN, 'dev', '--brokers', '1'], {
+  const dev = spawn(process.execPath, [...nodeFlags, MAIN, 'dev', '--brokers', '1'], {
     stdio: ['ignore', full, full],
     env: { ...process.env, TMPDIR: temporary, XDG_CONFIG_HOME: join(dir, 'config') },
   });
