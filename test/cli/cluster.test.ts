@@ -10,6 +10,7 @@ import { splitAddress } from '../../src/net/address.ts';
 import { RawClient, receiveOf } from '../support/raw/client.ts';
 import { onlyMessage } from '../support/messages.ts';
 import { loopbackHosts } from '../support/loopback.ts';
+import { tempDir } from '../support/temp-dir.ts';
 import { flotilla, startFlotilla, type Run } from './flotilla.ts';
 import { readVersion } from '../../src/runtime/version.ts';
 
@@ -307,13 +308,16 @@ async function adminResponds(address: string): Promise<boolean> {
   }
 }
 
-async function startDev(host: string): Promise<{
+async function startDev(
+  host: string,
+  env: Record<string, string>,
+): Promise<{
   child: ReturnType<typeof startFlotilla>;
   closed: Promise<unknown>;
   lines: string[];
 }> {
   const args = ['dev', '--brokers', '1', '--host', host, '--topic', 'orders'];
-  const child = startFlotilla(args);
+  const child = startFlotilla(args, env);
   const closed = once(child, 'close');
   const lines: string[] = [];
   await new Promise<void>((resolve) => {
@@ -330,10 +334,11 @@ async function startDev(host: string): Promise<{
 
 for (const host of loopbackHosts)
   test.serial(`dev runs at ${host} until Ctrl-C and stops its processes`, async (t) => {
-    const { child, closed, lines } = await startDev(host);
+    const env = { XDG_CONFIG_HOME: tempDir(t) };
+    const { child, closed, lines } = await startDev(host, env);
     const [, address = ''] = /broker-0 +(\S+) +leader/.exec(lines.join('\n')) ?? [];
     t.is(splitAddress(address).host, host);
-    const contexts = parse((await flotilla(['context', 'ls', '-o', 'yaml'])).stdout) as unknown;
+    const contexts = parse((await flotilla(['context', 'ls', '-o', 'yaml'], env)).stdout) as unknown;
     const [local] = z
       .array(z.object({ name: z.string(), inUse: z.boolean(), namesrv: z.array(z.string()) }))
       .parse(contexts);

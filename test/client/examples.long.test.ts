@@ -90,7 +90,13 @@ test.before(async (t) => {
   mkdirSync(folder, { recursive: true });
   for (const { name, code } of [...examples, ...haltingExamples])
     writeFileSync(join(folder, `${name}.ts`), code.replace("'127.0.0.1:9876'", ''));
-  const compilerOptions = { target: 'es2022', module: 'nodenext', strict: true, skipDefaultLibCheck: true, types: ['node'] };
+  const compilerOptions = {
+    target: 'es2022',
+    module: 'nodenext',
+    strict: true,
+    skipDefaultLibCheck: true,
+    types: ['node'],
+  };
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
   execFileSync(join(root, 'node_modules/.bin/tsc'), ['-p', folder], { stdio: 'inherit' });
   cluster = await startLocalCluster({ topics });

@@ -43,7 +43,9 @@ test('dev serves each protocol at the address that it prints, even if port 1883 
   const blocker = createServer((socket) => socket.destroy()).listen(1883, '127.0.0.1');
   await once(blocker, 'listening').catch(() => undefined);
   t.teardown(() => blocker.close());
-  const dev = startFlotilla(['dev', '--brokers', '1', '--data-dir', tempDir(t)]);
+  const dev = startFlotilla(['dev', '--brokers', '1', '--data-dir', tempDir(t)], {
+    XDG_CONFIG_HOME: tempDir(t),
+  });
   t.teardown(async () => {
     if (dev.kill('SIGTERM')) await once(dev, 'exit');
   });

@@ -9,7 +9,7 @@ import { startFlotilla } from '../flotilla.ts';
 test('dev restarts a killed broker on SIGUSR2', async (t) => {
   t.timeout(200_000);
   const dir = tempDir(t);
-  const dev = startFlotilla(['dev', '--brokers', '1', '--data-dir', dir]);
+  const dev = startFlotilla(['dev', '--brokers', '1', '--data-dir', dir], { XDG_CONFIG_HOME: tempDir(t) });
   t.teardown(async () => {
     if (dev.kill('SIGTERM')) await once(dev, 'exit');
   });

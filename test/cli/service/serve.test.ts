@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
+import { tempDir } from '../../support/temp-dir.ts';
 import { startFlotilla } from '../flotilla.ts';
 
 const SERVICE = fileURLToPath(new URL('hanging-service.js', import.meta.url));
@@ -55,7 +56,11 @@ test.serial('a service that is still starting can be stopped', async (t) => {
 
 test.serial('dev can be stopped while its cluster is starting, and leaves nothing', async (t) => {
   // These brokers wait to be added to a group, so the cluster never becomes ready.
-  const dev = startFlotilla(['dev'], { TMPDIR: dir, FLOTILLA_RAFT__JOIN: 'true' });
+  const dev = startFlotilla(['dev'], {
+    TMPDIR: dir,
+    XDG_CONFIG_HOME: tempDir(t),
+    FLOTILLA_RAFT__JOIN: 'true',
+  });
   const lines: string[] = [];
   dev.stderr.setEncoding('utf8').on('data', (text: string) => lines.push(text));
   dev.stdout.once('data', () => dev.kill('SIGTERM')).resume();
