@@ -31,7 +31,9 @@ export class SteppedRecorder implements Disposable {
       syncTimes: () => this.syncTimes,
       replicationLag: () => undefined,
       source: () => this.source,
-      onError(error) {
+      // A failed sample is otherwise only a warning.
+logger: { warn({ err }) { throw err; }, error: () => undefined },
+onFatal(error) {
         throw error;
       },
     });

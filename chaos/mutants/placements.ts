@@ -135,7 +135,7 @@ export const placementMutants: readonly Mutant[] = [
     name: 'broker group never retires',
     rule: 'reference/placement.md',
     file: 'src/broker/reconcilers/migrator.ts',
-    old: '!(isRetired || session.remains.isOver)',
-    new: '!(isRetired && session.remains.isOver)',
+    old: '!(isRetired || this.#leader.remains.isOver)',
+    new: '!(isRetired && this.#leader.remains.isOver)',
   },
 ];

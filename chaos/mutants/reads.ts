@@ -158,8 +158,8 @@ export const readMutants: readonly Mutant[] = [
     bug: 'B47',
     name: 'untrusted clock decides what has expired',
     rule: 'S10',
-    file: 'src/broker/storage/retention/retention.ts',
-    old: 'this.#doubt === undefined ? now.wallMs - settings.maxAgeMs : -Infinity',
+    file: 'src/broker/storage/retention/legacy-retention.ts',
+    old: 'doubt === undefined ? now.wallMs - settings.maxAgeMs : -Infinity',
     new: 'now.wallMs - settings.maxAgeMs',
   },
   {

@@ -209,7 +209,7 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'send is acknowledged when it is proposed',
     rule: 'R22',
     file: 'src/store/leader/send/send-work.ts',
-    old: 'if (!this.#processor.ackEarly) return;',
+    old: 'if (!this.#processor.context.host.ackEarly) return;',
     new: '',
   },
   {

@@ -35,8 +35,6 @@ import { openFiles } from '../runtime/open-files.ts';
 import { systemRandom } from '../runtime/random.ts';
 import { accountsOf } from './accounts.ts';
 import type { BrokerGroupLeader, Leader } from '../store/leader/leader.ts';
-import { ExpiryConfirmer } from './reconcilers/expiry-confirmer.ts';
-import { SettingsReconciler } from './reconcilers/settings-reconciler.ts';
 import { leaderQueues, observeBroker } from './broker-metrics.ts';
 import { brokerStatistics } from './broker-statistics.ts';
 import { localInventory } from './local-inventory.ts';
@@ -49,8 +47,6 @@ import { openPortOf } from './open-ports.ts';
 import { reportIdleness } from './idle.ts';
 import { truncateQueueFiles } from './storage/queue-repair/truncate.ts';
 import { notMember, Readiness, unroutedReason } from './readiness.ts';
-import { PlacementReconciler } from './reconcilers/placement-reconciler.ts';
-import { Migrator } from './reconcilers/migrator.ts';
 import { ownAddresses, startDiscovery, watchNameServers } from './discovery.ts';
 import { Lineage } from './lineage/lineage.ts';
 import { machine } from './machine.ts';
@@ -60,6 +56,7 @@ import { Startup } from './startup.ts';
 import { serveVipPort } from './vip-port.ts';
 import { fronts as allFronts, type OpenFront } from '../fronts/fronts.ts';
 import { memoryBudget } from '../net/memory/budget.ts';
+import { createReconcilers, type Reconcilers } from './reconcilers/reconcilers.ts';
 
 const drainMs = 2000;
 /**
@@ -157,13 +154,17 @@ export class Broker {
           );
     const platform = machine(config, security, clock);
     const { onPhase } = startup;
-    // The reconcilers are added to this array before the replica can lead, so none of them misses a leadership change.
-    const reconcilers: Pick<Migrator, 'lead'>[] = [];
-    const onLeading = (session: Leader | undefined): void => {
-      for (const reconciler of reconcilers) reconciler.lead(session);
-    };
+    const stopping = new AbortController();
     const lineage = new Lineage(config, security, logger);
-    const replicaDeps = { platform, logger, onFatal, onPhase, onLeading };
+    const replicaDeps = {
+      platform,
+      logger,
+      onFatal,
+      onPhase,
+      onLeading: (): void => ownGroup.lead(),
+      createReconcilers: (leader: Leader, signal: AbortSignal): Reconcilers =>
+        createReconcilers({ ...shared, knowsOthers, logger, onFatal }, leader, signal, stopping.signal),
+    };
     const opening = lineage.open(async (decided) =>
       stack.use(await Replica.open({ ...decided, checkpointMs }, replicaDeps)),
     );
@@ -195,12 +196,7 @@ export class Broker {
     );
     const shared = { clock: gatewayClock, group: config.group, backend: router };
     const knowsOthers = (): boolean => config$.value.namesrv.length === 0 || directory.knowsGroups;
-    reconcilers.push(
-      stack.use(new SettingsReconciler({ ...shared, knowsOthers })),
-      stack.use(new PlacementReconciler(shared)),
-      stack.use(new Migrator(shared)),
-      stack.use(new ExpiryConfirmer(shared)),
-    );
+    stack.defer(() => stopping.abort());
     const forward = createForwardService({
       clock: gatewayClock,
       groupName: config.group,
@@ -217,8 +213,8 @@ export class Broker {
         admit: (socket) => openFiles.admit(socket, 'peer'),
       }),
     );
+    const ownGroup = stack.use(followOwnGroup({ config, directory, replica, clock: systemClock }));
     replica.start();
-    reconcilers.push(stack.use(followOwnGroup({ config, directory, replica, clock: systemClock })));
     stack.use(reportIdleness(replica, logger, systemClock));
     const watch = stack.use(await watchNameServers(config, security));
     directory.follow(watch.state$);
@@ -247,7 +243,7 @@ export class Broker {
         diagnostics: () => security.diagnostics(authenticator),
         replica: localReplica(config, replica, { readiness, recentSends, busyClients, directory, lineage }),
         history: stack.use(
-          recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger }),
+          recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger, onFatal }),
         ),
         pull: (...pull) => (isFollowing(replica) ? pullFromFollower(replica.store, ...pull) : undefined),
         ...localInventory(config$, { clock: gatewayClock, replica, security, logger, stack }),

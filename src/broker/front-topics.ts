@@ -1,6 +1,5 @@
 import type { BrokerConfig } from '../config/types.ts';
 import type { Outcome } from '../errors/outcome.ts';
-import type { ClusterBackend } from '../gateway/backend.ts';
 import { isMissing } from '../gateway/forward/topic-places.ts';
 import type { Operation } from '../gateway/operations/operation.ts';
 import { takePlacement } from '../gateway/operations/placements.ts';
@@ -11,19 +10,11 @@ import { ownersOf, placed, spread, type Placement } from '../model/placement.ts'
 import { claimsTopic } from '../model/sessions/claims.ts';
 import { frontProblem } from '../model/front-topics.ts';
 import type { TopicConfig, TopicStatus } from '../model/topics.ts';
-import type { Clock } from '../runtime/clock.ts';
 import type { Leader } from '../store/leader/leader.ts';
 import { sessionTopicProblem } from '../store/leader/sessions/topic-check.ts';
-
-interface RepairDeps {
-  readonly clock: Clock;
-  /** The name of the local broker group. */
-  readonly group: string;
-  readonly backend: Pick<ClusterBackend, 'call'>;
-}
+import { callLimits, type ReconcilerContext } from './reconcilers/context.ts';
 
 const responseMs = 1000;
-const never = new AbortController().signal;
 
 /** Returns a problem for each enabled front whose topic has settings with which it cannot serve clients. */
 export function frontProblems(
@@ -46,29 +37,26 @@ export function frontProblems(
  * Takes the next step in returning a spread front topic to its home. Such a topic cannot have sessions. Other producers may have
  * used it, so the repair first routes their sends to the home, and never deletes a part that has messages.
  */
-export async function repairFrontTopic(
-  deps: RepairDeps,
-  session: Leader,
-  config: TopicConfig,
-): Promise<void> {
+export async function repairFrontTopic(context: ReconcilerContext, config: TopicConfig): Promise<void> {
+  const { leader } = context;
   const { name, placement } = config;
   if (placement === undefined) return;
-  const others = session.placements.othersOf(config);
-  const [home, version] = [[deps.group], placement.version + 1];
+  const others = leader.placements.othersOf(config);
+  const [home, version] = [[context.group], placement.version + 1];
   const replace = (next: Placement): Promise<void> =>
-    new Promise((resolve) => session.placements.replace(config, { ...next, goal: home }, () => resolve()));
+    new Promise((resolve) => leader.placements.replace(config, { ...next, goal: home }, () => resolve()));
   // Sessions need the queue id 0, so a home with other queue ids must recreate the topic.
   const dropped = placement.home === 0 ? others : [...others, ...home];
-  const fenced = await callEach(deps, others, takePlacement, (brokerGroup) => ({
+  const fenced = await callEach(context, others, takePlacement, (brokerGroup) => ({
     brokerGroup,
     config,
     consumers: [],
   }));
-  const parts = await callEach(deps, dropped, describeTopic, () => name);
+  const parts = await callEach(context, dropped, describeTopic, () => name);
   if (fenced === undefined || parts?.every(isEmpty) !== true) return;
-  if (ownersOf(placement).join() !== deps.group) return replace(spread(placement, home, version));
-  if ((await callEach(deps, others, deleteTopic, () => name)) === undefined) return;
-  await (placement.home === 0 ? replace(placed(home, version)) : recreate(session, config, parts.at(-1)));
+  if (ownersOf(placement).join() !== context.group) return replace(spread(placement, home, version));
+  if ((await callEach(context, others, deleteTopic, () => name)) === undefined) return;
+  await (placement.home === 0 ? replace(placed(home, version)) : recreate(leader, config, parts.at(-1)));
 }
 
 /** Recreates the local part as a single-group topic, unless a message has arrived since `seen`. */
@@ -95,7 +83,7 @@ function isEmpty({ pending, queues }: TopicStatus): boolean {
 
 /** Returns the results of the broker groups that still have the topic, or undefined if a request failed. */
 async function callEach<Req, Res>(
-  { backend, clock }: RepairDeps,
+  context: ReconcilerContext,
   groups: readonly string[],
   operation: Operation<Req, Res>,
   requestFor: (group: string) => Req,
@@ -103,8 +91,8 @@ async function callEach<Req, Res>(
   const results: Res[] = [];
   for (const group of groups) {
     const route = { to: 'broker group', brokerGroup: () => group } as const;
-    const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
-    const outcome = await backend.call({ ...operation, route }, requestFor(group), limits);
+    const limits = callLimits(context, responseMs);
+    const outcome = await context.backend.call({ ...operation, route }, requestFor(group), limits);
     if (outcome.kind === 'done') results.push(outcome.value);
     else if (!isMissing(outcome)) return undefined;
   }

@@ -1,4 +1,4 @@
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, toError } from '../errors/flotilla-error.ts';
 
 /**
  * Whether the error has an operating system code such as EIO, EACCES or EMFILE. Such an error does not imply that the stored data
@@ -48,4 +48,11 @@ export async function unlessRefused<T>(action: Promise<T>): Promise<T | undefine
 export function storageError(error: unknown, what: string): unknown {
   if (!isDiskError(error)) return error;
   return new FlotillaError('STORAGE_FAILED', `${what}: ${error.message}`, { cause: error });
+}
+
+/** A sync has failed with an I/O error. The process must stop, because a retry could report success for lost data. */
+export class SyncError extends FlotillaError {
+  constructor(path: string, cause: unknown) {
+    super('STORAGE_FAILED', `${path} could not be synced: ${toError(cause).message}`, { cause });
+  }
 }

@@ -3,6 +3,7 @@ import { Checkpointer } from '../../src/broker/replica/checkpointer.ts';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import { toIndex, type Index } from '../../src/raft/core/types.ts';
 import { FakeClock } from '../support/fake-clock.ts';
+import { failOnFatal } from '../support/tasks.ts';
 
 /** Records when checkpoints start and when they are written. */
 class FakeStore {
@@ -40,12 +41,11 @@ function setUp(t: ExecutionContext) {
   const clock = new FakeClock();
   const store = new FakeStore();
   const disk = { durable: 1000 };
-  const onFailed = (error: Error): void => t.fail(error.message);
   const checkpointer = new Checkpointer(5000, {
     clock,
     store,
     durable: () => toIndex(disk.durable),
-    onFailed,
+    ...failOnFatal,
   });
   t.teardown(async () => checkpointer[Symbol.asyncDispose]());
   const pass = async (ms: number): Promise<void> => {
@@ -66,8 +66,7 @@ test('a stop abandons a checkpoint that takes more than five seconds', async (t)
   });
   store.checkpoint = () => flush;
   store.apply(7, 100);
-  const onFailed = (error: Error): void => t.fail(error.message);
-  const checkpointer = new Checkpointer(500, { clock, store, durable: () => toIndex(7), onFailed });
+  const checkpointer = new Checkpointer(500, { clock, store, durable: () => toIndex(7), ...failOnFatal });
   clock.advance(1000);
   const stopped = checkpointer[Symbol.asyncDispose]();
   clock.advance(5000);

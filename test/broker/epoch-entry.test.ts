@@ -15,6 +15,7 @@ import { systemClock } from '../../src/runtime/clock.ts';
 import { addFile, openFiles, orders, rangesOf } from '../commitlog/queue-transfer.ts';
 import { within } from '../support/wait.ts';
 import { FakeNode } from './fake-node.ts';
+import { rethrow } from '../support/tasks.ts';
 
 const epoch = 1_000_000_000;
 
@@ -116,7 +117,7 @@ test('R65 a member drops the lost messages from its queue files before it enters
         },
       },
     },
-    { clock: systemClock, logger: silentSink },
+    { clock: systemClock, onFatal: rethrow, logger: silentSink },
   );
   await within(30_000, () => entered.length > 0, 'it enters');
   t.deepEqual(entered[0], [

@@ -65,7 +65,7 @@ function open(t: ExecutionContext): Rig {
     },
     boundaries: { has: () => disk.image },
     onAdvanced: () => void done.push('core'),
-    onFailed: (error) => t.fail(error.message),
+    onFatal: (error) => t.fail(error.message),
   });
   const runCheck = async (): Promise<void> => {
     clock.advance(500);

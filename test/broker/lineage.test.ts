@@ -16,6 +16,7 @@ import { toTerm } from '../../src/raft/core/types.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import { tempDir } from '../support/temp-dir.ts';
+import { rethrow } from '../support/tasks.ts';
 
 const url = 'file:///archive';
 const term = toTerm(3);
@@ -58,6 +59,7 @@ function depsOf(t: ExecutionContext, world: World): WatchDeps & { clock: FakeClo
   return {
     clock: new FakeClock(),
     logger: pino({ level: 'silent' }),
+    onFatal: rethrow,
     home: { disk: systemDisk, dir: tempDir(t) },
     surroundings: {
       listings: () => Promise.resolve(world.listing === undefined ? [] : [world.listing]),

@@ -23,6 +23,7 @@ import { openLevelDb } from '../../src/store/checkpoint/state-db.ts';
 import { LogDriver, logOptions, segmentBytes, tempDir } from '../commitlog/helpers.ts';
 import { nothingListed, plain, sendGroup } from '../store/support.ts';
 import { dumpState } from '../store/state-dump.ts';
+import { fakeHost } from '../store/fake-host.ts';
 
 interface Opened extends OpenedStore {
   readonly log: LogDriver;
@@ -72,6 +73,7 @@ function lead({ store, log }: Opened): { session: Leader; settle: () => void } {
     }),
   );
   const session = store.lead({
+    host: fakeHost(),
     term,
     now: () => 1_000_000,
     format: () => dataFormats.newest,

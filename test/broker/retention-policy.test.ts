@@ -1,13 +1,13 @@
 import test from 'ava';
 import { ClockFence } from '../../src/broker/storage/retention/clock-fence.ts';
 import {
-  nextLegacyFloor,
   nextMove,
   noConsumerBudget,
   type MoveView,
   type RetentionView,
 } from '../../src/broker/storage/retention/retention-policy.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
+import { nextLegacyFloor } from '../../src/broker/storage/retention/legacy-retention.ts';
 
 const segmentBytes = 100;
 const unlimited = Number.MAX_SAFE_INTEGER;

@@ -8,6 +8,8 @@ import { ReplicatedState } from '../../src/store/state.ts';
 import { FakeQueues } from '../store/fake-queues.ts';
 import { FakeLog } from '../store/fake-log.ts';
 import { FakeClock } from '../support/fake-clock.ts';
+import { FlotillaError, InvariantError } from '../../src/errors/flotilla-error.ts';
+import { SyncError } from '../../src/runtime/disk-error.ts';
 
 const segmentBytes = 1000;
 const maxAgeMs = 60_000;
@@ -24,6 +26,9 @@ interface FakeLeader {
   readonly retention: Retention;
   /** The floors that retention proposed. */
   readonly floors: number[];
+/** The errors with which the next reads of the log fail. */
+readonly readErrors: Error[];
+readonly fatal: Error[];
 }
 
 /** A leader of a log of six segments. */
@@ -31,6 +36,8 @@ function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past =
   const clock = new FakeClock();
   const writtenMs = clock.wallMs() - idleMs;
   const floors: number[] = [];
+const readErrors: Error[] = [];
+const fatal: Error[] = [];
   const queues = new FakeQueues();
   const state = new ReplicatedState(queues, 1024);
   state.lastTimestampMs = writtenMs;
@@ -51,16 +58,21 @@ function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past =
       boundaries: () => [1, 2, 3, 4, 5].map((i) => ({ index: toIndex(10 * i), position: segmentBytes * i })),
       floor: { index: toIndex(0), term: toTerm(0), end: 0, chain: Buffer.alloc(8), config: noConfig },
       bytesBetween: (from, to) => to - from,
-      read: async (from) => [began(from)],
+      read: async (from) => {
+const error = readErrors.shift();
+if (error !== undefined) throw error;
+return [began(from)];
+},
       stats: { ...noStats, endPosition: 5.5 * segmentBytes },
     },
     store: { persistedIndex: toIndex(60), log: new FakeLog(), queues, state },
     settings: { maxAgeMs: Math.max(maxAgeMs, 2 * idleMs), maxBytes: Number.MAX_SAFE_INTEGER, minSegments: 2 },
     logger,
+    onFatal: (error) => void fatal.push(error),
     hasLeader: () => true,
     session: () => ({
       time: { appliedMs: () => clock.wallMs() },
-      advanceFloor: ({ position }) => void floors.push(position),
+      advanceLegacyFloor: ({ position }) => void floors.push(position),
       moveFloor: ({ position }) => void floors.push(position),
       trims: {
         isEnabled: hasQueueFiles,
@@ -80,7 +92,7 @@ function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past =
     spaceShort: () => false,
     neededFrom: () => undefined,
   });
-  return { clock, retention, floors };
+  return { clock, retention, floors, readErrors, fatal };
 }
 
 const noConfig = { version: 1, members: [] };
@@ -169,3 +181,25 @@ test('S10 a distrusted clock is logged once, and once more when it is trusted ag
   t.is(lines.length, 3, 'a new suspicion is reported again');
   retention[Symbol.dispose]();
 });
+
+for (const [format, hasQueueFiles] of [['with queue files', true], ['in older formats', false]] as const) {
+test(`a violated invariant or a failed sync in retention is fatal ${format}`, async (t) => {
+for (const error of [new InvariantError('broken'), new SyncError('/data', new Error('EIO'))]) {
+const { clock, floors, readErrors, fatal } = lead({ hasQueueFiles });
+readErrors.push(error);
+await pass(clock, 2 * maxAgeMs);
+t.deepEqual({ fatal, floors }, { fatal: [error], floors: [] });
+}
+});
+
+test(`retention continues after transient errors ${format}, and warns once`, async (t) => {
+const { lines, logger } = listen();
+const { clock, floors, readErrors, fatal } = lead({ hasQueueFiles, logger });
+for (const code of ['ENOSPC', 'EMFILE', 'ECONNREFUSED']) readErrors.push(Object.assign(new Error(code), { code }));
+for (const code of ['DISK_FULL', 'STORAGE_FAILED', 'NOT_LEADER', 'CLOSED'] as const) readErrors.push(new FlotillaError(code, code));
+await pass(clock, 2 * maxAgeMs);
+t.deepEqual({ fatal, readErrors }, { fatal: [], readErrors: [] });
+t.is(floors.length, 1);
+t.is(lines.length, 1);
+});
+}

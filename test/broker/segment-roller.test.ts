@@ -9,6 +9,7 @@ import { toIndex } from '../../src/raft/core/types.ts';
 import { draft, initialConfig, type LogDriver } from '../commitlog/helpers.ts';
 import { SimMachine } from '../commitlog/sim-machine.ts';
 import { FakeClock } from '../support/fake-clock.ts';
+import { rethrow } from '../support/tasks.ts';
 
 const [mib, gib, hourMs] = [2 ** 20, 2 ** 30, 3_600_000];
 const retention = { maxAgeMs: 72 * hourMs, maxBytes: Number.MAX_SAFE_INTEGER, minSegments: 2 };
@@ -33,7 +34,8 @@ class FakeLeader {
       space: this.space,
       boundaries: { bytesAt: () => undefined },
       retention: { ...retention, maxAgeMs: 12 * 60_000 },
-      logger: { info: note, warn: note, error: note },
+      logger: { warn: note, error: note },
+      onFatal: rethrow,
       format: () => dataFormats.earlySegmentEnds,
       session: () => ({
         beginSegment: (reply) => {

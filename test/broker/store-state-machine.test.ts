@@ -13,6 +13,8 @@ import { FakeLog } from '../store/fake-log.ts';
 import { nothingListed, plain, oneSegment } from '../store/support.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
+import { fakeHost } from '../store/fake-host.ts';
+import { noReconcilers } from '../../chaos/sim/world/no-reconcilers.ts';
 
 const emptyDb: OpenStateDb = async () => ({
   get: async () => undefined,
@@ -26,7 +28,7 @@ class Harness {
   readonly clock = new FakeClock();
   readonly log: FakeLog;
   readonly state: StoreStateMachine;
-  /** One item for each call of `onLeading`. */
+  /** True for each start of a term, and false for each end. */
   readonly leading: boolean[] = [];
   /** How long the previous leader led after its last entry, in ms, as reported to each session. */
   readonly ledFor: number[] = [];
@@ -37,13 +39,16 @@ class Harness {
     this.state = new StoreStateMachine(store, {
       clock: this.clock,
       electionTimeoutMs: 1_000,
-      ackEarly: false,
+      host: fakeHost,
       format: () => dataFormats.newest,
       index: nothingListed,
       disk: () => ({ level: 'none', oldestEnd: 0 }),
       confirm: (reply) => reply(true),
-      onWork: () => undefined,
-      onLeading: (session) => this.leading.push(session !== undefined),
+      createReconcilers: () => noReconcilers,
+      onLeading: (_leader, signal) => {
+        this.leading.push(true);
+        signal.addEventListener('abort', () => this.leading.push(false));
+      },
     });
   }
 

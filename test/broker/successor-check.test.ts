@@ -7,6 +7,7 @@ import type { BatchInfo } from '../../src/raft/driver/raft-log.ts';
 import type { FetchRequest } from '../../src/raft/driver/transport/transport.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import { FakeNode } from './fake-node.ts';
+import { failOnFatal } from '../support/tasks.ts';
 
 const voter = (id: string): Member => ({ id, role: 'voter', diskId: `disk-${id}`, address: `${id}:1` });
 
@@ -32,6 +33,7 @@ function setUp(t: ExecutionContext, theirs: (index: number) => BatchInfo | undef
   });
   node.become('follower', undefined);
   const check = new SuccessorCheck({
+    ...failOnFatal,
     clock,
     node,
     log: { floor, read: (from) => Promise.resolve(from <= node.last ? [entry(from)] : []) },

@@ -88,9 +88,9 @@ test('evicted messages do not count as held, and neither do the copies and the l
   const whole = held();
   await mark(world, 0, 50);
   t.true(whole > 10_000 && Math.abs(held() - whole / 2) <= 1);
-  holdings.copiesFrom = () => 0;
+  world.host.archive.copiesFrom = () => 0;
   t.is(held(), whole);
-  holdings.isArchiving = () => true;
+  world.host.archive.isArchiving = true;
   t.is(held(), 0);
 });
 

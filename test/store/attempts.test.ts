@@ -138,9 +138,9 @@ test('no message overtakes a message of its message group that cannot be dead-le
   t.deepEqual(show(await take(world, { batchSize: 1 })), ['a0#1']);
   t.deepEqual(await take(world), []);
   world.nowMs += 10_000;
-  world.session.copiesBelow = 0;
+  world.host.disk.copiesBelow = 0;
   t.deepEqual(show(await take(world)), []);
-  world.session.copiesBelow = Infinity;
+  world.host.disk.copiesBelow = Infinity;
   world.nowMs += 1000;
   t.deepEqual(show([...(await take(world)), ...(await take(world))]), ['a1#1']);
 });
@@ -196,11 +196,11 @@ test('a message that cannot be dead-lettered now stays undelivered and is moved 
   await send(world, { id: 'a' });
   await take(world);
   world.nowMs += 10_000;
-  world.session.copiesBelow = 0;
+  world.host.disk.copiesBelow = 0;
   t.deepEqual(await take(world), []);
   await world.settle();
   t.is(world.store.state.topics.get(one.name)?.progress('workers', 0)?.leased, 1);
-  world.session.copiesBelow = Infinity;
+  world.host.disk.copiesBelow = Infinity;
   world.nowMs += 1000;
   t.deepEqual(await take(world), []);
   await world.settle();

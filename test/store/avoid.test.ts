@@ -178,10 +178,10 @@ test('a new leader starts out accepting sends', async (t) => {
 
 test('a full disk and a full queue also redirect sends', async (t) => {
   await using world = await open(shared, { maxPendingBytes: 1000 });
-  world.session.diskFull = true;
+  world.host.disk.isFull = true;
   t.like(await sendRedirectable(world, 'a'), elsewhere);
   t.like(await sendRedirectable(world, 'a', { isRedirectable: false }), { code: 'DISK_FULL' });
-  world.session.diskFull = false;
+  world.host.disk.isFull = false;
   const issue = (id: string): readonly Outcome<SendResult>[] =>
     world.issue<SendResult>((reply) => send.run(world.session, redirectableOf(id), reply)).outcomes;
   const outcomes = Array.from({ length: 10 }, (_, at) => issue(`m${at}`));

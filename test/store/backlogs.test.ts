@@ -64,7 +64,7 @@ async function open(...topics: Partial<TopicConfig>[]): Promise<World> {
 
 test('S38 a backlog that fills the disk stops only its own topic, until it is consumed', async (t) => {
   await using world = await open({}, { name: 'quiet' }, { name: 'clicks', unconsumed: 'drop' });
-  world.session.sends.isolation.disk = budget;
+  world.host.disk.load = budget;
   for (let i = 0; i < 55; i++) t.is(await send(world, 'orders', `a${i}`), 'done');
   for (let i = 0; i < 15; i++) await send(world, 'orders', `b${i}`);
   t.regex(
@@ -80,7 +80,7 @@ test('S38 a backlog that fills the disk stops only its own topic, until it is co
 
 test('S38 beside a refused topic, a consumed topic has room while one message awaits redelivery', async (t) => {
   await using world = await open({}, { name: 'clicks' });
-  world.session.sends.isolation.disk = budget;
+  world.host.disk.load = budget;
   for (let i = 0; i < 70; i++) await send(world, 'orders', `a${i}`);
   await send(world, 'clicks', 'lost');
   await receive(world, 'clicks');
@@ -94,7 +94,7 @@ test('S38 thirty growing backlogs leave room for a consumed topic', async (t) =>
   const heavy = Array.from({ length: 30 }, (_, i) => ({ name: `heavy${i}` }));
   await using world = await open({}, ...heavy);
   const { isolation } = world.session.sends;
-  isolation.disk = budget;
+  world.host.disk.load = budget;
   for (let round = 0; round < 6; round++)
     for (const { name } of heavy) {
       await send(world, name, `m${round}`);
@@ -106,7 +106,7 @@ test('S38 thirty growing backlogs leave room for a consumed topic', async (t) =>
 
 test('a flood of dead letters stops the topic that feeds it, and is reported before it expires', async (t) => {
   await using world = await open({});
-  world.session.sends.isolation.disk = budget;
+  world.host.disk.load = budget;
   let letters = 0;
   for (; letters < 100 && (await send(world, 'orders', `m${letters}`)) === 'done'; letters++) {
     const handle = (await receive(world, 'orders'))[0]?.handle ?? '';
@@ -124,7 +124,7 @@ test('a flood of dead letters stops the topic that feeds it, and is reported bef
 test('sends wait for a running cleanup, but not for one that makes no progress', async (t) => {
   await using world = await open({});
   let dataBytes = 900_000;
-  world.session.sends.isolation.disk = { ...budget, dataBytes: () => dataBytes };
+  world.host.disk.load = { ...budget, dataBytes: () => dataBytes };
   const result = start(world, 'orders', 'a');
   await pass(world, 100);
   t.is(result(), 'waiting');

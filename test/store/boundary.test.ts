@@ -109,7 +109,9 @@ test('S20 the floor of the replicated state only rises, is stored, and readers l
   const queues = new FakeQueues();
   await using world = await busyWorld(queues);
   for (const position of [300, 200])
-    await world.value((reply) => world.session.advanceFloor({ index: position / 100, position }, reply));
+    await world.value((reply) =>
+      world.session.advanceLegacyFloor({ index: position / 100, position }, reply),
+    );
   t.deepEqual(world.store.state.floor, { index: toIndex(3), position: 300 });
   t.is(queues.readableFrom, 300);
   t.is(encodeCommand({ kind: 'advanceFloor', index: 3, position: 300 }).length, 10);
@@ -122,7 +124,7 @@ test('S20 the floor of the replicated state only rises, is stored, and readers l
 
 test('DISK_FULL refuses messages, while consumers and retention continue', async (t) => {
   await using world = await busyWorld();
-  world.session.diskFull = true;
+  world.host.disk.isFull = true;
   const refusal = await world.request((reply) => world.session.sends.send(sendGroup({ id: 'late' }), reply));
   t.like(refusal, { kind: 'refused', code: 'DISK_FULL' });
   t.true(
@@ -132,8 +134,8 @@ test('DISK_FULL refuses messages, while consumers and retention continue', async
       )
     ).length > 0,
   );
-  await world.value((reply) => world.session.advanceFloor({ index: 3, position: 300 }, reply));
-  world.session.diskFull = false;
+  await world.value((reply) => world.session.advanceLegacyFloor({ index: 3, position: 300 }, reply));
+  world.host.disk.isFull = false;
   t.is(
     (await world.request((reply) => world.session.sends.send(sendGroup({ id: 'late' }), reply))).kind,
     'done',

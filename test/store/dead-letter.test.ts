@@ -154,9 +154,9 @@ for (const [limit, copiesBelow] of [
 test('at the hard limit, a message beyond the oldest segment stays where it is', async (t) => {
   await using world = await open('m0');
   const [m0] = await receive(world);
-  world.session.copiesBelow = 0;
+  world.host.disk.copiesBelow = 0;
   t.like(await give(world, m0), { kind: 'refused', code: 'DISK_FULL' });
-  world.session.copiesBelow = Infinity;
+  world.host.disk.copiesBelow = Infinity;
   world.nowMs += 10_000;
   t.deepEqual(idsOf(await receive(world)), ['m0']);
 });

@@ -312,7 +312,7 @@ class MixedClients {
     const { session } = this.world;
     return (done) => {
       this.responses += 1;
-      if (done) session.advanceFloor({ index: index - 1, position: offset }, this.reply());
+      if (done) session.advanceLegacyFloor({ index: index - 1, position: offset }, this.reply());
     };
   }
 

@@ -145,7 +145,7 @@ test('a leader refuses a filter that it cannot compile', async (t) => {
 test('clients of one consumer group with different filters are reported, once, with both sides', async (t) => {
   await using world = await open();
   const conflicts: SubscriptionConflict[] = [];
-  world.session.onConflict = (conflict) => conflicts.push(conflict);
+  world.host.onConflict = (conflict) => conflicts.push(conflict);
   const poll = (clientId: string, filter: FilterExpression, group = 'workers') =>
     receive(world, { clientId, filter, group });
   await send(world, [{ id: 'a', tag: 'a' }]);
@@ -183,7 +183,7 @@ test('clients of one consumer group with different filters are reported, once, w
 test('filters of disconnected clients cause no conflict', async (t) => {
   await using world = await open();
   const conflicts: SubscriptionConflict[] = [];
-  world.session.onConflict = (conflict) => conflicts.push(conflict);
+  world.host.onConflict = (conflict) => conflicts.push(conflict);
   await receive(world, { clientId: 'old', filter: tags('a') });
   world.session.clientGone('old');
   await receive(world, { clientId: 'new', filter: tags('b') });
@@ -202,7 +202,7 @@ test('filters of disconnected clients cause no conflict', async (t) => {
 test('the filters that are remembered for a consumer group are bounded', async (t) => {
   await using world = await open();
   const sides: number[] = [];
-  world.session.onConflict = (conflict) => sides.push(conflict.sides.length);
+  world.host.onConflict = (conflict) => sides.push(conflict.sides.length);
   for (let i = 0; i < 50; i++) await receive(world, { clientId: `c${i}`, filter: tags(`t${i}`) });
   t.is(Math.max(...sides), 8);
   t.is(world.session.conflicts, 1);

@@ -176,7 +176,7 @@ test('a multi-group topic expires only after a confirmation, unless a consumer h
   await using world = await open(minuteMs, { placement: placed(['g0'], 1) });
   await wait(world, 5);
   const confirmations: (() => void)[] = [];
-  world.session.idleExpiry.confirm = () =>
+  world.host.otherGroups().confirmExpiry = () =>
     new Promise((resolve) => void confirmations.push(() => resolve('expired')));
   await wait(world, 2);
   t.is(confirmations.length, 1);

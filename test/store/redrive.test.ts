@@ -222,9 +222,9 @@ test('a redrive is refused for other topics, on a full disk and into a topic of 
     world.request((reply) => world.session.redrives.redrive({ ...whole, ...change }, reply));
   t.like(await request({ topic: one.name }), { kind: 'refused', code: 'INVALID_ARGUMENT' });
   t.like(await request({ topic: '%DLQ%nobody' }), { kind: 'refused', code: 'TOPIC_NOT_FOUND' });
-  world.session.diskFull = true;
+  world.host.disk.isFull = true;
   t.like(await request({}), { kind: 'refused', code: 'DISK_FULL' });
-  world.session.diskFull = false;
+  world.host.disk.isFull = false;
   await world.value((reply) => world.session.topics.create({ ...one, name: 'fifo', type: 'FIFO' }, reply));
   const { problem, skipped } = await redrive(world, { to: 'fifo' });
   t.is(skipped, 1);

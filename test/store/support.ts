@@ -25,6 +25,7 @@ import { FakeLog } from './fake-log.ts';
 import { FakeQueues } from './fake-queues.ts';
 import { messageRecord as M, messageView } from '../../src/model/message/message-record.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
+import { fakeHost, type FakeHost } from './fake-host.ts';
 
 export const plain: TopicConfig = { name: 'orders', type: 'NORMAL', queues: 2, permission: 'READ_WRITE' };
 
@@ -152,6 +153,9 @@ export class World implements AsyncDisposable {
   readonly options: Partial<StoreOptions>;
   store: Store;
   session: Leader;
+  /** The current leader's host. An election replaces it. */
+  host: FakeHost = fakeHost();
+  #termAbort = new AbortController();
   nowMs = 1_000_000;
   /** Responds when the leader session asks for a leadership confirmation. */
   confirm: ConfirmLeadership = (reply) => reply(true);
@@ -194,6 +198,7 @@ export class World implements AsyncDisposable {
     );
     this.store.apply(this.log.append(start, this.term));
     return this.store.lead({
+      host: this.host,
       term: toTerm(this.term),
       now: () => this.nowMs,
       format: () => this.format,
@@ -207,8 +212,16 @@ export class World implements AsyncDisposable {
   /** Another term on the same state, after some time without a leader. */
   elect(leaderlessMs?: number, index?: RecordIndex): void {
     this.session.resign();
+    this.#termAbort.abort();
+    this.#termAbort = new AbortController();
+    this.host = fakeHost();
     this.term += 1;
     this.session = this.#lead(leaderlessMs, index);
+  }
+
+  /** Aborts at the next election. */
+  get termSignal(): AbortSignal {
+    return this.#termAbort.signal;
   }
 
   #isDiskFull = false;
@@ -216,7 +229,7 @@ export class World implements AsyncDisposable {
   /** From now on the log accepts only essential drafts, as Raft does. @param copiesBelow Infinity stands for the soft limit */
   fillDisk(copiesBelow: number): void {
     this.#isDiskFull = true;
-    Object.assign(this.session, { diskFull: true, copiesBelow });
+    Object.assign(this.host.disk, { isFull: true, copiesBelow });
   }
 
   /** Gathers one draft and puts it into the log, not applied. */

@@ -212,7 +212,7 @@ test('growths are part of the state, also at boundaries, and are dropped with th
     [position - 1, 1],
     [position, 0],
   ] as const) {
-    await world.value((reply) => world.session.advanceFloor({ index: 1, position: floor }, reply));
+    await world.value((reply) => world.session.advanceLegacyFloor({ index: 1, position: floor }, reply));
     t.is(world.store.state.topics.get(plain.name)?.growths.length, left);
   }
   await world.store.checkpoint(world.log.last);

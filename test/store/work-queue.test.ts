@@ -18,6 +18,7 @@ function fullQueue(refusals = new Refusals()): WorkQueue {
     clock: () => 0,
     time: { storeMs: (ms) => ms, correction: () => undefined },
     refusals,
+    host: { onWork: () => undefined },
   });
   queue.submit(large);
   return queue;

@@ -1,9 +1,5 @@
 import { BehaviorSubject, type Observable } from 'rxjs';
-import { ExpiryConfirmer } from '../../../src/broker/reconcilers/expiry-confirmer.ts';
-import { SettingsReconciler } from '../../../src/broker/reconcilers/settings-reconciler.ts';
 import { followOwnGroup } from '../../../src/broker/local-view.ts';
-import { Migrator } from '../../../src/broker/reconcilers/migrator.ts';
-import { PlacementReconciler } from '../../../src/broker/reconcilers/placement-reconciler.ts';
 import type { Replica } from '../../../src/broker/replica/replica.ts';
 import type { ClusterBackend } from '../../../src/gateway/backend.ts';
 import type { CallLimits } from '../../../src/gateway/call-limits.ts';
@@ -16,13 +12,14 @@ import { ForwardSession } from '../../../src/gateway/forward/session.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Operation } from '../../../src/gateway/operations/operation.ts';
 import type { Reply } from '../../../src/store/api.ts';
-import type { BrokerGroupLeader, Leader } from '../../../src/store/leader/leader.ts';
+import type { BrokerGroupLeader } from '../../../src/store/leader/leader.ts';
 import type { EventLoop, Incarnation } from '../event-loop.ts';
 import type { SimClock } from '../platform/sim-clock.ts';
 import type { SimNameServer } from '../platform/sim-name-server.ts';
 import type { SimStreams } from '../platform/sim-streams.ts';
 import type { SimTransport } from '../platform/sim-transport.ts';
 import { settlingLeader } from './settling-leader.ts';
+import type { ReconcilerDeps } from '../../../src/broker/reconcilers/reconcilers.ts';
 
 interface GatewayNames {
   readonly id: string;
@@ -84,9 +81,9 @@ function watchOthers(
 
 /** The gateway of one broker incarnation: the production router, its cluster view, and the leader side of forwarding streams. */
 export class SimGateway {
+  readonly reconcilerDeps: Omit<ReconcilerDeps, 'logger' | 'onFatal'>;
   readonly #process: GatewayProcess;
   readonly #router: Router;
-  readonly #reconcilers: readonly Pick<PlacementReconciler, 'lead'>[];
   /** Caches the wrapper of each leader session, because the router compares them by identity. */
   readonly #settling = new WeakMap<BrokerGroupLeader, BrokerGroupLeader>();
 
@@ -118,14 +115,8 @@ export class SimGateway {
         return this.#router.call(...request);
       },
     };
-    const shared = { clock, group, backend };
     const knowsOthers = (): boolean => process.nameServer === undefined || directory.knowsGroups;
-    this.#reconcilers = [
-      new SettingsReconciler({ ...shared, knowsOthers }),
-      new PlacementReconciler(shared),
-      new Migrator(shared),
-      new ExpiryConfirmer(shared),
-    ];
+    this.reconcilerDeps = { clock, group, backend, knowsOthers };
     const stats = { streams: 0, requests: 0, overloaded: 0, malformed: 0 };
     const session = {
       clock,
@@ -136,11 +127,6 @@ export class SimGateway {
       stats,
     };
     streams.listen(id, incarnation, (stream) => new ForwardSession(stream, session));
-  }
-
-  /** Called with the session when the broker becomes leader, and with undefined when it steps down. */
-  lead(session: Leader | undefined): void {
-    for (const reconciler of this.#reconcilers) reconciler.lead(session);
   }
 
   /** The current time on the clock that deadlines use. */

@@ -20,6 +20,8 @@ import type { SimStreams } from '../platform/sim-streams.ts';
 import { SimGateway } from './gateway.ts';
 import { dataDir, noLock, replicaConfig, type NodeOptions } from './node-config.ts';
 import type { SimServer } from './rpc.ts';
+import { createReconcilers } from '../../../src/broker/reconcilers/reconcilers.ts';
+import { noReconcilers } from './no-reconcilers.ts';
 
 interface NodeEvents {
   started(node: SimNode): void;
@@ -246,6 +248,7 @@ export class SimNode implements SimServer {
     const isOld = this.options.upgradeAtMs !== undefined;
     const { site, archive } = this.options;
     const changing = { join: this.joins, preferredLeader: this.preferredLeader, retention: this.#retention };
+    const onFatal = (error: Error): void => this.#exit(incarnation, error);
     const replica: Replica<SimTransport> = await Replica.open(
       replicaConfig({ ...this.options, ...changing }),
       {
@@ -274,11 +277,16 @@ export class SimNode implements SimServer {
           ...silentSink,
           error: (_, message) => events.effect(`says: ${message.split(/[,;:]/)[0] ?? ''}`),
         },
-        onFatal: (error) => this.#exit(incarnation, error),
-        onLeading: (session) => {
-          if (incarnation.alive) this.#gateway?.lead(session);
-          this.#stopTrims();
-        },
+        onFatal,
+        createReconcilers: (leader, signal) =>
+          incarnation.alive && this.#gateway !== undefined
+            ? createReconcilers(
+                { ...this.#gateway.reconcilerDeps, logger: silentSink, onFatal },
+                leader,
+                signal,
+              )
+            : noReconcilers,
+        onLeading: () => this.#stopTrims(),
       },
     );
     if (!incarnation.alive) return;

@@ -1,5 +1,4 @@
-import { setMaxListeners } from 'node:events';
-import { asFlotillaError } from '../../errors/flotilla-error.ts';
+import { asFlotillaError, assert } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import type { ArchiveStatus } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -14,27 +13,32 @@ import { LeaderArchive } from './leader-archive.ts';
 import { LocalCopies, type CopyHost } from './local-copies.ts';
 import { acceptStore } from './presence.ts';
 import { RestoreJobs } from './restore/restore-jobs.ts';
+import { Tasks } from '../../runtime/tasks.ts';
+import type { ArchiveAccess } from '../../store/leader/host.ts';
 
 /** While the disk is filling up, the floor waits for an upload only this long. A longer wait would slow sends down. */
 const urgentWaitMs = 3000;
 
 /** A replica's continuous backup. It works while the replica leads a broker group that has an archive. */
-export class Archiver implements AsyncDisposable {
+export class Archiver implements ArchiveAccess, AsyncDisposable {
   readonly counters = { uploadedBytes: 0, failures: 0 };
   readonly #deps: ArchiveDeps;
   readonly #reader: ArchiveReader;
   readonly #followerCheck: FollowerCheck;
-  #abort = new AbortController();
+  readonly #tasks: Tasks;
+  /** The tasks of the current term, which a relocation of the archive restarts. */
+  #leaderTasks: Tasks | undefined;
+  #restores: RestoreJobs | undefined;
   #context: ArchiveContext | undefined;
   #run: LeaderArchive | undefined;
   #copies: LocalCopies | undefined;
   #ended: Promise<unknown> = Promise.resolve();
-  #isClosed = false;
 
   constructor(deps: ArchiveDeps, reader: ArchiveReader) {
     this.#deps = deps;
     this.#reader = reader;
-    this.#followerCheck = new FollowerCheck(deps);
+    this.#tasks = new Tasks(deps);
+    this.#followerCheck = new FollowerCheck(deps, this.#tasks);
   }
 
   /** Starts to manage the replica's copies of archived queue files. The caller disposes of the result. */
@@ -50,30 +54,43 @@ export class Archiver implements AsyncDisposable {
     return this.#copies?.evictedBytes ?? 0;
   }
 
-  /** Called with the new session when the replica becomes the leader, and with undefined when it steps down. */
-  lead(session: Leader | undefined): void {
-    this.#abort.abort();
-    this.#context = this.#run = undefined;
-    if (session === undefined || this.#isClosed) return;
-    this.#abort = new AbortController();
-    setMaxListeners(0, this.#abort.signal);
+  get restores(): RestoreJobs {
+    assert(this.#restores !== undefined, 'a topic restore has reached a broker that has never led');
+    return this.#restores;
+  }
+
+  get isArchiving(): boolean {
+    return this.#run?.takesQueueFiles === true;
+  }
+
+  copiesFrom(topic: string, queueId: number): number {
+    return unlessRefusedSync(() => this.#deps.queueFiles.list(topic, queueId), [])[0]?.start ?? Infinity;
+  }
+
+  /** Archives for one term of leadership, until `signal` aborts. */
+  startTerm(session: Leader, signal: AbortSignal): void {
+    signal.addEventListener('abort', () => this.#stopLeaderTasks());
+    this.#startLeaderTasks(session);
+  }
+
+  #stopLeaderTasks(): void {
+    this.#ended = Promise.all([this.#ended, this.#leaderTasks?.[Symbol.asyncDispose]()]);
+    this.#leaderTasks = this.#context = this.#run = undefined;
+  }
+
+  #startLeaderTasks(session: Leader): void {
+    this.#stopLeaderTasks();
+    const tasks = (this.#leaderTasks = new Tasks(this.#deps, this.#tasks.signal));
     this.#context = {
       ...this.#deps,
       session,
-      signal: this.#abort.signal,
+      signal: tasks.signal,
       counters: this.counters,
       takeSuspects: () => this.#copies?.takeSuspects() ?? [],
       hasSymptoms: () => this.#reader.problems.length + (this.#copies?.problems.length ?? 0) > 0,
     };
-    if (this.#url !== undefined) {
-      this.#run = new LeaderArchive(this.#context);
-      this.#ended = Promise.all([this.#ended, this.#run.ended]);
-    }
-    session.restores.service = new RestoreJobs(this.#context, this.#run);
-    const { holdings } = session.sends.isolation;
-    holdings.isArchiving = () => this.#run?.takesQueueFiles === true;
-    holdings.copiesFrom = (topic, queueId) =>
-      unlessRefusedSync(() => this.#deps.queueFiles.list(topic, queueId), [])[0]?.start ?? Infinity;
+    if (this.#url !== undefined) this.#run = new LeaderArchive(this.#context, tasks);
+    this.#restores = new RestoreJobs(this.#context, this.#run);
   }
 
   get #url(): string | undefined {
@@ -115,14 +132,13 @@ export class Archiver implements AsyncDisposable {
         code === 'CHANGE_REFUSED' ? message : `the archive cannot be read: ${message}`,
       );
     } finally {
-      if (this.#context === context) this.lead(context.session);
+      if (this.#context === context) this.#startLeaderTasks(context.session);
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isClosed = true;
-    this.lead(undefined);
-    await this.#followerCheck[Symbol.asyncDispose]();
+    this.#stopLeaderTasks();
+    await this.#tasks[Symbol.asyncDispose]();
     await this.#ended;
   }
 }

@@ -1,9 +1,8 @@
-import { toError } from '../../errors/flotilla-error.ts';
 import { archiveProblem, type ArchivedHistory } from '../../model/archive.ts';
 import { span } from '../../model/figures.ts';
-import { delay } from '../../runtime/clock.ts';
 import type { ArchiveDeps } from './context.ts';
 import { folderUrl } from './presence.ts';
+import { anyError, type Tasks } from '../../runtime/tasks.ts';
 
 const intervalMs = 10_000;
 const retryMs = 1000;
@@ -11,25 +10,28 @@ const retryMs = 1000;
 const staleMs = 60_000;
 
 /** Checks that a follower sees the store to which the leader uploads, because it needs that store as soon as it leads. */
-export class FollowerCheck implements AsyncDisposable {
+export class FollowerCheck {
   readonly #deps: ArchiveDeps;
-  readonly #abort = new AbortController();
-  readonly #running: Promise<void>;
+  readonly #signal: AbortSignal;
+  #hasFailed = false;
   #problem: string | undefined;
   #head: { readonly completeMs: number | undefined; readonly sinceMs: number } | undefined;
 
-  constructor(deps: ArchiveDeps) {
+  constructor(deps: ArchiveDeps, tasks: Tasks) {
     this.#deps = deps;
-    this.#running = this.#run();
+    this.#signal = tasks.signal;
+    if (deps.settings.url === undefined) return;
+    tasks.loop({
+      name: "the follower's archive check",
+      retries: anyError,
+      retryMs,
+      onRetry: ({ message }) => this.#report(`cannot be read: ${message}`),
+      run: () => this.#run(),
+    });
   }
 
   get problems(): readonly string[] {
     return this.#problem === undefined ? [] : [`${archiveProblem} ${this.#problem}`];
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#abort.abort();
-    await this.#running;
   }
 
   /** The history to which another broker uploads, if this broker has the same URL. */
@@ -41,31 +43,25 @@ export class FollowerCheck implements AsyncDisposable {
     return follows && current?.url === settings.url ? current : undefined;
   }
 
-  async #run(): Promise<void> {
-    const { clock, settings } = this.#deps;
-    const { signal } = this.#abort;
-    for (let hasFailed = false; settings.url !== undefined && !signal.aborted;) {
-      const history = this.#followed;
-      if (history === undefined) this.#head = undefined;
-      const problem =
-        history &&
-        (await this.#check(history).catch((error: unknown) => `cannot be read: ${toError(error).message}`));
-      // A single failed request is not worth a report.
-      this.#report(hasFailed ? problem : undefined);
-      hasFailed = problem !== undefined;
-      await delay(clock, hasFailed || history === undefined ? retryMs : intervalMs, signal);
-    }
+  async #run(): Promise<number> {
+    const history = this.#followed;
+    if (history === undefined) this.#head = undefined;
+    this.#report(history && (await this.#check(history)));
+    return this.#hasFailed || history === undefined ? retryMs : intervalMs;
   }
 
-  #report(problem: string | undefined): void {
-    if (problem !== undefined && this.#problem === undefined && !this.#abort.signal.aborted)
+  #report(found: string | undefined): void {
+    // A single failed request is not worth a report.
+    const problem = this.#hasFailed ? found : undefined;
+    this.#hasFailed = found !== undefined;
+    if (problem !== undefined && this.#problem === undefined && !this.#signal.aborted)
       this.#deps.logger.warn({ why: problem }, 'this broker cannot use the archive');
     this.#problem = problem;
   }
 
   async #check(history: ArchivedHistory): Promise<string | undefined> {
     const { clock, archives, settings } = this.#deps;
-    const { signal } = this.#abort;
+    const signal = this.#signal;
     const folder = archives.folderOf(history);
     const advice =
       'give this broker the same share or bucket as the leader, unless the leader reports a problem too';

@@ -1,5 +1,5 @@
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
-import { FlotillaError, InvariantError, toError } from '../../errors/flotilla-error.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { archiveProblem, type ArchivedHistory } from '../../model/archive.ts';
 import { span } from '../../model/figures.ts';
 import { delay } from '../../runtime/clock.ts';
@@ -11,8 +11,8 @@ import { openHistory, rivalsAt, rivalsText, supersedeEarlier } from './histories
 import { LogUploader } from './log-uploader.ts';
 import { requireStore, uploadFolder } from './presence.ts';
 import { deleteExpired } from './sweep.ts';
+import { anyError, type Tasks } from '../../runtime/tasks.ts';
 
-const retry = { firstMs: 250, longestMs: 5000 } as const;
 const headIntervalMs = 10_000;
 const baseIntervalMs = 250;
 /** Expired objects are deleted this many times per restore window, within the limits below. */
@@ -29,7 +29,7 @@ const check = { pauseFactor: 50, shortestMs: 10_000 } as const;
 const behindMs = 30_000;
 
 /** The archive's tasks, with the text that reports a failure of each. */
-const tasks = {
+const failureTexts = {
   open: 'is not in use',
   log: 'does not receive the log',
   head: 'cannot be updated',
@@ -43,21 +43,19 @@ const tasks = {
 /** Runs the archive's tasks for one term of leadership. Each retries on its own, and no send ever waits for one. */
 export class LeaderArchive {
   readonly context: ArchiveContext;
-  /** Resolves when all tasks have ended after the signal's abort. */
-  readonly ended: Promise<unknown>;
-  readonly #problems = new Map<keyof typeof tasks, string>();
+  readonly #tasks: Tasks;
+  readonly #problems = new Map<keyof typeof failureTexts, string>();
   /** What the last check and the scrub have found and could not repair. */
   readonly #findings = new Map<'check' | 'scrub', string>();
   readonly #sinceMs: number;
   #log: LogUploader | undefined;
 
-  constructor(context: ArchiveContext) {
+  constructor(context: ArchiveContext, tasks: Tasks) {
     this.context = context;
     this.#sinceMs = context.clock.monotonicMs();
-    this.ended = Promise.all([
-      this.#run(),
-      this.#repeat('supersede', () => requireStore(context).then(() => supersedeEarlier(context))),
-    ]);
+    this.#tasks = tasks;
+    tasks.loop({ name: 'the archive', run: () => this.#run() });
+    void this.#repeat('supersede', () => requireStore(context).then(() => supersedeEarlier(context)));
   }
 
   /** The index up to which the log is archived, or 0 while that is unknown. */
@@ -176,37 +174,33 @@ export class LeaderArchive {
   }
 
   /** Runs a step until it succeeds, and then again after each `everyMs`, if that is given. */
-  async #repeat(
-    task: keyof typeof tasks,
+  #repeat(
+    task: keyof typeof failureTexts,
     step: () => Promise<void>,
     { everyMs, retryMs }: { readonly everyMs?: number; readonly retryMs?: number } = {},
   ): Promise<void> {
-    const { clock, signal } = this.context;
-    for (let backoffMs = 0; !signal.aborted;) {
-      try {
+    return this.#tasks.loop({
+      name: `the archive's ${task} task`,
+      retries: anyError,
+      retryMs,
+      onRetry: (error) => this.#fail(task, error),
+      run: async () => {
         await step();
         this.#recover(task);
-        if (everyMs === undefined) return;
-        await delay(clock, everyMs, signal);
-      } catch (error) {
-        backoffMs = this.#problems.has(task) ? Math.min(2 * backoffMs, retry.longestMs) : retry.firstMs;
-        this.#fail(task, toError(error));
-        await delay(clock, retryMs ?? backoffMs, signal);
-      }
-    }
+        return everyMs;
+      },
+    }).ended;
   }
 
-  #fail(task: keyof typeof tasks, error: Error): void {
-    const { counters, logger, signal, onFatal } = this.context;
-    if (signal.aborted) return;
-    if (error instanceof InvariantError) return onFatal(error);
+  #fail(task: keyof typeof failureTexts, error: Error): void {
+    const { counters, logger } = this.context;
     counters.failures += 1;
     if (!this.#problems.has(task))
-      logger.warn({ why: error.message }, `the archive ${tasks[task]}; the broker retries`);
-    this.#problems.set(task, `${tasks[task]}: ${error.message}`);
+      logger.warn({ why: error.message }, `the archive ${failureTexts[task]}; the broker retries`);
+    this.#problems.set(task, `${failureTexts[task]}: ${error.message}`);
   }
 
-  #recover(task: keyof typeof tasks): void {
+  #recover(task: keyof typeof failureTexts): void {
     if (this.#problems.delete(task) && !this.context.signal.aborted)
       this.context.logger.info({ task }, 'the archive works again');
   }

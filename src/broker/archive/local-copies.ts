@@ -1,9 +1,8 @@
-import { setMaxListeners } from 'node:events';
 import type { QueueObject } from '../../commitlog/archive/folder.ts';
 import { queueFileBytesMax } from '../../commitlog/queue-files/file-format.ts';
 import type { QueueFile } from '../../commitlog/queue-files/queue-file.ts';
 import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
-import { FlotillaError, InvariantError, toError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { inParallel } from '../../lifecycle/in-parallel.ts';
 import { archiveProblem } from '../../model/archive.ts';
 import type { Index } from '../../raft/core/types.ts';
@@ -14,6 +13,7 @@ import { Confirmation } from './confirmation.ts';
 import type { ArchiveDeps } from './context.ts';
 import { chooseEvictions, spareBytes, type DiskView, type LocalCopy } from './eviction-policy.ts';
 import { fetchCopies } from './peer-copies.ts';
+import { anyError, Tasks } from '../../runtime/tasks.ts';
 
 const tickMs = 250;
 /** A pass visits every copy, so the pause after it grows by 1 ms per this many copies. */
@@ -36,8 +36,7 @@ export class LocalCopies implements AsyncDisposable {
   evictedBytes = 0;
   readonly #deps: ArchiveDeps;
   readonly #host: CopyHost;
-  readonly #abort = new AbortController();
-  readonly #running: Promise<unknown>;
+  readonly #tasks: Tasks;
   /** The copies whose last confirmation failed. */
   readonly #unconfirmed = new WeakMap<QueueFile, { readonly atMs: number; readonly why?: string }>();
   readonly #failures = new Map<string, string>();
@@ -46,14 +45,12 @@ export class LocalCopies implements AsyncDisposable {
 
   constructor(deps: ArchiveDeps, host: CopyHost) {
     this.#deps = deps;
+    this.#tasks = new Tasks(deps);
     this.#host = host;
-    setMaxListeners(0, this.#abort.signal);
-    this.#running = Promise.all([
-      this.#repeat('cannot take the place of the local copies, so the broker keeps them', tickMs, () =>
-        this.#makeRoom(),
-      ),
-      this.#repeat('cannot take the place of a damaged local copy', retryMs, () => this.#refill()),
-    ]);
+    this.#start('cannot take the place of the local copies, so the broker keeps them', tickMs, () =>
+      this.#makeRoom(),
+    );
+    this.#start('cannot take the place of a damaged local copy', retryMs, () => this.#refill());
   }
 
   get problems(): readonly string[] {
@@ -67,29 +64,29 @@ export class LocalCopies implements AsyncDisposable {
 
   /** Whether the store is known to hold the range intact. */
   isInStore(range: QueueRange): Promise<boolean> {
-    return new Confirmation(this.#deps, this.#abort.signal).confirm(range).catch(() => false);
+    return new Confirmation(this.#deps, this.#tasks.signal).confirm(range).catch(() => false);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#abort.abort();
-    await this.#running;
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks[Symbol.asyncDispose]();
   }
 
-  async #repeat(what: string, everyMs: number, step: () => Promise<void>): Promise<void> {
-    const { clock, store, logger, onFatal } = this.#deps;
-    const { signal } = this.#abort;
-    for (; !signal.aborted; await delay(clock, everyMs, signal)) {
-      try {
+  #start(problem: string, pauseMs: number, step: () => Promise<void>): void {
+    const { store, logger } = this.#deps;
+    this.#tasks.loop({
+      name: 'the maintenance of local copies',
+      retries: anyError,
+      retryMs: pauseMs,
+      onRetry: ({ message: why }) => {
+        if (!this.#failures.has(problem)) logger.warn({ why }, `the archive ${problem}`);
+        this.#failures.set(problem, why);
+      },
+      run: async () => {
         if (store.state.archive.queueRows.size > 0 && !this.#host.isSeeding()) await step();
-        this.#failures.delete(what);
-      } catch (error) {
-        if (error instanceof InvariantError) return onFatal(error);
-        if (this.#abort.signal.aborted) return;
-        const why = toError(error).message;
-        if (!this.#failures.has(what)) logger.warn({ why }, `the archive ${what}`);
-        this.#failures.set(what, why);
-      }
-    }
+        this.#failures.delete(problem);
+        return pauseMs;
+      },
+    });
   }
 
   async #makeRoom(): Promise<void> {
@@ -104,14 +101,14 @@ export class LocalCopies implements AsyncDisposable {
       await this.#evict(chooseEvictions(due, excessBytes));
       if (excessBytes > 0) this.#requireConfirmed(copies);
     } finally {
-      await delay(clock, Math.floor(copies.length / copiesPerMs), this.#abort.signal);
+      await delay(clock, Math.floor(copies.length / copiesPerMs), this.#tasks.signal);
     }
   }
 
   /** Fetches the copies that only peers have, and evicts the damaged ones that no peer can replace. */
   async #refill(): Promise<void> {
     const { clock, store, queueFiles, settings } = this.#deps;
-    const { signal } = this.#abort;
+    const { signal } = this.#tasks;
     await caughtUp(this.#deps, signal);
     const { state } = store;
     const damaged = await this.#copies('damaged');
@@ -140,7 +137,7 @@ export class LocalCopies implements AsyncDisposable {
   async #copies(which: 'list' | 'damaged'): Promise<LocalCopy[]> {
     const { clock, store, queueFiles } = this.#deps;
     const { archive } = store.state;
-    const pacer = new Pacer(clock, this.#abort.signal);
+    const pacer = new Pacer(clock, this.#tasks.signal);
     const copies: LocalCopy[] = [];
     for (const { topic, queueId, from, to, history } of archive.ranges()) {
       for (const file of history.isOwned || which === 'damaged' ? queueFiles[which](topic, queueId) : []) {
@@ -154,7 +151,7 @@ export class LocalCopies implements AsyncDisposable {
 
   async #evict(copies: readonly LocalCopy[]): Promise<void> {
     const { clock, store, queueFiles } = this.#deps;
-    const { signal } = this.#abort;
+    const { signal } = this.#tasks;
     if (copies.length === 0) return;
     // After a restart, the state must still record these offsets as archived (S31).
     await this.#host.persist(store.state.appliedIndex, signal);

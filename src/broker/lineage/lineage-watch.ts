@@ -13,6 +13,7 @@ import { ownAddresses } from '../discovery.ts';
 import type { LineageDeps } from './bootstrap.ts';
 import { rehearsalAdvice } from './copies.ts';
 import type { HistoryState } from './surroundings.ts';
+import { Tasks } from '../../runtime/tasks.ts';
 
 const checkMs = 1000;
 /** A leader rewrites its history's head at least every 10 s, so it counts as stopped after this long. */
@@ -22,6 +23,7 @@ const staleMs = 900_000;
 
 export interface WatchDeps extends LineageDeps {
   readonly home: DataDir;
+  readonly onFatal: (error: Error) => void;
   readonly status: () => Pick<CoreStatus, 'term' | 'leader' | 'aloneRefusal'>;
   /** The broker group as a NameServer lists it now. */
   readonly listing: () => BrokerGroupInfo | undefined;
@@ -36,11 +38,10 @@ export interface WatchDeps extends LineageDeps {
 export class LineageWatch implements Disposable {
   readonly #config: BrokerConfig;
   readonly #deps: WatchDeps;
-  readonly #timer: Disposable;
+  readonly #tasks: Tasks;
   #isAbandoned: boolean;
   /** A leader never replicates to a copy whose original is running. */
   #hasHadLeader = false;
-  #isReading = false;
   #histories: readonly HistoryState[] | undefined;
   /** The newest head's time, when this broker first and last saw it, and whether it had seen an earlier one. */
   #head: { writtenMs: number; sinceMs: number; seenMs: number; hasChanged: boolean } | undefined;
@@ -50,8 +51,12 @@ export class LineageWatch implements Disposable {
     this.#deps = deps;
     this.#isAbandoned = deps.home.disk.exists(paths.abandoned(deps.home.dir));
     if (config.archive?.url === undefined) this.#histories = [];
-    this.#timer = deps.clock.every(checkMs, () => {
-      if (this.check()) void this.#readArchive();
+    this.#tasks = new Tasks(deps);
+    this.#tasks.every(checkMs, { name: 'the lineage check', run: () => void this.check() });
+    // A slow archive must not delay the check above.
+    this.#tasks.every(checkMs, {
+      name: 'the lineage check of the archive',
+      run: () => (this.check() ? this.#readArchive() : undefined),
     });
   }
 
@@ -102,21 +107,17 @@ export class LineageWatch implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#timer[Symbol.dispose]();
-    this.#isReading = false;
+    this.#tasks.stop();
   }
 
   async #readArchive(): Promise<void> {
-    if (this.#isReading) return;
-    this.#isReading = true;
     const histories = await this.#deps.surroundings.histories();
     // An archive that was lost with the other brokers must not prevent the recovery.
     this.#onHistories(histories instanceof Error ? [] : histories);
   }
 
   #onHistories(histories: readonly HistoryState[]): void {
-    if (!this.#isReading) return;
-    this.#isReading = false;
+    if (this.#tasks.signal.aborted) return;
     this.#histories = histories;
     const seenMs = this.#deps.clock.monotonicMs();
     const writtenMs = Math.max(0, ...histories.flatMap((each) => each.writtenMs ?? []));

@@ -75,17 +75,18 @@ export class Lineage {
     { node, store }: Replica,
     nameServers: WatchClient,
     stack: ResourceStack,
-    onCopy: (error: Error) => void,
+    onFatal: (error: Error) => void,
   ): LineageWatch {
     const abort = new AbortController();
     stack.defer(() => abort.abort());
     if (this.#disk !== undefined)
       void watchForOriginal(this.#config, this.#disk, this.#deps, abort.signal).then(
-        (error) => error && onCopy(error),
+        (error) => error && onFatal(error),
       );
     const watch = new LineageWatch(this.#config, {
       ...this.#deps,
       home: this.#home,
+      onFatal,
       status: () => node.status(),
       listing: () => {
         const { reachable, view } = nameServers.state;

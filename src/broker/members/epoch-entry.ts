@@ -3,9 +3,9 @@ import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
-import { delay, type Clock } from '../../runtime/clock.ts';
 import { truncateQueueFiles } from '../storage/queue-repair/truncate.ts';
 import { decodeVerdict, encodeQuery, verdictBytes, type ChainedLog } from './epoch-verdict.ts';
+import { anyError, Tasks, type TaskDeps } from '../../runtime/tasks.ts';
 
 const retryMs = 200;
 
@@ -17,8 +17,7 @@ interface EnteringReplica {
   readonly store: { readonly state: { readonly topics: Parameters<typeof truncateQueueFiles>[1] } };
 }
 
-interface EpochEntryDeps {
-  readonly clock: Clock;
+interface EpochEntryDeps extends TaskDeps {
   readonly logger: LogSink;
 }
 
@@ -29,41 +28,34 @@ interface EpochEntryDeps {
 export class EpochEntry implements AsyncDisposable {
   readonly #replica: EnteringReplica;
   readonly #deps: EpochEntryDeps;
-  readonly #abort = new AbortController();
+  readonly #tasks: Tasks;
   readonly #subscription: Subscription;
-  #running: Promise<void> | undefined;
+  #isStarted = false;
   /** The term of the last leader that found the logs to have diverged. */
   #refusedTerm = 0;
 
   constructor(replica: EnteringReplica, deps: EpochEntryDeps) {
     this.#replica = replica;
     this.#deps = deps;
+    this.#tasks = new Tasks(deps);
     this.#subscription = replica.node.soft$.pipe(filter(({ removed }) => removed)).subscribe(() => {
-      this.#running ??= this.#run();
+      if (this.#isStarted) return;
+      this.#isStarted = true;
+      const name = "the comparison with the new leader's log";
+      this.#tasks.loop({ name, retries: anyError, retryMs, run: () => this.#run() });
     });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#subscription.unsubscribe();
-    this.#abort.abort();
-    await this.#running;
+    await this.#tasks[Symbol.asyncDispose]();
   }
 
-  async #run(): Promise<void> {
-    const { clock, logger } = this.#deps;
-    const { signal } = this.#abort;
-    let hasWarned = false;
-    do {
-      try {
-        await this.#ask();
-      } catch (error) {
-        if (!hasWarned && !signal.aborted)
-          logger.warn({ err: error }, 'could not compare the log with that of the new leader; retrying');
-        hasWarned = true;
-      }
-      await delay(clock, retryMs, signal);
-    } while (this.#replica.node.soft.removed && !signal.aborted);
-    this.#running = undefined;
+  async #run(): Promise<number | undefined> {
+    this.#isStarted = this.#replica.node.soft.removed;
+    if (!this.#isStarted) return undefined;
+    await this.#ask();
+    return retryMs;
   }
 
   async #ask(): Promise<void> {
@@ -74,7 +66,7 @@ export class EpochEntry implements AsyncDisposable {
     const { term } = leader;
     const query = await encodeQuery(log, { term, commit, last, lastTerm, diskId: node.options.diskId });
     const request = { kind: 'epoch', query, bytes: verdictBytes } as const;
-    const verdict = decodeVerdict(query, await transport.fetch(leader.id, request, this.#abort.signal));
+    const verdict = decodeVerdict(query, await transport.fetch(leader.id, request, this.#tasks.signal));
     const facts = { leader: leader.id, term, commit, last };
     if (verdict === 'diverged') {
       this.#refusedTerm = term;

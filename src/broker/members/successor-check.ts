@@ -6,12 +6,11 @@ import { toIndex, type Member } from '../../raft/core/types.ts';
 import type { RaftLog } from '../../raft/driver/raft-log.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
-import type { Clock } from '../../runtime/clock.ts';
+import { anyError, Tasks, type FailureHandler, type TaskDeps } from '../../runtime/tasks.ts';
 
 const checkMs = 500;
 
-interface SuccessorCheckDeps {
-  readonly clock: Clock;
+interface SuccessorCheckDeps extends TaskDeps {
   readonly log: Pick<RaftLog, 'read'> & { readonly floor: Pick<LogFloor, 'index' | 'end' | 'chain'> };
   readonly node: Pick<RaftNode, 'status' | 'notify'>;
   readonly transport: Pick<Transport, 'diskOf' | 'fetch'>;
@@ -29,31 +28,29 @@ interface SuccessorCheckDeps {
  */
 export class SuccessorCheck implements AsyncDisposable {
   readonly #deps: SuccessorCheckDeps;
-  readonly #timer: Disposable;
-  readonly #abort = new AbortController();
-  #running: Promise<void> | undefined;
+  readonly #tasks: Tasks;
+  readonly #onFailure: FailureHandler;
 
   constructor(deps: SuccessorCheckDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.every(checkMs, () => this.#check());
+    this.#tasks = new Tasks(deps);
+    const name = 'the check of a replaced disk';
+    // A fetch is expected to fail while the member lacks the entry, so the failure is not logged.
+    this.#onFailure = this.#tasks.failureHandler({ name, retries: anyError, onRetry: () => undefined });
+    this.#tasks.every(checkMs, { name, run: () => this.#check() });
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#timer[Symbol.dispose]();
-    this.#abort.abort();
-    await this.#running;
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks[Symbol.asyncDispose]();
   }
 
-  #check(): void {
-    if (this.#running !== undefined) return;
+  #check(): Promise<void> | void {
     const status = this.#deps.node.status();
     // A leader cannot have missed a disk replacement, so it needs no check.
     if (status.role === 'leader') return;
     const strangers = status.config.members.filter((member) => this.#hasOtherDisk(member));
     if (strangers.length === 0) return;
-    this.#running = this.#askAll(strangers, status).finally(() => {
-      this.#running = undefined;
-    });
+    return this.#askAll(strangers, status);
   }
 
   #hasOtherDisk({ id, diskId }: Member): boolean {
@@ -66,8 +63,8 @@ export class SuccessorCheck implements AsyncDisposable {
     for (const { id: peer } of strangers) {
       const diskId = transport.diskOf(peer);
       // If the fetch fails, the next check retries it.
-      const holds = await this.#holdsOurLog(peer, status).catch(() => false);
-      if (holds && diskId !== undefined)
+      const holds = await this.#holdsOurLog(peer, status).catch(this.#onFailure);
+      if (holds === true && diskId !== undefined)
         node.notify({ kind: 'diskSucceeded', peer, diskId, configIndex: status.configIndex });
     }
   }
@@ -88,6 +85,6 @@ export class SuccessorCheck implements AsyncDisposable {
 
   #headerAt(peer: Member['id'], position: number): Promise<Buffer> {
     const request = { kind: 'log', position, bytes: batchHeader.bytes } as const;
-    return this.#deps.transport.fetch(peer, request, this.#abort.signal);
+    return this.#deps.transport.fetch(peer, request, this.#tasks.signal);
   }
 }

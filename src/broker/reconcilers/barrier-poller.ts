@@ -1,17 +1,11 @@
 import { done, type Outcome } from '../../errors/outcome.ts';
-import type { ClusterBackend } from '../../gateway/backend.ts';
 import { passedBarriers, queueEnds } from '../../gateway/operations/barriers.ts';
 import { firstQueueOf, topicQueuesMax } from '../../model/placement.ts';
-import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { QueueEnd } from '../../store/codecs/queue-ends.ts';
 import { highestEnds } from '../../store/topics/ordering-barriers.ts';
 import type { MovedQueues, Survivors } from '../../store/leader/placements/barriers.ts';
 import type { Leader } from '../../store/leader/leader.ts';
-
-interface BarrierPollerDeps {
-  readonly clock: Clock;
-  readonly backend: Pick<ClusterBackend, 'call'>;
-}
+import { callLimits, type ReconcilerContext } from './context.ts';
 
 /**
  * The response to a query for end offsets. Each queried queue has a list of end offsets, because its older messages may be spread
@@ -29,8 +23,7 @@ const passedMs = 1000;
  * The pause between two polls of another broker group. The pause grows by a constant factor after each poll, so it stays a small
  * fraction of the total wait.
  */
-const pauseMs = { least: 10, most: 1000, growth: 1.25 } as const;
-const never = new AbortController().signal;
+const pauseMs = { min: 10, max: 1000, growth: 1.25 } as const;
 
 /**
  * Preserves FIFO order for queues that moved to this broker group from another one. Each moved queue has an ordering barrier. The
@@ -41,54 +34,39 @@ const never = new AbortController().signal;
  * consumer groups have reached the end offset. The pending work is derived from the log, so a new leader resumes it.
  */
 export class BarrierPoller {
-  readonly #deps: BarrierPollerDeps;
-  #session: Leader | undefined;
+  readonly #context: ReconcilerContext;
+  readonly #leader: Leader;
   readonly #inFlight = new Set<string>();
-  readonly #pauses = new Set<Scheduled>();
 
-  constructor(deps: BarrierPollerDeps) {
-    this.#deps = deps;
+  constructor(context: ReconcilerContext) {
+    this.#context = context;
+    this.#leader = context.leader;
   }
 
-  /** Starts polling when this broker becomes leader. The caller passes undefined to stop polling when the broker steps down. */
-  lead(session: Leader | undefined): void {
-    this.#session = session;
-    this.#inFlight.clear();
-    for (const pause of this.#pauses) pause[Symbol.dispose]();
-    this.#pauses.clear();
-    if (session === undefined) return;
-    const { barriers } = session;
-    barriers.onArriving = (topic) => this.#poll(session, topic, () => this.#takeQueues(session, topic));
-    barriers.onWanted = (topic, group) =>
-      this.#poll(session, `${topic} ${group}`, () => this.#openBarriers(session, topic, group));
-    barriers.wakeAll();
+  start(): void {
+    this.#leader.barriers.wakeAll();
+  }
+
+  pollQueueEnds(topic: string): void {
+    this.#poll(topic, () => this.#takeQueues(topic));
+  }
+
+  pollProgress(topic: string, group: string): void {
+    this.#poll(`${topic} ${group}`, () => this.#openBarriers(topic, group));
   }
 
   /** Repeats `step` until it returns false. Does nothing if a polling loop with the same key (`what`) is already running. */
-  #poll(session: Leader, what: string, step: () => Promise<boolean>): void {
-    if (session !== this.#session || this.#inFlight.has(what)) return;
+  #poll(what: string, step: () => Promise<boolean>): void {
+    if (this.#inFlight.has(what)) return;
     this.#inFlight.add(what);
-    void this.#repeat(session, step).finally(() => {
-      if (session === this.#session) this.#inFlight.delete(what);
-    });
-  }
-
-  async #repeat(session: Leader, step: () => Promise<boolean>): Promise<void> {
-    for (let waitMs: number = pauseMs.least; await step();) {
-      if (session !== this.#session) return;
-      await this.#pause(waitMs);
-      waitMs = Math.min(pauseMs.most, waitMs * pauseMs.growth);
-    }
-  }
-
-  /** Waits for `ms`. The promise never resolves if leadership changes in the meantime. */
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const pause = this.#deps.clock.after(ms, () => {
-        this.#pauses.delete(pause);
-        resolve();
-      });
-      this.#pauses.add(pause);
+    let polls = 0;
+    this.#context.tasks.loop({
+      name: 'the poll of an ordering barrier',
+      run: async () => {
+        if (await step()) return Math.min(pauseMs.max, pauseMs.min * pauseMs.growth ** polls++);
+        this.#inFlight.delete(what);
+        return undefined;
+      },
     });
   }
 
@@ -96,7 +74,8 @@ export class BarrierPoller {
    * Fetches the end offsets that the topic's moved queues had on their former broker groups, and records the offsets in the log.
    * Returns false if there was nothing to fetch.
    */
-  async #takeQueues({ barriers }: Leader, topic: string): Promise<boolean> {
+  async #takeQueues(topic: string): Promise<boolean> {
+    const { barriers } = this.#leader;
     const queries = barriers.arriving(topic);
     await Promise.all(
       queries.map(async (query) => {
@@ -110,7 +89,7 @@ export class BarrierPoller {
   }
 
   #ends(query: MovedQueues): Promise<Outcome<Ends>> {
-    return this.#deps.backend.call(queueEnds, query, this.#limits(endsMs));
+    return this.#context.backend.call(queueEnds, query, callLimits(this.#context, endsMs));
   }
 
   /**
@@ -138,18 +117,19 @@ export class BarrierPoller {
     );
   }
 
-  async #openBarriers({ barriers }: Leader, topic: string, group: string): Promise<boolean> {
+  async #openBarriers(topic: string, group: string): Promise<boolean> {
+    const { barriers } = this.#leader;
     const queries = barriers.queries(topic, group);
     await Promise.all(
       queries.map(async (query) => {
-        const response = await this.#deps.backend.call(passedBarriers, query, this.#limits(passedMs));
+        const response = await this.#context.backend.call(
+          passedBarriers,
+          query,
+          callLimits(this.#context, passedMs),
+        );
         if (response.kind === 'done') barriers.recordResponses(query, response.value);
       }),
     );
     return queries.length > 0;
-  }
-
-  #limits(responseMs: number): { deadlineMs: number; signal: AbortSignal } {
-    return { deadlineMs: this.#deps.clock.monotonicMs() + responseMs, signal: never };
   }
 }

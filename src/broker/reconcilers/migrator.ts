@@ -1,20 +1,12 @@
-import type { ClusterBackend } from '../../gateway/backend.ts';
 import { hasLeader } from '../../gateway/forward/every-group.ts';
 import { setBrokerGroupMode } from '../../gateway/operations/settings-sync.ts';
 import { acceptMigrated } from '../../gateway/operations/send.ts';
 import { mark } from '../../marks/marks.ts';
-import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { SendRequest } from '../../store/api.ts';
 import { unversioned } from '../../store/settings/version.ts';
 import type { Leader } from '../../store/leader/leader.ts';
 import { relocate } from './relocator.ts';
-
-interface MigratorDeps {
-  readonly clock: Clock;
-  /** The name of the local broker group. */
-  readonly group: string;
-  readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
-}
+import { callLimits, type ReconcilerContext } from './context.ts';
 
 interface MigrationBatch {
   readonly brokerGroup: string;
@@ -26,7 +18,6 @@ const everyMs = 1000;
 /** How often it checks while topics are frozen. */
 const urgentMs = 100;
 const responseMs = 5000;
-const never = new AbortController().signal;
 
 /**
  * Moves messages from this broker group to other broker groups, in batches of limited size. It has two jobs:
@@ -36,42 +27,30 @@ const never = new AbortController().signal;
  *
  * The migrator runs on the leader. It stores its progress in the log, so the next leader resumes the work.
  */
-export class Migrator implements Disposable {
-  readonly #deps: MigratorDeps;
-  #session: Leader | undefined;
-  #timer: Scheduled | undefined;
+export class Migrator {
+  readonly #context: ReconcilerContext;
+  readonly #leader: Leader;
   #isRetirementAnnounced = false;
 
-  constructor(deps: MigratorDeps) {
-    this.#deps = deps;
+  constructor(context: ReconcilerContext) {
+    this.#context = context;
+    this.#leader = context.leader;
   }
 
-  /** Starts migrating when this broker becomes leader. The caller passes undefined to stop when the broker steps down. */
-  lead(session: Leader | undefined): void {
-    this.#timer?.[Symbol.dispose]();
-    this.#session = session;
-    this.#isRetirementAnnounced = false;
-    if (session === undefined) return;
-    session.redrives.deliver = (brokerGroup, request) => this.#deliver({ brokerGroup, request });
-    void this.#round(session);
+  start(): void {
+    this.#context.tasks.loop({ name: 'the migration to other broker groups', run: () => this.#round() });
   }
 
-  [Symbol.dispose](): void {
-    this.lead(undefined);
-  }
-
-  async #round(session: Leader): Promise<void> {
-    const isUrgent = await relocate(this.#deps, session, () => session === this.#session);
-    const others = this.#deps.backend.view.groups.filter(
-      (other) => other.name !== this.#deps.group && hasLeader(other),
+  async #round(): Promise<number> {
+    const isUrgent = await relocate(this.#context);
+    const others = this.#context.backend.view.groups.filter(
+      (other) => other.name !== this.#context.group && hasLeader(other),
     );
     const names = others.map(({ name }) => name);
-    const hasMoved =
-      (await this.#migratePending(session, names)) || (await this.#migrateDeadLetters(session, names));
-    if (!hasMoved) await this.#retire(session);
-    if (session !== this.#session) return;
-    const pauseMs = isUrgent ? urgentMs : everyMs;
-    this.#timer = this.#deps.clock.after(hasMoved ? 0 : pauseMs, () => void this.#round(session));
+    const hasMoved = (await this.#migratePending(names)) || (await this.#migrateDeadLetters(names));
+    if (hasMoved) return 0;
+    await this.#retire();
+    return isUrgent ? urgentMs : everyMs;
   }
 
   /**
@@ -79,23 +58,23 @@ export class Migrator implements Disposable {
    * repeats the notification, because the previous leader may have reached only some broker groups. The local brokers become idle
    * as soon as their own log records the departure, even if other broker groups have not recorded it yet.
    */
-  async #retire(session: Leader): Promise<void> {
-    const { group: name, backend, clock } = this.#deps;
-    const isRetired = session.brokerGroups.known.modeOf(name) === 'retired';
-    if (this.#isRetirementAnnounced || !(isRetired || session.remains.isOver)) return;
+  async #retire(): Promise<void> {
+    const { group: name, backend } = this.#context;
+    const isRetired = this.#leader.brokerGroups.known.modeOf(name) === 'retired';
+    if (this.#isRetirementAnnounced || !(isRetired || this.#leader.remains.isOver)) return;
     const record = { name, deleted: false, mode: 'retired', stamp: unversioned } as const;
-    const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
+    const limits = callLimits(this.#context, responseMs);
     this.#isRetirementAnnounced = (await backend.call(setBrokerGroupMode, record, limits)).kind === 'done';
   }
 
   /** Moves one batch of delayed messages and open transactions to other broker groups. Returns whether anything was moved. */
-  async #migratePending(session: Leader, others: readonly string[]): Promise<boolean> {
-    const { migrations } = session;
+  async #migratePending(others: readonly string[]): Promise<boolean> {
+    const { migrations } = this.#leader;
     await migrations.begin(others);
     const batches = await migrations.batches(others);
     const arrived = await Promise.all(
       batches.map(async (batch) => {
-        const isThere = await this.#migrateBatch(session, batch);
+        const isThere = await this.#migrateBatch(batch);
         if (!isThere) return false;
         mark('waitingCarried');
         await migrations.end(batch);
@@ -105,29 +84,33 @@ export class Migrator implements Disposable {
     return arrived.includes(true);
   }
 
-  async #migrateDeadLetters(session: Leader, others: readonly string[]): Promise<boolean> {
-    const batch = await session.letters.next(others);
+  async #migrateDeadLetters(others: readonly string[]): Promise<boolean> {
+    const batch = await this.#leader.letters.next(others);
     if (batch === undefined) return false;
-    const arrived = await Promise.all(batch.sends.map((send) => this.#migrateBatch(session, send)));
+    const arrived = await Promise.all(batch.sends.map((send) => this.#migrateBatch(send)));
     if (arrived.includes(false)) return false;
     await batch.end();
     return true;
   }
 
-  async #migrateBatch(session: Leader, batch: MigrationBatch): Promise<boolean> {
-    if (session !== this.#session) return false;
-    const problem = await this.#deliver(batch);
-    session.remains.problem = problem ?? '';
+  async #migrateBatch(batch: MigrationBatch): Promise<boolean> {
+    if (this.#isStopped()) return false;
+    const problem = await this.deliver(batch);
+    this.#leader.remains.problem = problem ?? '';
     return problem === undefined;
   }
 
   /** Sends messages to another broker group. Returns undefined if that broker group stored them, and an error message otherwise. */
-  async #deliver({ brokerGroup, request }: MigrationBatch): Promise<string | undefined> {
-    const { backend, clock } = this.#deps;
-    const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
+  async deliver({ brokerGroup, request }: MigrationBatch): Promise<string | undefined> {
+    const { backend } = this.#context;
+    const limits = callLimits(this.#context, responseMs);
     const outcome = await backend.call(acceptMigrated, { ...request, brokerGroup }, limits);
     return outcome.kind === 'done'
       ? undefined
       : `broker group "${brokerGroup}" did not accept the messages: ${outcome.message}`;
+  }
+
+  #isStopped(): boolean {
+    return this.#context.tasks.signal.aborted;
   }
 }

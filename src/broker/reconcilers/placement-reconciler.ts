@@ -1,23 +1,15 @@
-import type { ClusterBackend } from '../../gateway/backend.ts';
 import { hasLeader } from '../../gateway/forward/every-group.ts';
 import { takePlacement } from '../../gateway/operations/placements.ts';
 import { formatOf } from '../../gateway/view/formats.ts';
 import { moveCooldownMs, homeOf, settled, versionOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { Situation } from '../../store/leader/placements/dealing.ts';
-import type { PlacedTopic } from '../../store/leader/placements/placements.ts';
 import type { Leader } from '../../store/leader/leader.ts';
-import { BarrierPoller } from './barrier-poller.ts';
 import { repairFrontTopic } from '../front-topics.ts';
-
-interface PlacementReconcilerDeps {
-  readonly clock: Clock;
-  /** The name of the local broker group. */
-  readonly group: string;
-  readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
-}
+import { callLimits, type ReconcilerContext } from './context.ts';
+import { inParallel } from '../../lifecycle/in-parallel.ts';
+import type { PlacedTopic } from '../../store/leader/host.ts';
 
 /** How long a new broker group must have had a leader without interruption before it is assigned slices of existing topics. */
 export const steadyMs = 60_000;
@@ -25,7 +17,6 @@ const everyMs = 1000;
 const responseMs = 1000;
 /** The maximum number of topics whose placements are updated concurrently. */
 const topicsAtOnce = 8;
-const never = new AbortController().signal;
 
 /**
  * The result of sending a topic's placement to another broker group.
@@ -45,11 +36,9 @@ type DeliveryResult = 'done' | 'failed' | 'away';
  *
  * Every step is idempotent and the remaining work is derived from the log, so a new leader resumes an unfinished move.
  */
-export class PlacementReconciler implements Disposable {
-  readonly #deps: PlacementReconcilerDeps;
-  readonly #barriers: BarrierPoller;
-  #session: Leader | undefined;
-  #timer: Scheduled | undefined;
+export class PlacementReconciler {
+  readonly #context: ReconcilerContext;
+  readonly #leader: Leader;
   /** The newest placement version that this leader has delivered to the other broker groups, keyed by topic. */
   readonly #delivered = new Map<string, number>();
   /**
@@ -63,42 +52,33 @@ export class PlacementReconciler implements Disposable {
    */
   readonly #ledSinceMs = new Map<string, number>();
 
-  constructor(deps: PlacementReconcilerDeps) {
-    this.#deps = deps;
-    this.#barriers = new BarrierPoller(deps);
+  constructor(context: ReconcilerContext) {
+    this.#context = context;
+    this.#leader = context.leader;
   }
 
-  /** Starts reconciling when this broker becomes leader. The caller passes undefined to stop when the broker steps down. */
-  lead(session: Leader | undefined): void {
-    this.#timer?.[Symbol.dispose]();
-    this.#session = session;
-    this.#delivered.clear();
-    this.#cooldowns.clear();
-    this.#barriers.lead(session);
-    this.#ledSinceMs.clear();
-    if (session === undefined) return;
-    session.placements.onDecided = (topic) => void this.#follow(session, topic);
-    void this.#round(session);
+  start(): void {
+    this.#context.tasks.loop({ name: 'the placement of topics', run: () => this.#round() });
   }
 
-  [Symbol.dispose](): void {
-    this.lead(undefined);
+  /** Sends a placement that this leader has just committed, without waiting for the next round. */
+  announce(topic: PlacedTopic): void {
+    this.#context.tasks.loop({ name: 'the delivery of a placement', run: () => this.#follow(topic) });
   }
 
-  async #round(session: Leader): Promise<void> {
-    await forEach(session.placements.moving(), (topic) => this.#follow(session, topic));
-    session.barriers.openGone();
-    await forEach(session.placements.spreadFrontTopics(), (config) =>
-      repairFrontTopic(this.#deps, session, config),
+  async #round(): Promise<number> {
+    await inParallel(this.#leader.placements.moving(), topicsAtOnce, (topic) => this.#follow(topic));
+    this.#leader.barriers.openGone();
+    await inParallel(this.#leader.placements.spreadFrontTopics(), topicsAtOnce, (config) =>
+      repairFrontTopic(this.#context, config),
     );
-    await this.#fetch(session);
-    await this.#deliverMissed(session);
-    const situation = this.#situation(session);
-    await forEach(session.placements.due(situation), (config) =>
-      this.#redistribute(session, config, situation),
+    await this.#fetch();
+    await this.#deliverMissed();
+    const situation = this.#situation();
+    await inParallel(this.#leader.placements.due(situation), topicsAtOnce, (config) =>
+      this.#redistribute(config, situation),
     );
-    if (session === this.#session)
-      this.#timer = this.#deps.clock.after(everyMs, () => void this.#round(session));
+    return everyMs;
   }
 
   /**
@@ -107,16 +87,16 @@ export class PlacementReconciler implements Disposable {
    * `consumers` list is safe, because consumer groups start at the first message of a topic's new queues, and retention keeps
    * those queues until the move is complete.
    */
-  async #fetch(session: Leader): Promise<void> {
-    const { groups } = this.#deps.backend.view;
+  async #fetch(): Promise<void> {
+    const { groups } = this.#context.backend.view;
     const led = new Set(groups.filter(hasLeader).map(({ name }) => name));
     for (const { topics } of groups)
       for (const config of topics.values()) {
         const { placement } = config;
         if (placement === undefined || led.has(homeOf(placement))) continue;
-        if (session.placements.lacks(config.name, placement))
+        if (this.#leader.placements.lacks(config.name, placement))
           await new Promise<void>((resolve) =>
-            session.placements.take({ config, consumers: [] }, () => resolve()),
+            this.#leader.placements.take({ config, consumers: [] }, () => resolve()),
           );
       }
   }
@@ -125,9 +105,9 @@ export class PlacementReconciler implements Disposable {
    * Sends the final placement of each completed slice move to the broker groups that missed it. A broker group misses a placement
    * if it has no leader when the move ends, or if it is created later under the name of a lost broker group.
    */
-  async #deliverMissed(session: Leader): Promise<void> {
-    const shown = new Map(this.#deps.backend.view.groups.map(({ name, topics }) => [name, topics]));
-    for (const { brokerGroup, topic } of session.placements.missed(shown))
+  async #deliverMissed(): Promise<void> {
+    const shown = new Map(this.#context.backend.view.groups.map(({ name, topics }) => [name, topics]));
+    for (const { brokerGroup, topic } of this.#leader.placements.missed(shown))
       await this.#deliverTo(brokerGroup, topic);
   }
 
@@ -136,14 +116,14 @@ export class PlacementReconciler implements Disposable {
    * because producers are blocked until all of those broker groups have applied the placement. This leader therefore sends the
    * placement itself, even if the placement names another broker group as the topic's home.
    */
-  async #redistribute(session: Leader, config: TopicConfig, situation: Situation): Promise<void> {
-    if (session !== this.#session || !(await this.#hasArrived(session, config))) return;
+  async #redistribute(config: TopicConfig, situation: Situation): Promise<void> {
+    if (this.#isStopped() || !(await this.#hasArrived(config))) return;
     const topic = await new Promise<PlacedTopic | undefined>((resolve) =>
-      session.placements.rebalance(config, situation, (outcome) =>
+      this.#leader.placements.rebalance(config, situation, (outcome) =>
         resolve(outcome.kind === 'done' ? outcome.value : undefined),
       ),
     );
-    if (topic !== undefined) await this.#follow(session, topic, true);
+    if (topic !== undefined) await this.#follow(topic, true);
   }
 
   /**
@@ -151,14 +131,18 @@ export class PlacementReconciler implements Disposable {
    * needed before the next move, because a previous home may have been lost while it was sending the placement. A broker group
    * that skipped a placement would take over queues without fetching their end offsets from the former owner.
    */
-  async #hasArrived({ placements }: Leader, config: TopicConfig): Promise<boolean> {
+  async #hasArrived(config: TopicConfig): Promise<boolean> {
+    const { placements } = this.#leader;
     if ((config.placement?.formerOwners.length ?? 0) === 0) return true;
     const outcomes = await this.#deliver({ config, consumers: [] }, placements.othersOf(config));
     return outcomes.every((outcome) => outcome === 'done') && placements.hasTaken(config.name);
   }
 
-  #situation({ brokerGroups: { known } }: Leader): Situation {
-    const { backend, clock } = this.#deps;
+  #situation(): Situation {
+    const {
+      brokerGroups: { known },
+    } = this.#leader;
+    const { backend, clock } = this.#context;
     const nowMs = clock.monotonicMs();
     const led = new Set<string>();
     for (const group of backend.view.groups)
@@ -181,29 +165,29 @@ export class PlacementReconciler implements Disposable {
    * cooldown has passed, also marks the move as complete.
    * @param isNew whether this leader has just decided the placement
    */
-  async #follow(session: Leader, topic: PlacedTopic, isNew = false): Promise<void> {
+  async #follow(topic: PlacedTopic, isNew = false): Promise<void> {
     const { name, placement } = topic.config;
-    if (session !== this.#session || placement === undefined) return;
+    if (this.#isStopped() || placement === undefined) return;
     const home = homeOf(placement);
-    const isHome = home === this.#deps.group;
+    const isHome = home === this.#context.group;
     // If this broker group is the topic's home or has just decided the placement, send the placement to all of the topic's other
     // broker groups. Otherwise, send it only to the home.
-    const others = session.placements
+    const others = this.#leader.placements
       .othersOf(topic.config)
       .filter((other) => isHome || isNew || other === home);
     if (this.#delivered.get(name) !== placement.version) {
       const outcomes = await this.#deliver(topic, others);
-      if (session !== this.#session) return;
-      if (outcomes.every((outcome) => outcome === 'done') && session.placements.hasTaken(name))
+      if (this.#isStopped()) return;
+      if (outcomes.every((outcome) => outcome === 'done') && this.#leader.placements.hasTaken(name))
         this.#delivered.set(name, placement.version);
     }
-    if (!isHome || this.#countCooldown(session, topic.config) < moveCooldownMs) return;
+    if (!isHome || this.#countCooldown(topic.config) < moveCooldownMs) return;
     // Deliver the placement again, so that consumer groups created since the move also start consuming the topic's new queues.
     // Broker groups without a leader are skipped.
     const end = { ...topic, config: { ...topic.config, placement: settled(placement) } };
     const outcomes = [...(await this.#deliver(topic, others)), ...(await this.#deliver(end, others))];
-    if (outcomes.includes('failed') || session !== this.#session) return;
-    await new Promise<void>((resolve) => session.placements.settle(topic, () => resolve()));
+    if (outcomes.includes('failed') || this.#isStopped()) return;
+    await new Promise<void>((resolve) => this.#leader.placements.settle(topic, () => resolve()));
     this.#delivered.delete(name);
     this.#cooldowns.delete(name);
   }
@@ -215,10 +199,11 @@ export class PlacementReconciler implements Disposable {
    * Each leader starts from the value in the log and adds the time measured by its own monotonic clock. No period is counted
    * twice and no wall clock is involved, so the cooldown can end late but never early.
    */
-  #countCooldown({ placements }: Leader, config: TopicConfig): number {
+  #countCooldown(config: TopicConfig): number {
+    const { placements } = this.#leader;
     const { name } = config;
     const version = versionOf(config);
-    const nowMs = this.#deps.clock.monotonicMs();
+    const nowMs = this.#context.clock.monotonicMs();
     const recordedMs = placements.cooldownElapsedMs(config);
     const cooldown = this.#cooldowns.get(name);
     if (cooldown?.version === version && recordedMs < moveCooldownMs) {
@@ -236,18 +221,14 @@ export class PlacementReconciler implements Disposable {
   }
 
   async #deliverTo(brokerGroup: string, topic: PlacedTopic): Promise<DeliveryResult> {
-    const { backend, clock } = this.#deps;
+    const { backend } = this.#context;
     if (!backend.view.groups.some((group) => group.name === brokerGroup && hasLeader(group))) return 'away';
-    const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
+    const limits = callLimits(this.#context, responseMs);
     const outcome = await backend.call(takePlacement, { ...topic, brokerGroup }, limits);
     return outcome.kind === 'done' ? 'done' : 'failed';
   }
-}
 
-async function forEach<T>(items: Iterable<T>, run: (item: T) => Promise<void>): Promise<void> {
-  const remaining = items[Symbol.iterator]();
-  const work = async (): Promise<void> => {
-    for (let next = remaining.next(); next.done !== true; next = remaining.next()) await run(next.value);
-  };
-  await Promise.all(Array.from({ length: topicsAtOnce }, work));
+  #isStopped(): boolean {
+    return this.#context.tasks.signal.aborted;
+  }
 }

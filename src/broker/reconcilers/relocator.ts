@@ -1,55 +1,40 @@
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import type { Outcome } from '../../errors/outcome.ts';
-import type { ClusterBackend } from '../../gateway/backend.ts';
 import type { Operation } from '../../gateway/operations/operation.ts';
 import { offerTopics, transferTopics } from '../../gateway/operations/relocations.ts';
 import type { RelocationPlan, RelocationStep } from '../../model/relocation.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { RelocationSource } from '../../store/leader/relocation/source.ts';
-import type { Leader } from '../../store/leader/leader.ts';
+import { everyGroupHas } from '../../model/setting-checks.ts';
 import { isMissing } from '../../gateway/forward/topic-places.ts';
 import { redirectBarriers } from '../../gateway/operations/barriers.ts';
 import { describeTopic } from '../../gateway/operations/topics.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { aliasesOf } from '../../model/queue-aliases.ts';
 import { isOrdered } from '../../model/topics.ts';
-import { everyGroupHas } from '../../model/setting-checks.ts';
-
-interface RelocatorDeps {
-  readonly clock: Clock;
-  /** The name of the local broker group. */
-  readonly group: string;
-  readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
-}
-
-interface AttemptDeps extends RelocatorDeps, Pick<Leader, 'placements'> {
-  readonly isLeader: () => boolean;
-}
+import { callLimits, type ReconcilerContext } from './context.ts';
+import { isFatal } from '../../runtime/tasks.ts';
 
 const responseMs = 10_000;
 /** The topics are frozen once a pass over their messages has copied no more than this. */
 const caughtUpBytes = 8 * 1024 * 1024;
 /** State is sent in smaller steps than messages, because applying it takes longer. */
 const stateStepBytes = 512 * 1024;
-const never = new AbortController().signal;
 
 /** Runs one round of the leader's relocation work. Returns whether the next round is urgent, because clients are waiting. */
-export async function relocate(
-  deps: RelocatorDeps,
-  session: Leader,
-  isLeader: () => boolean,
-): Promise<boolean> {
-  const { relocationSource: source } = session;
-  await session.relocationTarget.discardAbandoned();
-  await source.endCooldowns(session.letters);
+export async function relocate(context: ReconcilerContext): Promise<boolean> {
+  const { leader } = context;
+  const { relocationSource: source } = leader;
+  await leader.relocationTarget.discardAbandoned();
+  await source.endCooldowns(leader.letters);
   const { target } = source;
   try {
     if (target !== undefined) {
-      const attempt = new Attempt({ ...deps, isLeader, placements: session.placements }, source, target);
-      await (session.brokerGroups.known.isGone(target) ? attempt.resolveWithoutTarget() : attempt.run());
+      const attempt = new Attempt(context, source, target);
+      await (leader.brokerGroups.known.isGone(target) ? attempt.resolveWithoutTarget() : attempt.run());
     }
     source.problem = '';
   } catch (error) {
+    if (isFatal(error)) throw error;
     source.problem = `topics have not moved to broker group "${target ?? ''}" yet: ${toError(error).message}`;
   }
   return source.frozen.length > 0;
@@ -57,13 +42,13 @@ export async function relocate(
 
 /** One attempt to relocate topics. It throws at the first failure, and the next attempt keeps the messages that it has copied. */
 class Attempt {
-  readonly #deps: AttemptDeps;
+  readonly #context: ReconcilerContext;
   readonly #source: RelocationSource;
   readonly #target: string;
   #steps = 0;
 
-  constructor(deps: AttemptDeps, source: RelocationSource, target: string) {
-    this.#deps = deps;
+  constructor(context: ReconcilerContext, source: RelocationSource, target: string) {
+    this.#context = context;
     this.#source = source;
     this.#target = target;
   }
@@ -83,7 +68,7 @@ class Attempt {
 
   /** Ends a freeze whose target has left the cluster. That target may have activated the topics and relocated them again. */
   async resolveWithoutTarget(): Promise<void> {
-    const { backend, group } = this.#deps;
+    const { backend, group } = this.#context;
     // No other broker group shows whether a part has moved, and keeping it loses nothing.
     if (this.#source.frozenParts.length > 0) return void valueOf(await this.#source.thaw());
     const others = backend.view.groups.filter(({ name }) => name !== group && name !== this.#target);
@@ -125,7 +110,7 @@ class Attempt {
       if (isMissing(described)) continue;
       const { config, queues } = valueOf(described);
       const aliases = aliasesOf(queues).filter(({ from }) => part.has(from));
-      for (const brokerGroup of this.#deps.placements.othersOf(config))
+      for (const brokerGroup of this.#context.leader.placements.othersOf(config))
         await this.#call(redirectBarriers, { brokerGroup, topic, aliases });
     }
     return this.#source.leave();
@@ -134,7 +119,7 @@ class Attempt {
   async #offer(continues: boolean): Promise<RelocationPlan> {
     const offer = this.#source.offer(this.#target, continues);
     if (!this.#source.isPlain(offer))
-      valueOf(everyGroupHas(dataFormats.inheritedQueues, this.#deps.backend.view));
+      valueOf(everyGroupHas(dataFormats.inheritedQueues, this.#context.backend.view));
     const plan = await this.#call(offerTopics, { brokerGroup: this.#target, ...offer });
     const [stuck] = this.#source.follow(this.#target, offer, plan);
     if (stuck === undefined) return plan;
@@ -162,7 +147,7 @@ class Attempt {
   }
 
   #step({ attempt }: RelocationPlan, content: Partial<RelocationStep>): Promise<null> {
-    const step = { source: this.#deps.group, attempt, number: this.#steps++, records: [], isLast: false };
+    const step = { source: this.#context.group, attempt, number: this.#steps++, records: [], isLast: false };
     return this.#call(transferTopics, {
       brokerGroup: this.#target,
       state: Buffer.alloc(0),
@@ -176,9 +161,9 @@ class Attempt {
   }
 
   #request<Req, Res>(operation: Operation<Req, Res>, request: Req): Promise<Outcome<Res>> {
-    const { backend, clock, isLeader } = this.#deps;
-    if (!isLeader()) throw interrupted('this broker no longer leads its group');
-    const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
+    const { backend, tasks } = this.#context;
+    if (tasks.signal.aborted) throw interrupted('this broker no longer leads its group');
+    const limits = callLimits(this.#context, responseMs);
     return backend.call(operation, request, limits);
   }
 }

@@ -1,7 +1,8 @@
-import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Index } from '../../raft/core/types.ts';
-import { delay, type Clock, type Scheduled } from '../../runtime/clock.ts';
+import { delay } from '../../runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
+import { Tasks, type Task, type TaskDeps } from '../../runtime/tasks.ts';
 
 /**
  * A checkpoint starts once the log has grown by this many bytes since the last checkpoint. This roughly limits how much of the
@@ -13,15 +14,13 @@ const persistPollMs = 20;
 /** How long a shutdown waits for the final checkpoint. If the checkpoint is abandoned, the next start replays more of the log. */
 const stopMaxMs = 5000;
 
-interface CheckpointerDeps {
-  readonly clock: Clock;
+interface CheckpointerDeps extends TaskDeps {
   readonly store: Pick<
     Store,
     'appliedIndex' | 'persistedIndex' | 'hasCheckpoint' | 'unsavedBytes' | 'checkpoint'
   > & { readonly queues: Pick<Store['queues'], 'abandon'> };
   /** Returns the index of the last log entry that is synced to this disk. A checkpoint must never include later entries (I11). */
   durable(): Index;
-  onFailed(error: Error): void;
 }
 
 /**
@@ -31,23 +30,26 @@ interface CheckpointerDeps {
 export class Checkpointer implements AsyncDisposable {
   readonly #deps: CheckpointerDeps;
   readonly #intervalMs: number;
-  readonly #timer: Scheduled;
+  readonly #tasks: Tasks;
+  readonly #task: Task;
   #begunMs: number;
-  #running: Promise<void> | undefined;
 
   constructor(intervalMs: number, deps: CheckpointerDeps) {
     this.#deps = deps;
     this.#intervalMs = intervalMs;
     this.#begunMs = deps.clock.monotonicMs();
-    this.#timer = deps.clock.every(Math.min(checkIntervalMs, intervalMs), () => this.#check());
+    this.#tasks = new Tasks(deps);
+    this.#task = this.#tasks.every(Math.min(checkIntervalMs, intervalMs), {
+      name: 'the checkpoint',
+      run: () => this.#check(),
+    });
   }
 
   /** Stops the timer and writes a final checkpoint. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#timer[Symbol.dispose]();
     const { store, clock } = this.#deps;
     using _ = clock.after(stopMaxMs, () => store.queues.abandon());
-    await this.#running;
+    await this.#tasks[Symbol.asyncDispose]();
     await store.checkpoint(this.#deps.durable()).catch((error: unknown) => {
       if (!FlotillaError.is(error, 'CLOSED')) throw error;
     });
@@ -66,25 +68,17 @@ export class Checkpointer implements AsyncDisposable {
   /** Starts the next checkpoint ahead of schedule. */
   hurry(): void {
     this.#begunMs = -Infinity;
-    this.#check();
+    this.#task.hurry();
   }
 
-  #check(): void {
+  #check(): Promise<void> | void {
     const { store, clock } = this.#deps;
-    if (this.#running !== undefined || store.appliedIndex === store.persistedIndex) return;
+    if (store.appliedIndex === store.persistedIndex) return;
     if (!store.hasCheckpoint) {
       const nowMs = clock.monotonicMs();
       if (nowMs - this.#begunMs < this.#intervalMs && store.unsavedBytes < unsavedBytesMax) return;
       this.#begunMs = nowMs;
     }
-    this.#running = store.checkpoint(this.#deps.durable()).then(
-      () => {
-        this.#running = undefined;
-      },
-      (error: unknown) => {
-        this.#running = undefined;
-        if (!FlotillaError.is(error, 'CLOSED')) this.#deps.onFailed(toError(error));
-      },
-    );
+    return store.checkpoint(this.#deps.durable());
   }
 }

@@ -44,6 +44,8 @@ import { Seeder, type SeedProgress } from './seeder.ts';
 import type { OnPhase } from '../startup.ts';
 import { SuccessorCheck } from '../members/successor-check.ts';
 import type { MessageIndex } from '../../store/search/message-index.ts';
+import type { Reconcilers } from '../reconcilers/reconcilers.ts';
+import type { LeaderHost } from '../../store/leader/host.ts';
 
 const handOverMs = 2000;
 
@@ -68,8 +70,10 @@ interface ReplicaDeps<T extends Transport> {
   /** Called when the replica cannot continue because its disk failed or an invariant was violated. */
   readonly onFatal: (error: Error) => void;
   readonly onPhase?: OnPhase;
-  /** Called with the new leader session when this broker becomes leader, and with undefined when it steps down. */
-  readonly onLeading?: (session: Leader | undefined) => void;
+  /** Called at the start of each term of leadership. The signal aborts when the term ends. */
+  readonly createReconcilers: (leader: Leader, signal: AbortSignal) => Reconcilers;
+  /** Called when this broker starts to serve as leader. */
+  readonly onLeading?: () => void;
 }
 
 interface ReplicaConfig
@@ -82,15 +86,22 @@ interface ReplicaConfig
   readonly checkpointMs: number;
 }
 
-interface ReplicaParts {
-  readonly state: StoreStateMachine;
+interface ReplicaStorage {
+  readonly log: CommitLog;
+  readonly store: Store;
   readonly queues: ConsumeQueues;
+  readonly queueFiles: QueueFiles;
   readonly boundaries: BoundaryStates;
   readonly messageIndex: MessageIndex;
+  readonly archives: Archives;
+  readonly archiveReader: ArchiveReader;
+}
+
+interface ReplicaParts extends ReplicaStorage {
+  readonly state: StoreStateMachine;
   readonly seeder: Seeder;
   readonly queueRepair: QueueRepair;
   readonly archiver: Archiver;
-  readonly counters: { readonly expired: number };
   readonly config: ReplicaConfig;
 }
 
@@ -105,10 +116,11 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   readonly #parts: ReplicaParts;
   readonly #deps: ReplicaDeps<T>;
   readonly #stack: ResourceStack;
+  #expiredTransactions = 0;
   #storage: StorageServices | undefined;
 
   private constructor(
-    parts: Pick<Replica<T>, 'log' | 'store' | 'queueFiles' | 'node' | 'transport' | 'time'> & ReplicaParts,
+    parts: Pick<Replica<T>, 'node' | 'transport' | 'time'> & ReplicaParts,
     deps: ReplicaDeps<T>,
     stack: ResourceStack,
   ) {
@@ -126,68 +138,27 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   /** Opens the data directory and recovers the log and state. The replica takes part in Raft only after `start()` is called. */
   static async open<T extends Transport>(config: ReplicaConfig, deps: ReplicaDeps<T>): Promise<Replica<T>> {
     const { platform, logger, onFatal } = deps;
-    const { disk, random, openDb } = platform;
+    const { disk, random } = platform;
     const sabotage = new ReplicaSabotage(config);
     await using stack = new ResourceStack();
     const time: GroupClock = stack.use(new GroupClock(platform.clock, logger, () => opened));
     const { clock } = time;
-    await makeRoom(disk, config.dataDir, config.commitLog.disk);
-    const log = stack.use(await openReplicaLog(config, deps));
-    deps.onPhase?.('loading the replicated state');
-    const { store, queues, queueFiles, boundaries, resources } = await openStore({
-      disk,
-      random,
-      openDb,
-      dir: config.dataDir,
-      groupName: config.group,
-      segmentBytes: config.commitLog.segmentBytes,
-      log,
-      logger,
-      openTransport: () => platform.openTransport(log.identity),
-      skipRecords: config.commitLog.skipRecords,
-      skipQueueFileSync: config.sabotage.includes('drop-before-sync'),
-      readArchived: (...read) => archiveReader.read(...read),
-      limits: {
-        ...config.transactions,
-        avoid: config.avoid ?? defaultAvoidTable,
-        idleExpiryMs: config.idleExpiryMs ?? Infinity,
-        maxOfflineMessages: config.maxOfflineMessages ?? 0,
-        ...(config.quotas && { quotas: config.quotas }),
-        ...config.limits,
-        ...sabotage.limits,
-      },
-    });
-    stack.use(resources);
-    const archives = stack.use(new Archives(platform.openObjectStore));
-    const archiveReader: ArchiveReader = stack.use(new ArchiveReader(store, archives, clock));
+    const storage = await openStorage(config, deps, { stack, clock, sabotage });
+    const { log, store, queueFiles, boundaries, messageIndex, archiveReader } = storage;
     const transport = stack.use(platform.openTransport(log.identity));
     sabotage.intercept(transport);
-    sabotage.forget(store);
-    sabotage.breakCleanup(store, queueFiles);
-    const messageIndex = stack.use(
-      await openMessageIndex({ disk, dir: config.dataDir }, { clock, log, store, logger }),
-    );
-    const counters = { expired: 0 };
     const state = new StoreStateMachine(store, {
       clock,
       electionTimeoutMs: config.raft.electionTimeoutMs,
-      ackEarly: config.sabotage.includes('ack-early'),
       format: () => node.format,
       index: messageIndex,
       disk: () => ({ level: node.diskFull, oldestEnd: log.floor.end + config.commitLog.segmentBytes }),
       confirm: (reply) => node.readIndex((index) => reply(index !== undefined)),
-      onWork: () => node.wake(),
-      onLeading: (session) => {
-        reportLeading(logger, session);
-        if (session !== undefined) bindDisks(opened.#diskBinding);
-        archiver.lead(session);
-        deps.onLeading?.(session);
-        if (session === undefined) return;
-        sabotage.lead(session);
-        session.onExpired = (expired) => {
-          counters.expired += 1;
-          logger.warn({ ...expired }, 'a transaction expired; its message is kept for the operator');
-        };
+      host: () => opened.#leaderHost(),
+      createReconcilers: deps.createReconcilers,
+      onLeading: (leader, signal) => {
+        opened.#startTerm(leader, signal);
+        sabotage.lead(leader);
       },
     });
     const seeder = new Seeder({
@@ -222,9 +193,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       new QueueRepair({ clock, files: queueFiles, transport, replica, logger, onFatal }),
     );
     stack.use(seeder);
-    const storage = { log, store, queues, queueFiles, queueRepair, boundaries, messageIndex };
     const archiving = {
-      archives,
       transport,
       settings: config.archive ?? noArchive,
       sabotage: config.sabotage,
@@ -233,7 +202,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       new Archiver({ ...storage, ...archiving, clock, random, node, logger, onFatal }, archiveReader),
     );
     stack.defer(() => state.close());
-    const parts = { ...storage, archiver, seeder, node, transport, time, state, counters, config };
+    const parts = { ...storage, archiver, seeder, node, transport, time, state, queueRepair, config };
     const opened: Replica<T> = new Replica(parts, deps, stack.move());
     return opened;
   }
@@ -253,7 +222,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
 
   start(): void {
     const { node, log, transport } = this;
-    const { platform, logger } = this.#deps;
+    const { platform, logger, onFatal } = this.#deps;
     const { clock } = platform;
     node.start();
     // Hand over leadership to a broker whose ConsumeQueues are intact. The local ones are rebuilt at the next start.
@@ -266,8 +235,35 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     this.#storage = startStorageServices(this, { ...this.#parts, ...this.#deps }, this.#stack);
     this.#parts.state.space = this.#storage.space;
     this.#stack.use(keepDisksBound(this.#diskBinding));
-    this.#stack.use(new SuccessorCheck({ clock, log, node, transport }));
-    this.#stack.use(new EpochEntry(this, { clock, logger }));
+    this.#stack.use(new SuccessorCheck({ clock, log, node, transport, logger, onFatal }));
+    this.#stack.use(new EpochEntry(this, { clock, logger, onFatal }));
+  }
+
+  #leaderHost(): Omit<LeaderHost, 'disk' | 'otherGroups'> {
+    const { logger } = this.#deps;
+    return {
+      archive: this.archiver,
+      ackEarly: this.#parts.config.sabotage.includes('ack-early'),
+      onWork: () => this.node.wake(),
+      onConflict: (conflict) =>
+        logger.warn(
+          { ...conflict },
+          'clients of a consumer group use different filters for a topic; messages that one client skips are never delivered to the others',
+        ),
+      onExpired: (expired) => {
+        this.#expiredTransactions += 1;
+        logger.warn({ ...expired }, 'a transaction expired; its message is kept for the operator');
+      },
+    };
+  }
+
+  #startTerm(leader: Leader, signal: AbortSignal): void {
+    const { logger, onLeading } = this.#deps;
+    logger.info({ leading: true }, 'leading');
+    signal.addEventListener('abort', () => logger.info({ leading: false }, 'no longer leading'));
+    bindDisks(this.#diskBinding);
+    this.archiver.startTerm(leader, signal);
+    onLeading?.();
   }
 
   get #diskBinding(): DiskBindingDeps {
@@ -323,7 +319,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
 
   /** The number of transactions that expired while this broker was the leader. */
   get expiredTransactions(): number {
-    return this.#parts.counters.expired;
+    return this.#expiredTransactions;
   }
 
   /** Why the leader distrusts its wall clock and delays age-based retention. Undefined if it trusts the clock. */
@@ -365,14 +361,53 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   }
 }
 
-function reportLeading(logger: LogSink, session: Leader | undefined): void {
-  logger.info({ leading: session !== undefined }, session === undefined ? 'no longer leading' : 'leading');
-  if (session !== undefined)
-    session.onConflict = (conflict) =>
-      logger.warn(
-        { ...conflict },
-        'clients of a consumer group use different filters for a topic; messages that one client skips are never delivered to the others',
-      );
+/** Recovers the log, the replicated state and their indexes. `stack` closes them. */
+async function openStorage(
+  config: ReplicaConfig,
+  deps: ReplicaDeps<Transport>,
+  {
+    stack,
+    clock,
+    sabotage,
+  }: { readonly stack: ResourceStack; readonly clock: Clock; readonly sabotage: ReplicaSabotage },
+): Promise<ReplicaStorage> {
+  const { platform, logger } = deps;
+  const { disk, random, openDb } = platform;
+  await makeRoom(disk, config.dataDir, config.commitLog.disk);
+  const log = stack.use(await openReplicaLog(config, deps));
+  deps.onPhase?.('loading the replicated state');
+  const { store, queues, queueFiles, boundaries, resources } = await openStore({
+    disk,
+    random,
+    openDb,
+    dir: config.dataDir,
+    groupName: config.group,
+    segmentBytes: config.commitLog.segmentBytes,
+    log,
+    logger,
+    openTransport: () => platform.openTransport(log.identity),
+    skipRecords: config.commitLog.skipRecords,
+    skipQueueFileSync: config.sabotage.includes('drop-before-sync'),
+    readArchived: (...read) => archiveReader.read(...read),
+    limits: {
+      ...config.transactions,
+      avoid: config.avoid ?? defaultAvoidTable,
+      idleExpiryMs: config.idleExpiryMs ?? Infinity,
+      maxOfflineMessages: config.maxOfflineMessages ?? 0,
+      ...(config.quotas && { quotas: config.quotas }),
+      ...config.limits,
+      ...sabotage.limits,
+    },
+  });
+  stack.use(resources);
+  const archives = stack.use(new Archives(platform.openObjectStore));
+  const archiveReader: ArchiveReader = stack.use(new ArchiveReader(store, archives, clock));
+  sabotage.forget(store);
+  sabotage.breakCleanup(store, queueFiles);
+  const messageIndex = stack.use(
+    await openMessageIndex({ disk, dir: config.dataDir }, { clock, log, store, logger }),
+  );
+  return { log, store, queues, queueFiles, boundaries, messageIndex, archives, archiveReader };
 }
 
 /** Returns each member's peer address from the configuration file, keyed by member name. */

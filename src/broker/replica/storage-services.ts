@@ -30,6 +30,7 @@ import { UsageMonitor } from '../storage/usage/usage-monitor.ts';
 import type { MessageIndex } from '../../store/search/message-index.ts';
 import { repairPeers } from '../storage/queue-repair/repaired-replica.ts';
 import { Scrubber } from '../storage/scrub/scrubber.ts';
+import { Tasks } from '../../runtime/tasks.ts';
 
 const stallCheckMs = 1000;
 
@@ -74,13 +75,13 @@ export function startStorageServices(
   const { node, log, store } = replica;
   const { clock } = replica.time;
   const { config, queues, boundaries, platform, logger, onFatal } = deps;
+  const taskDeps = { clock, logger, onFatal };
   const bypass = new DamageBypass(replica, { clock, ...deps });
   const checkpointer = stack.use(
     new Checkpointer(config.checkpointMs, {
-      clock,
+      ...taskDeps,
       store,
       durable: () => toIndex(bypass.isInstalling ? 0 : Math.min(node.status().durable, log.syncedIndex)),
-      onFailed: onFatal,
     }),
   );
   const dataBytes = (): number => log.bytesBetween(0, Infinity) + replica.queueFiles.totalBytes;
@@ -92,7 +93,7 @@ export function startStorageServices(
     else retention.hurry();
   };
   const space = stack.use(new GroupSpace({ clock, node, local, dataBytes, onUrgent }));
-  const usage = stack.use(new UsageMonitor({ clock, replica, logger, budget: () => space.load }));
+  const usage = stack.use(new UsageMonitor({ ...taskDeps, replica, budget: () => space.load }));
   stack.use(new DiscardLog(store.discards, { clock, logger }));
   const persist = checkpointer.persist.bind(checkpointer);
   const files = { disk: platform.disk, dir: config.dataDir, queueFiles: replica.queueFiles, clock, logger };
@@ -107,35 +108,33 @@ export function startStorageServices(
     archive: copies,
     ...files,
   });
-  stack.use(
-    clock.every(stallCheckMs, () => {
+  stack.use(new Tasks(taskDeps)).every(stallCheckMs, {
+    name: 'the check for damaged segments',
+    run: () => {
       replica.queueRepair.setUncopied(copier.stalled);
       bypass.check();
-    }),
-  );
-  stack.use(new FileCleaner({ store, persist, isSeeding, onFailed: onFatal, ...files }));
+    },
+  });
+  stack.use(new FileCleaner({ store, persist, isSeeding, onFatal, ...files }));
   stack.use(
     new FloorApplier({
+      ...taskDeps,
       copier,
       persist,
-      clock,
       log,
       store,
       queues,
       boundaries,
-      logger,
       onAdvanced: (floor) => node.notify({ kind: 'floorAdvanced', floor }),
-      onFailed: onFatal,
     }),
   );
   stack.use(
     new SegmentRoller({
-      clock,
+      ...taskDeps,
       log,
       store,
       boundaries,
       space,
-      logger,
       retention: config.commitLog.retention,
       format: () => node.config.format,
       session: () => replica.session,
@@ -143,10 +142,9 @@ export function startStorageServices(
   );
   const retention = stack.use(
     new Retention({
-      clock,
+      ...taskDeps,
       log,
       store,
-      logger,
       segmentBytes: config.commitLog.segmentBytes,
       snapshots: boundaries,
       settings: config.commitLog.retention,

@@ -4,7 +4,7 @@ import type { BatchDraft, BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { StateMachine } from '../../raft/driver/state-machine.ts';
 import type { ErrorCode } from '../../errors/codes.ts';
 import { DurationHistogram } from '../../metrics/duration-histogram.ts';
-import type { Clock, Scheduled } from '../../runtime/clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { RecordIndex } from '../../store/search/log-finder.ts';
 import { LeaderClock } from '../../store/leader/leader-time.ts';
 import type { ConfirmLeadership } from '../../store/leader/reads.ts';
@@ -13,6 +13,9 @@ import type { Store } from '../../store/store.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { InvariantError, toError } from '../../errors/flotilla-error.ts';
 import { isDiskError } from '../../runtime/disk-error.ts';
+import type { DiskState, LeaderHost } from '../../store/leader/host.ts';
+import type { Reconcilers } from '../reconcilers/reconcilers.ts';
+import { unlimitedBudget } from '../../model/disk-usage.ts';
 
 const refusalCodes: Readonly<Record<ProposalRefusal, ErrorCode>> = {
   notLeader: 'NOT_LEADER',
@@ -27,8 +30,6 @@ const sessionTickMs = 50;
 interface StoreStateMachineOptions {
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
-  /** Injects a bug for tests: if true, the leader acknowledges sends before they are committed. */
-  readonly ackEarly: boolean;
   readonly confirm: ConfirmLeadership;
   /** Returns how full the disk is, and the CommitLog position at which the oldest segment ends. */
   readonly disk: () => { readonly level: DiskFullLevel; readonly oldestEnd: number };
@@ -36,10 +37,11 @@ interface StoreStateMachineOptions {
   readonly format: () => number;
   /** The search index that the leader uses to find message records in the log. */
   readonly index: RecordIndex;
-  /** Called when the leader has queued new writes. The Raft node must then collect them by calling `gather`. */
-  onWork(): void;
-  /** Called with the new leader session when this broker starts to serve as leader, and with undefined when it stops. */
-  onLeading(session: Leader | undefined): void;
+  /** Returns the parts of the leader's host that outlast a term. */
+  host(): Omit<LeaderHost, 'disk' | 'otherGroups'>;
+  createReconcilers(leader: Leader, signal: AbortSignal): Reconcilers;
+  /** Called when this broker starts to serve as leader. The signal aborts when its term ends. */
+  onLeading(leader: Leader, signal: AbortSignal): void;
 }
 
 /**
@@ -53,7 +55,7 @@ export class StoreStateMachine implements StateMachine {
   /** A histogram of the time from proposing a batch to committing it, measured while this broker is the leader. */
   readonly commitTimes: DurationHistogram = new DurationHistogram();
   /** The disk space of the whole broker group. It is set when the replica starts. */
-  space: Pick<GroupSpace, 'level' | 'load'> | undefined;
+  space: Pick<GroupSpace, 'level' | 'load' | 'roomBytes'> | undefined;
   readonly #store: Store;
   readonly #options: StoreStateMachineOptions;
   #soft: SoftState | undefined;
@@ -68,7 +70,7 @@ export class StoreStateMachine implements StateMachine {
   readonly #inFlight: { readonly index: Index; readonly proposedMs: number }[] = [];
   #session: Leader | undefined;
   #sessionTerm = -1;
-  #ticker: Scheduled | undefined;
+  #termAbort: AbortController | undefined;
 
   constructor(store: Store, options: StoreStateMachineOptions) {
     this.#store = store;
@@ -176,7 +178,9 @@ export class StoreStateMachine implements StateMachine {
     const idleMs = this.#leaderlessSinceMs - 2 * electionTimeoutMs - this.#newest.appliedMs;
     const ledUntilMs = this.#newest.madeMs + Math.max(0, idleMs);
     const soon = clock.soon.bind(clock);
+    const host = { ...this.#options.host(), disk: this.#diskState(), otherGroups: () => reconcilers };
     const session = this.#store.lead({
+      host,
       term: soft.term,
       now: time.now,
       wall: time,
@@ -186,21 +190,28 @@ export class StoreStateMachine implements StateMachine {
       index,
       soon,
     });
-    session.ackEarly = this.#options.ackEarly;
-    session.onWork = () => this.#options.onWork();
+    const { signal } = (this.#termAbort = new AbortController());
+    const reconcilers: Reconcilers = this.#options.createReconcilers(session, signal);
     this.#session = session;
-    this.#ticker = clock.every(sessionTickMs, () => this.#tick(session));
     this.#sessionTerm = soft.term;
-    this.#options.onLeading(session);
+    const ticker = clock.every(sessionTickMs, () => {
+      host.disk = this.#diskState();
+      session.tick();
+    });
+    signal.addEventListener('abort', () => ticker[Symbol.dispose]());
+    this.#options.onLeading(session, signal);
+    reconcilers.start();
   }
 
-  #tick(session: Leader): void {
+  #diskState(): DiskState {
     const { level: own, oldestEnd } = this.#options.disk();
     const level = own === 'none' ? (this.space?.level ?? own) : own;
-    if (this.space !== undefined) session.sends.isolation.disk = this.space.load;
-    session.diskFull = level !== 'none';
-    session.copiesBelow = level === 'hard' ? oldestEnd : Infinity;
-    session.tick();
+    return {
+      isFull: level !== 'none',
+      copiesBelow: level === 'hard' ? oldestEnd : Infinity,
+      roomBytes: this.space?.roomBytes ?? Infinity,
+      load: this.space?.load ?? { ...unlimitedBudget, dataBytes: () => 0 },
+    };
   }
 
   #resign(): void {
@@ -209,8 +220,7 @@ export class StoreStateMachine implements StateMachine {
     this.#session = undefined;
     this.#sessionTerm = -1;
     this.#inFlight.length = 0;
-    this.#ticker?.[Symbol.dispose]();
     session.resign();
-    this.#options.onLeading(undefined);
+    this.#termAbort?.abort();
   }
 }

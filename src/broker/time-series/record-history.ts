@@ -1,18 +1,15 @@
-import type { Logger } from 'pino';
 import type { ClusterDirectory } from '../../gateway/view/directory.ts';
 import type { SendTimes } from '../../metrics/send-times.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { Readiness } from '../readiness.ts';
 import type { Replica } from '../replica/replica.ts';
 import { HistoryRecorder } from './recorder.ts';
+import type { TaskDeps } from '../../runtime/tasks.ts';
 
-interface BrokerParts {
+interface BrokerParts extends TaskDeps {
   readonly replica: Replica;
   readonly readiness: Readiness;
   readonly directory: ClusterDirectory;
   readonly sendTimes: SendTimes;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /** A follower that has more committed entries than this left to apply is catching up, so its state does not describe the present. */
@@ -20,7 +17,7 @@ const unappliedEntriesMax = 256;
 
 /** Starts to record the history of a running broker. */
 export function recordHistory(broker: string, parts: BrokerParts): HistoryRecorder {
-  const { replica, readiness, directory, sendTimes, clock, logger } = parts;
+  const { replica, readiness, directory, sendTimes, clock, logger, onFatal } = parts;
   const { node, store, log } = replica;
   return new HistoryRecorder({
     broker,
@@ -39,6 +36,7 @@ export function recordHistory(broker: string, parts: BrokerParts): HistoryRecord
       if (replica.session !== undefined) return 'leader';
       return node.leaderCommit - node.applied > unappliedEntriesMax ? 'none' : 'follower';
     },
-    onError: (error) => logger.warn({ err: error }, 'a history sample failed, so the charts show a gap'),
+    logger,
+    onFatal,
   });
 }

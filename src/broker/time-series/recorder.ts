@@ -8,21 +8,19 @@ import {
   type BrokerHistory,
   type HistoryQuery,
 } from '../../model/history.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
 import { BacklogAges } from './backlog-ages.ts';
 import { BrokerSampler, type BrokerSources } from './broker-sampler.ts';
 import { report } from './report.ts';
 import { Samples } from './samples.ts';
 import { TrafficSample, backlogKey } from './traffic-sample.ts';
+import { anyError, Tasks, type TaskDeps } from '../../runtime/tasks.ts';
 
-export interface RecorderDeps extends ViewSource, BrokerSources {
+export interface RecorderDeps extends ViewSource, BrokerSources, TaskDeps {
   readonly broker: string;
-  readonly clock: Clock;
   readonly store: Pick<Store, 'groupName' | 'log' | 'queues' | 'state'>;
   /** Returns the broker's role, or `none` if its replica may be behind the broker group. */
   readonly source: () => keyof typeof sampleSource;
-  readonly onError: (error: unknown) => void;
 }
 
 /** The number of topics that a sample reads before it yields to the event loop. */
@@ -45,8 +43,7 @@ export class HistoryRecorder implements Disposable {
   #sampledAtMs: number;
   /** The replicated state at the previous sample, or undefined if the replica was not up to date then. */
   #currentState: Store['state'] | undefined;
-  #timer: Disposable | undefined;
-  #isClosed = false;
+  readonly #tasks: Tasks;
 
   constructor(deps: RecorderDeps) {
     const { clock } = deps;
@@ -56,7 +53,14 @@ export class HistoryRecorder implements Disposable {
     this.#startedMs = clock.wallMs();
     this.#lastStep = Math.floor(this.#startedMs / historyStepMs);
     this.#sampledAtMs = clock.monotonicMs();
-    this.#schedule();
+    this.#tasks = new Tasks(deps);
+    const name = 'the sampling for the charts';
+    const onFailure = this.#tasks.failureHandler({ name, retries: anyError });
+    const run = async (): Promise<number> => {
+      await this.#sample().catch(onFailure);
+      return this.#pauseMs();
+    };
+    this.#tasks.loop({ name, firstMs: this.#pauseMs(), run });
   }
 
   /** Returns this broker's part of a history. The caller must first authorize access to the topic or consumer group. */
@@ -78,8 +82,7 @@ export class HistoryRecorder implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#isClosed = true;
-    this.#timer?.[Symbol.dispose]();
+    this.#tasks.stop();
     this.#events[Symbol.dispose]();
   }
 
@@ -90,17 +93,12 @@ export class HistoryRecorder implements Disposable {
     return topics.topicsOf(group).length > 0;
   }
 
-  #schedule(): void {
-    if (this.#isClosed) return;
-    const { clock, onError } = this.#deps;
+  #pauseMs(): number {
+    const { clock } = this.#deps;
     const waitMs = historyStepMs - (clock.wallMs() % historyStepMs);
     // A timer can fire just before its step begins. An interval that short would yield a meaningless rate.
     const isTooSoon = clock.monotonicMs() + waitMs - this.#sampledAtMs < historyStepMs / 10;
-    this.#timer = clock.after(isTooSoon ? waitMs + historyStepMs : waitMs, () => {
-      void this.#sample()
-        .catch(onError)
-        .finally(() => this.#schedule());
-    });
+    return isTooSoon ? waitMs + historyStepMs : waitMs;
   }
 
   async #sample(): Promise<void> {
@@ -120,7 +118,7 @@ export class HistoryRecorder implements Disposable {
     for (const topic of store.state.topics.all()) {
       traffic.take(topic);
       if (++taken % topicsPerTurn === 0) await new Promise<void>((resolve) => clock.soon(resolve));
-      if (this.#isClosed) return;
+      if (this.#tasks.signal.aborted) return;
     }
     if (source !== sampleSource.none) await this.#ages.addTo(traffic, store, clock.wallMs());
     // Record an invalid sample as empty, so that its rates do not decide which topics keep their history.

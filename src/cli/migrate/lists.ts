@@ -1,3 +1,5 @@
+import { inParallel as runInParallel } from '../../lifecycle/in-parallel.ts';
+
 /** How many requests of one kind a migration has in flight. */
 const concurrency = 8;
 
@@ -8,16 +10,13 @@ export async function inParallel<Item, Result>(
 ): Promise<Result[]> {
   const results: Result[] = [];
   const failures: unknown[] = [];
-  const pending = items.entries();
-  const worker = async (): Promise<void> => {
-    for (const [index, item] of pending) {
-      if (failures.length > 0) return;
-      results[index] = await work(item);
+  await runInParallel(items.entries(), concurrency, async ([index, item]) => {
+    try {
+      if (failures.length === 0) results[index] = await work(item);
+    } catch (error) {
+      failures.push(error);
     }
-  };
-  await Promise.all(
-    Array.from({ length: concurrency }, () => worker().catch((error: unknown) => void failures.push(error))),
-  );
+  });
   if (failures.length > 0) throw failures[0];
   return results;
 }

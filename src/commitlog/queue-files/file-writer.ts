@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { inParallel } from '../../lifecycle/in-parallel.ts';
-import { isLostSector, isMissingFile, storageError, unlessRefusedSync } from '../../runtime/disk-error.ts';
+import { isLostSector, isMissingFile, unlessRefusedSync, SyncError } from '../../runtime/disk-error.ts';
 import { withAsyncFile, type Disk } from '../../runtime/disk.ts';
 
 /** Returns how many files to write or sync at once. Each takes several turns of the event loop, which are slow on a busy broker. */
@@ -58,7 +58,9 @@ export class FileWriter {
       .catch((error: unknown) => {
         if (error instanceof FlotillaError) throw error;
       })
-      .then(() => inParallel(this.#unsynced, writesMax(this.#disk), (folder) => this.#syncFolder(folder)));
+      .then(() =>
+        inParallel([...this.#unsynced], writesMax(this.#disk), (folder) => this.#syncFolder(folder)),
+      );
     return this.#syncing;
   }
 
@@ -69,7 +71,7 @@ export class FileWriter {
     } catch (error) {
       if (isMissingFile(error)) return;
       this.#unsynced.add(folder);
-      throw isLostSector(error) ? storageError(error, `${folder} could not be synced`) : error;
+      throw isLostSector(error) ? new SyncError(folder, error) : error;
     }
   }
 }

@@ -286,7 +286,7 @@ export class ConsumeQueues implements AsyncDisposable {
    */
   async #inParallel<T>(items: Iterable<T>, work: (item: T) => Promise<void>): Promise<void> {
     const limit = Math.max(1, Math.min(syncsMax, Math.floor(this.#disk.openFilesMax * syncFilesShare)));
-    await inParallel(items, limit, (item) => {
+    await inParallel([...items], limit, (item) => {
       if (this.#isAbandoned)
         throw new FlotillaError('CLOSED', 'the flush of the ConsumeQueues was abandoned');
       return work(item);

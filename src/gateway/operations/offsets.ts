@@ -2,9 +2,9 @@ import { done } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { GroupTopic } from '../../model/groups.ts';
 import type { OffsetDeletion } from '../../store/leader/idle/offset-deletions.ts';
-import type { ConsumersByTopic } from '../../store/leader/retention/remote-consumers.ts';
 import { flag, leaderGroup, listOf, nothing, struct, text, texts } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
+import type { ConsumersByTopic } from '../../store/leader/host.ts';
 
 export const deleteOffsets: Operation<OffsetDeletion, null> = {
   name: 'deleteOffsets',

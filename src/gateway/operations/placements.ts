@@ -1,6 +1,6 @@
 import { dataFormats } from '../../model/data-formats.ts';
 import { topicSettings, type TopicConfig } from '../../model/topics.ts';
-import type { PlacedTopic, TopicGrowth } from '../../store/leader/placements/placements.ts';
+import type { TopicGrowth } from '../../store/leader/placements/placements.ts';
 import { readLastTopic, writeLastTopic } from '../../store/codecs/topics.ts';
 import {
   asLogged,
@@ -17,6 +17,7 @@ import type { Codec, Operation, Placed } from './operation.ts';
 import type { SpreadRequest } from '../../store/leader/placements/spreading.ts';
 import { spreadModes } from '../../model/placement.ts';
 import { formatToStore } from '../../model/setting-table.ts';
+import type { PlacedTopic } from '../../store/leader/host.ts';
 
 const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastTopic };
 const nestedTopic = asLogged(writeLastTopic, readLastTopic);

@@ -18,25 +18,17 @@ import type { WorkQueue } from './work-queue.ts';
 import type { RecordIndex } from '../search/log-finder.ts';
 import type { ConfirmLeadership, ReadProcessor } from './reads.ts';
 import type { PassedBarriers } from './waiting-receives/passed-barriers.ts';
-import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';
 import type { WallTime } from './leader-time.ts';
 import type { StoreTime } from './store-time.ts';
 import type { Quotas } from './quotas.ts';
 import type { RelocationGate } from './relocation-gate.ts';
 import type { UnreadableRanges } from './unreadable-ranges.ts';
-
-/** A transaction that was rolled back because no producer reported its outcome. */
-export interface ExpiredTransaction {
-  readonly topic: string;
-  readonly messageId: string;
-  readonly reason: string;
-  /** The topic to which the expired transaction's message was copied. */
-  readonly keptIn: string;
-}
+import type { LeaderHost } from './host.ts';
 
 export interface LeaderOptions {
   readonly confirm: ConfirmLeadership;
   readonly term: Term;
+  readonly host: LeaderHost;
   /** Returns the data format that the broker group uses. Every broker in the broker group can read this format. */
   readonly format: () => number;
   /** Returns the time on the leader's clock, in ms. */
@@ -66,6 +58,7 @@ export interface StoreParts {
 /** The state that all request processors share during one leader session, which lasts for one Raft term. */
 export interface LeaderContext extends StoreParts {
   readonly term: Term;
+  readonly host: LeaderHost;
   readonly workQueue: WorkQueue;
   readonly clients: ClientLiveness;
   readonly classicClients: ClientTable;
@@ -101,17 +94,6 @@ export interface LeaderContext extends StoreParts {
   readonly resetting: Set<QueueProgress>;
   /** The queues on which a receive has reached the lease limit, so that the next ack must wake the waiting receives. */
   readonly atLeaseLimit: WeakSet<QueueProgress>;
-  /** Whether the disk is almost full, in which case new messages are refused (S16). */
-  diskFull: boolean;
-  /**
-   * Restricts message copies, such as dead letters, while the disk is critically full (S16). Only messages below this CommitLog
-   * position may be copied, because copying them lets retention delete the oldest segment. The value is Infinity at other times.
-   */
-  copiesBelow: number;
-  /** Called when the clients of a consumer group start to use different filters for a topic. */
-  onConflict: (conflict: SubscriptionConflict) => void;
-  /** Called when a transaction has expired. */
-  onExpired: (expired: ExpiredTransaction) => void;
   /** Called when the lease for a message's last allowed attempt has expired. It may be called more than once for the same message. */
   onExhausted: (topic: TopicState, progress: QueueProgress, offset: number) => void;
 }

@@ -22,16 +22,25 @@ export function createContext(
   { clock, elapsedMs }: LeaderClocks,
 ): LeaderContext {
   const { state, limits, log, queues, groupName, refusals, traffic } = store;
-  const { term, confirm, format, wall = { wallMs: clock, offsetMs: 0 } } = options;
+  const { term, host, confirm, format, wall = { wallMs: clock, offsetMs: 0 } } = options;
   const { maxPendingBytes } = limits;
   const time = new StoreTime({ state, clock, wall, submit: (work) => void workQueue.submit(work) });
-  const workQueue: WorkQueue = new WorkQueue({ groupName, maxPendingBytes, format, clock, time, refusals });
+  const workQueue: WorkQueue = new WorkQueue({
+    groupName,
+    maxPendingBytes,
+    format,
+    clock,
+    time,
+    refusals,
+    host,
+  });
   const clients = new ClientLiveness(clock());
   const reads = new ReadProcessor({ confirm, clock, refusals, readsMax: limits.maxWaitingReads });
   const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
   return {
     groupName,
     term,
+    host,
     state,
     limits,
     log,
@@ -49,7 +58,7 @@ export function createContext(
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, elapsedMs),
     unreadable: new UnreadableRanges(queues, elapsedMs),
-    barriers: new PassedBarriers(state, clock),
+    barriers: new PassedBarriers(state, clock, host),
     format,
     clock,
     elapsedMs,
@@ -59,10 +68,6 @@ export function createContext(
     deleting: new Deletions(),
     atLeaseLimit: new WeakSet(),
     resetting: new Set(),
-    diskFull: false,
-    copiesBelow: Infinity,
-    onConflict: () => undefined,
-    onExpired: () => undefined,
     onExhausted: () => undefined,
   };
 }

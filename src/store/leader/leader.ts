@@ -26,7 +26,7 @@ import type { Routed } from './relocation-gate.ts';
 import { RelocationSource } from './relocation/source.ts';
 import { RelocationTarget } from './relocation/target.ts';
 import { CheckProcessor } from './delays-and-transactions/checks.ts';
-import type { ExpiredTransaction, LeaderContext, LeaderOptions, StoreParts } from './context.ts';
+import type { LeaderContext, LeaderOptions, StoreParts } from './context.ts';
 import { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
 import { DelayProcessor } from './delays-and-transactions/delays.ts';
 import { ExhaustedLeases } from './dead-letters/exhausted.ts';
@@ -46,7 +46,6 @@ import { TopicProcessor } from './topics.ts';
 import { BarrierProcessor } from './placements/barriers.ts';
 import { PlacementProcessor } from './placements/placements.ts';
 import { TopicUpdateProcessor } from './topic-updates.ts';
-import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';
 import { TransactionProcessor } from './delays-and-transactions/transactions.ts';
 import { Stalls } from './leases/stalls.ts';
 import { IdleExpiry } from './idle/idle-expiry.ts';
@@ -240,16 +239,6 @@ export class Leader implements BrokerGroupLeader {
     this.#wakeable = this.processors.filter((processor) => processor.wake !== undefined);
   }
 
-  /**
-   * The callback that the session invokes when a request is ready to be written to the log. The session's owner should then call
-   * `gather`.
-   */
-  get onWork(): () => void {
-    return this.#context.workQueue.onWork;
-  }
-  set onWork(listener: () => void) {
-    this.#context.workQueue.onWork = listener;
-  }
   get hasWork(): boolean {
     return this.#context.workQueue.hasWork;
   }
@@ -265,22 +254,7 @@ export class Leader implements BrokerGroupLeader {
   get queued(): { readonly polls: number; readonly reads: number } {
     return { polls: this.receives.parked + this.classic.pulls.size, reads: this.#context.reads.size };
   }
-  /** Whether to reply to sends before they are durable. Chaos tests enable this deliberate bug to prove that they catch it. */
-  get ackEarly(): boolean {
-    return this.sends.ackEarly;
-  }
-  set ackEarly(on: boolean) {
-    this.sends.ackEarly = on;
-  }
 
-  /** Called when the clients of a consumer group start to use different filters for one topic. */
-  set onConflict(listener: (conflict: SubscriptionConflict) => void) {
-    this.#context.onConflict = listener;
-  }
-  /** Called when a transaction has expired. */
-  set onExpired(listener: (expired: ExpiredTransaction) => void) {
-    this.#context.onExpired = listener;
-  }
   /** The number of (consumer group, topic) pairs whose clients currently use different filters. */
   get conflicts(): number {
     return this.receives.conflicts;
@@ -289,19 +263,6 @@ export class Leader implements BrokerGroupLeader {
   /** The number of open transactions whose check is overdue because no gateway has reached their producers. */
   get overdueChecks(): number {
     return this.checks.overdue;
-  }
-
-  /** While this flag is set, new messages are refused. Commands that let retention free space are still accepted (S16). */
-  set diskFull(on: boolean) {
-    this.#context.diskFull = on;
-  }
-
-  /**
-   * Restricts writes while the disk is critically full (S16). Only messages below this CommitLog position may be dead-lettered,
-   * and the delivery of delayed messages pauses. Infinity lifts both restrictions.
-   */
-  set copiesBelow(position: number) {
-    this.#context.copiesBelow = position;
   }
 
   /**
@@ -361,11 +322,11 @@ export class Leader implements BrokerGroupLeader {
       else reply(false);
     });
   }
-  /** Commits a new floor, which lets every replica delete the segments below it. Only retention calls this method. */
-  advanceFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
+  /** Commits a new floor in data formats 1 to 6, which deletes the messages below it. Only retention calls this method. */
+  advanceLegacyFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
     proposeFloor(this.#context, this.classic.retries, floor, reply);
   }
-  /** Like `advanceFloor`, but replicas keep the readable messages in queue files. Requires data format 7. */
+  /** Like `advanceLegacyFloor`, but replicas keep the readable messages in queue files. Requires data format 7. */
   moveFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
     this.#context.workQueue.submit(fixedWork([{ kind: 'moveFloor', ...floor }], reply));
   }

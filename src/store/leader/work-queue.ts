@@ -6,6 +6,7 @@ import type { Refusals } from '../../metrics/refusals.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
 import { maySpend, type Share } from '../share.ts';
 import { noFormat, notLeader, overloaded } from './refusals.ts';
+import type { LeaderHost } from './host.ts';
 
 /** Collects the records of a draft, which is a log entry that has not been proposed yet. */
 export interface DraftBuilder {
@@ -56,6 +57,7 @@ interface WorkQueueOptions {
   readonly clock: () => number;
   readonly time: { storeMs(leaderMs: number): number; correction(): Work | undefined };
   readonly refusals: Refusals;
+  readonly host: Pick<LeaderHost, 'onWork'>;
 }
 
 /**
@@ -66,7 +68,6 @@ const reservedPart = 1 / 8;
 
 /** Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied. */
 export class WorkQueue {
-  onWork: () => void = () => undefined;
   /**
    * Called when all waiting requests have been added to a log entry that still has `roomBytes` of space. Returns further requests
    * to add to that entry.
@@ -119,7 +120,7 @@ export class WorkQueue {
     if (work.share !== undefined) work.share.held += work.bytes;
     this.#waitingBytes += work.bytes;
     this.#waiting.push(work);
-    if (this.#waiting.length - this.#head === 1) this.onWork();
+    if (this.#waiting.length - this.#head === 1) this.#options.host.onWork();
     return true;
   }
 

@@ -216,10 +216,10 @@ export class Machine {
     while (store.appliedIndex < driver.last)
       for (const batch of await log.read(toIndex(store.appliedIndex + 1), toIndex(driver.last), 1 << 20))
         store.apply(batch);
-    const onFailed = (error: Error): void => {
+    const onFatal = (error: Error): void => {
       if (incarnation.alive) this.#failure = error;
     };
-    const deps = { ...base, ...opened, log, onFailed };
+    const deps = { ...base, ...opened, log, onFatal };
     const checkpointer = new Checkpointer(5000, {
       ...deps,
       durable: () => toIndex(Math.min(log.syncedIndex, this.durableMax)),

@@ -33,7 +33,7 @@ export class MemoryBroker implements AsyncDisposable {
     const produce = createProduceService(gateway);
     connectClients((path) => (path === consumeMethod.path ? consume : produce).implementation['Stream']);
     Object.defineProperty(world, 'nowMs', { get: () => Date.now() });
-    session.onWork = () => void setTimeout(() => this.#commit(), 1);
+    world.host.onWork = () => void setTimeout(() => this.#commit(), 1);
     const timer = setInterval(() => session.tick(), tickMs);
     this.#stop = async () => {
       clearInterval(timer);

@@ -35,7 +35,7 @@ export async function startGroups(t: ExecutionContext, ...names: string[]): Prom
   const tick = (): void => {
     for (const world of groups.worlds.values()) {
       world.nowMs += tickMs;
-      world.session.onWork = () => void world.settle();
+      world.host.onWork = () => void world.settle();
       world.session.tick();
       void world.settle();
     }

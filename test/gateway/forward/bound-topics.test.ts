@@ -11,6 +11,7 @@ import { systemClock } from '../../../src/runtime/clock.ts';
 import { receiveRequest } from '../../store/support.ts';
 import { commitOf, orders } from './relocation-scene.ts';
 import { names, openJoinedGroups, sendAll, setMode, specs, type TopicGroups } from './topic-groups.ts';
+import { contextOf } from './reconcilers.ts';
 
 const amqp = { ...orders, name: 'amqp' };
 const everywhere = { topic: orders.name, candidates: names, count: 2, goal: ['all'], dryRun: false };
@@ -120,8 +121,8 @@ test('the repair of a front topic deletes no messages', async (t) => {
   const gathered = { ...config, placement: spread(config.placement, ['g0'], 6) };
   await place(groups, gathered);
   let isOver = false;
-  const deps = { clock: systemClock, group: 'g0', backend };
-  void repairFrontTopic(deps, groups.world('g0').session, gathered).then(() => (isOver = true));
+  using context = contextOf(groups.world('g0'), { clock: systemClock, backend });
+  void repairFrontTopic(context, gathered).then(() => (isOver = true));
   await groups.until(() => isOver);
   t.true(groups.world('g1').store.topics.has(orders.name));
 });

@@ -7,6 +7,7 @@ import type { BrokerGroupInfo } from '../../../src/model/cluster.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import type { BrokerGroupLeader } from '../../../src/store/leader/leader.ts';
 import { World } from '../../store/support.ts';
+import { contextOf } from './reconcilers.ts';
 
 /** Real leaders of several broker groups in this process, and gateways that reach them without a network. */
 export class BrokerGroups {
@@ -101,16 +102,9 @@ export class BrokerGroups {
   /** Lets the group's leader fetch missing settings from the other groups, as in a broker. */
   async catchUp(t: ExecutionContext, name: string): Promise<void> {
     const { router } = this.gateway(t);
-    const { session } = this.world(name);
-    const reconciler = new SettingsReconciler({
-      clock: systemClock,
-      group: name,
-      backend: router,
-      knowsOthers: () => true,
-    });
-    reconciler.lead(session);
-    while (session.settingsSync.isComparing) await this.settle();
-    reconciler[Symbol.dispose]();
+    using context = contextOf(this.world(name), { clock: systemClock, backend: router });
+    new SettingsReconciler(context, () => true).start();
+    while (context.leader.settingsSync.isComparing) await this.settle();
   }
 
   /** Lets all leaders log and apply what they have. */

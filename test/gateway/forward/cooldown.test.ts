@@ -1,5 +1,4 @@
 import test, { type ExecutionContext } from 'ava';
-import { PlacementReconciler } from '../../../src/broker/reconcilers/placement-reconciler.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { moveCooldownMs, ownersOf, type Placement } from '../../../src/model/placement.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
@@ -7,6 +6,7 @@ import { systemClock, type Clock } from '../../../src/runtime/clock.ts';
 import { encodeImage } from '../../../src/store/checkpoint/state-image.ts';
 import { plain, type World } from '../../store/support.ts';
 import { openJoinedGroups, setMode, type TopicGroups } from './topic-groups.ts';
+import { startPlacements } from './reconcilers.ts';
 
 const hourMs = 3_600_000;
 /** Each leader lasts this long, which is much shorter than a cooldown. */
@@ -18,7 +18,7 @@ class Home {
   readonly groups: TopicGroups;
   readonly world: World;
   seconds = 0;
-  #reconciler: PlacementReconciler | undefined;
+  #reconciler: Disposable | undefined;
   #nextRound: (() => void) | undefined;
 
   private constructor(groups: TopicGroups) {
@@ -67,15 +67,13 @@ class Home {
       },
     };
     const gateway = groups.gateway();
-    this.#reconciler = new PlacementReconciler({
+    this.#reconciler = startPlacements(world, {
       clock,
-      group: 'g0',
       backend: {
         view: gateway.view,
         call: (operation, request) => groups.request(gateway, operation, request),
       },
     });
-    this.#reconciler.lead(world.session);
     await this.#finishRound();
   }
 

@@ -14,6 +14,7 @@ import { systemClock } from '../../../src/runtime/clock.ts';
 import type { CommitRequest, Delivery } from '../../../src/store/api.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, type World } from '../../store/support.ts';
 import { openJoinedGroups, setMode, type TopicGroups } from './topic-groups.ts';
+import { contextOf } from './reconcilers.ts';
 
 export const orders: TopicConfig = { ...plain, type: 'MIXED', queues: 1 };
 
@@ -75,12 +76,12 @@ export class Scene {
       const isLost = await intercept(() => groups.request(gateway, operation, request), isLast);
       return isLost ? unknown('no response') : gateway.call(operation, request, limits);
     };
-    const { session } = groups.world(group);
-    const deps = { clock: systemClock, group, backend: { view: gateway.view, call } };
+    using context = contextOf(groups.world(group), {
+      clock: systemClock,
+      backend: { view: gateway.view, call },
+    });
     let isOver = false;
-    const running = relocate(deps, session, () => session === groups.world(group).session).finally(
-      () => (isOver = true),
-    );
+    const running = relocate(context).finally(() => (isOver = true));
     await groups.until(() => isOver);
     await running;
   }

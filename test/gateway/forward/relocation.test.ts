@@ -216,11 +216,11 @@ test('a cancelled decommission discards the copy, and the next one does not reus
 
 test('the source keeps serving if the target is full, and resumes if the target is lost', async (t) => {
   const scene = await Scene.open(t);
-  scene.target.session.diskFull = true;
+  scene.target.host.disk.isFull = true;
   await scene.round();
   t.regex((await scene.call(describeRemains, { brokerGroup: 'g0' })).problem, /"g1".*disk/);
   await scene.call(send, sendGroup({ id: 'b' }));
-  scene.target.session.diskFull = false;
+  scene.target.host.disk.isFull = false;
   await scene.freeze();
   const lost = {
     name: 'g1',

@@ -37,7 +37,7 @@ async function setUp(t: ExecutionContext): Promise<Setup> {
     mapDone(await call(operation, overTheWire(operation.request, request), limits), (result) =>
       overTheWire(operation.result, result),
     );
-  world.session.onWork = () => void world.settle();
+  world.host.onWork = () => void world.settle();
   return { world, store: new TopicSessions({ backend, wallMs: Date.now }, 'mqtt') };
 }
 

@@ -1,8 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { credentials } from '@grpc/grpc-js';
 import type { ExecutionContext } from 'ava';
-import { Migrator } from '../../../src/broker/reconcilers/migrator.ts';
-import { PlacementReconciler } from '../../../src/broker/reconcilers/placement-reconciler.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import { systemPlatform } from '../../../src/gateway/forward/grpc-streams.ts';
 import type { Router } from '../../../src/gateway/forward/router.ts';
@@ -19,6 +17,7 @@ import { unversioned } from '../../../src/store/settings/version.ts';
 import type { SendResult } from '../../../src/store/api.ts';
 import { plain, sendGroup, World, type MessageSpec } from '../../store/support.ts';
 import { FakeView } from './harness.ts';
+import { startMigrator, startPlacements } from './reconcilers.ts';
 
 export const names = ['g0', 'g1'] as const;
 export const shared: TopicConfig = { ...plain, placement: placed(names, 7) };
@@ -83,19 +82,15 @@ export class TopicGroups implements AsyncDisposable {
   }
 
   /** Runs the group's placement reconciler as in a broker, but with a shorter interval. */
-  reconciler(group: string, backend: Pick<Router, 'view' | 'call'> = this.gateway()): PlacementReconciler {
+  reconciler(group: string, backend: Pick<Router, 'view' | 'call'> = this.gateway()): Disposable {
     const clock: Clock = { ...this.#clock, after: (ms, run) => systemClock.after(Math.min(ms, 5), run) };
-    const reconciler = new PlacementReconciler({ clock, group, backend });
-    reconciler.lead(this.world(group).session);
-    return reconciler;
+    return startPlacements(this.world(group), { clock, backend });
   }
 
   /** Runs the migrator that empties a leaving broker group, also with a shorter interval. */
-  migrator(group: string): Migrator {
+  migrator(group: string): Disposable {
     const clock: Clock = { ...this.#clock, after: (ms, run) => systemClock.after(Math.min(ms, 5), run) };
-    const migrator = new Migrator({ clock, group, backend: this.gateway() });
-    migrator.lead(this.world(group).session);
-    return migrator;
+    return startMigrator(this.world(group), { clock, backend: this.gateway() });
   }
 
   /** Lets the leaders work until the condition holds. */

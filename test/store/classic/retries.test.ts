@@ -66,7 +66,8 @@ async function prepareHandover(world: World): Promise<void> {
 /** Returns a request that moves the floor past all messages of `orders`. */
 function advancingFloor(world: World) {
   const { index = 0, offset: position = 0 } = world.log.batches.at(-1) ?? {};
-  return (reply: Reply<null>): void => world.session.advanceFloor({ index: index - 1, position }, reply);
+  return (reply: Reply<null>): void =>
+    world.session.advanceLegacyFloor({ index: index - 1, position }, reply);
 }
 
 const deadLetters = async (world: World): Promise<string> =>

@@ -240,7 +240,7 @@ test('a delivery waits at the hard limit of the disk, but not at the soft limit'
   world.fillDisk(1 << 20);
   await passTime(world, 10);
   t.is(delivered(world).length, 0);
-  world.session.copiesBelow = Infinity;
+  world.host.disk.copiesBelow = Infinity;
   await passTime(world, 1);
   t.is(delivered(world).length, 1);
 });
@@ -334,7 +334,7 @@ test('pending messages below a new floor are rewritten before the floor advances
   for (const [i, id] of ids.entries()) await sendDelayed(world, id, world.nowMs + 1000 + i);
   const below = (world.log.batches.at(20)?.offset ?? 0) + 1;
   const floor = { index: 21, position: below };
-  await world.value((reply) => world.session.advanceFloor(floor, reply));
+  await world.value((reply) => world.session.advanceLegacyFloor(floor, reply));
   t.is(world.store.state.floor.position, 0, 'no leader can advance the floor past a pending message');
   t.is(world.queues.readableFrom, 0, 'nor do readers leave what stays');
   const responses: boolean[] = [];
@@ -342,7 +342,7 @@ test('pending messages below a new floor are rewritten before the floor advances
   world.session.storePendingAgain(below, (done) => responses.push(done));
   await world.settle();
   t.deepEqual(responses, [true]);
-  await world.value((reply) => world.session.advanceFloor(floor, reply));
+  await world.value((reply) => world.session.advanceLegacyFloor(floor, reply));
   t.is(world.store.state.floor.position, below);
   t.is(world.queues.readableFrom, below);
   t.true(world.store.state.delays.below(below).length === 0);

@@ -1,11 +1,12 @@
 import test from 'ava';
 import { Trimmer } from '../../../src/broker/storage/retention/trimmer.ts';
-import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { placed } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
-import { remoteWaitMs, type ConsumersByTopic } from '../../../src/store/leader/retention/remote-consumers.ts';
+import { remoteWaitMs } from '../../../src/store/leader/retention/remote-consumers.ts';
 import { plain, sendGroup, World } from '../support.ts';
+import { rethrow } from '../../support/tasks.ts';
+import type { ConsumersByTopic } from '../../../src/store/leader/host.ts';
 
 const { name } = plain;
 
@@ -26,15 +27,15 @@ async function open(
   return world;
 }
 
-function respond({ session }: World, remote: ConsumersByTopic | undefined): void {
-  session.trims.remoteConsumers.fetch = async () => remote;
+function respond({ host }: World, remote: ConsumersByTopic | undefined): void {
+  host.otherGroups().fetchConsumers = async () => remote;
 }
 
 /** Runs a pass in which the message is due. */
 async function pass(world: World, isUrgent = false): Promise<string> {
   const { store, session, nowMs } = world;
   const { timeline, topics } = store.state;
-  const trimmer = new Trimmer({ clock: systemClock, store, logger: silentSink }, () => true);
+  const trimmer = new Trimmer({ clock: systemClock, store, onFailure: rethrow }, () => true);
   const limits = { position: 1e9, maxAgeMs: 0, noConsumerBytes: 0, nowMs, cutoffMs: () => nowMs, timeline };
   const passing = trimmer.trim(session.trims, limits, isUrgent);
   let mayMove: boolean | void = undefined;

@@ -1,6 +1,5 @@
 import test from 'ava';
 import { Trimmer } from '../../../src/broker/storage/retention/trimmer.ts';
-import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
 import { settled } from '../../../src/model/placement.ts';
 import type { TopicChange, TopicConfig } from '../../../src/model/topics.ts';
@@ -16,6 +15,7 @@ import { minOffset } from '../../../src/store/sources.ts';
 import { ReplicatedState } from '../../../src/store/state.ts';
 import type { TopicState } from '../../../src/store/topics/topics.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World, type MessageSpec } from '../support.ts';
+import { rethrow } from '../../support/tasks.ts';
 
 const dayMs = 86_400_000;
 const name = 'orders';
@@ -134,7 +134,7 @@ test('S25 consumed messages go with their segment, and a backlog outlives the fl
 test('S25 messages that an older format has deleted stay deleted, and are not counted', async (t) => {
   await using world = await open();
   world.queues.kept.set('orders/0', 3);
-  const trimmer = new Trimmer({ clock: systemClock, store: world.store, logger: silentSink }, () => true);
+  const trimmer = new Trimmer({ clock: systemClock, store: world.store, onFailure: rethrow }, () => true);
   world.format = 6;
   t.false(await trimmer.adoptFloor(world.session.trims));
   world.format = 7;

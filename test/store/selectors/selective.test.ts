@@ -163,7 +163,7 @@ test('an ordinary receive continues promptly after retention has deleted skipped
   await send(world, ['selected', 'new']);
   t.is(await receive(world, byId('selected')), 'selected:1');
   await tick(world);
-  await world.value((reply) => world.session.advanceFloor({ index: 1, position: 1 }, reply));
+  await world.value((reply) => world.session.advanceLegacyFloor({ index: 1, position: 1 }, reply));
   world.queues.kept.set(`${keys.topic}/0`, 3000);
   const waiting = start(world, receiveRequest({ pollMs: 20_000 }));
   for (let ticks = 0; ticks < 5; ticks++) await tick(world, 100);

@@ -173,7 +173,7 @@ test('a dense backlog holds the queue in the name of its session, until its mess
 
 test('a session holds the queue from the first message that does not fit the table', async (t) => {
   await using s = await open();
-  s.world.session.sessions.backlogs.roomBytes = 0;
+  s.world.host.disk.roomBytes = 0;
   await away(s, 'meter', 'firmware');
   await publish(s, 'firmware', 3, { payload: Buffer.alloc(200_000) });
   await publish(s, 'data', 20);

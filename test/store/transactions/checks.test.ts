@@ -216,7 +216,7 @@ async function leaveChecksUnresolved(world: World, times: number): Promise<void>
 test('after 15 checks a transaction expires: it is rolled back, and kept with its origin and reason', async (t) => {
   await using world = await transactionWorld();
   const expired: unknown[] = [];
-  world.session.onExpired = (event) => expired.push(event);
+  world.host.onExpired = (event) => expired.push(event);
   await sendHalf(world, 'm');
   await passTime(world, 6000);
   await leaveChecksUnresolved(world, 14);
@@ -266,10 +266,10 @@ test('a transaction that no producer was ever asked about expires by its age', a
 test('an expiry that the log refuses, or that a leader does not finish, happens later, once', async (t) => {
   await using world = await transactionWorld({ maxTransactionAgeMs: 1000 });
   await sendHalf(world, 'm');
-  world.session.diskFull = true;
+  world.host.disk.isFull = true;
   await passTime(world, 30_000);
   t.is(world.store.state.transactions.messages.size, 1, 'a full disk keeps it');
-  world.session.diskFull = false;
+  world.host.disk.isFull = false;
   world.nowMs += 5000;
   world.session.tick();
   t.truthy(world.propose());

@@ -135,7 +135,7 @@ class Model {
     session.storePendingAgain(batch.offset, (rewritten) => {
       this.responses += 1;
       if (rewritten)
-        session.advanceFloor({ index: batch.index - 1, position: batch.offset }, () => undefined);
+        session.advanceLegacyFloor({ index: batch.index - 1, position: batch.offset }, () => undefined);
     });
   }
 

@@ -195,13 +195,13 @@ test('an open transaction is rewritten to the end of the log before its segment 
   await note(world, await checksOf(world));
   const below = (logged(world, recordKind.half)[1]?.position ?? 0) + 1;
   const floor = { index: 3, position: below };
-  await world.value((reply) => world.session.advanceFloor(floor, reply));
+  await world.value((reply) => world.session.advanceLegacyFloor(floor, reply));
   t.is(world.store.state.floor.position, 0, 'no leader can advance the floor past an open transaction');
   const responses: boolean[] = [];
   world.session.storePendingAgain(below, (done) => responses.push(done));
   await world.settle();
   t.deepEqual(responses, [true]);
-  await world.value((reply) => world.session.advanceFloor(floor, reply));
+  await world.value((reply) => world.session.advanceLegacyFloor(floor, reply));
   t.is(world.store.state.floor.position, below);
   const slot = world.store.state.transactions.messages.find(idHashOf('a'), 0);
   t.is(world.store.state.transactions.checksAt(slot), 1, 'nothing is forgotten');
@@ -225,7 +225,7 @@ test('an unreadable message is not committed, and the sender may retry', async (
 test('a full disk refuses commits but accepts rollbacks', async (t) => {
   await using world = await transactionWorld();
   for (const id of ['c', 'r']) await sendHalf(world, id);
-  world.session.diskFull = true;
+  world.host.disk.isFull = true;
   t.like(await end(world, 'c', 'commit'), { kind: 'refused', code: 'DISK_FULL' });
   t.deepEqual(await end(world, 'r', 'rollback'), ok);
 });

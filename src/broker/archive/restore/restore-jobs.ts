@@ -9,7 +9,6 @@ import type {
 } from '../../../model/topic-restore.ts';
 import { delay } from '../../../runtime/clock.ts';
 import type { Reply } from '../../../store/api.ts';
-import type { RestoreService } from '../../../store/leader/restore/restores.ts';
 import type { ArchiveContext } from '../context.ts';
 import { inspectArchive, type Inspected } from './inspect.ts';
 import { replayTopic, type ArchivedTopic, type RestoreContext } from './replay.ts';
@@ -17,6 +16,7 @@ import { vanished } from './source-reader.ts';
 import { TopicCopier } from './topic-copier.ts';
 import { RetryingStore } from '../../../object-store/retrying-store.ts';
 import { Archives } from '../archives.ts';
+import type { RestoreService } from '../../../store/leader/host.ts';
 
 /** A leader runs this many inspections and this many copies at once, because each holds a state or read buffers in memory. */
 const runningMax = 2;

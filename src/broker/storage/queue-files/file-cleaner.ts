@@ -1,15 +1,13 @@
-import type { LogSink } from '../../../commitlog/log-sink.ts';
 import { endOffsetOf, recordStarts } from '../../../commitlog/queue-files/file-format.ts';
 import type { QueueFile, QueueName } from '../../../commitlog/queue-files/queue-file.ts';
-import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { inParallel } from '../../../lifecycle/in-parallel.ts';
 import type { Index } from '../../../raft/core/types.ts';
-import type { Clock } from '../../../runtime/clock.ts';
 import { Pacer } from '../../../runtime/pacer.ts';
 import type { Store } from '../../../store/store.ts';
 import { mergeableRuns, redundantFiles, rewrite } from './compaction.ts';
 import { FileOutput, type OutputDeps } from './file-output.ts';
 import { storageFailureLogger, trySync } from './storage-failures.ts';
+import { Tasks, type TaskDeps } from '../../../runtime/tasks.ts';
 
 const tickMs = 500;
 /** With many queues, sweeps are less frequent, so that the cleaner visits at most this many queues per tick on average. */
@@ -20,15 +18,12 @@ const concurrentRewrites = 8;
 /** A file is rewritten if at least half of it and this many bytes are trimmed, and its first offset has stopped moving. */
 const shrink = { bytesMin: 16 * 1024, afterMs: 10_000 };
 
-interface FileCleanerDeps extends OutputDeps {
-  readonly clock: Clock;
+interface FileCleanerDeps extends OutputDeps, TaskDeps {
   readonly store: Pick<Store, 'state'>;
-  readonly logger: LogSink;
   /** Resolves when the local checkpoint includes the log entry `index`. */
   persist(index: Index, signal: AbortSignal): Promise<void>;
   /** Whether a seed is installing files that belong to a later state than the local one. */
   isSeeding(): boolean;
-  onFailed(error: Error): void;
 }
 
 /** The work that a sweep has found for one queue, whose offsets below `first` are deleted. */
@@ -41,44 +36,35 @@ interface Work {
 /** Deletes the queue files that hold no retained message, merges small files, and shrinks mostly trimmed ones (S31, S32). */
 export class FileCleaner implements AsyncDisposable {
   readonly #deps: FileCleanerDeps;
-  readonly #timer: Disposable;
-  readonly #abort = new AbortController();
+  readonly #tasks: Tasks;
   readonly #onFailure: (error: unknown) => void;
   /** The file lists that needed no deletion or merge, with the first offset at which that was established, and the time. */
   readonly #settled = new WeakMap<readonly QueueFile[], { readonly first: number; readonly atMs: number }>();
-  #running: Promise<void> | undefined;
   #visited = 0;
 
   constructor(deps: FileCleanerDeps) {
     this.#deps = deps;
+    this.#tasks = new Tasks(deps);
     this.#onFailure = storageFailureLogger(deps, 'could not delete or merge queue files; the broker retries');
-    this.#timer = deps.clock.every(tickMs, () => this.#tick());
+    this.#tasks.every(tickMs, { name: 'the cleanup of queue files', run: () => this.#tick() });
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#timer[Symbol.dispose]();
-    this.#abort.abort();
-    await this.#running;
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks[Symbol.asyncDispose]();
   }
 
-  #tick(): void {
+  #tick(): Promise<void> | void {
     this.#visited = Math.max(0, this.#visited - queuesPerTick);
-    if (this.#running !== undefined || this.#visited > 0) return;
+    if (this.#visited > 0) return;
     if (!this.#deps.store.state.keepsBelowFloor || this.#deps.isSeeding()) return;
-    this.#running = this.#sweep(new Pacer(this.#deps.clock, this.#abort.signal))
-      .catch((error: unknown) => {
-        if (!FlotillaError.is(error, 'CLOSED')) this.#deps.onFailed(toError(error));
-      })
-      .finally(() => {
-        this.#running = undefined;
-      });
+    return this.#sweep(new Pacer(this.#deps.clock, this.#tasks.signal));
   }
 
   async #sweep(pacer: Pacer): Promise<void> {
     const found: Work[] = [];
     await this.#findWork(found, pacer).catch(this.#onFailure);
     if (found.length === 0) return;
-    await this.#deps.persist(this.#deps.store.state.appliedIndex, this.#abort.signal);
+    await this.#deps.persist(this.#deps.store.state.appliedIndex, this.#tasks.signal);
     await this.#removeRedundant(found, pacer);
     const rewrites = found
       .flatMap((work) => work.rewrites.map((files) => ({ work, files })))

@@ -2,13 +2,14 @@ import type { LogSink } from '../../../commitlog/log-sink.ts';
 import type { QueueFiles } from '../../../commitlog/queue-files/queue-files.ts';
 import type { QueueRange } from '../../../commitlog/queue-transfer/remote-files.ts';
 import { serveQueueFiles, type FurtherFiles } from '../../../commitlog/queue-transfer/serve.ts';
-import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
+import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { DiskFullLevel, NodeId } from '../../../raft/core/types.ts';
 import type { Transport } from '../../../raft/driver/transport/transport.ts';
-import { delay, type Clock } from '../../../runtime/clock.ts';
+import { delay } from '../../../runtime/clock.ts';
 import { unlessRefused } from '../../../runtime/disk-error.ts';
 import { peerFiles } from './peer-files.ts';
 import { scrubQueueFiles } from './scrub.ts';
+import { isFatal, Tasks, type Task, type TaskDeps } from '../../../runtime/tasks.ts';
 
 const firstPauseMs = 250;
 const longestPauseMs = 10_000;
@@ -31,13 +32,11 @@ export interface RepairedReplica {
   setIncomplete(incomplete: boolean): void;
 }
 
-interface QueueRepairDeps {
-  readonly clock: Clock;
+interface QueueRepairDeps extends TaskDeps {
   readonly files: QueueFiles;
   readonly transport: Pick<Transport, 'fetch' | 'reachable'>;
   readonly replica: RepairedReplica;
   readonly logger: LogSink;
-  readonly onFatal: (error: Error) => void;
 }
 
 /**
@@ -48,9 +47,11 @@ export class QueueRepair implements AsyncDisposable {
   /** The gaps that were found and repaired, and the bytes that were scrubbed, since startup. */
   readonly counters = { found: 0, repaired: 0, scrubbedBytes: 0 };
   readonly #deps: QueueRepairDeps;
-  readonly #abort = new AbortController();
-  #wake = new AbortController();
-  #running: readonly Promise<void>[] = [];
+  readonly #tasks: Tasks;
+  #task: Task | undefined;
+  #retryMs = firstPauseMs;
+  /** Whether a seed or new damage has outdated the round in progress. */
+  #isOutdated = false;
   #gaps: readonly QueueRange[] = [];
   /** The keys of the gaps that no reachable peer can fill. They do not make this replica a worse leader than the others. */
   #unavailable: ReadonlySet<string> = new Set();
@@ -61,6 +62,7 @@ export class QueueRepair implements AsyncDisposable {
 
   constructor(deps: QueueRepairDeps) {
     this.#deps = deps;
+    this.#tasks = new Tasks(deps);
     deps.files.onDamaged = (_file, error) => {
       deps.logger.error({ why: error.message }, 'a queue file is damaged; fetching it from another replica');
       this.#checkAgain();
@@ -70,10 +72,10 @@ export class QueueRepair implements AsyncDisposable {
   /** @param bytesPerSecond the scrubber's read rate, or 0 to disable the scrubber */
   start(bytesPerSecond: number): void {
     const onScrubbed = (bytes: number): void => void (this.counters.scrubbedBytes += bytes);
-    const scrub = scrubQueueFiles({ ...this.#deps, bytesPerSecond, onScrubbed }, this.#abort.signal);
-    this.#running = [this.#run(), scrub].map((task) =>
-      task.catch((error: unknown) => this.#deps.onFatal(toError(error))),
-    );
+    const scrub = (): Promise<number> =>
+      scrubQueueFiles({ ...this.#deps, bytesPerSecond, onScrubbed }, this.#tasks.signal);
+    if (bytesPerSecond > 0) this.#tasks.loop({ name: 'the scrub of queue files', run: scrub });
+    this.#task = this.#tasks.loop({ name: 'the repair of queue files', run: () => this.#run() });
   }
 
   get gaps(): readonly QueueRange[] {
@@ -134,19 +136,17 @@ export class QueueRepair implements AsyncDisposable {
 
   /** Sets the offsets that the copier cannot read from a damaged segment. Peers that have deleted the segment have them in files. */
   setUncopied(ranges: readonly QueueRange[]): void {
-    if (this.#uncopied.length === 0 && ranges.length > 0) this.#wake.abort();
+    if (this.#uncopied.length === 0 && ranges.length > 0) this.#hurry();
     this.#uncopied = ranges;
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#abort.abort();
-    this.#wake.abort();
-    await Promise.all(this.#running);
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks[Symbol.asyncDispose]();
   }
 
   #checkAgain(): void {
     this.#isChecked = false;
-    this.#wake.abort();
+    this.#hurry();
   }
 
   #setIncomplete(isIncomplete: boolean): void {
@@ -154,17 +154,21 @@ export class QueueRepair implements AsyncDisposable {
     this.#isIncomplete = isIncomplete;
   }
 
-  async #run(): Promise<void> {
-    const { clock, replica } = this.#deps;
-    const { signal } = this.#abort;
-    for (let pauseMs = firstPauseMs; ;) {
-      await replica.caughtUp(signal);
-      if (signal.aborted) return;
-      this.#wake = new AbortController();
-      const isComplete = (await unlessRefused(this.#round())) === true;
-      await delay(clock, isComplete ? idleMs : pauseMs, this.#wake.signal);
-      pauseMs = isComplete ? firstPauseMs : Math.min(2 * pauseMs, longestPauseMs);
-    }
+  #hurry(): void {
+    this.#isOutdated = true;
+    this.#task?.hurry();
+  }
+
+  /** Runs one round, and returns the pause before the next. */
+  async #run(): Promise<number | undefined> {
+    const { signal } = this.#tasks;
+    await this.#deps.replica.caughtUp(signal);
+    if (signal.aborted) return undefined;
+    this.#isOutdated = false;
+    const isComplete = (await unlessRefused(this.#round())) === true;
+    const pauseMs = isComplete ? idleMs : this.#retryMs;
+    this.#retryMs = isComplete ? firstPauseMs : Math.min(2 * pauseMs, longestPauseMs);
+    return pauseMs;
   }
 
   /** Returns true if nothing is missing afterwards. */
@@ -177,7 +181,7 @@ export class QueueRepair implements AsyncDisposable {
     if (this.#gaps.length + this.#uncopied.length === 0 && !this.#isIncomplete) return true;
     const lost: QueueRange[] = [];
     for (const gap of this.#gaps) {
-      if (this.#abort.signal.aborted) return false;
+      if (this.#tasks.signal.aborted) return false;
       lost.push(...(await this.#repair(gap, failed)));
     }
     if (lost.some((gap) => !this.#unavailable.has(keyOf(gap))))
@@ -192,9 +196,9 @@ export class QueueRepair implements AsyncDisposable {
     const gaps: QueueRange[] = [];
     let queues = 0;
     for (const range of replica.needed()) {
-      if (this.#abort.signal.aborted) return;
+      if (this.#tasks.signal.aborted) return;
       if (range.from < range.to) gaps.push(...this.#missing(range));
-      if (++queues % sliceQueues === 0) await delay(clock, 1, this.#abort.signal);
+      if (++queues % sliceQueues === 0) await delay(clock, 1, this.#tasks.signal);
     }
     const known = new Set(this.#gaps.map(keyOf));
     const found = gaps.filter((gap) => !known.has(keyOf(gap)));
@@ -202,7 +206,7 @@ export class QueueRepair implements AsyncDisposable {
     this.counters.found += found.length;
     this.#gaps = gaps;
     this.#unavailable = new Set(gaps.map(keyOf).filter((key) => this.#unavailable.has(key)));
-    this.#isChecked = !this.#wake.signal.aborted;
+    this.#isChecked = !this.#isOutdated;
     const isIncomplete = gaps.length > this.#unavailable.size;
     if (isIncomplete || this.#isChecked) this.#setIncomplete(isIncomplete);
   }
@@ -235,7 +239,7 @@ export class QueueRepair implements AsyncDisposable {
   /** Downloads what a peer has of a gap. Returns false if the download failed. */
   async #fetch(gap: QueueRange, peer: NodeId): Promise<boolean> {
     const { files, replica, logger } = this.#deps;
-    const { signal } = this.#abort;
+    const { signal } = this.#tasks;
     const remote = peerFiles(this.#deps, peer, signal);
     const onProgress = (): void => {
       this.#setIncomplete(true);
@@ -246,6 +250,7 @@ export class QueueRepair implements AsyncDisposable {
         await remote.download(files, { list: () => remote.listRange(part), onProgress });
       return true;
     } catch (error) {
+      if (isFatal(error)) throw error;
       if (!signal.aborted) logger.warn({ err: error, peer, ...gap }, 'could not fetch queue files; retrying');
       return false;
     }

@@ -12,28 +12,25 @@ const fileBytesMin = 128 * 1024;
 interface ScrubDeps {
   readonly clock: Clock;
   readonly files: QueueFiles;
-  /** The read rate limit, or 0 to disable the scrubber. */
+  /** The read rate limit. */
   readonly bytesPerSecond: number;
   readonly onScrubbed: (bytes: number) => void;
 }
 
-/** Repeatedly verifies all queue files until the signal aborts. `QueueFiles.onDamaged` reports the damage. */
-export async function scrubQueueFiles(deps: ScrubDeps, signal: AbortSignal): Promise<void> {
+/** Verifies all queue files, and returns the pause before the next pass. `QueueFiles.onDamaged` reports the damage. */
+export async function scrubQueueFiles(deps: ScrubDeps, signal: AbortSignal): Promise<number> {
   const { clock, files, bytesPerSecond, onScrubbed } = deps;
-  if (bytesPerSecond === 0) return;
   let owedMs = 0;
-  while (!signal.aborted) {
-    for (const file of allFiles(files, signal)) {
-      await unlessRefused(files.verify(file));
-      const bytes = unlessRefusedSync(() => files.sizeOf(file), 0);
-      onScrubbed(bytes);
-      owedMs += (Math.max(bytes, fileBytesMin) / bytesPerSecond) * 1000;
-      if (owedMs < turnMs) continue;
-      await delay(clock, owedMs, signal);
-      owedMs = 0;
-    }
-    await delay(clock, passPauseMs, signal);
+  for (const file of allFiles(files, signal)) {
+    await unlessRefused(files.verify(file));
+    const bytes = unlessRefusedSync(() => files.sizeOf(file), 0);
+    onScrubbed(bytes);
+    owedMs += (Math.max(bytes, fileBytesMin) / bytesPerSecond) * 1000;
+    if (owedMs < turnMs) continue;
+    await delay(clock, owedMs, signal);
+    owedMs = 0;
   }
+  return passPauseMs;
 }
 
 function* allFiles(files: QueueFiles, signal: AbortSignal): Generator<QueueFile> {

@@ -1,3 +1,6 @@
+import type { Timeline } from '../../../store/timeline.ts';
+import type { RetentionDeps } from './context.ts';
+
 /** The wall clock is considered to have jumped if it deviates from the monotonic clock or the log's timestamps by more than this. */
 const jumpMs = 10_000;
 
@@ -14,6 +17,11 @@ const driftRate = 0.001;
 /** Even a small jump is distrusted for this long, unless the retention is shorter. */
 const distrustMinMs = 3_600_000;
 const samplesMax = 1024;
+/**
+ * Retention logs a warning once it has distrusted the wall clock for this long. A shorter period of distrust is normal when a
+ * broker becomes leader after a few minutes without writes.
+ */
+const doubtWarningMs = 600_000;
 
 /** An amount by which the wall clock may be wrong, and the monotonic time at which that was noticed. */
 interface Shift {
@@ -127,5 +135,100 @@ export class ClockFence {
       keptMs = monotonicMs;
       return true;
     });
+  }
+}
+
+/** The time by which one retention check measures ages. It is valid until the next observation. */
+export interface TrustedTime {
+  readonly now: Moment;
+  readonly fence: ClockFence;
+  readonly timeline: Timeline;
+  readonly doubt: string | undefined;
+}
+
+/** Keeps a replica's clock fence up to date across elections and clock corrections, and logs a lasting distrust. */
+export class ClockObserver {
+  readonly #deps: RetentionDeps;
+  #fence: ClockFence | undefined;
+  /** The clock corrections that the fence has accounted for. */
+  #timeline: Timeline;
+  #hasLed = false;
+  #doubt: string | undefined;
+  /** Set while retention distrusts the wall clock. Holds the monotonic time at which that began, and whether a warning was logged. */
+  #doubted: { readonly sinceMs: number; readonly isLogged: boolean } | undefined;
+  /** The newest timestamp that the log held when this broker last was a follower. */
+  #storedBeforeMs: number;
+
+  constructor(deps: RetentionDeps) {
+    this.#deps = deps;
+    this.#storedBeforeMs = deps.store.state.lastTimestampMs;
+    this.#timeline = deps.store.state.timeline;
+  }
+
+  get doubt(): string | undefined {
+    return this.#doubt;
+  }
+
+  /** Reads the clocks. Returns undefined on a follower. */
+  observe(isLeader: boolean): TrustedTime | undefined {
+    const { settings } = this.#deps;
+    if (this.#fence === undefined && !this.#deps.hasLeader()) return undefined;
+    const now = this.#now();
+    const fence = (this.#fence ??= new ClockFence(
+      { ...now, storedMs: this.#storedBeforeMs },
+      settings.maxAgeMs,
+    ));
+    if (isLeader) this.#followCorrections(fence, now);
+    const doubt = fence.doubt(now);
+    if (!isLeader) {
+      this.#doubt = undefined;
+      this.#doubted = undefined;
+      // Once this broker has led, the log may carry its own time, which cannot confirm its clock.
+      if (!this.#hasLed && now.storedMs !== this.#storedBeforeMs) fence.compare(now);
+      this.#storedBeforeMs = now.storedMs;
+      return undefined;
+    }
+    this.#hasLed = true;
+    this.#doubt = doubt;
+    this.#logDoubt(now.monotonicMs);
+    return { now, fence, timeline: this.#timeline, doubt };
+  }
+
+  #followCorrections(fence: ClockFence, now: Moment): void {
+    const { timeline } = this.#deps.store.state;
+    // Installing a snapshot replaces even an empty timeline.
+    if (timeline === this.#timeline || timeline.isEmpty) return;
+    const byMs = this.#timeline.offsetMs - timeline.offsetMs;
+    this.#timeline = timeline;
+    fence.corrected(now, Math.max(0, byMs));
+    if (byMs !== 0)
+      this.#deps.logger.warn({ byMs }, 'the clock was corrected; store times follow the new time');
+  }
+
+  #logDoubt(nowMs: number): void {
+    const { logger } = this.#deps;
+    const doubt = this.#doubt;
+    if (doubt === undefined) {
+      if (this.#doubted?.isLogged === true)
+        logger.info({}, 'the clock is trusted again; age-based retention has resumed');
+      this.#doubted = undefined;
+      return;
+    }
+    const { sinceMs, isLogged } = (this.#doubted ??= { sinceMs: nowMs, isLogged: false });
+    if (isLogged || nowMs - sinceMs < doubtWarningMs) return;
+    this.#doubted = { sinceMs, isLogged: true };
+    logger.warn(
+      { doubt },
+      'the clock may be wrong; age-based retention is delayed until it is trusted again',
+    );
+  }
+
+  #now(): Moment {
+    const { clock, store } = this.#deps;
+    return {
+      wallMs: clock.wallMs(),
+      monotonicMs: clock.monotonicMs(),
+      storedMs: store.state.lastTimestampMs,
+    };
   }
 }

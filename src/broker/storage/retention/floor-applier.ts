@@ -1,14 +1,15 @@
-import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
+import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { BoundaryStates } from '../../../commitlog/floor/boundary-states.ts';
 import type { CommitLog } from '../../../commitlog/commit-log.ts';
 import type { ConsumeQueues } from '../../../commitlog/queues/consume-queues.ts';
 import type { LogSink } from '../../../commitlog/log-sink.ts';
 import type { LogFloor } from '../../../commitlog/format/state-files.ts';
-import { delay, type Clock } from '../../../runtime/clock.ts';
+import { delay } from '../../../runtime/clock.ts';
 import { Pacer } from '../../../runtime/pacer.ts';
 import type { Index } from '../../../raft/core/types.ts';
 import type { Store } from '../../../store/store.ts';
 import { retainedRanges, type SegmentCopier } from '../queue-files/segment-copier.ts';
+import { Tasks, type TaskDeps } from '../../../runtime/tasks.ts';
 
 const tickMs = 100;
 /** The wait before a failed copy to queue files is repeated. */
@@ -16,8 +17,7 @@ const retryMs = 1000;
 
 type Boundary = Store['state']['floor'];
 
-interface FloorApplierDeps {
-  readonly clock: Clock;
+interface FloorApplierDeps extends TaskDeps {
   readonly log: Pick<CommitLog, 'advanceFloor' | 'boundaries' | 'floor' | 'floorMoving'>;
   readonly store: Pick<Store, 'persistedIndex' | 'state'>;
   readonly queues: Pick<ConsumeQueues, 'advanceFloor' | 'dropFiles'>;
@@ -28,7 +28,6 @@ interface FloorApplierDeps {
   persist(index: Index, signal: AbortSignal): Promise<void>;
   /** Called after this broker has deleted its log segments below the new floor. */
   onAdvanced(floor: LogFloor): void;
-  onFailed(error: Error): void;
 }
 
 /**
@@ -38,38 +37,29 @@ interface FloorApplierDeps {
  */
 export class FloorApplier implements AsyncDisposable {
   readonly #deps: FloorApplierDeps;
-  readonly #timer: Disposable;
-  readonly #abort = new AbortController();
-  #moving = false;
+  readonly #tasks: Tasks;
   /** The step that uses the disk directly, and so must end before the replica closes its files. */
   #working: Promise<unknown> = Promise.resolve();
 
   constructor(deps: FloorApplierDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.every(tickMs, () => this.#tick());
+    this.#tasks = new Tasks(deps);
+    this.#tasks.every(tickMs, { name: 'the deletion of old segments', run: () => this.#tick() });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#timer[Symbol.dispose]();
-    this.#abort.abort();
+    this.#tasks.stop();
     await this.#working;
   }
 
-  #tick(): void {
+  #tick(): Promise<void> | void {
     const { log, store, boundaries } = this.#deps;
     const { floor } = store.state;
     // Skip this check while the floor is already moving. For example, while a seed replaces the log, `log.floor` is outdated.
-    if (this.#moving || log.floorMoving || floor.position <= log.floor.end) return;
+    if (log.floorMoving || floor.position <= log.floor.end) return;
     if (!boundaries.has(floor.position)) return;
     if (!store.state.keepsBelowFloor && store.persistedIndex < floor.index) return;
-    this.#moving = true;
-    this.#move(floor, new Pacer(this.#deps.clock, this.#abort.signal))
-      .catch((error: unknown) => {
-        if (!FlotillaError.is(error, 'CLOSED')) this.#deps.onFailed(toError(error));
-      })
-      .finally(() => {
-        this.#moving = false;
-      });
+    return this.#move(floor, new Pacer(this.#deps.clock, this.#tasks.signal));
   }
 
   async #move(wanted: Boundary, pacer: Pacer): Promise<void> {
@@ -77,7 +67,7 @@ export class FloorApplier implements AsyncDisposable {
     const hasMoved = await (this.#deps.store.state.keepsBelowFloor
       ? this.#copyAndDelete(wanted, pacer)
       : this.#deleteBelow(wanted));
-    if (!hasMoved) return delay(this.#deps.clock, retryMs, this.#abort.signal);
+    if (!hasMoved) return delay(this.#deps.clock, retryMs, this.#tasks.signal);
     await this.#work(async () => {
       for (const _ of this.#deps.queues.dropFiles()) await pacer.pause();
     });
@@ -92,12 +82,12 @@ export class FloorApplier implements AsyncDisposable {
       .filter(({ position }) => position <= wanted.position && boundaries.has(position));
     const retained = await retainedRanges(state, pacer);
     // After a restart, the state must not retain a message that is omitted now (S31).
-    await this.#deps.persist(state.appliedIndex, this.#abort.signal);
+    await this.#deps.persist(state.appliedIndex, this.#tasks.signal);
     while (log.floor.end < wanted.position) {
       const step = copier.nextStep(steps) ?? wanted;
       if (!(await this.#work(() => copier.copy(retained, step, pacer)))) return false;
       const isSeeded = store.state !== state || log.floorMoving || log.floor.end >= step.position;
-      if (isSeeded || this.#abort.signal.aborted) return false;
+      if (isSeeded || this.#tasks.signal.aborted) return false;
       // The ConsumeQueues and the log switch in the same turn, so every read finds its record in one of the two places.
       queues.advanceFloor(step.position);
       if (!(await this.#deleteBelow(step))) return false;
@@ -119,7 +109,7 @@ export class FloorApplier implements AsyncDisposable {
   }
 
   #work<T>(start: () => Promise<T>): Promise<T> {
-    if (this.#abort.signal.aborted) throw new FlotillaError('CLOSED', 'the broker is stopping');
+    if (this.#tasks.signal.aborted) throw new FlotillaError('CLOSED', 'the broker is stopping');
     const work = start();
     this.#working = work.catch(() => undefined);
     return work;

@@ -48,28 +48,6 @@ export interface RetentionView {
   readonly oldestPendingBytes?: number;
 }
 
-/** Returns the segment boundary below which retention should delete the log, or undefined if nothing should be deleted now. */
-export function nextLegacyFloor(settings: RetentionSettings, view: RetentionView): Boundary | undefined {
-  const { boundaries, end, oldTo, spaceShort, segmentBytes } = view;
-  const { maxBytes, minSegments } = settings;
-  // The active segment and the `minSegments` before it are always kept.
-  const mayGo = Math.min(boundaries.length - minSegments, view.segmentsMax);
-  // Delayed messages and open transactions are rewritten before their segment is deleted. If they make up most of the log,
-  // deleting segments would rewrite them repeatedly and free little space.
-  const gains = 2 * view.pendingBytes <= end - ((boundaries[0]?.position ?? end) - segmentBytes);
-  const oldestGains = gains || 2 * (view.oldestPendingBytes ?? Infinity) <= segmentBytes;
-  const due = ({ position }: Boundary, i: number): boolean =>
-    position <= oldTo ||
-    (gains && end - (position - segmentBytes) > maxBytes) ||
-    (oldestGains && spaceShort && i === 0);
-  return boundaries
-    .slice(0, Math.max(0, mayGo))
-    .findLast(
-      (boundary, i) =>
-        boundary.index <= view.indexMax && boundary.position <= view.unconsumedFrom && due(boundary, i),
-    );
-}
-
 /** The facts from which the leader moves the floor in data format 7, where readers do not hold it and segments vary in size. */
 export interface MoveView extends Pick<
   RetentionView,

@@ -1,4 +1,3 @@
-import type { LogSink } from '../../../commitlog/log-sink.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { Reply } from '../../../store/api.ts';
 import type { QueueOffset } from '../../../store/commands/floor.ts';
@@ -7,6 +6,7 @@ import { ReleasePlanner, type ReleaseLimits } from '../../../store/retention/rel
 import { minOffset } from '../../../store/sources.ts';
 import type { Store } from '../../../store/store.ts';
 import type { TopicState } from '../../../store/topics/topics.ts';
+import type { FailureHandler } from '../../../runtime/tasks.ts';
 
 export interface Trims extends Pick<TrimProcessor, 'force' | 'isEnabled' | 'release'> {
   readonly remoteConsumers: Pick<TrimProcessor['remoteConsumers'], 'check'>;
@@ -15,7 +15,8 @@ export interface Trims extends Pick<TrimProcessor, 'force' | 'isEnabled' | 'rele
 interface TrimmerDeps {
   readonly clock: Clock;
   readonly store: Pick<Store, 'log' | 'queues' | 'state'>;
-  readonly logger: LogSink;
+  /** Called if a topic cannot be read. Unless it throws, the pass keeps that topic's messages and continues. */
+  readonly onFailure: FailureHandler;
 }
 
 /** The pause between two passes grows with the number of topics and consumer groups, so that their cost per second stays small. */
@@ -23,17 +24,15 @@ const pause = { perTopicMs: 3, perGroupMs: 0.5, maxMs: 30_000 } as const;
 /** How long a pass waits for reads from the archive. Later passes use the results of slower reads. */
 const archiveWaitMs = 250;
 const trimsInFlightMax = 256;
-const warningIntervalMs = 60_000;
 
 /** Passes over all topics on the leader, and trims the messages that nothing holds any more. */
 export class Trimmer {
   readonly #deps: TrimmerDeps;
   readonly #planner: ReleasePlanner;
   #passedMs = -Infinity;
-  #warnedMs = -Infinity;
 
   constructor(deps: TrimmerDeps, isLeading: () => boolean) {
-    const { clock, store, logger } = deps;
+    const { clock, store, onFailure } = deps;
     this.#deps = deps;
     this.#planner = new ReleasePlanner(store, {
       pause: () => new Promise((resolve) => clock.soon(() => resolve(isLeading()))),
@@ -41,11 +40,7 @@ export class Trimmer {
         holds: ({ config }) => store.state.archive.queueRows.of(config.name).size > 0,
         timeout: () => new Promise((resolve) => clock.after(archiveWaitMs, resolve)),
       },
-      onFailed: (err, topic) => {
-        if (!isLeading() || clock.monotonicMs() - this.#warnedMs < warningIntervalMs) return;
-        this.#warnedMs = clock.monotonicMs();
-        logger.warn({ err, topic }, 'retention cannot read a topic, and keeps its messages');
-      },
+      onFailed: (error, topic) => onFailure(error, { topic }),
     });
   }
 

@@ -11,6 +11,7 @@ import { scrubConsumeQueues } from './consume-queues.ts';
 import { repairFile, type ScrubContext } from './context.ts';
 import { scrubSmallFiles } from './small-files.ts';
 import { SnapshotScrub, type SnapshotSources } from './snapshots.ts';
+import { anyError, Tasks, type FailureHandler } from '../../../runtime/tasks.ts';
 
 /** The interval between checks of the small files, and between attempts to repair a snapshot. */
 const checkMs = 10_000;
@@ -19,6 +20,8 @@ const firstPassMs = 3000;
 const passPauseMs = 600_000;
 /** The scrubber pauses when it has read the bytes that its rate allows in this time. */
 const turnMs = 100;
+/** A failed check must not stop the broker, because it could fail on every replica. */
+const policy = { name: 'the scrub of the data directory', retries: anyError };
 
 interface ScrubberDeps
   extends Pick<ScrubContext, 'disk' | 'dir' | 'clock' | 'log' | 'store'>, SnapshotSources {
@@ -37,17 +40,17 @@ export class Scrubber implements AsyncDisposable {
   readonly #deps: ScrubberDeps;
   readonly #context: ScrubContext;
   readonly #snapshots: SnapshotScrub;
-  readonly #abort = new AbortController();
-  readonly #running: Promise<unknown>;
-  #wake = new AbortController();
+  readonly #tasks: Tasks;
+  readonly #onFailure: FailureHandler;
   /** The monotonic time at which the rate limit allows all bytes that have been read. */
   #dueMs = 0;
 
   constructor(deps: ScrubberDeps) {
     this.#deps = deps;
+    this.#tasks = new Tasks(deps);
     this.#context = {
       ...deps,
-      signal: this.#abort.signal,
+      signal: this.#tasks.signal,
       pace: (bytes) => this.#pace(bytes),
       onDamaged: (path) => {
         this.counters.found += 1;
@@ -59,19 +62,23 @@ export class Scrubber implements AsyncDisposable {
       },
     };
     this.#snapshots = new SnapshotScrub(this.#context, deps);
+    this.#onFailure = this.#tasks.failureHandler({
+      ...policy,
+      onRetry: (err) =>
+        deps.logger.warn({ err }, 'could not verify or repair a file; the next pass retries it'),
+    });
+    const repair = this.#tasks.loop({ ...policy, firstMs: checkMs, run: () => this.#repair() });
     deps.boundaries.onSuspect = (base) => {
-      if (this.#snapshots.suspect(base)) this.#wake.abort();
+      if (this.#snapshots.suspect(base)) repair.hurry();
     };
-    this.#running = Promise.all([
-      this.#watch(),
-      this.#repeat(
-        () => this.#snapshots.scrub(),
-        () => this.#scrubMessageIndex(),
-        () => this.#scrubCheckpoint(),
-      ),
-      // This pass reads the whole log, so the others must not wait for it.
-      this.#repeat(() => scrubConsumeQueues(this.#context, deps.queues)),
-    ]);
+    if (deps.bytesPerSecond === 0) return;
+    this.#startPasses(
+      () => this.#snapshots.scrub(),
+      () => this.#scrubMessageIndex(),
+      () => this.#scrubCheckpoint(),
+    );
+    // This pass reads the whole log, so the others must not wait for it.
+    this.#startPasses(() => scrubConsumeQueues(this.#context, deps.queues));
   }
 
   /** Describes each file that is damaged and not repaired yet. */
@@ -82,48 +89,37 @@ export class Scrubber implements AsyncDisposable {
     );
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#abort.abort();
-    this.#wake.abort();
-    await this.#running;
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks[Symbol.asyncDispose]();
   }
 
-  async #watch(): Promise<void> {
-    const { clock, bytesPerSecond } = this.#deps;
-    for (;;) {
-      await delay(clock, checkMs, this.#wake.signal);
-      if (this.#abort.signal.aborted) return;
-      this.#wake = new AbortController();
-      if (bytesPerSecond > 0) await this.#attempt(() => scrubSmallFiles(this.#context));
-      await this.#attempt(() => this.#snapshots.repair());
-    }
+  async #repair(): Promise<number> {
+    if (this.#deps.bytesPerSecond > 0) await this.#attempt(() => scrubSmallFiles(this.#context));
+    await this.#attempt(() => this.#snapshots.repair());
+    return checkMs;
   }
 
-  async #repeat(...checks: readonly (() => Promise<void>)[]): Promise<void> {
-    const { clock, bytesPerSecond } = this.#deps;
-    const { signal } = this.#abort;
-    if (bytesPerSecond === 0) return;
-    for (let pauseMs = firstPassMs; !signal.aborted; pauseMs = passPauseMs) {
-      await delay(clock, pauseMs, signal);
+  #startPasses(...checks: readonly (() => Promise<void>)[]): void {
+    const run = async (): Promise<number> => {
       for (const check of checks) await this.#attempt(check);
-    }
+      return passPauseMs;
+    };
+    this.#tasks.loop({ ...policy, firstMs: firstPassMs, run });
   }
 
-  /** A failed check must not stop the broker, because it could fail on every replica. */
   async #attempt(check: () => Promise<void>): Promise<void> {
-    const { disk, dir, logger } = this.#deps;
+    const { disk, dir } = this.#deps;
     try {
       // A repair must not write into the empty mount point of a disk that has vanished.
-      if (!this.#abort.signal.aborted && disk.exists(paths.segments(dir))) await check();
+      if (!this.#tasks.signal.aborted && disk.exists(paths.segments(dir))) await check();
     } catch (error) {
-      if (!this.#abort.signal.aborted)
-        logger.warn({ err: error }, 'could not verify or repair a file; the next pass retries it');
+      this.#onFailure(error);
     }
   }
 
   async #pace(bytes: number): Promise<void> {
     const { clock, bytesPerSecond } = this.#deps;
-    const { signal } = this.#abort;
+    const { signal } = this.#tasks;
     const nowMs = clock.monotonicMs();
     this.counters.scrubbedBytes += bytes;
     this.#dueMs = Math.max(this.#dueMs, nowMs) + (bytes / bytesPerSecond) * 1000;

@@ -1,6 +1,6 @@
 import { describeState, type BoundaryStates } from '../../../commitlog/floor/boundary-states.ts';
 import { paths } from '../../../commitlog/format/paths.ts';
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
+import { FlotillaError, InvariantError } from '../../../errors/flotilla-error.ts';
 import { toIndex, type NodeId } from '../../../raft/core/types.ts';
 import type { Transport } from '../../../raft/driver/transport/transport.ts';
 import { isLostSector, isMissingFile } from '../../../runtime/disk-error.ts';
@@ -82,7 +82,7 @@ export class SnapshotScrub {
     if (!this.#damaged.has(base)) this.#context.onDamaged(this.#path(base));
     this.#damaged.add(base);
     const fetched = await fetchSnapshot({ ...this.#context, transport, peers: peers() }, base);
-    const parts = fetched === undefined ? await this.#rebuild(base) : [fetched];
+    const parts = fetched === undefined ? await this.#rebuild(base).catch(failRebuild) : [fetched];
     if (parts === undefined || !this.#isExpected(base)) return;
     await boundaries.replace(base, parts);
     this.#damaged.delete(base);
@@ -134,4 +134,10 @@ export class SnapshotScrub {
   #path(base: number): string {
     return paths.boundaryState(this.#context.dir, base);
   }
+}
+
+/** A rebuild uses its own copy of the state, so an invariant that fails there must not stop the broker. */
+function failRebuild(cause: unknown): never {
+  if (!(cause instanceof InvariantError)) throw cause;
+  throw new FlotillaError('DATA_CORRUPT', `cannot rebuild a state snapshot: ${cause.message}`, { cause });
 }

@@ -1,8 +1,6 @@
 import type { CommitLog } from '../../../commitlog/commit-log.ts';
 import type { BoundaryStates } from '../../../commitlog/floor/boundary-states.ts';
-import type { LogSink } from '../../../commitlog/log-sink.ts';
 import type { RetentionSettings } from '../../../config/types.ts';
-import type { Clock } from '../../../runtime/clock.ts';
 import type { Leader } from '../../../store/leader/leader.ts';
 import type { Store } from '../../../store/store.ts';
 import {
@@ -12,17 +10,16 @@ import {
   type SegmentConditions,
   type SegmentLimits,
 } from './segment-limits.ts';
+import { anyError, Tasks, type TaskDeps } from '../../../runtime/tasks.ts';
 
 const tickMs = 1000;
 
-interface SegmentRollerDeps {
-  readonly clock: Clock;
+interface SegmentRollerDeps extends TaskDeps {
   readonly log: Pick<CommitLog, 'entryNear' | 'floor' | 'identity' | 'placer' | 'read'>;
   readonly store: Pick<Store, 'segmentHasMessages'>;
   readonly boundaries: Pick<BoundaryStates, 'bytesAt'>;
   readonly space: { readonly roomBytes: number; readonly needsCleanup: boolean };
   readonly retention: RetentionSettings;
-  readonly logger: LogSink;
   /** Returns the broker group's data format, or undefined if none is recorded. */
   format(): number | undefined;
   /** Returns undefined if this broker is not the leader. */
@@ -40,25 +37,27 @@ interface ActiveSegment {
 /** Ends the active segment by size, by age and under disk pressure, because retention can delete only sealed segments (S37). */
 export class SegmentRoller implements Disposable {
   readonly #deps: SegmentRollerDeps;
-  readonly #timer: Disposable;
+  readonly #tasks: Tasks;
   readonly #warnings = new Set<string>();
   #active: ActiveSegment | undefined;
   #snapshotBytes = 0;
-  #busy = false;
 
   constructor(deps: SegmentRollerDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.every(tickMs, () => this.#tick());
-    this.#tick();
+    this.#tasks = new Tasks(deps);
+    this.#tasks
+      .every(tickMs, { name: 'the segment roll', retries: anyError, run: () => this.#tick() })
+      .hurry();
   }
 
+  /** Does not wait for a check in progress, because its proposal may stay open until the leader resigns. */
   [Symbol.dispose](): void {
-    this.#timer[Symbol.dispose]();
+    this.#tasks.stop();
   }
 
   /** Followers also update the size limit, so that it applies to their first entries after an election. */
-  #tick(): void {
-    const { clock, log, logger } = this.#deps;
+  #tick(): Promise<void> | void {
+    const { clock, log } = this.#deps;
     const { placer } = log;
     if (this.#active?.base !== placer.activeBase)
       this.#active = { base: placer.activeBase, seenMs: clock.monotonicMs() };
@@ -66,13 +65,8 @@ export class SegmentRoller implements Disposable {
     const limits = segmentLimits(conditions);
     placer.targetBytes = limits.bytes;
     this.#warn(conditions);
-    if (this.#busy || this.#deps.session() === undefined || !placer.canEndEarly) return;
-    this.#busy = true;
-    this.#endIfDue(this.#active, limits)
-      .catch((error: unknown) => logger.warn({ err: error }, 'could not end the active segment'))
-      .finally(() => {
-        this.#busy = false;
-      });
+    if (this.#deps.session() === undefined || !placer.canEndEarly) return;
+    return this.#endIfDue(this.#active, limits);
   }
 
   #conditions(): SegmentConditions {

@@ -4,8 +4,8 @@ import { isStandby } from '../../../raft/core/membership/config-stack.ts';
 import type { DiskFullLevel } from '../../../raft/core/types.ts';
 import type { RaftNode } from '../../../raft/driver/raft-node.ts';
 import type { Clock } from '../../../runtime/clock.ts';
-import type { DiskLoad } from '../../../store/leader/backlogs/isolation.ts';
 import type { DiskSpace } from './disk-space.ts';
+import type { DiskLoad } from '../../../store/leader/host.ts';
 
 const tickMs = 100;
 const refreshMs = 1000;

@@ -1,8 +1,6 @@
 import type { CommitLog } from '../../../commitlog/commit-log.ts';
-import type { LogSink } from '../../../commitlog/log-sink.ts';
 import type { QueueFiles } from '../../../commitlog/queue-files/queue-files.ts';
 import { holderText, type DiskBudget, type DiskUsage, type TopicHolding } from '../../../model/disk-usage.ts';
-import type { Clock } from '../../../runtime/clock.ts';
 import { Pacer } from '../../../runtime/pacer.ts';
 import type { Isolation } from '../../../store/leader/backlogs/isolation.ts';
 import type { Leader } from '../../../store/leader/leader.ts';
@@ -10,17 +8,21 @@ import type { Store } from '../../../store/store.ts';
 import type { TopicState } from '../../../store/topics/topics.ts';
 import { Forecast } from './forecast.ts';
 import { measureOlder } from './older-sizes.ts';
+import {
+  anyError,
+  Tasks,
+  throttledWarning,
+  type FailureHandler,
+  type TaskDeps,
+} from '../../../runtime/tasks.ts';
 
 const tickMs = 1000;
 /** The pause between two surveys grows with the number of topics and consumer groups, so that their cost per second stays small. */
 const pausePerTopicMs = 1;
 const pausePerGroupMs = 0.2;
-const warningIntervalMs = 60_000;
 const listedMax = 20;
 
-interface UsageDeps {
-  readonly clock: Clock;
-  readonly logger: LogSink;
+interface UsageDeps extends TaskDeps {
   readonly replica: {
     readonly log: Pick<CommitLog, 'bytesBetween'>;
     readonly store: Store;
@@ -33,22 +35,23 @@ interface UsageDeps {
 /** Keeps the leader's view of who holds what up to date, and reports it to operators. */
 export class UsageMonitor implements AsyncDisposable {
   readonly #deps: UsageDeps;
-  readonly #timer: Disposable;
-  readonly #abort = new AbortController();
+  readonly #tasks: Tasks;
   readonly #forecast = new Forecast();
-  #running: Promise<void> | undefined;
+  readonly #warn: TaskDeps['logger']['warn'];
+  readonly #onTopicFailure: FailureHandler;
   #surveyed = { index: -1, atMs: -Infinity };
-  #warnedMs = -Infinity;
 
   constructor(deps: UsageDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.every(tickMs, () => this.#tick());
+    this.#tasks = new Tasks(deps);
+    this.#warn = throttledWarning(deps);
+    const policy = { name: 'the disk usage survey', retries: anyError };
+    this.#onTopicFailure = this.#tasks.failureHandler(policy);
+    this.#tasks.every(tickMs, { ...policy, run: () => this.#tick() });
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#timer[Symbol.dispose]();
-    this.#abort.abort();
-    await this.#running;
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks[Symbol.asyncDispose]();
   }
 
   /** Returns the topics that hold something, largest first, or undefined if this broker is not the leader. */
@@ -93,13 +96,11 @@ export class UsageMonitor implements AsyncDisposable {
     return Math.max(live.size * pausePerTopicMs, groupRows * pausePerGroupMs);
   }
 
-  #tick(): void {
+  #tick(): Promise<void> | void {
     const isolation = this.#isolation;
     if (isolation === undefined) return this.#forecast.clear();
     if (this.#deps.clock.monotonicMs() - this.#surveyed.atMs < this.#pauseMs) return;
-    this.#running ??= this.#survey(isolation)
-      .catch((err: unknown) => this.#warn({ err }, 'the disk usage could not be measured'))
-      .finally(() => (this.#running = undefined));
+    return this.#survey(isolation);
   }
 
   async #survey(isolation: Isolation): Promise<void> {
@@ -107,7 +108,7 @@ export class UsageMonitor implements AsyncDisposable {
     const { holdings } = isolation;
     const { state } = replica.store;
     const topics = state.appliedIndex === this.#surveyed.index ? [] : [...state.topics.all()];
-    const pacer = new Pacer(clock, this.#abort.signal);
+    const pacer = new Pacer(clock, this.#tasks.signal);
     this.#surveyed = { index: state.appliedIndex, atMs: clock.monotonicMs() };
     for (const topic of topics) {
       if (!topic.deleted) await this.#measureOlder(topic, pacer);
@@ -125,7 +126,7 @@ export class UsageMonitor implements AsyncDisposable {
     try {
       for await (const _ of measureOlder(this.#deps.replica, topic)) await pacer.pause();
     } catch (err) {
-      this.#warn({ err, topic: topic.config.name }, 'the backlog of a topic could not be measured');
+      this.#onTopicFailure(err, { topic: topic.config.name });
     }
   }
 
@@ -136,12 +137,5 @@ export class UsageMonitor implements AsyncDisposable {
       { topic: held.topic, holder: holderText(held), bytes: held.bytes },
       'backlogs are filling the disk; sends to the topics that hold the most are refused',
     );
-  }
-
-  #warn(fields: Record<string, unknown>, message: string): void {
-    const nowMs = this.#deps.clock.monotonicMs();
-    if (this.#abort.signal.aborted || nowMs - this.#warnedMs < warningIntervalMs) return;
-    this.#warnedMs = nowMs;
-    this.#deps.logger.warn(fields, message);
   }
 }

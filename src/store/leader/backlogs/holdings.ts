@@ -31,10 +31,6 @@ interface Measured extends Holding {
 
 /** Caches what each topic holds. Between two measurements, the total counts all new messages as held. */
 export class Holdings {
-  /** Whether the archive takes the messages that leave the log. If so, cleanup can free them, and only queue files count as held. */
-  isArchiving: () => boolean = () => false;
-  /** Returns where a queue's local copies of archived messages start. They count as held while the archive does not work. */
-  copiesFrom: (topic: string, queueId: number) => number = () => Infinity;
   readonly #context: LeaderContext;
   readonly #topics = new Map<TopicState, Measured>();
   readonly #deadLetterTopics = new Set<TopicState>();
@@ -87,7 +83,7 @@ export class Holdings {
   measure(topic: TopicState): Measured {
     const { state, elapsedMs } = this.#context;
     const [before, atMs, { appended }] = [this.#topics.get(topic), elapsedMs(), topic.bytes];
-    const holding = holdingOf(this.#context, topic, this);
+    const holding = holdingOf(this.#context, topic);
     const releasedBytes =
       before === undefined
         ? 0
@@ -125,12 +121,9 @@ export function reuseMs({ state }: HolderSource, topic: TopicState): number {
   return Math.floor(state.sessions.of(topic.config.name).size / sessionsPerMs);
 }
 
-function holdingOf(
-  store: LeaderContext,
-  topic: TopicState,
-  archive: Pick<Holdings, 'isArchiving' | 'copiesFrom'>,
-): Holding {
-  const isArchiving = archive.isArchiving();
+function holdingOf(store: LeaderContext, topic: TopicState): Holding {
+  const { archive } = store.host;
+  const { isArchiving } = archive;
   const shares = new Map<string, number>();
   let [bytes, unreadBytes] = [pendingBytesOf(store, topic), 0];
   let largestBytes = bytes;

@@ -1,12 +1,13 @@
 import { refused, type Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
-import { holderText, releaseAdvice, unlimitedBudget, type DiskBudget } from '../../../model/disk-usage.ts';
+import { holderText, releaseAdvice, type DiskBudget } from '../../../model/disk-usage.ts';
 import { bytes } from '../../../model/figures.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { Holdings } from './holdings.ts';
 import { mayNameReaders } from './reader-backlogs.ts';
+import type { DiskLoad } from '../host.ts';
 
 /** When a topic exceeds its allowance, its sends first wait this long, so that a running consumer can catch up. */
 const graceMs = 800;
@@ -14,11 +15,6 @@ const graceMs = 800;
 const cleanupWaitMs = 5000;
 /** Retention keeps at most this fraction of the room for topics without a consumer. */
 const unreadShare = 1 / 10;
-
-/** The budget that the leader and a majority of its broker group can meet, and the size of the leader's log and queue files. */
-export interface DiskLoad extends DiskBudget {
-  readonly dataBytes: () => number;
-}
 
 /**
  * Returns how much one topic may hold while all topics together hold `heldBytes`. The allowance shrinks as the reserve between the
@@ -35,7 +31,6 @@ export function allowanceOf({ roomBytes, cleanupBytes }: DiskBudget, heldBytes: 
 /** Keeps the disk below its soft limit. It refuses the topics that hold the most, and slows sends that outrun cleanup (S38). */
 export class Isolation {
   readonly holdings: Holdings;
-  disk: DiskLoad = { ...unlimitedBudget, dataBytes: () => 0 };
   readonly #context: LeaderContext;
   /** When each topic's latest grace period began, and the value of `TopicBytes.appended` at that time. */
   readonly #graces = new WeakMap<TopicState, { readonly sinceMs: number; readonly appended: number }>();
@@ -53,7 +48,7 @@ export class Isolation {
   }
 
   tick(): void {
-    this.#flooded = this.holdings.deadLetterTopicsAbove(this.disk.cleanupBytes / 2);
+    this.#flooded = this.holdings.deadLetterTopicsAbove(this.#disk.cleanupBytes / 2);
   }
 
   /**
@@ -102,17 +97,21 @@ export class Isolation {
   #exceeds(topic: TopicState, queuedBytes: number): boolean {
     const { bytes: held, releasedBytes } = this.holdings.recent(topic);
     // A backlog that the consumers clear within seconds is not the cause.
-    const transientBytes = Math.min(releasedBytes, (this.disk.roomBytes - this.disk.cleanupBytes) / 2);
+    const transientBytes = Math.min(releasedBytes, (this.#disk.roomBytes - this.#disk.cleanupBytes) / 2);
     return held > transientBytes && held + queuedBytes > this.#allowance;
   }
 
+  get #disk(): DiskLoad {
+    return this.#context.host.disk.load;
+  }
+
   get #allowance(): number {
-    const unreadBytes = Math.min(this.holdings.unreadBytes, this.disk.roomBytes * unreadShare);
-    return allowanceOf(this.disk, this.holdings.bytes + unreadBytes + this.#context.workQueue.pendingBytes);
+    const unreadBytes = Math.min(this.holdings.unreadBytes, this.#disk.roomBytes * unreadShare);
+    return allowanceOf(this.#disk, this.holdings.bytes + unreadBytes + this.#context.workQueue.pendingBytes);
   }
 
   #outrunsCleanup(): boolean {
-    const { roomBytes, cleanupBytes, dataBytes } = this.disk;
+    const { roomBytes, cleanupBytes, dataBytes } = this.#disk;
     const { workQueue, state, elapsedMs, format } = this.#context;
     const expectedBytes = dataBytes() + workQueue.pendingBytes;
     if (expectedBytes < roomBytes - (roomBytes - cleanupBytes) / 3) {

@@ -2,7 +2,7 @@ import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import { ownerOf, versionOf } from '../../../model/placement.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
-import type { Reply, SendRequest } from '../../api.ts';
+import type { Reply } from '../../api.ts';
 import { deadLetterQueues } from '../../queues/backlog.ts';
 import { keyElsewhere, originOf, redrivenRecord } from '../../messages/dead-letter.ts';
 import { copyRoomBytes } from '../../limits.ts';
@@ -59,12 +59,6 @@ interface Queue {
  * Dead letters that cannot be redriven remain unacknowledged.
  */
 export class RedriveProcessor {
-  /**
-   * Sends messages to another broker group, which skips duplicates. Resolves to undefined on success, or to the reason for a
-   * failure.
-   */
-  deliver: (brokerGroup: string, request: SendRequest) => Promise<string | undefined> = () =>
-    Promise.resolve('the target queue is in another broker group');
   readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
   readonly #receives: ReceiveProcessor;
@@ -188,7 +182,7 @@ export class RedriveProcessor {
     for (const copy of copies) keyElsewhere(copy, this.#context.groupName).copy(copy, messageRecord.idHash);
     const { brokerGroup, placement } = place;
     const request = { topic: target, records: Buffer.concat(copies), count: copies.length, placement };
-    const problem = await this.deliver(brokerGroup, request);
+    const problem = await this.#context.host.otherGroups().deliver(brokerGroup, request);
     if (problem !== undefined) for (const deadLetter of letters) deadLetter.problem = problem;
   }
 

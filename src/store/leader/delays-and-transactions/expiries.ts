@@ -6,11 +6,12 @@ import { expiredRecord, deadLetterTopicConfig } from '../../messages/dead-letter
 import { expiredTopicOf, resourceKey, type Resource } from '../../../model/resource-key.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { addRecord } from '../command-work.ts';
-import type { ExpiredTransaction, LeaderContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { PendingRecords, Waiting } from './pending-records.ts';
 import { SendWork } from '../send/send-work.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
+import type { ExpiredTransaction } from '../host.ts';
 
 /** The maximum number of transactions that the leader expires concurrently. */
 const inFlightMax = 100;
@@ -160,7 +161,7 @@ class ExpireWork implements Work {
   applied(): void {
     this.#copy.applied();
     this.#end(false);
-    this.#processor.context.onExpired(this.#event);
+    this.#processor.context.host.onExpired(this.#event);
   }
 
   failed(outcome: Outcome<never>): void {

@@ -14,14 +14,12 @@ import { migrationGroup } from '../decommission/dead-letter-migrator.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { isProcessing, isReceiving } from './consumers.ts';
 import type { OffsetDeletions } from './offset-deletions.ts';
+import type { ExpiryVerdict } from '../host.ts';
 
 interface Parts {
   readonly receives: ReceiveProcessor;
   readonly offsetDeletions: OffsetDeletions;
 }
-
-/** `active` means that a JMS subscriber is connected, although it requests no messages. */
-export type ExpiryVerdict = 'expired' | 'active' | 'unconfirmed';
 
 type TopicProgress = readonly (QueueProgress | undefined)[];
 
@@ -54,8 +52,6 @@ const inFlightMax = 256;
  * accumulated on the leaders' steady clocks, so neither an outage nor a clock jump counts.
  */
 export class IdleExpiry {
-  /** Confirms an expiry that involves other broker groups, and ends the JMS subscription if the consumer group belongs to one. */
-  confirm: (offsets: GroupTopic) => Promise<ExpiryVerdict> = () => Promise.resolve('unconfirmed');
   readonly #context: LeaderContext;
   readonly #parts: Parts;
   /** A recreated consumer group has a new progress array, so it inherits no idle time. */
@@ -204,7 +200,7 @@ export class IdleExpiry {
       else end();
     };
     if (placement === undefined && !isSubscriptionGroup(name, group)) finish('expired');
-    else void this.confirm({ topic: name, group }).then(finish);
+    else void this.#context.host.otherGroups().confirmExpiry({ topic: name, group }).then(finish);
   }
 
   /** Marks the watch as busy until the returned function is called. After a failure, a later sweep retries. */

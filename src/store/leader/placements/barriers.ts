@@ -49,25 +49,12 @@ export interface Survivors {
  * owner for each consumer group's progress (`src/broker/reconcilers/barrier-poller.ts`).
  */
 export class BarrierProcessor {
-  /**
-   * Called when FIFO queues are moving to this broker group and cannot accept messages until the former owner reports their end
-   * offsets. It may be called repeatedly for one move.
-   */
-  onArriving: (topic: string) => void = () => undefined;
   readonly #context: LeaderContext;
   readonly #receives: ReceiveProcessor;
 
   constructor(context: LeaderContext, receives: ReceiveProcessor) {
     this.#context = context;
     this.#receives = receives;
-  }
-
-  /**
-   * Sets the callback that starts polling a moved queue's former owner when a consumer group waits at an ordering barrier (see
-   * `PassedBarriers`).
-   */
-  set onWanted(listener: (topic: string, group: string) => void) {
-    this.#context.barriers.onWanted = listener;
   }
 
   /**
@@ -81,12 +68,12 @@ export class BarrierProcessor {
     return held;
   }
 
-  /** Calls `onArriving` if the topic has queues that are still moving to this broker group. Called whenever the topic changes. */
+  /** Requests end offsets if the topic has queues that are still moving to this broker group. Called whenever the topic changes. */
   wake({ deleted, barriers, config }: TopicState): void {
-    if (!deleted && barriers.arriving.size > 0) this.onArriving(config.name);
+    if (!deleted && barriers.arriving.size > 0) this.#context.host.otherGroups().pollQueueEnds(config.name);
   }
 
-  /** Calls `onArriving` for every topic with a queue move that an earlier leader did not finish. */
+  /** Requests end offsets for every topic with a queue move that an earlier leader did not finish. */
   wakeAll(): void {
     for (const topic of this.#context.state.topics.all()) this.wake(topic);
   }

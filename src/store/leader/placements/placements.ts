@@ -33,6 +33,7 @@ import { bindingRefusal, changed, confined, unfinished, type SpreadRequest } fro
 import { isFrontTopic } from '../../../model/front-topics.ts';
 import { cooldownRefusal } from '../../../model/setting-checks.ts';
 import { formatToStore } from '../../../model/setting-table.ts';
+import type { PlacedTopic } from '../host.ts';
 
 /*
  * Placement. A topic that spans broker groups is divided into slices (hash slots), and its placement assigns each slice to one
@@ -62,23 +63,11 @@ export interface TopicGrowth {
   readonly queues: number;
 }
 
-/** A topic's configuration with its new placement, which the topic's home sends to the topic's other broker groups. */
-export interface PlacedTopic {
-  readonly config: TopicConfig;
-  /**
-   * The topic's consumer groups. In a broker group that is new to the topic, they start at the first message, so that they miss
-   * nothing.
-   */
-  readonly consumers: readonly string[];
-}
-
 /**
  * Handles topic placements. If this broker group is a topic's home, the processor decides the new placements. Otherwise it stores
  * the placements that the home sends.
  */
 export class PlacementProcessor {
-  /** Called when this broker group has committed a placement that the topic's other broker groups must receive. */
-  onDecided: (topic: PlacedTopic) => void = () => undefined;
   readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
   readonly #topics: TopicProcessor;
@@ -117,7 +106,8 @@ export class PlacementProcessor {
   #decide(wanted: TopicConfig, replaces: number, reply: Reply<TopicConfig>): void {
     this.#log(wanted, { replaces }, (outcome) => {
       reply(outcome);
-      if (outcome.kind === 'done') this.onDecided(this.#asPlaced(outcome.value));
+      if (outcome.kind === 'done')
+        this.#context.host.otherGroups().announcePlacement(this.#asPlaced(outcome.value));
     });
   }
 

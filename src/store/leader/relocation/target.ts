@@ -205,7 +205,7 @@ export class RelocationTarget {
     if (attempt?.id !== step.attempt || attempt.steps !== step.number) return superseded;
     const write = this.#writeOf(step, attempt);
     if (write === undefined) return superseded;
-    if (this.#context.diskFull) return diskFull;
+    if (this.#context.host.disk.isFull) return diskFull;
     const records = [...write.records];
     if (state.length > 0) records.push(encodeCommand({ kind: 'stageState', source, state }));
     if (isLast) records.push(encodeCommand({ kind: 'activateTopics', source, attempt: attempt.id }));

@@ -1,41 +1,21 @@
-import { done, refused, type Outcome } from '../../../errors/outcome.ts';
-import type {
-  CopyRequest,
-  Inspection,
-  InspectionRequest,
-  RestoreTarget,
-} from '../../../model/topic-restore.ts';
+import { done } from '../../../errors/outcome.ts';
+import type { RestoreTarget } from '../../../model/topic-restore.ts';
 import type { Reply } from '../../api.ts';
 import { fixedWork } from '../command-work.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { RestoreWork, type RestoreWrite } from './restore-work.ts';
 import { overloaded } from '../refusals.ts';
-
-/** The background work of topic restores. The broker provides it, because the store cannot read the archive. */
-export interface RestoreService {
-  readonly hasArchive: boolean;
-  readonly problem: string;
-  /** Starts an inspection unless the run has already started it, and returns its current state. */
-  inspect(request: InspectionRequest): Outcome<Inspection>;
-  /** Replies once the plan is stored. If the run's earlier copy has failed, replies with that failure. */
-  copy(request: CopyRequest, reply: Reply<null>): void;
-  isCopying(target: string): boolean;
-}
-
-const unavailable = refused('UNSUPPORTED', 'this broker cannot read an archive');
+import type { RestoreService } from '../host.ts';
 
 export class RestoreProcessor {
-  service: RestoreService = {
-    hasArchive: false,
-    problem: '',
-    inspect: () => unavailable,
-    copy: (_request, reply) => reply(unavailable),
-    isCopying: () => false,
-  };
   readonly #sends: SendProcessor;
 
   constructor(sends: SendProcessor) {
     this.#sends = sends;
+  }
+
+  get service(): RestoreService {
+    return this.#sends.context.host.archive.restores;
   }
 
   describe(name: string, reply: Reply<RestoreTarget>): void {

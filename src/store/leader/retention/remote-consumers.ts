@@ -3,9 +3,7 @@ import type { Reply } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
-
-/** The consumer groups of each requested topic, in the order of the request. */
-export type ConsumersByTopic = readonly (readonly string[])[];
+import type { ConsumersByTopic } from '../host.ts';
 
 /**
  * How long retention waits for a broker group to respond, and for a missing consumer group to start here or disappear there. A
@@ -18,9 +16,6 @@ export const remoteWaitMs = 300_000;
  * would otherwise not know that they need the topic's messages.
  */
 export class RemoteConsumers {
-  /** Calls `list` in another broker group. Resolves to undefined if that group does not respond. */
-  fetch: (brokerGroup: string, topics: readonly string[]) => Promise<ConsumersByTopic | undefined> = () =>
-    Promise.resolve(undefined);
   readonly #context: LeaderContext;
   /** When each reason to wait was first seen. It contains only the reasons that the latest check found. */
   #waitsSinceMs = new Map<string, number>();
@@ -52,7 +47,7 @@ export class RemoteConsumers {
     const held = new Set<TopicState>();
     const compare = async ([brokerGroup, shared]: [string, readonly TopicState[]]): Promise<void> => {
       const names = shared.map(({ config }) => config.name);
-      const consumers = await this.fetch(brokerGroup, names);
+      const consumers = await this.#context.host.otherGroups().fetchConsumers(brokerGroup, names);
       if (consumers === undefined) {
         if (!hasWaited(brokerGroup) && !isUrgent) for (const topic of shared) held.add(topic);
         return;

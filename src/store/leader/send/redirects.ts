@@ -41,7 +41,7 @@ export class RedirectProcessor {
 
   #reason(request: SendRequest): ElsewhereReason | undefined {
     const { context } = this.#sends;
-    if (context.diskFull) return 'disk';
+    if (context.host.disk.isFull) return 'disk';
     const topic = this.#sends.topic(request.topic);
     if (topic !== undefined && this.#sends.isolation.culpritFor(topic) !== undefined) return 'disk';
     if (context.avoidance.isSlow) return 'slow';

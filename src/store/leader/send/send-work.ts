@@ -29,11 +29,6 @@ export interface SendHost extends DedupState {
   /** How many delayed messages and how many transactional messages are in log entries that have not been applied yet. */
   readonly pendingInFlight: Record<PendingType, number>;
   readonly redirected: RedirectedSends;
-  /**
-   * Whether to reply to a send as soon as its log entry is proposed, before the entry is durable. Chaos tests enable this
-   * deliberate bug to prove that they catch it.
-   */
-  readonly ackEarly: boolean;
   /** Returns the response for a producer's send that does not fit in the work queue. */
   readonly onFull: (request: SendRequest) => Outcome<never>;
   /** Returns a refusal if the leader currently accepts no messages. */
@@ -313,7 +308,7 @@ export class SendWork implements Work {
   }
 
   proposed(): void {
-    if (!this.#processor.ackEarly) return;
+    if (!this.#processor.context.host.ackEarly) return;
     keep(this.#request.records);
     this.#respond(this.#result());
   }

@@ -43,7 +43,6 @@ export class SendProcessor implements SendHost {
    * retries always reach this broker group.
    */
   readonly pending = new PendingSends();
-  ackEarly = false;
   /** The topics with a deletion in flight. None of their messages may follow the deletion in the log. */
   readonly deleting: Set<string>;
   readonly pendingInFlight = { DELAY: 0, TRANSACTION: 0 };
@@ -186,12 +185,12 @@ export class SendProcessor implements SendHost {
 
   refusal(): Outcome<never> | undefined {
     if (this.context.closed) return notLeader;
-    return this.context.diskFull ? diskFull : undefined;
+    return this.context.host.disk.isFull ? diskFull : undefined;
   }
 
   copyRefusal(position = Number.MAX_SAFE_INTEGER): Outcome<never> | undefined {
     if (this.context.closed) return notLeader;
-    return position < this.context.copiesBelow ? undefined : diskFull;
+    return position < this.context.host.disk.copiesBelow ? undefined : diskFull;
   }
 
   #tooLarge({ records }: SendRequest): Outcome<never> | undefined {

@@ -25,8 +25,6 @@ class SweptTopic {
 
 /** Schedules the sweeps of the topics that have sessions. Sweeps run one at a time. */
 export class SessionBacklogs {
-  /** The disk space that the broker may use. Retention keeps it current. */
-  roomBytes = Infinity;
   readonly #deps: TransactionDeps;
   readonly #pause: () => Promise<void>;
   readonly #topics = new Map<TopicState, SweptTopic>();
@@ -100,7 +98,7 @@ export class SessionBacklogs {
           index,
           ended,
           stalledBelow,
-          roomBytes: this.roomBytes,
+          roomBytes: this.#deps.context.host.disk.roomBytes,
           pause: this.#pause,
         }).run()
       )
@@ -117,7 +115,7 @@ export class SessionBacklogs {
   }
 
   #inputsOf(topic: TopicState, swept: SweptTopic): string {
-    const { state, elapsedMs, copiesBelow } = this.#deps.context;
+    const { state, elapsedMs, host } = this.#deps.context;
     const end = topic.maxOffset(topic.firstQueue);
     if (elapsedMs() >= swept.sample.atMs + stallMs) {
       swept.stalledBelow = swept.sample.end;
@@ -130,7 +128,7 @@ export class SessionBacklogs {
       swept.stalledBelow,
       end,
     ];
-    return [...offsets, version, saved.size, topic.config.unconsumed, copiesBelow].join();
+    return [...offsets, version, saved.size, topic.config.unconsumed, host.disk.copiesBelow].join();
   }
 
   #of(topic: TopicState): SweptTopic {

@@ -251,7 +251,7 @@ export class Sweep {
   }
 
   #isWorthSaving(from: number, to: number): boolean {
-    if (this.#dropsUnconsumed || this.#deps.context.copiesBelow < Infinity) return false;
+    if (this.#dropsUnconsumed || this.#deps.context.host.disk.copiesBelow < Infinity) return false;
     let count = 0;
     for (const list of this.#input.index.lists) count += list.count(from, to);
     return Math.max(1, count) * gainMin <= to - from && this.#saved.size + count <= sessionLimits.saved;

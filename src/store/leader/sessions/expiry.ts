@@ -71,7 +71,7 @@ export class SessionExpiry {
 
   #due(nowMs: number): readonly SessionRow[] {
     if (nowMs < this.#nextDueMs) return [];
-    const { state, copiesBelow } = this.#deps.context;
+    const { state, host } = this.#deps.context;
     const due: SessionRow[] = [];
     this.#nextDueMs = Infinity;
     for (const topic of state.sessions.topics())
@@ -79,7 +79,7 @@ export class SessionExpiry {
         this.changed(row);
         // Wills that wait for disk space must not fill the rounds.
         const isBlocked =
-          copiesBelow < Infinity &&
+          host.disk.copiesBelow < Infinity &&
           row.will !== undefined &&
           (row.position === undefined || row.closedMs + row.expiryMs > nowMs);
         if (dueMs(row) <= nowMs && !isBlocked) due.push(row);

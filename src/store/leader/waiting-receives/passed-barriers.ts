@@ -7,6 +7,7 @@ import type { QueueProgress } from '../../consumers/progress.ts';
 import type { ReplicatedState } from '../../state.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { openEnd } from './growth-ahead.ts';
+import type { LeaderHost } from '../host.ts';
 
 /**
  * A request to the former owner of moved FIFO queues. It asks whether a consumer group has consumed all the messages that the
@@ -55,11 +56,7 @@ const stillWantedMs = 1000;
  * the acks durably and a new leader can query them again.
  */
 export class PassedBarriers {
-  /**
-   * Called when a consumer group requests messages behind an ordering barrier, and the queue's former owner must be asked about
-   * the consumer group's progress. It may be called repeatedly.
-   */
-  onWanted: (topic: string, group: string) => void = () => undefined;
+  readonly #host: LeaderHost;
   readonly #state: Pick<ReplicatedState, 'topics' | 'brokerGroups'>;
   readonly #clock: () => number;
   /**
@@ -68,7 +65,12 @@ export class PassedBarriers {
    */
   readonly #reports = new WeakMap<readonly (QueueProgress | undefined)[], BarrierReports>();
 
-  constructor(state: Pick<ReplicatedState, 'topics' | 'brokerGroups'>, clock: () => number) {
+  constructor(
+    state: Pick<ReplicatedState, 'topics' | 'brokerGroups'>,
+    clock: () => number,
+    host: LeaderHost,
+  ) {
+    this.#host = host;
     this.#state = state;
     this.#clock = clock;
   }
@@ -93,7 +95,7 @@ export class PassedBarriers {
       if (barrier.from >= end) return end;
       if (this.#isKnownPassed(topic, barrier, reports)) continue;
       reports.wantedMs = this.#clock();
-      this.onWanted(topic.config.name, group);
+      this.#host.otherGroups().pollProgress(topic.config.name, group);
       if (reports.passedMs.has(barrier)) continue;
       mark('gateHeldBack');
       return barrier.from;

@@ -204,7 +204,7 @@ export class ReceiveProcessor {
   #noteFilter({ topic, group, subscriptions }: PollQueue, side: SubscriptionSide): void {
     const isAlive = this.#isAlive();
     if (!subscriptions.recordActivity(side, isAlive)) return;
-    this.#context.onConflict({ topic: topic.config.name, group, sides: subscriptions.sides(isAlive) });
+    this.#context.host.onConflict({ topic: topic.config.name, group, sides: subscriptions.sides(isAlive) });
   }
 
   #isAlive(): (clientId: string) => boolean {
