@@ -32,8 +32,13 @@ export class SteppedRecorder implements Disposable {
       replicationLag: () => undefined,
       source: () => this.source,
       // A failed sample is otherwise only a warning.
-logger: { warn({ err }) { throw err; }, error: () => undefined },
-onFatal(error) {
+      logger: {
+        warn({ err }) {
+          throw err;
+        },
+        error: () => undefined,
+      },
+      onFatal(error) {
         throw error;
       },
     });

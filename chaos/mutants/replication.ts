@@ -201,8 +201,8 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'entry of another term completes a request',
     rule: 'R22',
     file: 'src/broker/replica/store-state-machine.ts',
-    old: 'if (this.#session !== undefined && batch.term !== this.#sessionTerm) this.#resign();',
-    new: 'if (this.#session !== undefined && batch.term < 0) this.#resign();',
+    old: 'if (this.#leader !== undefined && batch.term !== this.#leaderTerm) this.#resign();',
+    new: 'if (this.#leader !== undefined && batch.term < 0) this.#resign();',
   },
   {
     bug: 'B12',
@@ -217,7 +217,7 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'session outlives its term',
     rule: 'R21',
     file: 'src/broker/replica/store-state-machine.ts',
-    old: "if (soft.role !== 'leader' || soft.term !== this.#sessionTerm) this.#resign();",
+    old: "if (soft.role !== 'leader' || soft.term !== this.#leaderTerm) this.#resign();",
     new: "if (soft.role !== 'leader') this.#resign();",
   },
   {

@@ -57,6 +57,8 @@ import { serveVipPort } from './vip-port.ts';
 import { fronts as allFronts, type OpenFront } from '../fronts/fronts.ts';
 import { memoryBudget } from '../net/memory/budget.ts';
 import { createReconcilers, type Reconcilers } from './reconcilers/reconcilers.ts';
+import type { WatchClient } from '../gateway/view/watch-client.ts';
+import type { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
 
 const drainMs = 2000;
 /**
@@ -101,6 +103,39 @@ interface BrokerParts {
   readonly auditLogger?: Logger;
 }
 
+interface StartOptions extends Required<Omit<BrokerParts, 'logLines'>>, Pick<BrokerParts, 'logLines'> {
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+  /** Owns everything that the phases of the startup open. */
+  readonly stack: ResourceStack;
+  readonly onFatal: (error: Error) => void;
+}
+
+interface ProcessParts extends StartOptions {
+  readonly startup: Startup;
+  readonly metrics: Metrics;
+  readonly security: Security;
+  readonly admin: AdminHttp | undefined;
+}
+
+interface MemberParts {
+  readonly replica: Replica<GrpcTransport>;
+  readonly lineage: Lineage;
+  readonly readiness: Readiness;
+  readonly directory: ClusterDirectory;
+  readonly router: Router;
+  readonly watch: WatchClient;
+  readonly sendTimes: SendTimes;
+  readonly recentSends: RecentSends;
+}
+
+interface GatewayParts {
+  readonly gateway: Gateway;
+  readonly authenticator: ReturnType<Security['authenticator']>;
+  readonly subjects: ReturnType<Security['subjects']>;
+  readonly mode: () => MemberMode;
+}
+
 /** A complete broker process. It runs one replica of one broker group, and a gateway that serves clients for the whole cluster. */
 export class Broker {
   /** Resolves with the cause if the broker cannot continue, because its disk failed or an invariant is broken. */
@@ -121,7 +156,7 @@ export class Broker {
     logger: Logger = pino({ level: config.logLevel }),
     parts: BrokerParts = {},
   ): Promise<Broker> {
-    const { clock, gatewayClock, config$, logLines, fronts, auditLogger } = {
+    const options = {
       clock: systemClock,
       gatewayClock: systemClock,
       config$: new BehaviorSubject(config),
@@ -134,191 +169,11 @@ export class Broker {
     const failed = new Promise<Error>((resolve) => {
       onFatal = resolve;
     });
-    const startup = new Startup();
-    memoryBudget.configure(config.memoryBudgetBytes);
-    const metrics = new Metrics();
-    stack.use(observeProcess(metrics, openFiles));
-    const security = await Security.open(config.security, { clock: gatewayClock, stack, logger });
-    observeSecurity(metrics, security);
-    const admin =
-      config.adminListen === undefined
-        ? undefined
-        : stack.use(
-            await AdminHttp.listen(config.adminListen, {
-              checks: startup.checks,
-              metrics,
-              front: security.adminFront,
-              admit: (socket) => openFiles.admit(socket, 'admin'),
-              connectionsMax: openFiles.adminConnectionsMax,
-            }),
-          );
-    const platform = machine(config, security, clock);
-    const { onPhase } = startup;
-    const stopping = new AbortController();
-    const lineage = new Lineage(config, security, logger);
-    const replicaDeps = {
-      platform,
-      logger,
-      onFatal,
-      onPhase,
-      onLeading: (): void => ownGroup.lead(),
-      createReconcilers: (leader: Leader, signal: AbortSignal): Reconcilers =>
-        createReconcilers({ ...shared, knowsOthers, logger, onFatal }, leader, signal, stopping.signal),
-    };
-    const opening = lineage.open(async (decided) =>
-      stack.use(await Replica.open({ ...decided, checkpointMs }, replicaDeps)),
-    );
-    const replica = await opening.catch((error: unknown) => {
-      throw storageError(error, `the data directory ${config.dataDir} cannot be used`);
-    });
-    onPhase('opening its ports');
-    const { refusals } = replica.store;
-    const sendTimes = new SendTimes();
-    const rpcTimes = new RpcTimes();
-    const recentSends = stack.use(new RecentSends(systemClock, sendTimes));
-    const readiness = new Readiness(replica.node, () => replica.membership, lineage);
-    const directory = stack.use(
-      new ClusterDirectory({ clusterName: config.clusterName, selfName: config.name }),
-    );
-    const localLeader = (group: string): BrokerGroupLeader | undefined =>
-      group === config.group ? replica.session : undefined;
-    const router = stack.use(
-      new Router({
-        platform: systemPlatform(gatewayClock, security.peerDialer.credentials, security.connections),
-        view: () => directory.view,
-        onViewChange: (listener) => directory.onChange(listener),
-        localLeader,
-        selfName: config.name,
-        refusals,
-        sendTimes,
-        memory: memoryBudget,
-      }),
-    );
-    const shared = { clock: gatewayClock, group: config.group, backend: router };
-    const knowsOthers = (): boolean => config$.value.namesrv.length === 0 || directory.knowsGroups;
-    stack.defer(() => stopping.abort());
-    const forward = createForwardService({
-      clock: gatewayClock,
-      groupName: config.group,
-      localLeader,
-      leaderHint: () => ({ leader: replica.node.soft.leader, term: replica.node.soft.term }),
-      refusals,
-      memory: memoryBudget,
-    });
-    const peerServices = [replica.transport.service(), forward, lineage.service];
-    stack.use(
-      await GrpcServer.listen(config.peerListen, peerServices, {
-        options: peerPortOptions,
-        tls: security.peerPort,
-        admit: (socket) => openFiles.admit(socket, 'peer'),
-      }),
-    );
-    const ownGroup = stack.use(followOwnGroup({ config, directory, replica, clock: systemClock }));
-    replica.start();
-    stack.use(reportIdleness(replica, logger, systemClock));
-    const watch = stack.use(await watchNameServers(config, security));
-    directory.follow(watch.state$);
-    const accounts = accountsOf(config.group, replica, directory);
-    const authenticator = security.authenticator(accounts.users);
-    const subjects = security.subjects(accounts.users, config.sabotage);
-    const busyClients = new BusyClientTable(gatewayClock);
-    const mode = (): MemberMode =>
-      replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
-    const gateway = new Gateway({
-      backend: router,
-      authenticator,
-      subjects,
-      devices: security.secrets && new DeviceAuthenticator(gatewayClock, accounts, security.secrets, logger),
-      logger,
-      audit: auditOutput(config.name, auditLogger),
-      refusals,
-      busyClients,
-      mode,
-      isStandby: () => replica.isStandby,
-      isRetired: () => replica.store.state.brokerGroups.modeOf(config.group) === 'retired',
-      delayMsMax: config.maxDelayMs,
-      wallMs: () => replica.time.clock.wallMs(),
-      local: {
-        secrets: security.secrets,
-        diagnostics: () => security.diagnostics(authenticator),
-        replica: localReplica(config, replica, { readiness, recentSends, busyClients, directory, lineage }),
-        history: stack.use(
-          recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger, onFatal }),
-        ),
-        pull: (...pull) => (isFollowing(replica) ? pullFromFollower(replica.store, ...pull) : undefined),
-        ...localInventory(config$, { clock: gatewayClock, replica, security, logger, stack }),
-        members: new MemberAdmin(config, {
-          ...memberAdminDeps(replica),
-          clock: gatewayClock,
-          configuredVoters: config.raft.join ? 0 : config.members.length,
-          openPortOf: async (member) =>
-            config.isRehearsal === true ? undefined : openPortOf(member, replica.transport),
-          lineage: lineage.watch(replica, watch, stack, onFatal),
-          formatGap: (format) => formatGap(directory.view, [config.group], format),
-          truncateQueueFiles: () => truncateQueueFiles(replica.queueFiles, replica.store.state.topics),
-        }),
-      },
-    });
-    const hasOthers = (): boolean =>
-      directory.view.groups.some((other) => other.name !== config.group && hasLeader(other));
-    if (security.secrets !== undefined && replica.membership !== 'none')
-      await usersKnown(() => accounts.users() !== undefined || !hasOthers());
-    const tls = security.clientPort;
-    const isReady = (): boolean => readiness.failure() === undefined;
-    const host = {
-      brokerName: config.name,
-      brokerGroup: config.group,
-      classic: config.classic,
-      statistics: stack.use(brokerStatistics(config, replica, clock)),
-      hasTls: tls.files !== undefined,
-      addresses: {
-        listen: () => config.listen,
-        servers: () => [...config$.value.namesrv, ...config.members.map((member) => member.clientAddress)],
-        configured: config.internalAddresses,
-      },
-      dialer: security.dialerOf(undefined),
-      isReady,
-      rpcTimes,
-    };
-    const opened = fronts.map((open) => open(gateway, host));
-    const drain = new ShutdownDrain(config, { replica, fronts: opened, watch, logger });
-    const clientPort = await ClientPort.listen({
-      clock: gatewayClock,
-      address: config.listen,
-      tls,
-      gateway,
-      fronts: opened,
-    });
-    stack.defer(async () => clientPort.close({ graceMs: drainMs }));
-    const optionalFronts = await serveOptionalFronts(config, {
-      gateway,
-      tls,
-      logger,
-      metrics,
-      store: replica.store,
-    });
-    stack.use(optionalFronts);
-    await serveVipPort(config, { clientPort, directory, logger, stack });
-    startDiscovery(config$, { logger, replica, watch, security, stack, drain });
-    const otherQueues = (): QueueDepths => leaderQueues(replica);
-    observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway, otherQueues });
-    const clients = (): GatewayStats => gateway.stats();
-    observeBroker(metrics, { replica, clients, clock: replica.time.clock, maxSeries: config.maxSeries });
-    serveDashboardOf(admin, stack, {
-      name: config.name,
-      checks: startup.checks,
-      logLines,
-      config: () => config$.value,
-      metrics,
-      cluster: directory,
-      clientAddress: ownAddresses(config).clientAddress,
-      visitors: visitorsOf(config.security, security, authenticator, subjects),
-      gateway,
-      hosts: [config.listen, ...config.members.map((member) => member.clientAddress)],
-    });
-    startup.finish(readiness, () => unroutedReason(mode(), replica));
-    if (replica.membership === 'none') logger.info(notMember.none);
-    return new Broker(failed, { replica, clientPort, optionalFronts, readiness, drain, stack: stack.move() });
+    const base = await openProcess({ ...options, config, logger, stack, onFatal });
+    const member = await joinGroup(base);
+    const ports = await serveClients(base, member, await openGateway(base, member));
+    const { replica, readiness } = member;
+    return new Broker(failed, { ...ports, replica, readiness, stack: stack.move() });
   }
 
   /** Gives clients up to `timeoutMs` to move to other brokers. Call `close` afterwards. */
@@ -336,6 +191,235 @@ export class Broker {
     await clientPort.close({ graceMs: drainMs });
     await stack[Symbol.asyncDispose]();
   }
+}
+
+/** Opens the admin port first, so that health checks can report the progress of a long recovery. */
+async function openProcess(options: StartOptions): Promise<ProcessParts> {
+  const { config, gatewayClock, logger, stack } = options;
+  const startup = new Startup();
+  memoryBudget.configure(config.memoryBudgetBytes);
+  const metrics = new Metrics();
+  stack.use(observeProcess(metrics, openFiles));
+  const security = await Security.open(config.security, { clock: gatewayClock, stack, logger });
+  observeSecurity(metrics, security);
+  const admin =
+    config.adminListen === undefined
+      ? undefined
+      : stack.use(
+          await AdminHttp.listen(config.adminListen, {
+            checks: startup.checks,
+            metrics,
+            front: security.adminFront,
+            admit: (socket) => openFiles.admit(socket, 'admin'),
+            connectionsMax: openFiles.adminConnectionsMax,
+          }),
+        );
+  return { ...options, startup, metrics, security, admin };
+}
+
+/** Recovers the replica, opens the peer port, and starts to take part in Raft. */
+async function joinGroup(base: ProcessParts): Promise<MemberParts> {
+  const { config, config$, clock, gatewayClock, logger, stack, onFatal, startup, security } = base;
+  const platform = machine(config, security, clock);
+  const { onPhase } = startup;
+  const stopping = new AbortController();
+  const lineage = new Lineage(config, security, logger);
+  const replicaDeps = {
+    platform,
+    logger,
+    onFatal,
+    onPhase,
+    onLeading: (): void => ownGroup.lead(),
+    createReconcilers: (leader: Leader, signal: AbortSignal): Reconcilers =>
+      createReconcilers({ ...shared, knowsOthers, logger, onFatal }, leader, signal, stopping.signal),
+  };
+  const opening = lineage.open(async (decided) =>
+    stack.use(await Replica.open({ ...decided, checkpointMs }, replicaDeps)),
+  );
+  const replica = await opening.catch((error: unknown) => {
+    throw storageError(error, `the data directory ${config.dataDir} cannot be used`);
+  });
+  onPhase('opening its ports');
+  const { refusals } = replica.store;
+  const sendTimes = new SendTimes();
+  const recentSends = stack.use(new RecentSends(systemClock, sendTimes));
+  const readiness = new Readiness(replica.node, () => replica.membership, lineage);
+  const directory = stack.use(
+    new ClusterDirectory({ clusterName: config.clusterName, selfName: config.name }),
+  );
+  const localLeader = (group: string): BrokerGroupLeader | undefined =>
+    group === config.group ? replica.session : undefined;
+  const router = stack.use(
+    new Router({
+      platform: systemPlatform(gatewayClock, security.peerDialer.credentials, security.connections),
+      view: () => directory.view,
+      onViewChange: (listener) => directory.onChange(listener),
+      localLeader,
+      selfName: config.name,
+      refusals,
+      sendTimes,
+      memory: memoryBudget,
+    }),
+  );
+  const shared = { clock: gatewayClock, group: config.group, backend: router };
+  const knowsOthers = (): boolean => config$.value.namesrv.length === 0 || directory.knowsGroups;
+  stack.defer(() => stopping.abort());
+  const forward = createForwardService({
+    clock: gatewayClock,
+    groupName: config.group,
+    localLeader,
+    leaderHint: () => ({ leader: replica.node.soft.leader, term: replica.node.soft.term }),
+    refusals,
+    memory: memoryBudget,
+  });
+  const peerServices = [replica.transport.service(), forward, lineage.service];
+  stack.use(
+    await GrpcServer.listen(config.peerListen, peerServices, {
+      options: peerPortOptions,
+      tls: security.peerPort,
+      admit: (socket) => openFiles.admit(socket, 'peer'),
+    }),
+  );
+  const ownGroup = stack.use(followOwnGroup({ config, directory, replica, clock: systemClock }));
+  replica.start();
+  stack.use(reportIdleness(replica, logger, systemClock));
+  const watch = stack.use(await watchNameServers(config, security));
+  directory.follow(watch.state$);
+  return { replica, lineage, readiness, directory, router, watch, sendTimes, recentSends };
+}
+
+/** Creates the gateway, and waits for the user accounts that it needs to authenticate clients. */
+async function openGateway(base: ProcessParts, parts: MemberParts): Promise<GatewayParts> {
+  const { config, config$, clock, gatewayClock, logger, auditLogger, stack, onFatal, security } = base;
+  const { replica, lineage, readiness, directory, router, watch, sendTimes, recentSends } = parts;
+  const { refusals } = replica.store;
+  const accounts = accountsOf(config.group, replica, directory);
+  const authenticator = security.authenticator(accounts.users);
+  const subjects = security.subjects(accounts.users, config.sabotage);
+  const busyClients = new BusyClientTable(gatewayClock);
+  const mode = (): MemberMode =>
+    replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
+  const gateway = new Gateway({
+    backend: router,
+    authenticator,
+    subjects,
+    devices: security.secrets && new DeviceAuthenticator(gatewayClock, accounts, security.secrets, logger),
+    logger,
+    audit: auditOutput(config.name, auditLogger),
+    refusals,
+    busyClients,
+    mode,
+    isStandby: () => replica.isStandby,
+    isRetired: () => replica.store.state.brokerGroups.modeOf(config.group) === 'retired',
+    delayMsMax: config.maxDelayMs,
+    wallMs: () => replica.time.clock.wallMs(),
+    local: {
+      secrets: security.secrets,
+      diagnostics: () => security.diagnostics(authenticator),
+      replica: localReplica(config, replica, { readiness, recentSends, busyClients, directory, lineage }),
+      history: stack.use(
+        recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger, onFatal }),
+      ),
+      pull: (...pull) => (isFollowing(replica) ? pullFromFollower(replica.store, ...pull) : undefined),
+      ...localInventory(config$, { clock: gatewayClock, replica, security, logger, stack }),
+      members: new MemberAdmin(config, {
+        ...memberAdminDeps(replica),
+        clock: gatewayClock,
+        configuredVoters: config.raft.join ? 0 : config.members.length,
+        openPortOf: async (member) =>
+          config.isRehearsal === true ? undefined : openPortOf(member, replica.transport),
+        lineage: lineage.watch(replica, watch, stack, onFatal),
+        formatGap: (format) => formatGap(directory.view, [config.group], format),
+        truncateQueueFiles: () => truncateQueueFiles(replica.queueFiles, replica.store.state.topics),
+      }),
+    },
+  });
+  const hasOthers = (): boolean =>
+    directory.view.groups.some((other) => other.name !== config.group && hasLeader(other));
+  if (security.secrets !== undefined && replica.membership !== 'none')
+    await usersKnown(() => accounts.users() !== undefined || !hasOthers());
+  return { gateway, authenticator, subjects, mode };
+}
+
+/** Opens the client ports and the dashboard, and registers with the NameServers. */
+async function serveClients(
+  base: ProcessParts,
+  parts: MemberParts,
+  { gateway, authenticator, subjects, mode }: GatewayParts,
+): Promise<Pick<Parts, 'clientPort' | 'optionalFronts' | 'drain'>> {
+  const {
+    config,
+    config$,
+    clock,
+    gatewayClock,
+    fronts,
+    logger,
+    logLines,
+    stack,
+    startup,
+    metrics,
+    security,
+    admin,
+  } = base;
+  const { replica, readiness, directory, router, watch, sendTimes } = parts;
+  const { refusals } = replica.store;
+  const rpcTimes = new RpcTimes();
+  const tls = security.clientPort;
+  const isReady = (): boolean => readiness.failure() === undefined;
+  const host = {
+    brokerName: config.name,
+    brokerGroup: config.group,
+    classic: config.classic,
+    statistics: stack.use(brokerStatistics(config, replica, clock)),
+    hasTls: tls.files !== undefined,
+    addresses: {
+      listen: () => config.listen,
+      servers: () => [...config$.value.namesrv, ...config.members.map((member) => member.clientAddress)],
+      configured: config.internalAddresses,
+    },
+    dialer: security.dialerOf(undefined),
+    isReady,
+    rpcTimes,
+  };
+  const opened = fronts.map((open) => open(gateway, host));
+  const drain = new ShutdownDrain(config, { replica, fronts: opened, watch, logger });
+  const clientPort = await ClientPort.listen({
+    clock: gatewayClock,
+    address: config.listen,
+    tls,
+    gateway,
+    fronts: opened,
+  });
+  stack.defer(async () => clientPort.close({ graceMs: drainMs }));
+  const optionalFronts = await serveOptionalFronts(config, {
+    gateway,
+    tls,
+    logger,
+    metrics,
+    store: replica.store,
+  });
+  stack.use(optionalFronts);
+  await serveVipPort(config, { clientPort, directory, logger, stack });
+  startDiscovery(config$, { logger, replica, watch, security, stack, drain });
+  const otherQueues = (): QueueDepths => leaderQueues(replica);
+  observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway, otherQueues });
+  const clients = (): GatewayStats => gateway.stats();
+  observeBroker(metrics, { replica, clients, clock: replica.time.clock, maxSeries: config.maxSeries });
+  serveDashboardOf(admin, stack, {
+    name: config.name,
+    checks: startup.checks,
+    logLines,
+    config: () => config$.value,
+    metrics,
+    cluster: directory,
+    clientAddress: ownAddresses(config).clientAddress,
+    visitors: visitorsOf(config.security, security, authenticator, subjects),
+    gateway,
+    hosts: [config.listen, ...config.members.map((member) => member.clientAddress)],
+  });
+  startup.finish(readiness, () => unroutedReason(mode(), replica));
+  if (replica.membership === 'none') logger.info(notMember.none);
+  return { clientPort, optionalFronts, drain };
 }
 
 /**

@@ -26,9 +26,9 @@ interface FakeLeader {
   readonly retention: Retention;
   /** The floors that retention proposed. */
   readonly floors: number[];
-/** The errors with which the next reads of the log fail. */
-readonly readErrors: Error[];
-readonly fatal: Error[];
+  /** The errors with which the next reads of the log fail. */
+  readonly readErrors: Error[];
+  readonly fatal: Error[];
 }
 
 /** A leader of a log of six segments. */
@@ -36,8 +36,8 @@ function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past =
   const clock = new FakeClock();
   const writtenMs = clock.wallMs() - idleMs;
   const floors: number[] = [];
-const readErrors: Error[] = [];
-const fatal: Error[] = [];
+  const readErrors: Error[] = [];
+  const fatal: Error[] = [];
   const queues = new FakeQueues();
   const state = new ReplicatedState(queues, 1024);
   state.lastTimestampMs = writtenMs;
@@ -59,10 +59,10 @@ const fatal: Error[] = [];
       floor: { index: toIndex(0), term: toTerm(0), end: 0, chain: Buffer.alloc(8), config: noConfig },
       bytesBetween: (from, to) => to - from,
       read: async (from) => {
-const error = readErrors.shift();
-if (error !== undefined) throw error;
-return [began(from)];
-},
+        const error = readErrors.shift();
+        if (error !== undefined) throw error;
+        return [began(from)];
+      },
       stats: { ...noStats, endPosition: 5.5 * segmentBytes },
     },
     store: { persistedIndex: toIndex(60), log: new FakeLog(), queues, state },
@@ -70,7 +70,7 @@ return [began(from)];
     logger,
     onFatal: (error) => void fatal.push(error),
     hasLeader: () => true,
-    session: () => ({
+    leader: () => ({
       time: { appliedMs: () => clock.wallMs() },
       advanceLegacyFloor: ({ position }) => void floors.push(position),
       moveFloor: ({ position }) => void floors.push(position),
@@ -182,24 +182,29 @@ test('S10 a distrusted clock is logged once, and once more when it is trusted ag
   retention[Symbol.dispose]();
 });
 
-for (const [format, hasQueueFiles] of [['with queue files', true], ['in older formats', false]] as const) {
-test(`a violated invariant or a failed sync in retention is fatal ${format}`, async (t) => {
-for (const error of [new InvariantError('broken'), new SyncError('/data', new Error('EIO'))]) {
-const { clock, floors, readErrors, fatal } = lead({ hasQueueFiles });
-readErrors.push(error);
-await pass(clock, 2 * maxAgeMs);
-t.deepEqual({ fatal, floors }, { fatal: [error], floors: [] });
-}
-});
+for (const [format, hasQueueFiles] of [
+  ['with queue files', true],
+  ['in older formats', false],
+] as const) {
+  test(`a violated invariant or a failed sync in retention is fatal ${format}`, async (t) => {
+    for (const error of [new InvariantError('broken'), new SyncError('/data', new Error('EIO'))]) {
+      const { clock, floors, readErrors, fatal } = lead({ hasQueueFiles });
+      readErrors.push(error);
+      await pass(clock, 2 * maxAgeMs);
+      t.deepEqual({ fatal, floors }, { fatal: [error], floors: [] });
+    }
+  });
 
-test(`retention continues after transient errors ${format}, and warns once`, async (t) => {
-const { lines, logger } = listen();
-const { clock, floors, readErrors, fatal } = lead({ hasQueueFiles, logger });
-for (const code of ['ENOSPC', 'EMFILE', 'ECONNREFUSED']) readErrors.push(Object.assign(new Error(code), { code }));
-for (const code of ['DISK_FULL', 'STORAGE_FAILED', 'NOT_LEADER', 'CLOSED'] as const) readErrors.push(new FlotillaError(code, code));
-await pass(clock, 2 * maxAgeMs);
-t.deepEqual({ fatal, readErrors }, { fatal: [], readErrors: [] });
-t.is(floors.length, 1);
-t.is(lines.length, 1);
-});
+  test(`retention continues after transient errors ${format}, and warns once`, async (t) => {
+    const { lines, logger } = listen();
+    const { clock, floors, readErrors, fatal } = lead({ hasQueueFiles, logger });
+    for (const code of ['ENOSPC', 'EMFILE', 'ECONNREFUSED'])
+      readErrors.push(Object.assign(new Error(code), { code }));
+    for (const code of ['DISK_FULL', 'STORAGE_FAILED', 'NOT_LEADER', 'CLOSED'] as const)
+      readErrors.push(new FlotillaError(code, code));
+    await pass(clock, 2 * maxAgeMs);
+    t.deepEqual({ fatal, readErrors }, { fatal: [], readErrors: [] });
+    t.is(floors.length, 1);
+    t.is(lines.length, 1);
+  });
 }

@@ -37,7 +37,7 @@ class FakeLeader {
       logger: { warn: note, error: note },
       onFatal: rethrow,
       format: () => dataFormats.earlySegmentEnds,
-      session: () => ({
+      leader: () => ({
         beginSegment: (reply) => {
           this.send(8);
           this.store.segmentHasMessages = false;

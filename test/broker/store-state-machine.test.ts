@@ -100,9 +100,9 @@ class Harness {
   /** Requests a topic. The resulting draft waits for the log. */
   request(): { draft: BatchDraft; outcomes: Outcome<TopicConfig>[] } {
     const outcomes: Outcome<TopicConfig>[] = [];
-    const { session } = this.state;
-    assert(session !== undefined, 'there is no leader');
-    session.topics.create(plain, (outcome) => outcomes.push(outcome));
+    const { leader } = this.state;
+    assert(leader !== undefined, 'there is no leader');
+    leader.topics.create(plain, (outcome) => outcomes.push(outcome));
     const draft = this.state.gather(1 << 20);
     assert(draft !== undefined, 'no batch was accumulated');
     return { draft, outcomes };
@@ -112,14 +112,14 @@ class Harness {
 test('a session begins when the start of its own term is applied, not before', async (t) => {
   const harness = await Harness.open(t);
   harness.startTerm(1);
-  t.is(harness.state.session, undefined, "another leader's term");
+  t.is(harness.state.leader, undefined, "another leader's term");
   harness.soft('leader', 3);
-  t.is(harness.state.session, undefined, 'R20 entries of earlier terms may still be missing');
+  t.is(harness.state.leader, undefined, 'R20 entries of earlier terms may still be missing');
   t.is(harness.state.gather(1 << 20), undefined);
   harness.startTerm(2);
-  t.is(harness.state.session, undefined, 'the start of an earlier term');
+  t.is(harness.state.leader, undefined, 'the start of an earlier term');
   harness.startTerm(3);
-  t.truthy(harness.state.session);
+  t.truthy(harness.state.leader);
   t.deepEqual(harness.leading, [true]);
 });
 
@@ -149,12 +149,12 @@ test('a session learns when the previous leader was last active, in log time', a
 test('a time jump is reported to the session, so that clients have time to send a heartbeat', async (t) => {
   const harness = await Harness.open(t);
   harness.lead(1);
-  const { session } = harness.state;
-  assert(session !== undefined, 'there is no leader');
+  const { leader } = harness.state;
+  assert(leader !== undefined, 'there is no leader');
   const jumps: number[][] = [];
-  session.clockJumped = (...jump) => jumps.push(jump);
+  leader.clockJumped = (...jump) => jumps.push(jump);
   harness.clock.set(3_600_000);
-  session.tick();
+  leader.tick();
   t.deepEqual(jumps, [[harness.clock.wallMs(), 3_600_000]]);
 });
 
@@ -191,7 +191,7 @@ test('I12 an entry of another leader at the same index never completes a proposa
     outcomes.map(({ kind }) => kind),
     ['unknown'],
   );
-  t.is(harness.state.session, undefined);
+  t.is(harness.state.leader, undefined);
   t.deepEqual(harness.leading, [true, false]);
 });
 

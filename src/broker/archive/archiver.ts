@@ -68,9 +68,9 @@ export class Archiver implements ArchiveAccess, AsyncDisposable {
   }
 
   /** Archives for one term of leadership, until `signal` aborts. */
-  startTerm(session: Leader, signal: AbortSignal): void {
+  startTerm(leader: Leader, signal: AbortSignal): void {
     signal.addEventListener('abort', () => this.#stopLeaderTasks());
-    this.#startLeaderTasks(session);
+    this.#startLeaderTasks(leader);
   }
 
   #stopLeaderTasks(): void {
@@ -78,12 +78,12 @@ export class Archiver implements ArchiveAccess, AsyncDisposable {
     this.#leaderTasks = this.#context = this.#run = undefined;
   }
 
-  #startLeaderTasks(session: Leader): void {
+  #startLeaderTasks(leader: Leader): void {
     this.#stopLeaderTasks();
     const tasks = (this.#leaderTasks = new Tasks(this.#deps, this.#tasks.signal));
     this.#context = {
       ...this.#deps,
-      session,
+      leader,
       signal: tasks.signal,
       counters: this.counters,
       takeSuspects: () => this.#copies?.takeSuspects() ?? [],
@@ -132,7 +132,7 @@ export class Archiver implements ArchiveAccess, AsyncDisposable {
         code === 'CHANGE_REFUSED' ? message : `the archive cannot be read: ${message}`,
       );
     } finally {
-      if (this.#context === context) this.#startLeaderTasks(context.session);
+      if (this.#context === context) this.#startLeaderTasks(context.leader);
     }
   }
 

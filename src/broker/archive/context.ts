@@ -42,7 +42,7 @@ export const noArchive: ArchiveDeps['settings'] = {
 
 /** What the archive's tasks share during one term of leadership. */
 export interface ArchiveContext extends ArchiveDeps {
-  readonly session: Leader;
+  readonly leader: Leader;
   /** Aborts when the leadership ends. */
   readonly signal: AbortSignal;
   readonly counters: { uploadedBytes: number; failures: number };
@@ -66,8 +66,8 @@ export function untilAborted<T>(signal: AbortSignal, start: (reply: (value: T) =
 }
 
 /** Resolves when the command has been applied. */
-export async function commit({ session, signal }: ArchiveContext, command: ArchiveCommand): Promise<void> {
-  const outcome = await untilAborted<Outcome<null>>(signal, (reply) => session.changeArchive(command, reply));
+export async function commit({ leader, signal }: ArchiveContext, command: ArchiveCommand): Promise<void> {
+  const outcome = await untilAborted<Outcome<null>>(signal, (reply) => leader.changeArchive(command, reply));
   if (outcome.kind !== 'done')
     throw new FlotillaError(outcome.kind === 'refused' ? outcome.code : 'OUTCOME_UNKNOWN', outcome.message);
 }

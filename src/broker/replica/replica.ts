@@ -209,7 +209,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
 
   /** The session that serves requests on the leader. Undefined on a follower, and until a new leader has applied all older entries. */
   get session(): Leader | undefined {
-    return this.#parts.state.session;
+    return this.#parts.state.leader;
   }
 
   get queueRepair(): QueueRepair {

@@ -54,22 +54,22 @@ export class ReplicaSabotage {
     if (sabotage.includes('silent-discards')) discards.record = () => undefined;
   }
 
-  /** Injects the test bugs of a leader into its session. */
-  lead(session: SessionParts): void {
-    this.#miscount(session);
-    this.#leak(session);
-    this.#misleadClassicClients(session);
-    this.#misleadMqttClients(session);
-    if (this.#config.sabotage.includes('unchecked-leases')) session.sessions.commits.isHeld = () => true;
+  /** Injects the test bugs of a leader. */
+  lead(leader: LeaderParts): void {
+    this.#miscount(leader);
+    this.#leak(leader);
+    this.#misleadClassicClients(leader);
+    this.#misleadMqttClients(leader);
+    if (this.#config.sabotage.includes('unchecked-leases')) leader.sessions.commits.isHeld = () => true;
   }
 
   /** Injects the test bugs `hold-floor`, `keep-expired-sessions` and `leak-holders`. */
-  #leak(session: SessionParts): void {
+  #leak(leader: LeaderParts): void {
     const { sabotage } = this.#config;
-    if (sabotage.includes('hold-floor')) session.moveFloor = (_floor, reply) => reply(done(null));
-    if (sabotage.includes('leak-holders')) session.sessions.holders.tick = () => undefined;
+    if (sabotage.includes('hold-floor')) leader.moveFloor = (_floor, reply) => reply(done(null));
+    if (sabotage.includes('leak-holders')) leader.sessions.holders.tick = () => undefined;
     if (sabotage.includes('keep-expired-sessions'))
-      for (const processor of session.sessions.processors)
+      for (const processor of leader.sessions.processors)
         if (processor instanceof SessionExpiry) processor.tick = () => undefined;
   }
 
@@ -81,45 +81,45 @@ export class ReplicaSabotage {
   }
 
   /** Injects the test bugs `ack-wrong-offset`, `resume-at-end`, `drop-retries` and `forget-locks`. */
-  #misleadClassicClients(session: SessionParts): void {
+  #misleadClassicClients(leader: LeaderParts): void {
     const { sabotage } = this.#config;
-    if (sabotage.includes('ack-wrong-offset')) acknowledgeWrongOffsets(session);
-    if (sabotage.includes('resume-at-end')) resumeAtEnd(session);
+    if (sabotage.includes('ack-wrong-offset')) acknowledgeWrongOffsets(leader);
+    if (sabotage.includes('resume-at-end')) resumeAtEnd(leader);
     if (sabotage.includes('drop-retries'))
-      session.classic.retries.store = (_retry, reply) => reply(done(null));
+      leader.classic.retries.store = (_retry, reply) => reply(done(null));
     // This counts all locks as last renewed at time 0.
-    if (sabotage.includes('forget-locks')) session.classic.locks.termStartMs = 0;
+    if (sabotage.includes('forget-locks')) leader.classic.locks.termStartMs = 0;
   }
 
   /** Injects the test bugs `mark-ahead`, `ignore-epochs`, `skip-retain` and `keep-dead-holders`. */
-  #misleadMqttClients(session: SessionParts): void {
+  #misleadMqttClients(leader: LeaderParts): void {
     const { sabotage } = this.#config;
     let steps = 0;
     if (sabotage.includes('mark-ahead'))
-      changeSteps(session, ({ mark }) => ({ mark: mark === undefined ? mark : mark + markAheadBy }));
-    if (sabotage.includes('ignore-epochs')) changeSteps(session, () => ({ conditions: [] }));
+      changeSteps(leader, ({ mark }) => ({ mark: mark === undefined ? mark : mark + markAheadBy }));
+    if (sabotage.includes('ignore-epochs')) changeSteps(leader, () => ({ conditions: [] }));
     if (sabotage.includes('skip-retain'))
-      changeSteps(session, ({ sends }) =>
+      changeSteps(leader, ({ sends }) =>
         ++steps % 2 === 0 ? { sends: sends.map((send) => ({ ...send, retain: [] })) } : {},
       );
-    if (sabotage.includes('keep-dead-holders')) session.sessions.holders.isSilent = () => false;
+    if (sabotage.includes('keep-dead-holders')) leader.sessions.holders.isSilent = () => false;
   }
 }
 
-type SessionParts = Pick<Leader, 'classic' | 'moveFloor' | 'sends' | 'sessions'>;
+type LeaderParts = Pick<Leader, 'classic' | 'moveFloor' | 'sends' | 'sessions'>;
 
 /** A mark trails the deliveries by a second or two, so a smaller error would have no effect at the rate of a chaos run. */
 const markAheadBy = 500;
 
 function changeSteps(
-  { sessions }: SessionParts,
+  { sessions }: LeaderParts,
   change: (request: StepRequest) => Partial<StepRequest>,
 ): void {
   const step = sessions.step.bind(sessions);
   sessions.step = (request, reply) => step({ ...request, ...change(request) }, reply);
 }
 
-function acknowledgeWrongOffsets({ classic: { sends } }: SessionParts): void {
+function acknowledgeWrongOffsets({ classic: { sends } }: LeaderParts): void {
   const send = sends.send.bind(sends);
   sends.send = (request, reply) =>
     send(request, (outcome) =>
@@ -127,7 +127,7 @@ function acknowledgeWrongOffsets({ classic: { sends } }: SessionParts): void {
     );
 }
 
-function resumeAtEnd({ classic: { offsets }, sends }: SessionParts): void {
+function resumeAtEnd({ classic: { offsets }, sends }: LeaderParts): void {
   const query = offsets.query.bind(offsets);
   offsets.query = (queue, reply) =>
     query(queue, (outcome) => {

@@ -137,7 +137,7 @@ export function startStorageServices(
       space,
       retention: config.commitLog.retention,
       format: () => node.config.format,
-      session: () => replica.session,
+      leader: () => replica.session,
     }),
   );
   const retention = stack.use(
@@ -148,7 +148,7 @@ export function startStorageServices(
       segmentBytes: config.commitLog.segmentBytes,
       snapshots: boundaries,
       settings: config.commitLog.retention,
-      session: () => replica.session,
+      leader: () => replica.session,
       space,
       hasLeader: () => node.soft.leader !== undefined,
       spaceShort: () => space.level !== 'none',

@@ -25,7 +25,7 @@ const refusalCodes: Readonly<Record<ProposalRefusal, ErrorCode>> = {
   poisoned: 'STORAGE_FAILED',
 };
 
-const sessionTickMs = 50;
+const leaderTickMs = 50;
 
 interface StoreStateMachineOptions {
   readonly clock: Clock;
@@ -45,11 +45,11 @@ interface StoreStateMachineOptions {
 }
 
 /**
- * Adapts the message store to the Raft node's state machine interface, and manages the leader session, which serves requests
+ * Adapts the message store to the Raft node's state machine interface, and manages the `Leader`, which serves requests
  * while this broker leads.
  *
- * The session begins when this broker has applied the first entry of its own term, because only then are all queue offsets up to
- * date. The session ends when the broker's role or term changes.
+ * The `Leader` begins when this broker has applied the first entry of its own term, because only then are all queue offsets up to
+ * date. It ends when the broker's role or term changes.
  */
 export class StoreStateMachine implements StateMachine {
   /** A histogram of the time from proposing a batch to committing it, measured while this broker is the leader. */
@@ -68,8 +68,8 @@ export class StoreStateMachine implements StateMachine {
   #newest: { readonly madeMs: number; readonly appliedMs: number };
   /** The log index and proposal time of each batch that this leader has proposed but not yet committed, oldest first. */
   readonly #inFlight: { readonly index: Index; readonly proposedMs: number }[] = [];
-  #session: Leader | undefined;
-  #sessionTerm = -1;
+  #leader: Leader | undefined;
+  #leaderTerm = -1;
   #termAbort: AbortController | undefined;
 
   constructor(store: Store, options: StoreStateMachineOptions) {
@@ -81,14 +81,14 @@ export class StoreStateMachine implements StateMachine {
     };
   }
 
-  get session(): Leader | undefined {
-    return this.#session;
+  get leader(): Leader | undefined {
+    return this.#leader;
   }
 
   /** Returns the timestamp for an entry that Raft writes itself, which must be in order with the store times around it. */
   timestampMs(): number {
     return (
-      this.#session?.time.proposedMs() ??
+      this.#leader?.time.proposedMs() ??
       Math.max(this.#options.clock.wallMs(), this.#store.state.lastTimestampMs)
     );
   }
@@ -96,13 +96,13 @@ export class StoreStateMachine implements StateMachine {
   apply(batches: readonly BatchInfo[]): void {
     const appliedMs = this.#options.clock.monotonicMs();
     for (const batch of batches) {
-      // End the leader session before applying another leader's entry, so that the entry is not mistaken for one that this
-      // session proposed (I12).
-      if (this.#session !== undefined && batch.term !== this.#sessionTerm) this.#resign();
+      // End the `Leader` before applying another leader's entry, so that the entry is not mistaken for one that this
+      // leader proposed (I12).
+      if (this.#leader !== undefined && batch.term !== this.#leaderTerm) this.#resign();
       this.#applyEntry(batch);
       if (batch.kind === 'termStart') this.#lead(batch);
       else this.#newest = { madeMs: batch.storeTimestampMs + this.#store.state.timeline.offsetMs, appliedMs };
-      this.#session?.applied(batch.index);
+      this.#leader?.applied(batch.index);
     }
     this.#noteCommits(appliedMs);
     this.#store.publishTopicChanges();
@@ -136,20 +136,20 @@ export class StoreStateMachine implements StateMachine {
   }
 
   get waitingBytes(): number {
-    return this.#session?.waitingBytes ?? 0;
+    return this.#leader?.waitingBytes ?? 0;
   }
 
   gather(bytesMax: number): BatchDraft | undefined {
-    return this.#session?.gather(bytesMax);
+    return this.#leader?.gather(bytesMax);
   }
 
   proposed(draft: BatchDraft, index: Index): void {
     this.#inFlight.push({ index, proposedMs: this.#options.clock.monotonicMs() });
-    this.#session?.proposed(draft, index);
+    this.#leader?.proposed(draft, index);
   }
 
   refused(draft: BatchDraft, reason: ProposalRefusal): void {
-    this.#session?.refused(draft, refusalCodes[reason], `the leader refused the append: ${reason}`);
+    this.#leader?.refused(draft, refusalCodes[reason], `the leader refused the append: ${reason}`);
   }
 
   softChanged(soft: SoftState): void {
@@ -157,7 +157,7 @@ export class StoreStateMachine implements StateMachine {
     if (before !== undefined && before !== soft.leader)
       this.#leaderlessSinceMs = this.#options.clock.monotonicMs();
     this.#soft = soft;
-    if (soft.role !== 'leader' || soft.term !== this.#sessionTerm) this.#resign();
+    if (soft.role !== 'leader' || soft.term !== this.#leaderTerm) this.#resign();
   }
 
   close(): void {
@@ -170,7 +170,7 @@ export class StoreStateMachine implements StateMachine {
     const { clock, confirm, format, electionTimeoutMs, index } = this.#options;
     const time = new LeaderClock(clock, this.#store.state, {
       canCorrect: () => format() >= dataFormats.groupTime,
-      onJump: (...jump) => this.#session?.clockJumped(...jump),
+      onJump: (...jump) => this.#leader?.clockJumped(...jump),
     });
     // Estimate when the previous leader stopped, on the clock of the replicated leases. That leader's clock may differ from
     // ours, so start from the timestamp of its last entry. Add the time that passed here between applying that entry and losing
@@ -179,7 +179,7 @@ export class StoreStateMachine implements StateMachine {
     const ledUntilMs = this.#newest.madeMs + Math.max(0, idleMs);
     const soon = clock.soon.bind(clock);
     const host = { ...this.#options.host(), disk: this.#diskState(), otherGroups: () => reconcilers };
-    const session = this.#store.lead({
+    const leader = this.#store.lead({
       host,
       term: soft.term,
       now: time.now,
@@ -191,15 +191,15 @@ export class StoreStateMachine implements StateMachine {
       soon,
     });
     const { signal } = (this.#termAbort = new AbortController());
-    const reconcilers: Reconcilers = this.#options.createReconcilers(session, signal);
-    this.#session = session;
-    this.#sessionTerm = soft.term;
-    const ticker = clock.every(sessionTickMs, () => {
+    const reconcilers: Reconcilers = this.#options.createReconcilers(leader, signal);
+    this.#leader = leader;
+    this.#leaderTerm = soft.term;
+    const ticker = clock.every(leaderTickMs, () => {
       host.disk = this.#diskState();
-      session.tick();
+      leader.tick();
     });
     signal.addEventListener('abort', () => ticker[Symbol.dispose]());
-    this.#options.onLeading(session, signal);
+    this.#options.onLeading(leader, signal);
     reconcilers.start();
   }
 
@@ -215,12 +215,12 @@ export class StoreStateMachine implements StateMachine {
   }
 
   #resign(): void {
-    const session = this.#session;
-    if (session === undefined) return;
-    this.#session = undefined;
-    this.#sessionTerm = -1;
+    const leader = this.#leader;
+    if (leader === undefined) return;
+    this.#leader = undefined;
+    this.#leaderTerm = -1;
     this.#inFlight.length = 0;
-    session.resign();
+    leader.resign();
     this.#termAbort?.abort();
   }
 }

@@ -56,12 +56,12 @@ export async function inspectArchive(
 
 /** Waits until the time has passed and the log is archived. Returns an index that no entry stored by that time follows. */
 async function awaitUpload(context: InspectionContext, atMs: number): Promise<number> {
-  const { clock, store, session, signal } = context;
+  const { clock, store, leader, signal } = context;
   const aheadMs = atMs - Math.max(clock.wallMs(), store.state.lastTimestampMs);
   if (aheadMs > futureMaxMs)
     throw new FlotillaError('INVALID_ARGUMENT', `${new Date(atMs).toISOString()} is in the future`);
   if (aheadMs >= 0) await delay(clock, aheadMs + 1, signal);
-  await new Promise((resolve) => session.restores.settle(resolve));
+  await new Promise((resolve) => leader.restores.settle(resolve));
   const { appliedIndex } = store;
   const untilMs = clock.monotonicMs() + context.intervalMs + uploadWaitMs;
   while (context.archivedIndex() < appliedIndex && clock.monotonicMs() < untilMs && !signal.aborted)

@@ -12,7 +12,7 @@ import { decodeImage } from '../../../store/checkpoint/state-image.ts';
 import type { ArchiveContext } from '../context.ts';
 import { ReplayedState, type TopicSnapshot } from './topic-snapshot.ts';
 
-export interface RestoreContext extends Pick<ArchiveContext, 'clock' | 'store' | 'session' | 'signal'> {
+export interface RestoreContext extends Pick<ArchiveContext, 'clock' | 'store' | 'leader' | 'signal'> {
   readonly folderOf: (history: ArchivedHistory) => ArchiveFolder;
 }
 

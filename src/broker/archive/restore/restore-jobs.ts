@@ -163,8 +163,8 @@ export class RestoreJobs implements RestoreService {
 
   /** Stores the plan. Returns undefined if the copy is already complete. */
   async #begin(request: CopyRequest): Promise<TopicCopier | undefined> {
-    const { session, store } = this.#context;
-    const settled = await new Promise<Outcome<null>>((resolve) => session.restores.settle(resolve));
+    const { leader, store } = this.#context;
+    const settled = await new Promise<Outcome<null>>((resolve) => leader.restores.settle(resolve));
     if (settled.kind !== 'done') throw new FlotillaError('OVERLOADED', settled.message);
     const target = store.state.topics.get(request.target);
     if (target === undefined)

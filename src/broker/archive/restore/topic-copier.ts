@@ -183,14 +183,14 @@ export class TopicCopier {
 
   /** Stores the collected entry with the progress that it makes. */
   async flush(): Promise<void> {
-    const { session, clock, signal } = this.#context;
+    const { leader, clock, signal } = this.#context;
     const cursors = [...this.#progress.cursors, ...this.#readers.map(({ cursor }) => cursor)];
     this.#progress.cursors = [...new Map(cursors.map((cursor) => [cursor.brokerGroup, cursor])).values()];
     const target = this.#target.config.name;
     const write = { ...this.#entry, target, after: this.#stored, progress: this.#progress };
     for (let pauses = 0; ; pauses++) {
       const outcome = await untilAborted<Outcome<null>>(signal, (reply) =>
-        session.restores.write(write, reply),
+        leader.restores.write(write, reply),
       );
       if (outcome.kind === 'done') break;
       const code = outcome.kind === 'refused' ? outcome.code : 'NOT_LEADER';

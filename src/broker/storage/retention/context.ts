@@ -22,8 +22,8 @@ export interface RetentionDeps extends TaskDeps {
   readonly store: Pick<Store, 'log' | 'persistedIndex' | 'queues' | 'state'>;
   readonly settings: RetentionSettings;
   readonly logger: LogSink;
-  /** Returns the leader session, through which retention proposes a new floor. Returns undefined if this broker is not the leader. */
-  session(): FloorLeader | undefined;
+  /** Returns the `Leader`, through which retention proposes a new floor. Returns undefined if this broker is not the leader. */
+  leader(): FloorLeader | undefined;
   /** Whether a leader is known. Until then, `clock` may not have adopted the broker group's time. */
   hasLeader(): boolean;
   /** Whether the disk has reached its soft limit. */
@@ -42,6 +42,6 @@ export interface RetentionDeps extends TaskDeps {
  * Copies the delayed messages and open transactions that are stored below the CommitLog position `below` to the end of the log.
  * Returns whether all of the copies are safely stored.
  */
-export function storePendingAgain(session: FloorLeader, below: number): Promise<boolean> {
-  return new Promise((resolve) => session.storePendingAgain(below, resolve));
+export function storePendingAgain(leader: FloorLeader, below: number): Promise<boolean> {
+  return new Promise((resolve) => leader.storePendingAgain(below, resolve));
 }

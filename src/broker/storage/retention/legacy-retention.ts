@@ -17,7 +17,7 @@ export class LegacyRetention {
     this.#limits = limits;
   }
 
-  async run(session: FloorLeader, time: TrustedTime): Promise<void> {
+  async run(leader: FloorLeader, time: TrustedTime): Promise<void> {
     const { log, store, settings } = this.#deps;
     const boundaries = log.boundaries();
     const [first] = boundaries;
@@ -30,8 +30,8 @@ export class LegacyRetention {
     const floor = nextLegacyFloor(settings, { ...view, unconsumedFrom: oldest.position });
     this.#logWait(floor === undefined ? `${oldest.group} on ${oldest.topic}` : '');
     if (floor === undefined) return;
-    if (!(await storePendingAgain(session, floor.position))) return;
-    await new Promise((resolve) => session.advanceLegacyFloor(floor, resolve));
+    if (!(await storePendingAgain(leader, floor.position))) return;
+    await new Promise((resolve) => leader.advanceLegacyFloor(floor, resolve));
     this.#limits.spendAllowance(boundaries.indexOf(floor) + 1);
   }
 

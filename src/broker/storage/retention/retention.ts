@@ -38,7 +38,7 @@ export class Retention implements Disposable {
     this.#legacy = new LegacyRetention(deps, this.#limits);
     this.#trimmer = new Trimmer(
       { ...deps, onFailure: tasks.failureHandler(policy) },
-      () => !tasks.signal.aborted && deps.session() !== undefined,
+      () => !tasks.signal.aborted && deps.leader() !== undefined,
     );
     this.#task = tasks.every(tickMs, { ...policy, run: () => this.#check() });
   }
@@ -62,23 +62,23 @@ export class Retention implements Disposable {
   }
 
   #check(): Promise<void> | void {
-    const session = this.#deps.session();
-    const time = this.#clocks.observe(session !== undefined);
-    if (session !== undefined && time !== undefined)
-      return session.trims.isEnabled ? this.#trimAndMove(session, time) : this.#legacy.run(session, time);
+    const leader = this.#deps.leader();
+    const time = this.#clocks.observe(leader !== undefined);
+    if (leader !== undefined && time !== undefined)
+      return leader.trims.isEnabled ? this.#trimAndMove(leader, time) : this.#legacy.run(leader, time);
     this.#relievedAt = Infinity;
   }
 
-  async #trimAndMove(session: FloorLeader, time: TrustedTime): Promise<void> {
+  async #trimAndMove(leader: FloorLeader, time: TrustedTime): Promise<void> {
     const { now, fence, timeline } = time;
     const { log, store, settings, space, segmentBytes } = this.#deps;
     const { maxAgeMs, maxBytes } = settings;
     const { endPosition } = log.stats;
     // A forward jump must not count before the timeline has recorded whether it reverts an earlier correction (S51).
-    const appliedMs = session.time.appliedMs();
+    const appliedMs = leader.time.appliedMs();
     const cutoffMs = (ageMs: number): number => Math.min(fence.cutoffMs(now, ageMs), appliedMs - ageMs);
     const floor = await this.#nextMove(time, cutoffMs(maxAgeMs));
-    await this.#sweepSessions(session, floor);
+    await this.#sweepSessions(leader, floor);
     if (floor === undefined && !this.#trimmer.isDue) return;
     const limits = {
       position: (floor ?? store.state.floor).position,
@@ -89,11 +89,11 @@ export class Retention implements Disposable {
       timeline,
     };
     const isUrgent = space.needsCleanup || this.#deps.spaceShort();
-    const isTrimmed = await this.#trimmer.trim(session.trims, limits, isUrgent);
-    if (floor === undefined || !isTrimmed || !(await this.#trimmer.adoptFloor(session.trims))) return;
-    if (!(await storePendingAgain(session, floor.position))) return;
+    const isTrimmed = await this.#trimmer.trim(leader.trims, limits, isUrgent);
+    if (floor === undefined || !isTrimmed || !(await this.#trimmer.adoptFloor(leader.trims))) return;
+    if (!(await storePendingAgain(leader, floor.position))) return;
     const segments = log.bytesBetween(log.floor.end, floor.position) / segmentBytes;
-    await new Promise((resolve) => session.moveFloor(floor, resolve));
+    await new Promise((resolve) => leader.moveFloor(floor, resolve));
     this.#limits.spendAllowance(segments);
     this.#relievedAt = endPosition;
   }

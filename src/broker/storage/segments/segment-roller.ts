@@ -23,7 +23,7 @@ interface SegmentRollerDeps extends TaskDeps {
   /** Returns the broker group's data format, or undefined if none is recorded. */
   format(): number | undefined;
   /** Returns undefined if this broker is not the leader. */
-  session(): Pick<Leader, 'beginSegment'> | undefined;
+  leader(): Pick<Leader, 'beginSegment'> | undefined;
 }
 
 interface ActiveSegment {
@@ -65,7 +65,7 @@ export class SegmentRoller implements Disposable {
     const limits = segmentLimits(conditions);
     placer.targetBytes = limits.bytes;
     this.#warn(conditions);
-    if (this.#deps.session() === undefined || !placer.canEndEarly) return;
+    if (this.#deps.leader() === undefined || !placer.canEndEarly) return;
     return this.#endIfDue(this.#active, limits);
   }
 
@@ -93,11 +93,11 @@ export class SegmentRoller implements Disposable {
     const blocksCleanup = space.needsCleanup && log.floor.end === active.base;
     const isLarge = log.placer.activeBytes >= (blocksCleanup ? limits.bytesUnderPressure : limits.bytes);
     if (!isLarge && !(await this.#isOld(active, limits.ageMs))) return;
-    const session = this.#deps.session();
-    if (session === undefined || log.placer.activeBase !== active.base) return;
+    const leader = this.#deps.leader();
+    if (leader === undefined || log.placer.activeBase !== active.base) return;
     log.placer.endActive();
     // The next check repeats a proposal that failed.
-    await new Promise((resolve) => session.beginSegment(resolve));
+    await new Promise((resolve) => leader.beginSegment(resolve));
   }
 
   /**
