@@ -194,6 +194,13 @@ export class ClockObserver {
     return { now, fence, timeline: this.#timeline, doubt };
   }
 
+  /** Updates only `doubt`. A check in progress still reads the fence, so a clock correction must wait for `observe`. */
+  refreshDoubt(): void {
+    const now = this.#now();
+    this.#doubt = this.#deps.leader() && this.#fence?.doubt(now);
+    if (this.#deps.leader() !== undefined) this.#logDoubt(now.monotonicMs);
+  }
+
   #followCorrections(fence: ClockFence, now: Moment): void {
     const { timeline } = this.#deps.store.state;
     // Installing a snapshot replaces even an empty timeline.

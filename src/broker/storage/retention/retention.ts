@@ -41,6 +41,8 @@ export class Retention implements Disposable {
       () => !tasks.signal.aborted && deps.leader() !== undefined,
     );
     this.#task = tasks.every(tickMs, { ...policy, run: () => this.#check() });
+    // A slow retention check must not hide a clock jump from the operator.
+    tasks.every(tickMs, { name: 'the clock check', run: () => this.#clocks.refreshDoubt() });
   }
 
   /** Does not wait for a check in progress, because its proposal may stay open until the leader resigns. */
