@@ -105,9 +105,11 @@ function busyMs() {
 const inMinutes = (ms) => (ms / 60_000).toFixed(1).padStart(5);
 const stageTimes = [];
 
-async function runStage(suite, { name, files, concurrency, filesPerThread }) {
+async function runStage(suite, { name, files, concurrency, sharesThreads }) {
   const [startedMs, busyBeforeMs] = [performance.now(), busyMs()];
-  const threads = shareThreads(root, files, relative(root, join(folder, suite, name)), filesPerThread);
+  const threads = sharesThreads
+    ? shareThreads(root, files, relative(root, join(folder, suite, name)))
+    : files;
   const args = ['--concurrency', String(concurrency), ...threads];
   // A background test may get almost no CPU time for many minutes. Simulations give the same results on every Node.js
   // version, and the newest one needs much less CPU time for them.
@@ -132,7 +134,8 @@ async function runSuite(suite) {
   env.FLOTILLA_TEST_BUNDLES = bundles;
   // The other suites start few brokers, and run their modules as they are shipped.
   if (suite === 'smoke' || suite === 'system')
-    await bundleProgram(join(root, 'dist/src/cli/main.js'), bundles, env);
+    for (const program of ['dist/src/cli/main.js', 'dist/test/cli/command-host.js'])
+      await bundleProgram(join(root, program), bundles, env);
 
   const stages = stagesOf(suite);
   const total = stages.reduce((sum, { files }) => sum + files.length, 0);

@@ -15,8 +15,8 @@ interface Stage {
   readonly files: readonly string[];
   /** The number of threads that run at the same time. */
   readonly concurrency: number;
-  /** How many files may share a thread. */
-  readonly filesPerThread: number;
+  /** Whether its files share threads where they can. Files that run for a long time gain little from that. */
+  readonly sharesThreads: boolean;
 }
 
 /** Simulations depend on no real clock, so they run at the lowest priority and use the CPU time that other tests leave idle. */
@@ -83,7 +83,7 @@ export function stagesOf(suite: Suite): readonly Stage[] {
   const stage = (name: Stage['name'], concurrency: number): Stage => ({
     name,
     concurrency,
-    filesPerThread: isInProcess || name === 'background' ? 24 : 4,
+    sharesThreads: isInProcess || name === 'background',
     files: files.filter((file) => stageOf(file) === name),
   });
   return [
