@@ -57,8 +57,7 @@ export const unitLayer: Layer = {
     const suites = [...new Set(modules.flatMap(([, names]) => names))];
     const all = suites.flatMap((suite) => testsOf(dir, suite));
     const tests = mutant === undefined ? all : likeliestFirst(dir, all, mutant);
-    const named = mutant?.test === undefined ? [] : [mutant.test];
-    for (const files of [named, tests.slice(0, likeliestFiles), tests.slice(likeliestFiles)]) {
+    for (const files of [tests.slice(0, likeliestFiles), tests.slice(likeliestFiles)]) {
       if (files.length === 0) continue;
       const kill = await runTests(dir, shareThreads(dir, files, '.build'));
       if (kill !== undefined) return kill;

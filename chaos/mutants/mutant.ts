@@ -11,8 +11,6 @@ export interface Mutant {
   /** The text to replace. It must occur exactly once in the file, and should be short and unlikely to change. */
   readonly old: string;
   readonly new: string;
-  /** A test file that detects the mutant. Name it if the runner takes long to find it. */
-  readonly test?: string;
 }
 
 /**

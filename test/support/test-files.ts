@@ -42,7 +42,7 @@ const needsBrowser = /from 'playwright-core'/;
 
 /** These tests judge outage times, or need both cores to keep a loaded cluster responsive. */
 const exclusive =
-  /^test\/(chaos\/runs\/(?!archive|guests|join-and-leave|soak|target|wipe)|cluster\/(stalled-follower|upgrade-and-back))/;
+  /^test\/(chaos\/runs\/(?!guests)|cluster\/(backup|operations-matrix|stalled-follower|upgrade-and-back))/;
 
 /** These tests use little CPU time, so one of them runs beside the shared stage. */
 const serial = [
@@ -50,7 +50,7 @@ const serial = [
   /^test\/(chaos\/host\/|cli\/(doctor|installed|local\/|service\/)|cluster\/(deploy|external-access|process-warnings))/,
   // These wait a minute or more for a cooldown or a lease.
   /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups|upgrade-from-format-5)|client\/consumer\/leases\.long)/,
-  /^test\/chaos\/runs\/(guests|join-and-leave)/,
+  /^test\/chaos\/runs\/guests/,
   // These mostly wait for a timer in the broker.
   /^test\/cluster\/(delay|history)\.test/,
 ];
