@@ -50,6 +50,8 @@ export type Setting<T> = SettingDeclaration & {
   readonly key: string;
 };
 
+/* oxlint-disable typescript/no-generated-empty-object-type -- the rule evaluates Values<T> before T is known */
+
 /** Settings, a change or a protobuf message. The values may not have been validated yet. */
 type Values<T> = { readonly [Field in keyof T]?: unknown };
 

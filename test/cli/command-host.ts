@@ -21,7 +21,8 @@ const idleMsMax = 1000;
 
 const countOpenFiles = (): number => readdirSync('/dev/fd').length;
 const outputs = [process.stdout, process.stderr];
-const initial = { env: { ...process.env }, umask: process.umask(), openFiles: countOpenFiles() };
+const initial = { env: { ...process.env }, umask: process.umask(0), openFiles: countOpenFiles() };
+process.umask(initial.umask);
 let hasWarned = false;
 
 function reset(env: HostRequest['env']): void {
