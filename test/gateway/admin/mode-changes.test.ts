@@ -17,7 +17,11 @@ test('a broker group can be drained right after another one has joined', async (
     return outcome;
   };
   const drain = (name: string) =>
-    changeMode({ clock: gateway.clock, view: gateway.view, call }, { name, mode: 'draining' }, within(60_000));
+    changeMode(
+      { clock: gateway.clock, view: gateway.view, call },
+      { name, mode: 'draining' },
+      within(60_000),
+    );
   t.like(await drain('g0'), { kind: 'done' });
   groups.show();
   t.like(await drain('g1'), { code: 'CHANGE_REFUSED' });
