@@ -28,7 +28,7 @@ function project(
 
 function outputOf(t: ExecutionContext, sources: Readonly<Record<string, string>>): string {
   const { dir, threads } = project(t, sources);
-  return spawnSync(process.execPath, [join(root, 'scripts/test.mjs'), ...threads], {
+  return spawnSync(process.execPath, [join(root, 'scripts/test.mjs'), '--verbose', ...threads], {
     cwd: dir,
     encoding: 'utf8',
   }).stdout;
