@@ -74,7 +74,8 @@ export class ArchiveRun {
       if (snapshot === undefined) return;
       this.#snapshots.push(snapshot);
       if (archive.deletions > deletions) this.#afterDeletions.push(snapshot);
-      if (snapshot.history.hasArchivedMessages) this.#withArchivedMessages.push(snapshot);
+      if (snapshot.head.last.index >= snapshot.history.archivedSince)
+        this.#withArchivedMessages.push(snapshot);
       ({ deletions } = archive);
     });
   }

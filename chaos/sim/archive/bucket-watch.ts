@@ -14,7 +14,8 @@ export interface History {
   /** The newest applied entry. The other fields describe the state after it. */
   last: Entry | undefined;
   floor: number;
-  hasArchivedMessages: boolean;
+  /** The entry since which the state has referred to archived messages without interruption, or Infinity if it refers to none. */
+  archivedSince: number;
 }
 
 interface UploadedBase {

@@ -118,7 +118,8 @@ export class SimArchive {
             const entry = this.#ledger.add(batch, this.bucket.loop.now);
             if (batch.index <= (history.last?.batch.index ?? 0)) return;
             history.last = entry;
-            history.hasArchivedMessages = store.state.archive.bytesOf() > 0;
+            history.archivedSince =
+              store.state.archive.bytesOf() > 0 ? Math.min(history.archivedSince, batch.index) : Infinity;
           });
         };
       },
@@ -127,7 +128,7 @@ export class SimArchive {
 
   #history(lineage: string, epoch: number): History {
     const name = `${lineage} in epoch ${epoch}`;
-    const empty = { last: undefined, floor: 0, hasArchivedMessages: false };
+    const empty = { last: undefined, floor: 0, archivedSince: Infinity };
     const history = this.#histories.get(name) ?? { name, lineage, epoch, ...empty };
     this.#histories.set(name, history);
     return history;
