@@ -115,6 +115,7 @@ class Traffic {
   readonly received = new Set<string>();
   readonly #stop = new AbortController();
   readonly #loops: Promise<void>[];
+  #runningProducers = 0;
   readonly #clients: readonly RawClient[];
 
   constructor(t: ExecutionContext, addresses: readonly string[], topic: string) {
@@ -134,17 +135,22 @@ class Traffic {
   }
 
   async #produce(t: ExecutionContext, clients: readonly RawClient[], topic: string): Promise<void> {
-    while (!this.#stop.signal.aborted) {
-      this.acked.add(await sendUntilStored(t, clients, topic));
-      await delay(5);
+    this.#runningProducers += 1;
+    try {
+      while (!this.#stop.signal.aborted) {
+        this.acked.add(await sendUntilStored(t, clients, topic));
+        await delay(5);
+      }
+    } finally {
+      this.#runningProducers -= 1;
     }
   }
 
   /** Keeps consuming after the producers stop until all messages have arrived, so that none is declared lost too early. */
   async #consume(clients: readonly RawClient[], topic: string): Promise<void> {
     const missing = (): boolean => [...this.acked].some((id) => !this.received.has(id));
-    for (let left = 60; left > 0 && (!this.#stop.signal.aborted || missing());) {
-      if (this.#stop.signal.aborted) left -= 1;
+    for (let left = 60; left > 0 && (this.#runningProducers > 0 || missing());) {
+      if (this.#runningProducers === 0) left -= 1;
       for (const client of clients) {
         const request = receiveOf(topic, 'billing', {
           longPollingTimeout: { seconds: 1 },
