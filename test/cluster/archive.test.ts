@@ -259,7 +259,7 @@ test.serial(
   async (t) => {
     t.timeout(600_000);
     const root = tempDir(t);
-    const running = await start(t, `file://${root}`);
+    const running = await start(t, `file://${root}`, { processes: ['broker-0'] });
     const { cluster, client } = running;
     await fill(running, 1);
     await client.sendAll('orders', bodies);
@@ -268,7 +268,7 @@ test.serial(
       'a second object is archived',
       ({ archive }) => (archive?.bytes ?? 0) > 6 << 20,
     );
-    await cluster.kill('broker-0', 'SIGINT');
+    await cluster.kill('broker-0');
     const [history = ''] = readdirSync(join(root, 'local', 'g0'));
     const folder = join(root, 'local', 'g0', history, 'queues', 'orders', '0');
     const [, second = 'no second object'] = readdirSync(folder).sort();

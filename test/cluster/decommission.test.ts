@@ -73,7 +73,7 @@ test('a broker group is decommissioned with a backlog and active consumers: each
 test('sessions, subscriptions and queues move to another broker group while their clients keep working', async (t) => {
   t.timeout(300_000);
   const { cluster, flotilla } = await startTwoBrokerGroups(t, {
-    processes: ['broker-0'],
+    processes: ['broker-0', 'broker-1'],
     mqtt: true,
     stomp: true,
     sets: ['createTopicsOnUse=true'],
@@ -156,7 +156,7 @@ test('sessions, subscriptions and queues move to another broker group while thei
   await t.throwsAsync(connectClient(t, leavingMqtt), { code: reasonCode.useAnotherServer });
   t.regex((await leftClient.next('ERROR')).body, /group has left the cluster/);
   await t.throwsAsync(StompClient.connect(t, leavingStomp), { message: /group has left the cluster/ });
-  for (const { name } of cluster.brokers) if (name !== staying) await cluster.kill(name, 'SIGINT');
+  for (const { name } of cluster.brokers) if (name !== staying) await cluster.kill(name);
   await work();
   const published = sent.map((body) => `n ${body}`);
   t.deepEqual(await online.take(sent.length), published);

@@ -78,11 +78,11 @@ async function judge(
 }
 
 test.serial('a broker whose disk was wiped is replaced under load, under the same name', async (t) => {
-  const fixture = await setUp(t, 3);
+  const fixture = await setUp(t, 3, { processes: threeBrokers });
   const { cluster, load, run, broker } = fixture;
   await load.more(200);
   const { name, peerAddress } = await fixture.follower();
-  await cluster.kill(name, 'SIGINT');
+  await cluster.kill(name);
   cluster.wipe(name);
   cluster.restart(name);
   const plan = await run('cluster', 'replace', name, name, peerAddress, '--dry-run');

@@ -45,9 +45,11 @@ class Operator {
 async function start(
   t: ExecutionContext,
   brokers: 1 | 3 | 5,
+  killed: readonly number[],
 ): Promise<{ cluster: LocalCluster; operator: Operator; names: string[] }> {
   t.timeout(400_000);
-  const cluster = await startInProcess({ brokers, segmentBytes: 1 << 20, sets });
+  const processes = killed.map((number) => `broker-${number}`);
+  const cluster = await startInProcess({ brokers, processes, segmentBytes: 1 << 20, sets });
   t.teardown(() => cluster.stop());
   const operator = new Operator(t, cluster.namesrvAddresses.join());
   await cluster.createTopic({ name: 'orders', queues: 1 });
@@ -80,7 +82,7 @@ for (const size of [1, 3, 5] as const)
   test.serial(
     `a group of ${size} is backed up, restored under both names, and has a broker replaced`,
     async (t) => {
-      const { cluster, operator, names } = await start(t, size);
+      const { cluster, operator, names } = await start(t, size, [0, size]);
       const backup = tempDir(t);
       await operator.must('backup', 'create', backup);
       for (const name of ['broker-0', 'renamed']) await restoreAs(t, backup, name);
@@ -89,7 +91,7 @@ for (const size of [1, 3, 5] as const)
       await operator.must('cluster', 'replace', 'broker-0', fresh.name, fresh.peerAddress, '--yes');
       const members = [...names.slice(1), fresh.name];
       await operator.expect(members);
-      await cluster.kill('broker-0', 'SIGINT');
+      await cluster.kill('broker-0');
       await operator.must('cluster', 'health', '--wait', '60s');
 
       if (size === 1) {
@@ -100,7 +102,7 @@ for (const size of [1, 3, 5] as const)
         t.regex((await operator.run('broker', 'recover', '--yes')).stderr, /leads the broker group/);
         return operator.expect(members);
       }
-      await cluster.kill(fresh.name, 'SIGINT');
+      await cluster.kill(fresh.name);
       cluster.wipe(fresh.name);
       cluster.restart(fresh.name);
       await operator.must('cluster', 'replace', fresh.name, fresh.name, fresh.peerAddress, '--yes');
@@ -114,10 +116,10 @@ for (const size of [3, 5] as const)
   test.serial(
     `a group of ${size} is recovered, reports its single copy, and takes an old and a new name`,
     async (t) => {
-      const { cluster, operator, names } = await start(t, size);
+      const { cluster, operator, names } = await start(t, size, size === 3 ? [1, 2] : [2, 3, 4]);
       await operator.must('cluster', 'health', '--wait', '60s');
       const lost = cluster.brokers.slice((size - 1) / 2);
-      await Promise.all(lost.map(({ name }) => cluster.kill(name, 'SIGINT')));
+      await Promise.all(lost.map(({ name }) => cluster.kill(name)));
       const [old = t.fail()] = lost;
       const proxy = await Listener.listen(old.peerAddress, (socket) => socket.destroy());
       t.teardown(() => proxy.close());

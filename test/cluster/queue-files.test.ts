@@ -12,7 +12,7 @@ import { systemDisk } from '../../src/runtime/disk.ts';
 import { flotilla } from '../cli/flotilla.ts';
 import { flipLastBit } from '../commitlog/queue-transfer.ts';
 import { connectClient } from '../fronts/mqtt/connection/clients.ts';
-import { startInProcess } from '../support/in-process-cluster.ts';
+import { startInProcess, threeBrokers } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { eventually, within } from '../support/wait.ts';
 import { protocolClients } from './protocol-clients.ts';
@@ -88,7 +88,7 @@ async function consumeBacklogs(t: ExecutionContext, broker: LocalBroker): Promis
 
 test('a replaced broker and a restored backup serve queue files through every protocol', async (t) => {
   t.timeout(300_000);
-  const cluster = await startInProcess({ brokers: 3, ...options });
+  const cluster = await startInProcess({ brokers: 3, processes: threeBrokers, ...options });
   t.teardown(async () => cluster.stop());
   const leader = await cluster.leader();
   const [replaced, damaged] = cluster.brokers.filter(({ name }) => name !== leader);
@@ -97,7 +97,7 @@ test('a replaced broker and a restored backup serve queue files through every pr
   const backup = tempDir(t);
   await run(cluster, 'backup', 'create', backup);
 
-  await cluster.kill(damaged.name, 'SIGINT');
+  await cluster.kill(damaged.name);
   const removed = pathsOf(damaged.dataDir, 'spare');
   t.true(removed.length > 0);
   for (const path of pathsOf(damaged.dataDir, 'via-sdk')) flipLastBit(path);
@@ -107,7 +107,7 @@ test('a replaced broker and a restored backup serve queue files through every pr
   await within(waitMs, () => removed.every(existsSync), 'the missing files are fetched');
 
   const { name, peerAddress } = replaced;
-  await cluster.kill(name, 'SIGINT');
+  await cluster.kill(name);
   cluster.wipe(name);
   cluster.restart(name);
   await run(cluster, 'cluster', 'replace', name, name, peerAddress, '--yes');

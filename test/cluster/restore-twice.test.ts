@@ -14,7 +14,12 @@ const session = { clientId: 'device', clean: false, properties: { sessionExpiryI
 
 test('S48 clients miss no new message if one backup is restored twice', async (t) => {
   t.timeout(120_000);
-  const cluster = await startInProcess({ brokers: 1, segmentBytes: 1 << 20, mqtt: true });
+  const cluster = await startInProcess({
+    brokers: 1,
+    segmentBytes: 1 << 20,
+    mqtt: true,
+    processes: ['broker-0'],
+  });
   t.teardown(() => cluster.stop());
   const [{ name, dataDir, clientAddress, mqttAddress = '' } = t.fail()] = cluster.brokers;
   const backup = async (...args: string[]): Promise<void> => {
@@ -32,7 +37,7 @@ test('S48 clients miss no new message if one backup is restored twice', async (t
   await sdk.send(topic, 'lost');
 
   for (const body of ['first', 'second']) {
-    await cluster.kill(name, 'SIGINT');
+    await cluster.kill(name);
     rmSync(dataDir, { recursive: true });
     await backup('restore', dir, dataDir, '--cluster', cluster.clusterName, '--name', name, '--yes');
     cluster.restart(name);
