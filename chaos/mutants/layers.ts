@@ -46,8 +46,8 @@ const unitSuites: readonly (readonly [module: string, suites: readonly string[]]
 /** A mutant can cause a hang. A healthy run never reaches this timeout. */
 const deadlineMs = 600_000;
 const testTimeout = '2m';
-/** The number of test files that run before the others are loaded. */
-const likeliestFiles = 5;
+/** The test files run in batches of these sizes, so that the less likely ones are rarely loaded. */
+const batchSizes = [2, 6, 24, Infinity];
 
 /** L1: unit tests. */
 export const unitLayer: Layer = {
@@ -57,7 +57,7 @@ export const unitLayer: Layer = {
     const suites = [...new Set(modules.flatMap(([, names]) => names))];
     const all = suites.flatMap((suite) => testsOf(dir, suite));
     const tests = mutant === undefined ? all : likeliestFirst(dir, all, mutant);
-    for (const files of [tests.slice(0, likeliestFiles), tests.slice(likeliestFiles)]) {
+    for (const files of batchSizes.map((size) => tests.splice(0, size))) {
       if (files.length === 0) continue;
       const kill = await runTests(dir, shareThreads(dir, files, '.build'));
       if (kill !== undefined) return kill;
