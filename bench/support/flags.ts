@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import { parseBytes } from '../../src/config/units.ts';
+import { parseBytes } from '../../src/model/unit-syntax.ts';
 
 export function positive(text: string): number {
   const value = Number(text);

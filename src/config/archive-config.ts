@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { flag, key, type Key } from './key.ts';
 import { bytesOrUnlimited, duration, formatByteLimit } from './quantity.ts';
 import { keyFileContents } from './security-keys.ts';
-import { formatDuration } from './units.ts';
+import { formatDuration } from '../model/unit-syntax.ts';
 
 /** The settings of continuous backup (docs/operations/backup.md). */
 export interface ArchiveSettings {

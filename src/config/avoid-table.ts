@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { formatDuration, parseDuration } from './units.ts';
+import { formatDuration, parseDuration } from '../model/unit-syntax.ts';
 
 /**
  * One rule for avoiding a slow broker group. If the group takes `latencyMs` or longer to commit a send, new messages go to other

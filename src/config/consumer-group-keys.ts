@@ -1,6 +1,6 @@
 import { key } from './key.ts';
 import { quantity } from './quantity.ts';
-import { formatDuration, parseDuration } from './units.ts';
+import { formatDuration, parseDuration } from '../model/unit-syntax.ts';
 
 /** The value of `never`. It is finite, so that it survives serialization as JSON. */
 export const neverMs = Number.MAX_SAFE_INTEGER;

@@ -12,7 +12,7 @@ import type { MemberAddress } from './types.ts';
 import { consumerGroupKeys } from './consumer-group-keys.ts';
 import { bytes, bytesOrUnlimited, duration, formatByteLimit } from './quantity.ts';
 import { securityKeys } from './security-keys.ts';
-import { formatBytes, formatDuration } from './units.ts';
+import { formatBytes, formatDuration } from '../model/unit-syntax.ts';
 import { quotaKeys } from './quota-keys.ts';
 import { parseRangeId } from '../model/record-ranges.ts';
 

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { subscriptionsPerSession } from '../model/mqtt/subscriptions.ts';
 import { key } from './key.ts';
 import { bytes, duration } from './quantity.ts';
-import { formatBytes, formatDuration } from './units.ts';
+import { formatBytes, formatDuration } from '../model/unit-syntax.ts';
 
 export interface MqttSettings {
   readonly listen: string;

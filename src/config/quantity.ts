@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { formatBytes, parseBytes, parseDuration } from './units.ts';
+import { formatBytes, parseBytes, parseDuration } from '../model/unit-syntax.ts';
 
 type Range = readonly [least: string, most: string, example: string];
 

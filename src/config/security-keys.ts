@@ -3,7 +3,7 @@ import { isSubnet } from '../net/subnets.ts';
 import { identityKeys } from './identity-keys.ts';
 import { flag, key, wordsOf, type Key } from './key.ts';
 import { duration } from './quantity.ts';
-import { formatDuration } from './units.ts';
+import { formatDuration } from '../model/unit-syntax.ts';
 
 function file(about: string): Key<string | undefined> {
   return key(z.string().min(1).optional(), { type: 'path', about, scope: 'broker' });

@@ -1,4 +1,4 @@
-import { parseDuration } from './units.ts';
+import { parseDuration } from '../model/unit-syntax.ts';
 
 const isoTime = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)?)?$/;
 

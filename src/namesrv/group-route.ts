@@ -1,8 +1,13 @@
-import { formatOf } from '../gateway/view/formats.ts';
+import {
+  formatOf,
+  modeOf,
+  type BrokerGroupInfo,
+  type BrokerGroupMode,
+  type BrokerInfo,
+} from '../model/cluster.ts';
 import { byName, membersOf, settleGroup } from '../gateway/view/routes.ts';
 import { noTopics, type Topics } from '../gateway/view/topic-table.ts';
 import type { BrokerIdentityMessage, ReplicaStateMessage } from '../proto/namesrv.ts';
-import { modeOf, type BrokerGroupInfo, type BrokerGroupMode, type BrokerInfo } from '../model/cluster.ts';
 
 /** What a broker reports about itself and its broker group. */
 export interface ReplicaReport {

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { durationMs } from '../../src/client/admin/retry-list.ts';
-import { formatBytes, formatDuration, parseBytes, parseDuration } from '../../src/config/units.ts';
+import { formatBytes, formatDuration, parseBytes, parseDuration } from '../../src/model/unit-syntax.ts';
 import { assert, nat, property } from '../support/fast-check.ts';
 
 test('durations and sizes have a unit', (t) => {

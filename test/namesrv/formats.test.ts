@@ -1,10 +1,9 @@
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import test from 'ava';
 import { Registrar } from '../../src/broker/registration/registrar.ts';
-import { formatGap } from '../../src/gateway/view/formats.ts';
+import { formatGap, type BrokerGroupInfo } from '../../src/model/cluster.ts';
 import { mergeGroups } from '../../src/gateway/view/routes.ts';
 import { WatchClient } from '../../src/gateway/view/watch-client.ts';
-import type { BrokerGroupInfo } from '../../src/model/cluster.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { nameServerService, type RegisterRequest, type RegisterResponse } from '../../src/proto/namesrv.ts';
 import { systemClock } from '../../src/runtime/clock.ts';

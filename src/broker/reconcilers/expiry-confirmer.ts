@@ -1,4 +1,4 @@
-import { hasLeader } from '../../gateway/forward/every-group.ts';
+import { hasLeader } from '../../model/cluster.ts';
 import { expireSubscription, listConsumers, offsetsExpired } from '../../gateway/operations/offsets.ts';
 import { isSubscriptionGroup } from '../../model/generated-groups.ts';
 import type { GroupTopic } from '../../model/groups.ts';

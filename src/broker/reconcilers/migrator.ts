@@ -1,4 +1,4 @@
-import { hasLeader } from '../../gateway/forward/every-group.ts';
+import { hasLeader } from '../../model/cluster.ts';
 import { setBrokerGroupMode } from '../../gateway/operations/settings-sync.ts';
 import { acceptMigrated } from '../../gateway/operations/send.ts';
 import { mark } from '../../marks/marks.ts';

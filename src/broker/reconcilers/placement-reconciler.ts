@@ -1,6 +1,5 @@
-import { hasLeader } from '../../gateway/forward/every-group.ts';
+import { hasLeader, formatOf } from '../../model/cluster.ts';
 import { takePlacement } from '../../gateway/operations/placements.ts';
-import { formatOf } from '../../gateway/view/formats.ts';
 import { moveCooldownMs, homeOf, settled, versionOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { dataFormats } from '../../model/data-formats.ts';

@@ -1,12 +1,11 @@
-import { catchesUp, hasLeader } from '../../gateway/forward/every-group.ts';
+import { hasLeader, formatOf, type BrokerGroupInfo } from '../../model/cluster.ts';
+import { catchesUp } from '../../gateway/forward/every-group.ts';
 import { compareRecords } from '../../gateway/operations/settings-sync.ts';
 import type { Placed } from '../../gateway/operations/operation.ts';
 import { unversioned } from '../../store/settings/version.ts';
 import type { RecordResponse, RecordQuery } from '../../store/leader/settings-sync.ts';
 import type { Leader } from '../../store/leader/leader.ts';
 import { compareDevices } from '../../gateway/operations/devices.ts';
-import { formatOf } from '../../gateway/view/formats.ts';
-import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { deviceBatches } from '../../model/devices.ts';
 import type { DeviceComparison } from '../../store/leader/devices.ts';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { decodeText } from '../../config/text-file.ts';
-import { formatDuration } from '../../config/units.ts';
+import { formatDuration } from '../../model/unit-syntax.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';

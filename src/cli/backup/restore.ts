@@ -8,7 +8,7 @@ import { DirLock } from '../../commitlog/open/dir-lock.ts';
 import { readIdentity } from '../../commitlog/open/identity.ts';
 import { expandHome } from '../../config/home-path.ts';
 import { isName } from '../../config/keys.ts';
-import { formatBytes } from '../../config/units.ts';
+import { formatBytes } from '../../model/unit-syntax.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { systemRandom } from '../../runtime/random.ts';

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import { parseBytes } from '../../config/units.ts';
+import { parseBytes } from '../../model/unit-syntax.ts';
 import type { CliCommand } from '../shared/command.ts';
 import { durationOption, positiveNumber, withCluster, withOutput, wholeNumber } from '../shared/options.ts';
 

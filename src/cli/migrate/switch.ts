@@ -1,5 +1,5 @@
 import { updateOffset } from '../../classic-client/requests/consume.ts';
-import { formatDuration } from '../../config/units.ts';
+import { formatDuration } from '../../model/unit-syntax.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { permissions } from '../../proto/remoting/codes.ts';
 import { confirm } from '../shared/confirm.ts';

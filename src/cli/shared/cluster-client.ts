@@ -1,4 +1,4 @@
-import { formatDuration } from '../../config/units.ts';
+import { formatDuration } from '../../model/unit-syntax.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { AdminClient } from '../../client/admin/admin-client.ts';
 import type { ConnectOptions } from '../../client/connect/connect-options.ts';

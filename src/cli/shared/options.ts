@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { parseDuration } from '../../config/units.ts';
+import { parseDuration } from '../../model/unit-syntax.ts';
 
 /** Adds the options of commands that print data. */
 export function withOutput<T extends Command>(command: T, formats = 'table, json, yaml, csv or name'): T {

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { BrokerGroupClient } from '../../client/admin/broker-group.ts';
-import { formatDuration } from '../../config/units.ts';
+import { formatDuration } from '../../model/unit-syntax.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import { brokerGroupClient } from '../cluster/broker-group.ts';

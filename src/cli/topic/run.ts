@@ -1,4 +1,4 @@
-import { formatBytes, formatPeriod } from '../../config/units.ts';
+import { formatBytes, formatPeriod } from '../../model/unit-syntax.ts';
 import type { MqttAdmin } from '../../client/admin/types/mqtt.ts';
 import { mqttThrough } from '../../client/admin/mqtt.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';

@@ -1,4 +1,4 @@
-import { formatDuration, formatPeriod } from '../../config/units.ts';
+import { formatDuration, formatPeriod } from '../../model/unit-syntax.ts';
 import { count, span } from '../../model/figures.ts';
 import {
   classicNotice,

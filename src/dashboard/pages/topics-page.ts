@@ -1,4 +1,4 @@
-import { formatPeriod } from '../../config/units.ts';
+import { formatPeriod } from '../../model/unit-syntax.ts';
 import type { TopicRetention } from '../../model/topics.ts';
 import { bytes, count, several } from '../../model/figures.ts';
 import { destinationName } from '../../model/destination-names.ts';

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { MessageOptions, Receipt } from '../../client/messages/message.ts';
-import { parseDuration } from '../../config/units.ts';
+import { parseDuration } from '../../model/unit-syntax.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { bytes } from '../../model/figures.ts';
 import type { TopicType } from '../../model/topics.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { parseDuration } from '../../config/units.ts';
+import { parseDuration } from '../../model/unit-syntax.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import {
   actions,

@@ -4,9 +4,8 @@ import type { Scheduled } from '../../runtime/clock.ts';
 import type { AccessSnapshot } from '../../store/api.ts';
 import type { User } from '../../store/settings/access-codec.ts';
 import type { ClusterBackend } from '../backend.ts';
-import { hasLeader } from '../forward/every-group.ts';
+import { hasLeader, formatOf } from '../../model/cluster.ts';
 import { readAccess } from '../operations/access.ts';
-import { formatOf } from '../view/formats.ts';
 
 const everyMs = 1000;
 const retryMs = 100;

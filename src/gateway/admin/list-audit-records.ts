@@ -7,14 +7,13 @@ import {
   type AuditQuery,
   type AuditRecord,
 } from '../../model/audit.ts';
-import { isComplete, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { askParts, type Parts } from './parts.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { groupsUnknown } from '../forward/topic-places.ts';
 import { listAudit } from '../operations/audit.ts';
-import { formatOf } from '../view/formats.ts';
+import { formatOf, isComplete, type BrokerGroupInfo } from '../../model/cluster.ts';
 
 /**
  * Merges the audit records of all broker groups.

@@ -2,9 +2,8 @@ import { done, unknown, type Outcome } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
-import { hasLeader } from '../forward/every-group.ts';
+import { hasLeader, formatOf } from '../../model/cluster.ts';
 import { deleteUserSessions } from '../operations/access.ts';
-import { formatOf } from '../view/formats.ts';
 import type { SessionOwners } from '../../model/devices.ts';
 
 /** Deletes the MQTT sessions of a deleted user or of deleted devices. A broker group without a leader or data format 7 keeps them until they expire. */

@@ -1,11 +1,4 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
-import {
-  brokerGroupModes,
-  formatForMode,
-  isOpen,
-  type BrokerGroupInfo,
-  type ClusterView,
-} from '../../model/cluster.ts';
 import { inOrderFor, placed, type Placement } from '../../model/placement.ts';
 import { slicesOf, formatToShare, type TopicConfig } from '../../model/topics.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -13,8 +6,15 @@ import type { BrokerGroupRecord } from '../../store/settings/broker-groups.ts';
 import { unversioned } from '../../store/settings/version.ts';
 import type { SpreadRequest } from '../../store/leader/placements/spreading.ts';
 import type { ClusterBackend } from '../backend.ts';
-import { hasLeader } from '../forward/every-group.ts';
-import { formatGap } from '../view/formats.ts';
+import {
+  hasLeader,
+  formatGap,
+  brokerGroupModes,
+  formatForMode,
+  isOpen,
+  type BrokerGroupInfo,
+  type ClusterView,
+} from '../../model/cluster.ts';
 import { topicInView } from '../view/topics.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
 import { leaderGap } from '../../model/setting-checks.ts';

@@ -1,12 +1,10 @@
 import { categoryOf, type AuditRecord } from '../../model/audit.ts';
-import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { delay, type Scheduled } from '../../runtime/clock.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { detachedLimits } from '../call-limits.ts';
-import { hasLeader } from '../forward/every-group.ts';
+import { hasLeader, formatOf, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { appendAudit } from '../operations/audit.ts';
-import { formatOf } from '../view/formats.ts';
 
 /** How many records a process keeps in memory until every broker group has stored them. */
 export const backlogMax = 2000;

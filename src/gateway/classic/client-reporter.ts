@@ -17,7 +17,7 @@ import type { Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { detachedLimits } from '../call-limits.ts';
 import { pollNotices, reportClients, respondToCall } from '../operations/classic-clients.ts';
-import { formatOf } from '../view/formats.ts';
+import { formatOf } from '../../model/cluster.ts';
 import { Flusher } from './flusher.ts';
 import { userShare } from '../../config/quotas.ts';
 import { Usage } from '../../model/quotas.ts';

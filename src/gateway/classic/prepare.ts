@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { md5 } from '../../bytes/md5.ts';
-import { formatDuration } from '../../config/units.ts';
+import { formatDuration } from '../../model/unit-syntax.ts';
 import { systemNames, type ClassicContent } from '../../model/classic/content.ts';
 import { classicRecord, type Handling } from '../../model/classic/record.ts';
 import { isOrdered, type TopicType } from '../../model/topics.ts';

@@ -1,12 +1,4 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
-import {
-  isComplete,
-  isOpen,
-  isReadOnly,
-  modeOf,
-  type BrokerGroupInfo,
-  type ClusterView,
-} from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { ownersOf } from '../../model/placement.ts';
 import { groupOfRetries } from '../../model/resource-key.ts';
@@ -17,7 +9,15 @@ import { onceReady } from '../view/once-ready.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { findTopic } from '../gateway-state.ts';
-import { formatGap } from '../view/formats.ts';
+import {
+  formatGap,
+  isComplete,
+  isOpen,
+  isReadOnly,
+  modeOf,
+  type BrokerGroupInfo,
+  type ClusterView,
+} from '../../model/cluster.ts';
 import { authorizeSeeing } from './access.ts';
 
 /** One broker group's queues of a topic. */

@@ -1,9 +1,8 @@
 import { unknown, type Outcome } from '../../errors/outcome.ts';
-import { hasLeader, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { EveryRoute } from '../operations/operation.ts';
-import { formatOf } from '../view/formats.ts';
+import { formatOf, hasLeader, type BrokerGroupInfo } from '../../model/cluster.ts';
 import type { CallRequest } from './call.ts';
 import type { LeaderCalls, RouterDeps } from './leader-calls.ts';
 
@@ -94,8 +93,6 @@ export class EveryGroup {
 export function catchesUp(group: BrokerGroupInfo): boolean {
   return formatOf(group) >= dataFormats.spread;
 }
-
-export { hasLeader };
 
 function agreed<T>(outcomes: readonly Outcome<T>[]): Outcome<T> {
   const [first] = outcomes;

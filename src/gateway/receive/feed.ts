@@ -15,7 +15,7 @@ import { WaitingCalls } from './waiting-calls.ts';
 import { giveBackAll } from '../operations/give-back-run.ts';
 import { limits } from '../validate/limits.ts';
 import { receive } from '../operations/receive.ts';
-import { formatOf } from '../view/formats.ts';
+import { formatOf } from '../../model/cluster.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
 
 type Failure = Exclude<Outcome<never>, { kind: 'done' }>;

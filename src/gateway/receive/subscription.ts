@@ -32,7 +32,7 @@ import { checkFilter } from '../validate/filter.ts';
 import { limits } from '../validate/limits.ts';
 import { checkAttemptId, checkClientId, checkInvisibleTime } from '../validate/receive-options.ts';
 import { Rejected, validated } from '../validate/rejected.ts';
-import { formatOf } from '../view/formats.ts';
+import { formatOf } from '../../model/cluster.ts';
 import { isReadable, topicInView } from '../view/topics.ts';
 import { firstPositions, pageOf, type BrowseOptions, type BrowsePage } from './browse.ts';
 import { Feed, type FeedHost, type FeedOptions } from './feed.ts';

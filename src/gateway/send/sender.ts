@@ -16,7 +16,7 @@ import { parseMessageHandle } from '../message-handle.ts';
 import { sendNonAtomic } from './send-apart.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { hasJmsGroup } from '../../model/message/jms-group.ts';
-import { formatGap } from '../view/formats.ts';
+import { formatGap } from '../../model/cluster.ts';
 import { groupsWith } from '../view/topics.ts';
 
 interface SendOptions {

@@ -15,7 +15,7 @@ import { readRetained } from '../operations/session-rows.ts';
 import { createTopic, describeTopic } from '../operations/topics.ts';
 import { prepareEncoded } from '../validate/prepare-encoded.ts';
 import { validated } from '../validate/rejected.ts';
-import { formatGap } from '../view/formats.ts';
+import { formatGap } from '../../model/cluster.ts';
 import { groupsWith } from '../view/topics.ts';
 import type { SessionStore } from './session-store.ts';
 

@@ -1,4 +1,4 @@
-import { formatDuration } from '../../config/units.ts';
+import { formatDuration } from '../../model/unit-syntax.ts';
 import { Rejected, type RejectReason } from './rejected.ts';
 import { inspectText, textFlag } from './text.ts';
 import { isReservedProperty } from '../../model/message/reserved-properties.ts';

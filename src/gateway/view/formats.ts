@@ -1,7 +1,5 @@
-import { formatOf, formatGap, type ClusterView } from '../../model/cluster.ts';
+import { formatOf, type ClusterView } from '../../model/cluster.ts';
 import { groupsWith } from './topics.ts';
-
-export { formatGap, formatOf };
 
 /** Whether a topic's broker groups use at least the data format. If the view lacks the topic, all broker groups must. */
 export function topicHasFormat({ groups }: ClusterView, topic: string, format: number): boolean {

@@ -1,7 +1,12 @@
 import { dataFormats } from '../../model/data-formats.ts';
-import { formatOf } from './formats.ts';
+import {
+  formatOf,
+  modeOf,
+  type BrokerGroupInfo,
+  type BrokerInfo,
+  type ClusterView,
+} from '../../model/cluster.ts';
 import { noTopics, sameTopics } from './topic-table.ts';
-import { modeOf, type BrokerGroupInfo, type BrokerInfo, type ClusterView } from '../../model/cluster.ts';
 
 export function emptyView(clusterName: string): ClusterView {
   return { clusterName, groups: [] };

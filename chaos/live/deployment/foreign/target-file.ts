@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { isMap, isScalar, LineCounter, parseDocument, type Document } from 'yaml';
 import { z } from 'zod';
-import { parseDuration } from '../../../../src/config/units.ts';
+import { parseDuration } from '../../../../src/model/unit-syntax.ts';
 import { FlotillaError } from '../../../../src/errors/flotilla-error.ts';
 import { templateErrorOf } from './template.ts';
 

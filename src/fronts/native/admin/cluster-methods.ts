@@ -1,5 +1,6 @@
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
-import { formatOf, type ClusterQueries, type Gateway } from '../../../gateway/api.ts';
+import { formatOf, modeOf, type ClusterView } from '../../../model/cluster.ts';
+import { type ClusterQueries, type Gateway } from '../../../gateway/api.ts';
 import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';
 import { topicMessage } from '../../../proto/admin-wire.ts';
 import type { BrokerGroupRemainsResponse } from '../../../proto/gen/flotilla/v1/BrokerGroupRemainsResponse.ts';
@@ -9,7 +10,6 @@ import type { HistoryRequest__Output } from '../../../proto/gen/flotilla/v1/Hist
 import { historyMessage } from '../../../proto/history-wire.ts';
 import type { ReadLogRequest__Output } from '../../../proto/gen/flotilla/v1/ReadLogRequest.ts';
 import type { RelocateArchiveRequest__Output } from '../../../proto/gen/flotilla/v1/RelocateArchiveRequest.ts';
-import { modeOf, type ClusterView } from '../../../model/cluster.ts';
 import type { AdminHandlers } from './handlers.ts';
 
 type ClusterMethod =
