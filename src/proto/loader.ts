@@ -66,8 +66,13 @@ export function loadService(
   );
 }
 
+/** Parsing the files would dominate the startup of each further broker in a process, such as those of `fakeFlotilla`. */
+const loaded = new Map<string, PackageDefinition>();
+
 function loadProto(file: string): PackageDefinition {
-  return loadSync(file, { ...loaderOptions, includeDirs: [asset('proto')] });
+  const types = loaded.get(file) ?? loadSync(file, { ...loaderOptions, includeDirs: [asset('proto')] });
+  loaded.set(file, types);
+  return types;
 }
 
 /**
