@@ -296,6 +296,20 @@ test('a floor hidden by damaged units is not guessed: the queue is distrusted an
   }
 });
 
+test('a position that is out of range is reported as damage, which background tasks survive', async (t) => {
+  const dir = tempDir(t);
+  const first = await ConsumeQueues.open({ ...onDisk(dir), ...small });
+  fill(first, 'a', 0, 350);
+  await first.close();
+  const path = join(dir, 'consumequeue', 'a', '1', '0'.repeat(20));
+  writeFileSync(path, readFileSync(path).fill(0xff, 7 * 20, 7 * 20 + 8));
+  await using again = await ConsumeQueues.open({ ...onDisk(dir), ...small });
+  const units = await again.read('a', 1, 5, 10);
+  t.notThrows(() => units.recordOffset(1));
+  t.throws(() => units.recordOffset(2), { code: 'DATA_CORRUPT', message: /a\/1 has lost unit 7/ });
+  t.true(again.lacks('a', 1, 0, 350), 'it is recreated at the next start');
+});
+
 test('a read error from the disk does not make a queue distrusted', async (t) => {
   const dir = tempDir(t);
   const first = await ConsumeQueues.open({ ...onDisk(dir), ...small });

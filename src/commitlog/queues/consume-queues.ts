@@ -322,14 +322,20 @@ export class ConsumeQueues implements AsyncDisposable {
       if (from < queue.minOffset) return Buffer.alloc(0);
       throw storageError(error, `the ConsumeQueue ${topic}/${queueId} cannot be read at the moment`);
     });
+    const damaged = (offset: number): Error => {
+      this.distrust(topic, queueId);
+      return new FlotillaError(
+        'DATA_CORRUPT',
+        `the ConsumeQueue ${topic}/${queueId} has lost unit ${offset}`,
+      );
+    };
     const units = new Units(
       from,
       bytes.subarray(0, bytes.length - (bytes.length % consumeQueueUnit.bytes)),
-      true,
+      damaged,
     );
     if (units.count > 0 || from < queue.minOffset) return units;
     // Fail instead of returning no units, which the caller would interpret as a message deleted by retention.
-    this.distrust(topic, queueId);
-    throw new FlotillaError('DATA_CORRUPT', `the ConsumeQueue ${topic}/${queueId} has lost unit ${from}`);
+    throw damaged(from);
   }
 }

@@ -19,10 +19,11 @@ export class Units {
   readonly from: number;
   readonly count: number;
   readonly #bytes: Buffer;
-  readonly #isFromDisk: boolean;
+  readonly #damaged: ((queueOffset: number) => Error) | undefined;
 
-  constructor(from: number, bytes: Buffer, isFromDisk = false) {
-    this.#isFromDisk = isFromDisk;
+  /** @param damaged reports a damaged unit, and returns the error to throw. Only units from a file have it. */
+  constructor(from: number, bytes: Buffer, damaged?: (queueOffset: number) => Error) {
+    this.#damaged = damaged;
     this.from = from;
     this.count = bytes.length / U.bytes;
     this.#bytes = bytes;
@@ -30,7 +31,9 @@ export class Units {
 
   /** Returns the CommitLog position of the record that the i-th unit (index entry) points to. */
   recordOffset(i: number): number {
-    return readU64(this.#bytes, i * U.bytes + U.offset);
+    const at = i * U.bytes + U.offset;
+    if (this.#damaged !== undefined && !isSafeU64(this.#bytes, at)) throw this.#damaged(this.from + i);
+    return readU64(this.#bytes, at);
   }
   /** Unlike `recordOffset`, this check does not throw for a damaged unit. */
   startsAtOrAbove(position: number): boolean {
@@ -69,7 +72,7 @@ export class Units {
   tagHash(i: number): Buffer | undefined {
     const at = i * U.bytes;
     const isIntact =
-      !this.#isFromDisk ||
+      this.#damaged === undefined ||
       this.#bytes.readUInt16LE(at + U.tagChecksum) === tagChecksum(this.#bytes, at, this.from + i);
     return isIntact ? this.#bytes.subarray(at + U.tagHash, at + U.tagChecksum) : undefined;
   }

@@ -5,7 +5,7 @@ import { forEachRecord } from '../../../commitlog/format/record.ts';
 import type { LogSink } from '../../../commitlog/log-sink.ts';
 import { endOffsetOf } from '../../../commitlog/queue-files/file-format.ts';
 import type { OffsetRange, QueueName } from '../../../commitlog/queue-files/queue-file.ts';
-import { FlotillaError, InvariantError } from '../../../errors/flotilla-error.ts';
+import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import type { BatchInfo } from '../../../raft/driver/raft-log.ts';
 import type { Clock } from '../../../runtime/clock.ts';
@@ -189,8 +189,8 @@ export class SegmentCopier {
         await pacer.pause();
       }
     } catch (error) {
-      // The scan of the whole segment finds these records. A damaged position can be out of range, which fails an invariant.
-      if (!(error instanceof InvariantError || isStorageFailure(error))) throw error;
+      // The scan of the whole segment finds these records.
+      if (!isStorageFailure(error)) throw error;
     }
   }
 
