@@ -33,13 +33,10 @@ export function previewUpdate(
   view: ClusterView,
   nowMs: number,
 ): TopicConfig {
-  const { type = config.type, queues = config.queues } = update;
-  throwIfRefused(indexProblem(config, update) ?? readyForSettings(update, view));
-  if (!canBecome(config.type, type))
-    throw new FlotillaError(
-      'INVALID_ARGUMENT',
-      `topic ${config.name} has type ${config.type}, and a topic's type cannot be changed, except from NORMAL, DELAY or TRANSACTION to MIXED`,
-    );
+  const { queues = config.queues } = update;
+  throwIfRefused(
+    typeProblem(config, update) ?? indexProblem(config, update) ?? readyForSettings(update, view),
+  );
   if (queues < config.queues)
     throw new FlotillaError(
       'INVALID_ARGUMENT',
@@ -106,6 +103,12 @@ export function leaderGap(
   const missing = needed.find((name) => !led.includes(name));
   if (missing !== undefined) return `broker group "${missing}" has no leader`;
   return led.length < count ? `only ${led.length} broker groups have a leader` : undefined;
+}
+
+export function typeProblem(config: TopicConfig, { name, type }: TopicUpdate): Outcome<never> | undefined {
+  if (type === undefined || canBecome(config.type, type)) return undefined;
+  const text = `topic ${name} has type ${config.type}, and a topic's type cannot be changed, except from NORMAL, DELAY or TRANSACTION to MIXED; create a new topic instead`;
+  return refused('INVALID_ARGUMENT', text);
 }
 
 /** Reads rely on the levels of all of a topic's messages being indexed, and a change does not reindex old messages. */

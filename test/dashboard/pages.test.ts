@@ -310,7 +310,10 @@ test('topics are created, changed and deleted; a deletion needs the name', async
   const preview = await (await pages.get('/topics/orders/change?queues=5&permission=READ&index=off')).text();
   t.regex(preview, /3 settings would change/);
   t.is(topics.get('orders')?.queues, 3, 'nothing has changed yet');
-  t.regex(await (await pages.get('/topics/orders/change?queues=2')).text(), /queues cannot be removed/);
+  t.regex(
+    await (await pages.get('/topics/orders/change?queues=2')).text(),
+    /number of queues cannot be reduced/,
+  );
   await pages.post('/topics/orders/change', { queues: '5', permission: 'READ', index: 'off' });
   t.like(topics.get('orders'), { queues: 5, permission: 'READ', index: 'off' });
 

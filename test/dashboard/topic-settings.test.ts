@@ -49,7 +49,7 @@ test('the form offers MIXED only for a topic that can be converted, and previews
   const plan = await textOf('/topics/orders/change?type=MIXED');
   t.regex(wordsOf(plan), /Type NORMAL MIXED .*cannot be changed back/);
   t.deepEqual(plan.match(/(?<=type="hidden" )[^>]*/g), ['name="type" value="MIXED"']);
-  t.regex(await textOf('/topics/accounts/change?type=MIXED'), /FIFO topic cannot be changed to MIXED/);
+  t.regex(await textOf('/topics/accounts/change?type=MIXED'), /has type FIFO.*type cannot be changed/);
 });
 
 test('the confirmation of a deletion counts the delayed messages, which are in no queue yet', async (t) => {

@@ -1,12 +1,6 @@
 import { retentionEffect } from '../../client/admin/retention-effect.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import {
-  canBecome,
-  topicSettings,
-  withTopicDefaults,
-  type TopicChange,
-  type TopicConfig,
-} from '../../model/topics.ts';
+import { topicSettings, withTopicDefaults, type TopicChange, type TopicConfig } from '../../model/topics.ts';
 import { previewUpdate, readyForSettings, throwIfRefused } from '../../model/setting-checks.ts';
 import { valuesOf, currentValue } from '../../model/setting-table.ts';
 import { settingsInForm } from './setting-fields.ts';
@@ -32,10 +26,6 @@ export async function planTopic(
     (setting) => entered[setting.field] !== currentValue(setting, before),
   );
   const change = { name, ...valuesOf(differing, ({ field }) => entered[field]) };
-  if ((change.queues ?? before.queues) < before.queues)
-    throw invalid(`the topic has ${before.queues} queues, and queues cannot be removed`);
-  if (change.type !== undefined && !canBecome(before.type, change.type))
-    throw invalid(`a ${before.type} topic cannot be changed to ${change.type}`);
   const view = await link.cluster.clusterStatus();
   const plan = { before, after: previewUpdate(before, change, view, Date.now()) };
   return { ...plan, expiry: await retentionEffect(link.admin, plan, { timeoutMs }) };

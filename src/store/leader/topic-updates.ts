@@ -12,7 +12,6 @@ import type { SendProcessor } from './send/sends.ts';
 import type { Tail } from './send/tail.ts';
 import { versionOf } from '../../model/placement.ts';
 import {
-  canBecome,
   isOrdered,
   isSharedInOrder,
   topicSettings,
@@ -20,7 +19,7 @@ import {
   type TopicUpdate,
 } from '../../model/topics.ts';
 import { isFrontTopic } from '../../model/front-topics.ts';
-import { indexProblem } from '../../model/setting-checks.ts';
+import { indexProblem, typeProblem } from '../../model/setting-checks.ts';
 import { changedValues } from '../../model/setting-table.ts';
 
 const updateBytes = 512;
@@ -40,7 +39,7 @@ export class TopicUpdateProcessor {
     const topic = this.#sends.topic(update.name);
     if (topic === undefined) return this.#context.reads.read(reply, () => noTopic(update.name));
     const problem =
-      typeProblem(topic, update) ??
+      typeProblem(topic.config, update) ??
       indexProblem(topic.config, update) ??
       topicProblem({ ...topic.config, ...changedValues(topicSettings, update) }) ??
       formatProblem(this.#context, update);
@@ -48,12 +47,6 @@ export class TopicUpdateProcessor {
     const work = new UpdateWork(this.#sends, update, reply);
     this.#context.workQueue.submit(work);
   }
-}
-
-function typeProblem({ config }: TopicState, { name, type }: TopicUpdate): Outcome<never> | undefined {
-  if (type === undefined || canBecome(config.type, type)) return undefined;
-  const text = `topic ${name} has type ${config.type}, and a topic's type cannot be changed, except from NORMAL, DELAY or TRANSACTION to MIXED; create a new topic instead`;
-  return refused('INVALID_ARGUMENT', text);
 }
 
 /**
