@@ -1,4 +1,5 @@
 import test from 'ava';
+import { InvariantError } from '../../../src/errors/flotilla-error.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { PublishedMessage } from '../../../src/model/mqtt/message.ts';
 import { encodeOutgoing } from '../../../src/model/mqtt/outgoing.ts';
@@ -281,4 +282,18 @@ test('a checkpoint restores the sweep offset and the saved messages', async (t) 
   await using reopened = await s.world.reopened();
   t.is(reopened.persistedIndex, store.appliedIndex);
   t.true(Buffer.concat(encodeImage(reopened.state)).equals(image));
+});
+
+test('a sweep survives a failed read, but not a violated invariant', async (t) => {
+  const s = await open();
+  await away(s, 'device', 'a');
+  await publish(s, 'a');
+  const sweepWith = (error: Error): Promise<void> => {
+    s.world.store.queues.read = () => {
+      throw error;
+    };
+    return s.world.session.sessions.backlogs.sweep();
+  };
+  await t.notThrowsAsync(sweepWith(new Error('EIO')));
+  await t.throwsAsync(sweepWith(new InvariantError('violated')), { instanceOf: InvariantError });
 });

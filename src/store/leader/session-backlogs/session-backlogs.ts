@@ -1,4 +1,5 @@
 import { dataFormats } from '../../../model/data-formats.ts';
+import { isFatal } from '../../../runtime/tasks.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { TransactionDeps } from '../commits/transaction.ts';
@@ -103,7 +104,8 @@ export class SessionBacklogs {
         }).run()
       )
         return true;
-    } catch {
+    } catch (error) {
+      if (isFatal(error) && this.#isEnabled && !topic.deleted) throw error;
       // The sessions keep holding their messages, and the next sweep retries. The log and the queue files report their own damage.
       return false;
     }
