@@ -18,9 +18,9 @@ export function accountsOf(group: string, replica: Replica, directory: ClusterDi
     isSyncing,
     devices: () => replica.store.state.devices,
     users() {
-      const { store, session } = replica;
+      const { store, leader } = replica;
       const { users } = store.state.access;
-      const isPending = users.size === 0 && (isSyncing() || session?.settingsSync.isComparing === true);
+      const isPending = users.size === 0 && (isSyncing() || leader?.settingsSync.isComparing === true);
       return store.appliedIndex === 0 || isPending ? undefined : users;
     },
   };

@@ -118,7 +118,7 @@ function observeTraffic(metrics: Metrics, { replica, clock, maxSeries }: BrokerP
     traffic.keepTopics((topic) => replica.store.state.topics.live.has(topic));
     topics.settle(maxSeries);
     consumers.settle(maxSeries);
-    await lag.refresh(replica.session === undefined ? undefined : replica.store);
+    await lag.refresh(replica.leader === undefined ? undefined : replica.store);
   });
   metrics.observe('flotilla_messages_in_total', () => topics.samples('messages'));
   metrics.observe('flotilla_bytes_in_total', () => topics.samples('bytes'));
@@ -148,28 +148,28 @@ function observeMessages(metrics: Metrics, { replica, clients }: BrokerParts): v
     deadLetterQueues(store).reduce((sum, { left }) => sum + left, 0),
   );
   metrics.observe('flotilla_open_transactions', () => store.state.transactions.messages.size);
-  metrics.observe('flotilla_overdue_checks', () => replica.session?.overdueChecks ?? 0);
+  metrics.observe('flotilla_overdue_checks', () => replica.leader?.overdueChecks ?? 0);
   metrics.observe('flotilla_expired_transactions_total', () => replica.expiredTransactions);
-  metrics.observe('flotilla_subscription_conflicts', () => replica.session?.conflicts ?? 0);
+  metrics.observe('flotilla_subscription_conflicts', () => replica.leader?.conflicts ?? 0);
   metrics.observe('flotilla_drained', () => (replica.mode === 'open' ? 0 : 1));
   metrics.observe('flotilla_group_mode', () =>
     brokerGroupModes.indexOf(replica.store.state.brokerGroups.modeOf(replica.log.identity.groupId)),
   );
-  metrics.observe('flotilla_drain_left_topics', () => replica.session?.remains.toLeave.topics ?? []);
+  metrics.observe('flotilla_drain_left_topics', () => replica.leader?.remains.toLeave.topics ?? []);
   metrics.observe('flotilla_drain_left_messages', () => {
-    const messages = replica.session?.remains.toLeave.messages;
+    const messages = replica.leader?.remains.toLeave.messages;
     return messages === undefined
       ? []
       : Object.entries(messages).map(([kind, left]): Sample => [{ kind }, left]);
   });
-  metrics.observe('flotilla_gated_messages', () => replica.session?.barriers.held ?? []);
+  metrics.observe('flotilla_gated_messages', () => replica.leader?.barriers.held ?? []);
   metrics.observe('flotilla_clients', () => clients().clients);
   metrics.observe('flotilla_parked_polls', () => clients().parkedPolls);
   metrics.observe('flotilla_telemetry_streams', () => clients().telemetryStreams);
 }
 
 /** Returns how many requests and how many unwritten bytes are waiting on the leader. All values are 0 on a follower. */
-export function leaderQueues({ session }: Replica): QueueDepths {
-  const { polls, reads } = session?.queued ?? { polls: 0, reads: 0 };
-  return { requests: { polls, reads }, bytes: { log: session?.pendingBytes ?? 0 } };
+export function leaderQueues({ leader }: Replica): QueueDepths {
+  const { polls, reads } = leader?.queued ?? { polls: 0, reads: 0 };
+  return { requests: { polls, reads }, bytes: { log: leader?.pendingBytes ?? 0 } };
 }

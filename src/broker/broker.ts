@@ -247,7 +247,7 @@ async function joinGroup(base: ProcessParts): Promise<MemberParts> {
     new ClusterDirectory({ clusterName: config.clusterName, selfName: config.name }),
   );
   const localLeader = (group: string): BrokerGroupLeader | undefined =>
-    group === config.group ? replica.session : undefined;
+    group === config.group ? replica.leader : undefined;
   const router = stack.use(
     new Router({
       platform: systemPlatform(gatewayClock, security.peerDialer.credentials, security.connections),

@@ -64,7 +64,7 @@ class Scenario {
     victim.crash();
     const floor = leader.replica?.log.boundaries()[1];
     assert(floor !== undefined, 'the log has several segments');
-    leader.replica?.session?.moveFloor(floor, () => undefined);
+    leader.replica?.leader?.moveFloor(floor, () => undefined);
     await this.until(() => cluster.nodes.every((node) => node === victim || floorOf(node) > 0));
     victim.platter.rotten = true;
     victim.platter.names.get(paths.segment(victim.dataDir, 0))?.rot(20, 1);

@@ -37,7 +37,7 @@ async function setUp(t: ExecutionContext): Promise<Setup> {
   };
   for (const node of nodes) restartWithClock(node, 0);
   await pass(5000);
-  const leader = cluster.leader?.replica?.session;
+  const leader = cluster.leader?.replica?.leader;
   assert(leader !== undefined, 'there is no leader');
   return { leader, replicas: nodes.flatMap(({ replica }) => replica ?? []), pass };
 }

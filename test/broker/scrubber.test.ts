@@ -81,13 +81,13 @@ class Group {
     await this.pass(4000);
     const away = this.cluster.nodes.find((node) => node !== this.node);
     away?.destroy();
-    const { session, log } = this.leader;
-    session?.topics.create({ ...plain, queues: 1, retentionMs: Infinity }, ignore);
+    const { leader, log } = this.leader;
+    leader?.topics.create({ ...plain, queues: 1, retentionMs: Infinity }, ignore);
     for (let i = 0; i < 18; i++) {
       await this.pass(100);
-      session?.sends.send(sendGroup({ id: `m${i}`, body: 'x'.repeat(15_000) }), ignore);
+      leader?.sends.send(sendGroup({ id: `m${i}`, body: 'x'.repeat(15_000) }), ignore);
     }
-    for (const floor of log.boundaries().slice(0, 1)) session?.moveFloor(floor, ignore);
+    for (const floor of log.boundaries().slice(0, 1)) leader?.moveFloor(floor, ignore);
     await this.pass(2000);
     assert(log.floor.end === segmentBytes, 'the floor has not moved');
     return away;
@@ -98,7 +98,7 @@ class Group {
       node.losePower();
       node.start();
     }
-    await this.pass(10_000, () => this.cluster.leader?.session !== undefined);
+    await this.pass(10_000, () => this.cluster.leader?.replica?.leader !== undefined);
   }
 
   async pass(ms: number, isDone = (): boolean => false): Promise<boolean> {

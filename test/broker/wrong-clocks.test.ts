@@ -72,11 +72,11 @@ class Group {
     await this.pass(5000);
   }
 
-  async call<T>(request: (session: Leader, reply: Reply<T>) => unknown): Promise<T> {
-    const { session } = this.leader;
-    assert(session !== undefined, 'the leader has no session');
+  async call<T>(request: (leader: Leader, reply: Reply<T>) => unknown): Promise<T> {
+    const { leader } = this.leader;
+    assert(leader !== undefined, 'the leader does not serve yet');
     const outcomes: Outcome<T>[] = [];
-    request(session, (outcome) => outcomes.push(outcome));
+    request(leader, (outcome) => outcomes.push(outcome));
     await this.pass(100);
     assert(outcomes[0]?.kind === 'done', `not done: ${JSON.stringify(outcomes)}`);
     return outcomes[0].value;

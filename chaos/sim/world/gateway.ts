@@ -121,7 +121,7 @@ export class SimGateway {
     const session = {
       clock,
       groupName: group,
-      localLeader: () => replica.session,
+      localLeader: () => replica.leader,
       leaderHint: () => ({ leader: replica.node.soft.leader, term: replica.node.soft.term }),
       limits: defaultForwardLimits,
       stats,
@@ -155,10 +155,10 @@ export class SimGateway {
 
   #localLeader(): BrokerGroupLeader | undefined {
     const { replica, loop } = this.#process;
-    const { session } = replica;
-    if (session === undefined) return undefined;
-    const settling = this.#settling.get(session) ?? settlingLeader(session, loop);
-    this.#settling.set(session, settling);
+    const { leader } = replica;
+    if (leader === undefined) return undefined;
+    const settling = this.#settling.get(leader) ?? settlingLeader(leader, loop);
+    this.#settling.set(leader, settling);
     return settling;
   }
 }

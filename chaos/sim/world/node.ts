@@ -118,7 +118,7 @@ export class SimNode implements SimServer {
     return this.hardware.monotonicMs(this.#deps.loop.now);
   }
   get session(): BrokerGroupLeader | undefined {
-    return this.replica?.session;
+    return this.replica?.leader;
   }
   get leaderHint(): string | undefined {
     return this.replica?.node.soft.leader;
@@ -226,9 +226,9 @@ export class SimNode implements SimServer {
 
   /** Consumed messages below the floor are trimmed with any settings, which must not happen while the checks read the replicas. */
   #stopTrims(): void {
-    const session = this.replica?.session;
-    if (this.#keepsEverything && session !== undefined)
-      session.trims.release = (_release, reply) => reply(refused('CLOSED', 'the run is over'));
+    const leader = this.replica?.leader;
+    if (this.#keepsEverything && leader !== undefined)
+      leader.trims.release = (_release, reply) => reply(refused('CLOSED', 'the run is over'));
   }
 
   /** Ends all faults on the machine, and starts its process if none is running. */

@@ -13,7 +13,7 @@ const recordedMsMin = 5000;
 export function watchOutages(cluster: SimCluster, history: SimHistory): () => void {
   const { loop, group, choices } = cluster;
   let ledUs = loop.now;
-  let session = cluster.leader?.replica?.session;
+  let session = cluster.leader?.replica?.leader;
   const seeLeader = (): void => {
     const ms = (loop.now - ledUs) / 1000;
     ledUs = loop.now;
@@ -25,7 +25,7 @@ export function watchOutages(cluster: SimCluster, history: SimHistory): () => vo
     const { leader } = cluster;
     if (leader === undefined) return;
     seeLeader();
-    const current = leader.replica?.session;
+    const current = leader.replica?.leader;
     if (current !== session && (session?.sends.redirected.count ?? 0) > 0)
       history.write({ p: 'outage-watch', ph: 'info', f: 'forgot', bg: group });
     session = current;

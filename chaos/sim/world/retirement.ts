@@ -27,7 +27,7 @@ export function skipCooldowns(cluster: SimCluster, fromUs: number): () => void {
     const { leader } = cluster;
     if (loop.now < fromUs) return;
     leader?.run(() => {
-      const placements = leader.replica?.session?.placements;
+      const placements = leader.replica?.leader?.placements;
       for (const { config } of placements?.moving() ?? [])
         if (placements?.cooldownElapsedMs(config) !== 0) placements?.advanceCooldown(config, moveCooldownMs);
     });

@@ -13,7 +13,7 @@ export class MessageChecks {
   readonly #topics: ReadonlyMap<string, TopicLedger>;
   /** The leader at the previous check, and the discards that it had reported for each topic. */
   #previous:
-    { readonly session: LiveReplica['session']; readonly reported: ReadonlyMap<string, number> } | undefined;
+    { readonly leader: LiveReplica['leader']; readonly reported: ReadonlyMap<string, number> } | undefined;
 
   constructor(world: YearWorld, topics: ReadonlyMap<string, TopicLedger>) {
     this.#world = world;
@@ -22,12 +22,12 @@ export class MessageChecks {
 
   /** Checks the deletions since the previous call. Discard counts are not replicated, so they are checked only within a term. */
   async checkDeletions(): Promise<void> {
-    const { store, session } = await this.#world.leader();
+    const { store, leader } = await this.#world.leader();
     const reported = new Map<string, number>();
     for (const { topic, count } of store.discards.totals)
       reported.set(topic, (reported.get(topic) ?? 0) + count);
-    const before = this.#previous?.session === session ? this.#previous?.reported : undefined;
-    this.#previous = { session, reported };
+    const before = this.#previous?.leader === leader ? this.#previous?.reported : undefined;
+    this.#previous = { leader, reported };
     for (const [name, ledger] of this.#topics) {
       const unread = this.#removeDeleted(ledger, store);
       if (unread === 0 || before === undefined) continue;

@@ -15,7 +15,7 @@ interface StalledReplica {
   readonly log: CommitLog;
   readonly node: RaftNode;
   readonly transport: Pick<Transport, 'fetch' | 'reachable'>;
-  readonly session: Leader | undefined;
+  readonly leader: Leader | undefined;
 }
 
 interface DamageBypassDeps {
@@ -108,9 +108,9 @@ export class DamageBypass {
   }
 
   #canMoveTo(index: number): boolean {
-    const { log, node, session } = this.#replica;
+    const { log, node, leader } = this.#replica;
     const { commit, durable, seeding } = node.status();
-    if (session !== undefined || seeding !== undefined || log.floorMoving) return false;
+    if (leader !== undefined || seeding !== undefined || log.floorMoving) return false;
     return node.applied < index && index < Math.min(commit, durable, log.syncedIndex);
   }
 

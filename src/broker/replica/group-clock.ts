@@ -26,7 +26,7 @@ interface Reading {
 interface ClockedReplica {
   readonly node: Pick<RaftNode, 'config' | 'format' | 'soft'>;
   readonly store: Pick<Store, 'state'>;
-  readonly session: Pick<Leader, 'time'> | undefined;
+  readonly leader: Pick<Leader, 'time'> | undefined;
 }
 
 /**
@@ -67,7 +67,7 @@ export class GroupClock implements Disposable {
 
   /** How far the system clock is ahead of the broker group's time, or on the leader, of the store times. */
   get skewMs(): number {
-    return this.#system.wallMs() - (this.#replica().session?.time.storeMs() ?? this.#wallMs());
+    return this.#system.wallMs() - (this.#replica().leader?.time.storeMs() ?? this.#wallMs());
   }
 
   /**
@@ -75,7 +75,7 @@ export class GroupClock implements Disposable {
    * `problems`, because only finalizing an upgrade corrects it, and a rolling upgrade waits for a healthy cluster first.
    */
   get storeTimeLeadMs(): number {
-    const leadMs = (this.#replica().session?.time.storeMs() ?? 0) - this.#wallMs();
+    const leadMs = (this.#replica().leader?.time.storeMs() ?? 0) - this.#wallMs();
     return leadMs > correctionMsMin ? Math.round(leadMs) : 0;
   }
 

@@ -207,8 +207,8 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     return opened;
   }
 
-  /** The session that serves requests on the leader. Undefined on a follower, and until a new leader has applied all older entries. */
-  get session(): Leader | undefined {
+  /** Serves requests while this broker leads. Undefined on a follower, and until a new leader has applied all older entries. */
+  get leader(): Leader | undefined {
     return this.#parts.state.leader;
   }
 

@@ -42,7 +42,7 @@ interface ServedReplica {
   readonly queueRepair: QueueRepair;
   readonly node: RaftNode;
   readonly transport: Transport;
-  readonly session: Leader | undefined;
+  readonly leader: Leader | undefined;
 }
 
 interface StorageDeps {
@@ -87,7 +87,7 @@ export function startStorageServices(
   const dataBytes = (): number => log.bytesBetween(0, Infinity) + replica.queueFiles.totalBytes;
   const local = stack.use(watchDisk(replica, deps, dataBytes));
   const onUrgent = (): void => {
-    const oldest = replica.session?.trims.isEnabled === true ? log.boundaries()[0] : undefined;
+    const oldest = replica.leader?.trims.isEnabled === true ? log.boundaries()[0] : undefined;
     if (oldest === undefined) return;
     if (store.persistedIndex < oldest.index) checkpointer.hurry();
     else retention.hurry();
@@ -137,7 +137,7 @@ export function startStorageServices(
       space,
       retention: config.commitLog.retention,
       format: () => node.config.format,
-      leader: () => replica.session,
+      leader: () => replica.leader,
     }),
   );
   const retention = stack.use(
@@ -148,7 +148,7 @@ export function startStorageServices(
       segmentBytes: config.commitLog.segmentBytes,
       snapshots: boundaries,
       settings: config.commitLog.retention,
-      leader: () => replica.session,
+      leader: () => replica.leader,
       space,
       hasLeader: () => node.soft.leader !== undefined,
       spaceShort: () => space.level !== 'none',

@@ -33,7 +33,7 @@ export function recordHistory(broker: string, parts: BrokerParts): HistoryRecord
     },
     source() {
       if (readiness.failure() !== undefined) return 'none';
-      if (replica.session !== undefined) return 'leader';
+      if (replica.leader !== undefined) return 'leader';
       return node.leaderCommit - node.applied > unappliedEntriesMax ? 'none' : 'follower';
     },
     logger,

@@ -103,7 +103,7 @@ export class AdminClient implements Disposable {
       name,
       brokerGroups,
       dryRun,
-      ...(mode && { [mode]: true }),
+      ...(mode && { [mode satisfies keyof AdminRequest<'SpreadTopic'>]: true }),
     });
     return topicFrom(response.topic);
   }

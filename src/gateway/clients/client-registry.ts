@@ -63,7 +63,6 @@ export class ClientRegistry {
   /** When an expiring entry last did not fit. */
   #overflowMs = -Infinity;
 
-  /** @param now returns the monotonic time in milliseconds */
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#sweptMs = clock.monotonicMs();

@@ -37,7 +37,7 @@ export class Retention implements Disposable {
     this.#limits = new FloorLimits(deps);
     this.#legacy = new LegacyRetention(deps, this.#limits);
     this.#trimmer = new Trimmer(
-      { ...deps, onFailure: tasks.failureHandler(policy) },
+      { ...deps, onFailure: tasks.failureHandler({ ...policy, name: 'the retention check of a topic' }) },
       () => !tasks.signal.aborted && deps.leader() !== undefined,
     );
     this.#task = tasks.every(tickMs, { ...policy, run: () => this.#check() });

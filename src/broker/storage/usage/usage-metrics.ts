@@ -12,7 +12,7 @@ import { quotaTables } from '../../../config/quotas.ts';
 interface UsageParts {
   readonly replica: {
     readonly store: Store;
-    readonly session: Leader | undefined;
+    readonly leader: Leader | undefined;
     readonly usage: UsageMonitor | undefined;
   };
   readonly clock: Clock;
@@ -26,7 +26,7 @@ export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: Us
   metrics.beforeScrape(async () => {
     usage = replica.usage?.report(Infinity);
     // A disk error must not fail the scrape. The read path reports it.
-    expiring = replica.session === undefined ? 0 : await letters.count(clock.wallMs()).catch(() => expiring);
+    expiring = replica.leader === undefined ? 0 : await letters.count(clock.wallMs()).catch(() => expiring);
   });
   metrics.observe('flotilla_disk_held_bytes', () => heldSamples(usage?.topics ?? [], maxSeries));
   metrics.observe('flotilla_disk_cleanup_bytes', () => usage?.cleanupBytes ?? []);
@@ -44,11 +44,11 @@ export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: Us
   metrics.observe('flotilla_quota_used_ratio', () =>
     quotaTables.flatMap(
       (table) =>
-        replica.session?.quotas.ratios(table).map(([user, ratio]): Sample => [{ table, user }, ratio]) ?? [],
+        replica.leader?.quotas.ratios(table).map(([user, ratio]): Sample => [{ table, user }, ratio]) ?? [],
     ),
   );
   metrics.observe('flotilla_quota_refusals_total', () =>
-    quotaTables.map((table): Sample => [{ table }, replica.session?.quotas.refusals[table] ?? 0]),
+    quotaTables.map((table): Sample => [{ table }, replica.leader?.quotas.refusals[table] ?? 0]),
   );
 }
 

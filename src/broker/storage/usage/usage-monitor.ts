@@ -27,7 +27,7 @@ interface UsageDeps extends TaskDeps {
     readonly log: Pick<CommitLog, 'bytesBetween'>;
     readonly store: Store;
     readonly queueFiles: QueueFiles;
-    readonly session: Leader | undefined;
+    readonly leader: Leader | undefined;
   };
   budget(): DiskBudget;
 }
@@ -88,7 +88,7 @@ export class UsageMonitor implements AsyncDisposable {
   }
 
   get #isolation(): Isolation | undefined {
-    return this.#deps.replica.session?.sends.isolation;
+    return this.#deps.replica.leader?.sends.isolation;
   }
 
   get #pauseMs(): number {
