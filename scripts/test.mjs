@@ -4,7 +4,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { constants, cpus, setPriority } from 'node:os';
+import { cpus } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { costTable, readCosts, usedCpuMs } from '../dist/test/runner/costs.js';
@@ -22,7 +22,7 @@ const ava = join(root, 'node_modules/ava/entrypoints/cli.mjs');
 const installed = join(root, '.build/deploy/newest-node/bin/node');
 /** The program that NEWEST_NODE names, or the one that .ci/install has installed. */
 const newestNode = process.env.NEWEST_NODE ?? (existsSync(installed) ? installed : undefined);
-const progressEveryMs = 15_000;
+const progressEveryMs = process.stdout.isTTY ? 15_000 : 60_000;
 /** How long ava may stay silent after it has reported a timeout. It waits forever for a test process that cannot be terminated. */
 const afterTimeoutMs = 16 * 60_000;
 mkdirSync(join(root, '.build'), { recursive: true });
@@ -66,9 +66,8 @@ const env = {
   NODE_EXTRA_CA_CERTS: undefined,
 };
 
-async function run(args, { priority, node = process.execPath } = {}) {
+async function run(args, { node = process.execPath } = {}) {
   const child = spawn(node, [ava, ...args], { env, stdio: ['inherit', 'pipe', 'inherit'] });
-  if (priority !== undefined) setPriority(child.pid, priority);
   let failedHere = 0;
   const failedTests = new FailedTests();
   let rest = '';
@@ -105,16 +104,16 @@ function busyMs() {
 const inMinutes = (ms) => (ms / 60_000).toFixed(1).padStart(5);
 const stageTimes = [];
 
-async function runStage(suite, { name, files, concurrency, sharesThreads }) {
+async function runStage(suite, { name, files, concurrency, filesPerThread }) {
   const [startedMs, busyBeforeMs] = [performance.now(), busyMs()];
-  const threads = sharesThreads
-    ? shareThreads(root, files, relative(root, join(folder, suite, name)))
-    : files;
+  const threads =
+    filesPerThread > 1
+      ? shareThreads(root, files, relative(root, join(folder, suite, name)), filesPerThread)
+      : files;
   const args = ['--concurrency', String(concurrency), ...threads];
-  // A background test may get almost no CPU time for many minutes. Simulations give the same results on every Node.js
+  // In the gate, a background test may get almost no CPU time for many minutes. Simulations give the same results on every Node.js
   // version, and the newest one needs much less CPU time for them.
-  if (name === 'background')
-    await run(['--timeout', '90m', ...args], { priority: constants.priority.PRIORITY_LOW, node: newestNode });
+  if (name === 'background') await run(['--timeout', '90m', ...args], { node: newestNode });
   else await run(args);
   const tookMs = performance.now() - startedMs;
   const percent = Math.round((100 * (busyMs() - busyBeforeMs)) / (tookMs * cpus().length));
@@ -148,10 +147,9 @@ async function runSuite(suite) {
   }, progressEveryMs);
   const together = (...names) =>
     Promise.all(stages.filter(({ name }) => names.includes(name)).map((stage) => runStage(suite, stage)));
-  const background = together('background');
   await together('exclusive');
-  await together('shared', 'serial');
-  await background;
+  await together('paired');
+  await together('shared', 'serial', 'background');
   clearInterval(progress);
   stageTimes.push(`${inMinutes(usedCpuMs() - cpuBeforeMs)} min  of CPU time for the ${suite} suite`);
   env.FLOTILLA_TEST_BUNDLES = undefined;

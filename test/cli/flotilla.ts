@@ -50,8 +50,7 @@ export function flotilla(
   return canReuse ? pool.run({ args, env }) : flotillaInNewProcess(args, env, input);
 }
 
-/** Runs `flotilla` to its end in a new process, for tests of startup and of races between commands. */
-export function flotillaInNewProcess(
+function flotillaInNewProcess(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
   input: string | Buffer = '',

@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { ClassicClient } from '../../src/classic-client/client.ts';
 import { heartbeat } from '../../src/classic-client/requests/membership.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { connect } from '../../src/client/index.ts';
 import { fastStartEnv } from '../runner/fast-start.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -20,7 +21,7 @@ let env = {};
 const run = (args: readonly string[], more = {}): Promise<Run> => flotilla(args, { ...env, ...more });
 
 test.before(async () => {
-  cluster = await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 1 << 20 });
+  cluster = await startInProcess({ brokers: 1, groups: 2, segmentBytes: 1 << 20 });
   env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join() };
   await cluster.groupsMet();
   for (const name of ['texts', 'packed']) await cluster.createTopic({ name, queues: 1 }, ['g0']);

@@ -11,7 +11,7 @@ const invalid = { code: 'INVALID_ARGUMENT' };
 const payments = topic('payments', json<number>());
 const transactional = { name: 'payments', type: 'TRANSACTION' } as const;
 
-test('the id of a transaction that has ended is refused before the work runs', async (t) => {
+test.serial('the id of a transaction that has ended is refused before the work runs', async (t) => {
   const { flotilla } = await brokerWith(t, transactional);
   const transactions = flotilla.transactions(payments, () => 'unknown');
   const unwanted = (): Promise<never> => t.fail('the work ran');
@@ -33,7 +33,7 @@ test('the id of a transaction that has ended is refused before the work runs', a
   );
 });
 
-test('the id of a recalled message is refused, without harming sends of the same turn', async (t) => {
+test.serial('the id of a recalled message is refused, without harming sends of the same turn', async (t) => {
   const { flotilla } = await brokerWith(t, { name: 'reminders', type: 'DELAY' });
   await flotilla.recall(await flotilla.send('reminders', 'old', { id: 'cart', delayMs: 60_000 }));
   const again = flotilla.send('reminders', 'new', { id: 'cart', delayMs: 0 });
@@ -46,7 +46,7 @@ test('the id of a recalled message is refused, without harming sends of the same
   );
 });
 
-test('receipts say which sends were duplicates', async (t) => {
+test.serial('receipts say which sends were duplicates', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   await flotilla.send('orders', 'x', { id: 'b' });
   const receipts = await flotilla.sendBatch(
@@ -59,30 +59,33 @@ test('receipts say which sends were duplicates', async (t) => {
   );
 });
 
-test('transaction objects of one topic do not decide for each other, and outlive each other', async (t) => {
-  const { flotilla } = await brokerWith(t, transactional);
-  const requests: string[] = [];
-  const checkOf = (name: string) => (): Verdict => {
-    requests.push(name);
-    return 'rollback';
-  };
-  const first = flotilla.transactions(payments, checkOf('first'));
-  const second = flotilla.transactions(payments, checkOf('second'));
-  await first.run(1, async () => {
+test.serial(
+  'transaction objects of one topic do not decide for each other, and outlive each other',
+  async (t) => {
+    const { flotilla } = await brokerWith(t, transactional);
+    const requests: string[] = [];
+    const checkOf = (name: string) => (): Verdict => {
+      requests.push(name);
+      return 'rollback';
+    };
+    const first = flotilla.transactions(payments, checkOf('first'));
+    const second = flotilla.transactions(payments, checkOf('second'));
+    await first.run(1, async () => {
+      flotilla.pass(10_000);
+      await delay(2500);
+    });
+    t.deepEqual(requests, []);
+    await second[Symbol.asyncDispose]();
+    // The commit is refused for lack of time, which leaves the transaction open.
+    const options = { timeoutMs: 10_000 };
+    await t.throwsAsync(first.run(2, () => Promise.resolve((options.timeoutMs = -1)), options));
     flotilla.pass(10_000);
-    await delay(2500);
-  });
-  t.deepEqual(requests, []);
-  await second[Symbol.asyncDispose]();
-  // The commit is refused for lack of time, which leaves the transaction open.
-  const options = { timeoutMs: 10_000 };
-  await t.throwsAsync(first.run(2, () => Promise.resolve((options.timeoutMs = -1)), options));
-  flotilla.pass(10_000);
-  await until(() => requests.length > 0, 'the remaining check is called');
-  t.deepEqual(requests, ['first']);
-});
+    await until(() => requests.length > 0, 'the remaining check is called');
+    t.deepEqual(requests, ['first']);
+  },
+);
 
-test('filters that are plainly mistakes are refused with the right form', async (t) => {
+test.serial('filters that are plainly mistakes are refused with the right form', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   const mistakes = {
     'new, paid': /"new \|\| paid"/,
@@ -99,7 +102,7 @@ test('filters that are plainly mistakes are refused with the right form', async 
     t.notThrows(() => flotilla.reader('orders', { filter }));
 });
 
-test('an unknown option causes one warning that names the nearest real one', async (t) => {
+test.serial('an unknown option causes one warning that names the nearest real one', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   const typos: object = { delay: 5, headers: {}, fifo: true };
   const warnings = await warningsOf(/has no option/, async () => {
@@ -115,7 +118,7 @@ test('an unknown option causes one warning that names the nearest real one', asy
   );
 });
 
-test('options that are passed to run cause a warning', async (t) => {
+test.serial('options that are passed to run cause a warning', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   const consumer = flotilla.consumer('orders', { group: 'g' });
   const untyped: { run(handler: () => void, options: object): Promise<void> } = consumer;
@@ -125,7 +128,7 @@ test('options that are passed to run cause a warning', async (t) => {
   t.is(warnings.length, 1);
 });
 
-test('options that follow the address in connect cause a warning', async (t) => {
+test.serial('options that follow the address in connect cause a warning', async (t) => {
   const untyped: (address: string, options: object) => Promise<unknown> = connect;
   const warnings = await warningsOf(/connect ignores/, async () => {
     await t.throwsAsync(untyped('not an address', { credentials: {} }));
@@ -133,13 +136,13 @@ test('options that follow the address in connect cause a warning', async (t) => 
   t.is(warnings.length, 1);
 });
 
-test('a misspelled dryRun is refused', async (t) => {
+test.serial('a misspelled dryRun is refused', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   const reset = { group: 'g', topic: 'orders', to: 'latest', create: true, dryrun: true } as const;
   await t.throwsAsync(flotilla.admin.resetGroup(reset), { ...invalid, message: /is spelled dryRun/ });
 });
 
-test('an asynchronous hook that fails causes a warning, not an unhandled rejection', async (t) => {
+test.serial('an asynchronous hook that fails causes a warning, not an unhandled rejection', async (t) => {
   const hooks: object = { connected: () => Promise.reject(new Error('the logger is down')) };
   const warnings = await warningsOf(/the logger is down/, async () => {
     await using flotilla = await fakeFlotilla({ topics: ['orders'], hooks });
@@ -148,13 +151,16 @@ test('an asynchronous hook that fails causes a warning, not an unhandled rejecti
   t.is(warnings.length, 1);
 });
 
-test('a tag with surrounding whitespace is trimmed with a warning, so that filters match it', async (t) => {
-  const { flotilla } = await brokerWith(t, 'orders');
-  t.is((await warningsOf(/the tag "new "/, () => flotilla.send('orders', 'x', { tag: 'new ' }))).length, 1);
-  t.is((await flotilla.consumer('orders', { group: 'g', filter: 'new' }).receive()).length, 1);
-});
+test.serial(
+  'a tag with surrounding whitespace is trimmed with a warning, so that filters match it',
+  async (t) => {
+    const { flotilla } = await brokerWith(t, 'orders');
+    t.is((await warningsOf(/the tag "new "/, () => flotilla.send('orders', 'x', { tag: 'new ' }))).length, 1);
+    t.is((await flotilla.consumer('orders', { group: 'g', filter: 'new' }).receive()).length, 1);
+  },
+);
 
-test('an asynchronous schema works at both ends and keeps the order of the calls', async (t) => {
+test.serial('an asynchronous schema works at both ends and keeps the order of the calls', async (t) => {
   const { flotilla } = await brokerWith(t, { name: 'accounts', type: 'FIFO' });
   const validate = async (value: unknown): Promise<unknown> => {
     await delay(50 - 10 * Number(value));
@@ -179,20 +185,23 @@ test('an asynchronous schema works at both ends and keeps the order of the calls
     t.deepEqual(values, numbers(4));
 });
 
-test('a message that cannot be decoded is reported to the hook, and its dead letter has the error', async (t) => {
-  const { flotilla, failures } = await brokerWith(t, 'orders');
-  const { messageId } = await flotilla.send('orders', '"x"');
-  const throwing = z.string().transform((): string => {
-    throw new Error('bad transform');
-  });
-  const orders = topic('orders', json(throwing));
-  await t.throwsAsync(flotilla.send(orders, 'x'), { ...invalid, message: /bad transform/ });
-  void flotilla.consumer(orders, { group: 'g' }).run(() => t.fail());
-  t.regex((await firstDeadLetter(flotilla, 'g')).properties['DLQ_ERROR'] ?? '', /bad transform/);
-  t.like(failures, [{ messageId, attempt: 1 }]);
-});
+test.serial(
+  'a message that cannot be decoded is reported to the hook, and its dead letter has the error',
+  async (t) => {
+    const { flotilla, failures } = await brokerWith(t, 'orders');
+    const { messageId } = await flotilla.send('orders', '"x"');
+    const throwing = z.string().transform((): string => {
+      throw new Error('bad transform');
+    });
+    const orders = topic('orders', json(throwing));
+    await t.throwsAsync(flotilla.send(orders, 'x'), { ...invalid, message: /bad transform/ });
+    void flotilla.consumer(orders, { group: 'g' }).run(() => t.fail());
+    t.regex((await firstDeadLetter(flotilla, 'g')).properties['DLQ_ERROR'] ?? '', /bad transform/);
+    t.like(failures, [{ messageId, attempt: 1 }]);
+  },
+);
 
-test('a value that no consumer could decode is refused when it is sent', async (t) => {
+test.serial('a value that no consumer could decode is refused when it is sent', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   await t.throwsAsync(flotilla.send(topic('orders', json(z.date())), new Date()), {
     ...invalid,
@@ -201,7 +210,7 @@ test('a value that no consumer could decode is refused when it is sent', async (
   await t.notThrowsAsync(flotilla.send(topic('orders', json(z.coerce.date())), new Date()));
 });
 
-test('compressed bodies arrive as they were sent', async (t) => {
+test.serial('compressed bodies arrive as they were sent', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   // Uncompressed it is larger than a broker accepts.
   const body = 'x'.repeat(8 << 20);
@@ -209,7 +218,7 @@ test('compressed bodies arrive as they were sent', async (t) => {
   t.true((await flotilla.consumer('orders', { group: 'g' }).receive())[0]?.value.toString() === body);
 });
 
-test('calls leave nothing behind in a signal that they share', async (t) => {
+test.serial('calls leave nothing behind in a signal that they share', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   const { signal } = new AbortController();
   await flotilla.consumer('orders', { group: 'g' }).receive({ waitMs: 0, signal });
@@ -223,7 +232,7 @@ test('calls leave nothing behind in a signal that they share', async (t) => {
   );
 });
 
-test('a retry policy may be a list of durations', async (t) => {
+test.serial('a retry policy may be a list of durations', async (t) => {
   const { flotilla } = await brokerWith(t);
   const { retry } = await flotilla.admin.updateGroup({ name: 'g', retry: [250, '1.5s', '2m'] });
   t.deepEqual(retry, { kind: 'list', delaysMs: [250, 1500, 120_000] });

@@ -9,7 +9,7 @@ import test from 'ava';
 import { connectAsync } from 'mqtt';
 import type { Page } from 'playwright-core';
 import { connect, type Flotilla } from '../../src/client/index.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { findBrowser, openBrowser, openPage } from '../support/browser.ts';
 import { within } from '../support/wait.ts';
 
@@ -116,7 +116,7 @@ async function problemsOf(page: Page, kind: string): Promise<readonly string[]> 
 browserTest(
   `every page passes axe-core in both themes, fits a phone and names a command${without}`,
   async (t) => {
-    await using cluster = await LocalCluster.start({ brokers: 3, mqtt: true, segmentBytes: 16 << 20 });
+    await using cluster = await startInProcess({ brokers: 3, mqtt: true, segmentBytes: 16 << 20 });
     await using flotilla = await connect({
       addresses: cluster.brokers.map(({ clientAddress }) => clientAddress),
       hooks: { failed: () => undefined },

@@ -70,6 +70,7 @@ test('failed tests and hooks in a shared thread are reported with their file, an
 test('a file gets its own thread if it or a helper could disturb other files', (t) => {
   const { threads } = project(t, {
     plain: '',
+    types: "import type { server } from './server.test.ts';",
     hook: 'test.beforeEach(() => {});',
     server: 'const server = await start();',
     importer: "import { server } from './server.test.ts';",

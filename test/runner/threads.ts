@@ -2,9 +2,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** Limits the files per thread, so that the threads of a stage end at about the same time. */
-const filesPerThreadMax = 24;
-
 /** A test file gets its own thread if it, or a test helper that it imports, matches one of these. */
 const needsOwnThread = [
   // It uses a part of ava's API that shared-thread.ts does not provide.
@@ -27,7 +24,7 @@ export function uses(root: string, file: string, patterns: readonly RegExp[]): b
   for (const path of paths) {
     const text = readFileSync(join(root, path), 'utf8');
     if (patterns.some((pattern) => pattern.test(text))) return true;
-    for (const [, specifier = ''] of text.matchAll(/^(?:import |export |\}).*'(\.[^']+\.ts)';$/gm)) {
+    for (const [, specifier = ''] of text.matchAll(/^(?:import (?!type )|export |\}).*'(\.[^']+\.ts)';$/gm)) {
       const imported = join(dirname(path), specifier);
       if (imported.startsWith('test/')) paths.add(imported);
     }
@@ -38,9 +35,15 @@ export function uses(root: string, file: string, patterns: readonly RegExp[]): b
 /**
  * Writes entry files that each run several of the files in one thread, in their given order.
  * @param folder where to write the entry files, relative to `root`
+ * @param filesPerThread a limit, so that the threads of a stage end at about the same time
  * @returns the arguments for ava: the entry files, and the files that need their own thread
  */
-export function shareThreads(root: string, files: readonly string[], folder: string): readonly string[] {
+export function shareThreads(
+  root: string,
+  files: readonly string[],
+  folder: string,
+  filesPerThread = 24,
+): readonly string[] {
   const alone = files.filter((file) => uses(root, file, needsOwnThread));
   const sharing = files.filter((file) => !alone.includes(file));
   const entries: string[] = [];
@@ -49,7 +52,7 @@ export function shareThreads(root: string, files: readonly string[], folder: str
     const entry = join(folder, `thread-${entries.length}.mjs`);
     const lines = [
       `import { runInTurn } from ${JSON.stringify(new URL('shared-thread.js', import.meta.url))};`,
-      `await runInTurn(${JSON.stringify(sharing.splice(0, filesPerThreadMax))});`,
+      `await runInTurn(${JSON.stringify(sharing.splice(0, filesPerThread))});`,
     ];
     writeFileSync(join(root, entry), lines.join('\n'));
     entries.push(entry);

@@ -9,17 +9,17 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 export const suites = ['core', 'integration', 'smoke', 'system', 'simulation'] as const;
 type Suite = (typeof suites)[number];
 
-/** Test files that one ava process runs. The exclusive stage runs first, then the shared and serial stages run together. The background stage runs beside all others. */
+/** Test files that one ava process runs. The exclusive stage runs first, then the paired stage, and then the others together. */
 interface Stage {
-  readonly name: 'exclusive' | 'shared' | 'serial' | 'background';
+  readonly name: 'exclusive' | 'paired' | 'shared' | 'serial' | 'background';
   readonly files: readonly string[];
   /** The number of threads that run at the same time. */
   readonly concurrency: number;
-  /** Whether its files share threads where they can. Files that run for a long time gain little from that. */
-  readonly sharesThreads: boolean;
+  /** How many files may share a thread. */
+  readonly filesPerThread: number;
 }
 
-/** Simulations depend on no real clock, so they run at the lowest priority and use the CPU time that other tests leave idle. */
+/** Simulations depend on no real clock, so they can run beside any other test. */
 const background = /^test\/(chaos\/sim|raft\/search)\//;
 
 /** The first pattern that matches a file decides its suite. */
@@ -41,8 +41,11 @@ const startsProcesses = /'node:child_process'|\bLocalCluster\.start\b|\bLocalDep
 const needsBrowser = /from 'playwright-core'/;
 
 /** These tests judge outage times, or need both cores to keep a loaded cluster responsive. */
-const exclusive =
-  /^test\/(chaos\/runs\/(?!guests)|cluster\/(backup|operations-matrix|stalled-follower|upgrade-and-back))/;
+const exclusive = /^test\/(chaos\/runs\/|cluster\/(stalled-follower|upgrade-and-back))/;
+
+/** These tests need a responsive cluster, but one core is enough for it. */
+const paired =
+  /^test\/(chaos\/runs\/(archive|guests|join-and-leave|soak|target|wipe)|cluster\/(backup|operations-matrix))/;
 
 /** These tests use little CPU time, so one of them runs beside the shared stage. */
 const serial = [
@@ -50,7 +53,6 @@ const serial = [
   /^test\/(chaos\/host\/|cli\/(doctor|installed|local\/|service\/)|cluster\/(deploy|external-access|process-warnings))/,
   // These wait a minute or more for a cooldown or a lease.
   /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups|upgrade-from-format-5)|client\/consumer\/leases\.long)/,
-  /^test\/chaos\/runs\/guests/,
   // These mostly wait for a timer in the broker.
   /^test\/cluster\/(delay|history)\.test/,
 ];
@@ -72,6 +74,7 @@ export function suiteOf(file: string): Suite {
 
 function stageOf(file: string): Stage['name'] {
   if (background.test(file)) return 'background';
+  if (paired.test(file)) return 'paired';
   if (exclusive.test(file)) return 'exclusive';
   return serial.some((pattern) => pattern.test(file)) ? 'serial' : 'shared';
 }
@@ -83,11 +86,12 @@ export function stagesOf(suite: Suite): readonly Stage[] {
   const stage = (name: Stage['name'], concurrency: number): Stage => ({
     name,
     concurrency,
-    sharesThreads: isInProcess || name === 'background',
+    filesPerThread: isInProcess || name === 'background' ? 24 : name === 'shared' ? 12 : 1,
     files: files.filter((file) => stageOf(file) === name),
   });
   return [
     stage('exclusive', 1),
+    stage('paired', 2),
     stage('shared', isInProcess ? 3 : 2),
     stage('serial', 1),
     stage('background', 2),

@@ -57,3 +57,13 @@ test('`npm test` kills the leader of one real cluster', (t) => {
   const killing = core.filter((file) => /cluster\.kill\(leader/.test(readFileSync(join(root, file), 'utf8')));
   t.deepEqual(killing, ['test/failover/leader-killed.test.ts']);
 });
+
+test('random test input comes from the seed of the run', (t) => {
+  const drawing = sources.filter(
+    ({ code, packages }) => packages.includes('fast-check') || /[^']\b(Math\.random|randomInt)\(/.test(code),
+  );
+  t.deepEqual(
+    drawing.map(({ path }) => path).filter((path) => !path.startsWith('test/clients/')),
+    ['test/support/fast-check.ts', 'test/support/seed.ts'],
+  );
+});

@@ -1,13 +1,13 @@
 import test from 'ava';
 import { z } from 'zod';
-import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
+import { startInProcess } from '../../support/in-process-cluster.ts';
 import { flotilla, type Run } from '../flotilla.ts';
 
 const messages = z.array(z.object({ messageId: z.string(), body: z.string(), queueId: z.int() }));
 const trace = z.object({ steps: z.array(z.object({ step: z.string(), broker: z.string() })) });
 
 test.serial('a message can be found by key, shown by id and traced', async (t) => {
-  await using cluster = await LocalCluster.start({ brokers: 1, segmentBytes: 2 ** 20 });
+  await using cluster = await startInProcess({ brokers: 1, segmentBytes: 2 ** 20 });
   const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };
   const run = (...args: readonly string[]): Promise<Run> => flotilla(args, env);
   await run('topic', 'create', 'orders');

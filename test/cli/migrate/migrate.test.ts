@@ -1,7 +1,7 @@
 import test from 'ava';
 import { getMinOffset, pullMessages, queryOffset } from '../../../src/classic-client/requests/consume.ts';
 import { layoutIn, withTargets } from '../../../src/cli/migrate/layout.ts';
-import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
+import { startInProcess } from '../../support/in-process-cluster.ts';
 import { smallSegmentBytes } from '../../../src/local-cluster/options.ts';
 import { startBroker, textOf } from '../../fronts/remoting/support.ts';
 import { flotilla, type Run } from '../flotilla.ts';
@@ -252,7 +252,7 @@ test('a topic that mixes FIFO and other messages keeps its message groups in ord
 });
 
 test('a topic of two RocketMQ brokers moves into two broker groups', async (t) => {
-  await using cluster = await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: smallSegmentBytes });
+  await using cluster = await startInProcess({ brokers: 1, groups: 2, segmentBytes: smallSegmentBytes });
   await cluster.groupsMet();
   const { address, a, b } = await fakeRocketMq(t);
   a.queues.set('wide', { min: 10, bodies: ['a'] });

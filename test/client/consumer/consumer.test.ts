@@ -1,14 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { connect, FlotillaError, json, topic, type Flotilla } from '../../../src/client/index.ts';
-import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
+import { startInProcess } from '../../support/in-process-cluster.ts';
 import { warningsOf } from '../support.ts';
 
 let cluster: LocalCluster;
 let flotilla: Flotilla;
 
 test.before(async () => {
-  cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 16 << 20 });
+  cluster = await startInProcess({ brokers: 3, segmentBytes: 16 << 20 });
   flotilla = await connect({ addresses: cluster.brokers.map(({ clientAddress }) => clientAddress) });
 });
 
@@ -127,7 +128,7 @@ test('messages of one message group are handled one after the other, also when o
   await consumer.run(async ({ value, messageGroup = '', attempt }) => {
     t.false(busy.has(messageGroup));
     busy.add(messageGroup);
-    await delay(Math.random() * 3);
+    await delay(count % 4);
     busy.delete(messageGroup);
     const number = Number(value);
     if (number % 20 === 7 && attempt === 1) throw new Error('not now');

@@ -15,12 +15,12 @@ import {
 import { heartbeat } from '../../../src/classic-client/requests/membership.ts';
 import { sendMessage } from '../../../src/classic-client/requests/produce.ts';
 import { connect } from '../../../src/client/index.ts';
-import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
+import { startInProcess } from '../../support/in-process-cluster.ts';
 import { requestCodes as codes } from '../../../src/proto/remoting/codes.ts';
 import { fill, json, queueKey, topicRequest } from './admin-support.ts';
 
 test('tools can repeat their requests at each of two broker groups', async (t) => {
-  await using cluster = await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 16 << 20 });
+  await using cluster = await startInProcess({ brokers: 1, groups: 2, segmentBytes: 16 << 20 });
   const addresses = cluster.brokers.map(({ clientAddress }) => clientAddress);
   await cluster.groupsMet();
   using client = new ClassicClient({ nameServers: cluster.namesrvAddresses, timeoutMs: 30_000 });
@@ -72,7 +72,7 @@ test('tools can repeat their requests at each of two broker groups', async (t) =
 });
 
 test('a send right after the creation of a topic is stored in the queue that the producer selected', async (t) => {
-  await using cluster = await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 16 << 20 });
+  await using cluster = await startInProcess({ brokers: 1, groups: 2, segmentBytes: 16 << 20 });
   await cluster.groupsMet();
   using client = new ClassicClient({ nameServers: cluster.namesrvAddresses, timeoutMs: 30_000 });
   const addresses = cluster.brokers.map(({ clientAddress }) => clientAddress);

@@ -19,8 +19,8 @@ export function frame(command: string, headers: Headers = {}, body = ''): string
   return `${command}\n${lines.join('')}\n${body}\0`;
 }
 
-/** Parses complete frames without using the product's code, and returns them with the remaining text. */
-export function parseFrames(text: string): [frames: Received[], rest: string] {
+/** Parses complete frames without using the product's code, and returns them with the remaining text and the length that it must exceed. */
+export function parseFrames(text: string): [frames: Received[], rest: string, end: number] {
   const frames: Received[] = [];
   for (let rest = text.trimStart(); ;) {
     const headEnd = rest.indexOf('\n\n');
@@ -30,7 +30,7 @@ export function parseFrames(text: string): [frames: Received[], rest: string] {
     );
     const headers = Object.fromEntries(pairs.reverse());
     const end = headEnd + 2 + Number(headers['content-length'] ?? 0);
-    if (headEnd === -1 || end >= rest.length) return [frames, rest];
+    if (headEnd === -1 || end >= rest.length) return [frames, rest, headEnd === -1 ? 0 : end];
     if (rest[end] !== '\0') throw new Error(`${command} does not end with NUL`);
     frames.push({ ...headers, command, body: rest.slice(headEnd + 2, end) });
     rest = rest.slice(end + 1).trimStart();
@@ -45,6 +45,7 @@ export class StompClient {
   /** The frames that no call has returned yet. */
   readonly frames: Received[] = [];
   #rest = '';
+  #end = 0;
 
   constructor(t: ExecutionContext, to: string | Duplex) {
     this.stream = typeof to === 'string' ? connect(splitAddress(to)).setNoDelay() : to;
@@ -52,9 +53,11 @@ export class StompClient {
     this.stream
       .on('error', () => undefined)
       .on('data', (chunk: Buffer) => {
-        const [frames, rest] = parseFrames(this.#rest + chunk.toString('latin1'));
+        this.#rest += chunk.toString('latin1');
+        if (this.#rest.length <= this.#end) return;
+        const [frames, rest, end] = parseFrames(this.#rest);
         this.frames.push(...frames);
-        this.#rest = rest;
+        [this.#rest, this.#end] = [rest, end];
       });
   }
 

@@ -145,7 +145,7 @@ test('a message in any group wakes a parked receive', async (t) => {
 
 test('messages from all groups are delivered, and each group is served first equally often', async (t) => {
   await using two = await Two.open();
-  for (const at of [0, 0, 0, 1, 1, 1] as const) await two.send(at, { id: `${at}-${Math.random()}` });
+  for (const [n, at] of ([0, 0, 0, 1, 1, 1] as const).entries()) await two.send(at, { id: `${at}-${n}` });
   const got: string[] = [];
   for (let i = 0; i < 6; i += 1) got.push(...(await two.bodies(two.receive({ batchSize: 1 }))));
   t.is(new Set(got).size, 6);
