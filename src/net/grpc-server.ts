@@ -12,6 +12,9 @@ import { LaneServer, type LaneService } from './lane/lane-server.ts';
 import { readLimiter } from './memory/read-limiter.ts';
 import { TcpPort, type TcpPortOptions } from './tcp-port.ts';
 
+/** How long a client may keep its side of a connection open after the server has shut down. */
+const lingerMs = 1000;
+
 /** A gRPC service's definition and handlers. */
 export interface GrpcService extends DirectService, LaneService {
   /** The handlers for all of the service's methods. A method that has a handler in `unary` or `streaming` must have one here too. */
@@ -27,6 +30,7 @@ export class GrpcEndpoint {
   readonly #injector: ReturnType<Server['createConnectionInjector']>;
   readonly #lanes: LaneServer;
   readonly #isBudgeted: boolean;
+  readonly #http2Sockets = new Set<Socket>();
 
   /** @param isBudgeted whether the connections belong to clients, whose uploads are limited (S46) */
   constructor(services: readonly GrpcService[], options: ServerOptions, isBudgeted = false) {
@@ -58,13 +62,20 @@ export class GrpcEndpoint {
   accept(socket: Socket): void {
     this.#lanes.accept(socket, (isLane) => {
       if (this.#isBudgeted) readLimiter.add(socket, isLane ? 'stream' : 'http2');
-      if (!isLane) this.#injector.injectConnection(socket);
+      if (isLane) return;
+      if (!socket.destroyed)
+        this.#http2Sockets.add(socket.once('close', () => this.#http2Sockets.delete(socket)));
+      this.#injector.injectConnection(socket);
     });
   }
 
   /** Refuses new calls, lets calls in flight finish for `graceMs`, then closes the connections. */
   async close(graceMs: number): Promise<void> {
     await Promise.all([this.#lanes.close(graceMs), this.#closeGrpc(graceMs)]);
+    // After a graceful close, Node.js waits forever for the client to close its side.
+    setTimeout(() => {
+      for (const socket of this.#http2Sockets) socket.destroy();
+    }, lingerMs).unref();
   }
 
   async #closeGrpc(graceMs: number): Promise<void> {
