@@ -8,7 +8,8 @@ function storedBy({ leader }: FakeServer): number {
   return leader.sends.reduce((sum, { count }) => sum + count, 0);
 }
 
-test('a batch is one frame, and is refused as a whole', async (t) => {
+// The fake counts a retry as another send, so a test that counts must not be slowed by the others.
+test.serial('a batch is one frame, and is refused as a whole', async (t) => {
   const server = await fakeServer(t);
   const client = await clientOf(t, [server]);
   const receipts = await client.sendBatch('t', [{ value: 'a', id: 'one' }, { value: 'b' }]);
@@ -32,7 +33,7 @@ test('a batch is one frame, and is refused as a whole', async (t) => {
   await t.throwsAsync(client.sendBatch('t', tooMany), { code: 'LIMIT_EXCEEDED' });
 });
 
-test('sendAll accepts sync and async iterables and returns the count', async (t) => {
+test.serial('sendAll accepts sync and async iterables and returns the count', async (t) => {
   const server = await fakeServer(t);
   const client = await clientOf(t, [server]);
   const values = Array.from({ length: 5000 }, (_, n) => `value ${n}`);

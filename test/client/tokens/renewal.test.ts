@@ -59,7 +59,8 @@ for (const transport of ['auto', 'grpc'] as const)
     t.deepEqual(await traffic.finish(), []);
   });
 
-test('every stream moves to the new token while the old one is still valid', async (t) => {
+// The list of clients omits a broker that responds slowly, so this test must not compete with the renewals above.
+test.serial('every stream moves to the new token while the old one is still valid', async (t) => {
   let current = shortToken('before');
   const flotilla = await client(t, { credentials: () => current });
   const traffic = await Traffic.start(broker.flotilla.admin, flotilla, 'moved-');
