@@ -37,6 +37,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'redrive continues concurrently with a receive',
+    test: 'test/store/redrive.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/receive-processor.ts',
     old: 'if (queue.reserved.has(queueId) || !queue.isFree(queueId)) return undefined;',
@@ -69,6 +70,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'consumer group restarts at the end after each leader change',
+    test: 'test/store/beginnings.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/begin-work.ts',
     old: 'of topic.queueIds)',
@@ -125,6 +127,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'lease is granted after its consumer group was deleted',
+    test: 'test/store/leases-ahead.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/seen-progress.ts',
     old: 'deleting.hasOffsets(name, group) || ',
@@ -133,6 +136,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'lease outlives its deleted topic',
+    test: 'test/store/leases-ahead.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/seen-progress.ts',
     old: 'fromNext >= topic.baseOffset(queueId)',
@@ -141,6 +145,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'lease passes over messages between the consumer group and its beginning',
+    test: 'test/store/arrivals.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/consumers/progress.ts',
     old: 'if (command.fromNext === this.next) {',
@@ -149,6 +154,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'leases of a message group are in flight concurrently',
+    test: 'test/store/leases-ahead.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/receive-jobs.ts',
     old: ' && !inOrder(queue);',

@@ -98,6 +98,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'one topic may fill the write queue',
+    test: 'test/store/flow.test.ts',
     rule: 'reference/resources.md',
     file: 'src/store/share.ts',
     old: '(held === 0 || held + more <= left)',
@@ -122,6 +123,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'changed quota waits for the next leader',
+    test: 'test/store/flow.test.ts',
     rule: 'reference/resources.md',
     file: 'src/store/leader/send/sends.ts',
     old: 'tail.quota?.config !== config',

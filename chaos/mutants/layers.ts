@@ -43,8 +43,8 @@ const unitSuites: readonly (readonly [module: string, suites: readonly string[]]
   ['src/cli/migrate/', ['test/cli/migrate']],
   ['src/cli/apply/', ['test/cli/apply']],
 ];
-/** A mutant can cause a hang. A healthy run never reaches this timeout. */
-const deadlineMs = 600_000;
+/** A mutant can cause a hang. A healthy run is never silent for this long. */
+const silenceMs = 600_000;
 const testTimeout = '2m';
 /** The test files run in batches of these sizes, so that the less likely ones are rarely loaded. */
 const batchSizes = [2, 6, 24, Infinity];
@@ -57,7 +57,8 @@ export const unitLayer: Layer = {
     const suites = [...new Set(modules.flatMap(([, names]) => names))];
     const all = suites.flatMap((suite) => testsOf(dir, suite));
     const tests = mutant === undefined ? all : likeliestFirst(dir, all, mutant);
-    for (const files of batchSizes.map((size) => tests.splice(0, size))) {
+    const named = mutant?.test === undefined ? [] : [mutant.test];
+    for (const files of [named, ...batchSizes.map((size) => tests.splice(0, size))]) {
       if (files.length === 0) continue;
       const kill = await runTests(dir, shareThreads(dir, files, '.build'));
       if (kill !== undefined) return kill;
@@ -147,19 +148,20 @@ interface Ended {
   readonly how: string;
 }
 
-/** Runs Node.js until it prints a matching line, exits, or reaches the deadline. */
+/** Runs Node.js until it prints a matching line, exits, or stays silent for too long. */
 async function runUntil(dir: string, args: readonly string[], wanted: RegExp): Promise<Ended> {
   const child = spawn(process.execPath, args, { cwd: dir, stdio: ['ignore', 'pipe', 'pipe'] });
   const end = (): void => void child.kill('SIGKILL');
   process.once('exit', end);
   const exited = once(child, 'exit');
-  const timer = setTimeout(end, deadlineMs);
+  const timer = setTimeout(end, silenceMs);
   let complaint = '';
   createInterface({ input: child.stderr }).on('line', (line) => {
     if (complaint === '' && /^\w*Error\b/.test(line)) complaint = `: ${line}`;
   });
   let matched: RegExpExecArray | undefined;
   for await (const line of createInterface({ input: child.stdout })) {
+    timer.refresh();
     matched ??= wanted.exec(line) ?? undefined;
     if (matched !== undefined) end();
   }

@@ -4,6 +4,8 @@ export interface Mutant {
   readonly bug: string;
   /** A unique description of the bug. */
   readonly name: string;
+  /** A test file to run first. Name one if the runner is slow to find a test that detects the bug. */
+  readonly test?: string;
   /** What the bug violates: a rule (`R3`), a history check (`C20`), or otherwise the page in docs/ that states the guarantee. */
   readonly rule: string;
   /** The path relative to the repository root. */

@@ -5,6 +5,7 @@ export const packMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'dedup key of a pack is not remembered',
+    test: 'test/store/packs.test.ts',
     rule: 'C20',
     file: 'src/store/state.ts',
     old: '+= count;\n    this.ids.push(data, at + messageRecord.idHash, queueId, offset);\n',

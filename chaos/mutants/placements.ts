@@ -77,6 +77,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'new queue does not wait for the one that had its message groups',
+    test: 'test/store/fifo-growth.test.ts',
     rule: 'reference/placement.md',
     file: 'src/store/topics/topics.ts',
     old: 'former !== this.#part || queue >= queuesBefore',

@@ -338,6 +338,7 @@ export const recoveryMutants: readonly Mutant[] = [
   {
     bug: 'B64',
     name: 'state is saved before the consume queues',
+    test: 'test/store/bounds.test.ts',
     rule: 'I24',
     file: 'src/store/store.ts',
     old: '    await this.queues.flush();\n    await this.#file.write(next);\n',
@@ -362,6 +363,7 @@ export const recoveryMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'seed skips queue files that were merged during the download',
+    test: 'test/broker/queue-repair.test.ts',
     rule: 'S33',
     file: 'src/commitlog/queue-transfer/remote-files.ts',
     old: 'isOutdated = true;',

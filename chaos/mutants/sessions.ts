@@ -49,6 +49,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'refused commit keeps its earlier sends',
+    test: 'test/store/sessions/commits.test.ts',
     rule: 'C35',
     file: `${commits}/transact.ts`,
     old: "if (outcome.kind !== 'done') transaction.rollBack();",

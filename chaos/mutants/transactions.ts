@@ -47,6 +47,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     bug: 'B78',
     name: 'checks of a leader that resigns are lost',
+    test: 'test/store/transactions/checks.test.ts',
     rule: 'C20',
     file: 'src/store/leader/delays-and-transactions/checks.ts',
     old: 'if (messages.holds(slot, number)) messages.putBack(slot)',
@@ -63,6 +64,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     bug: 'B78',
     name: 'expired message is dropped',
+    test: 'test/store/transactions/checks.test.ts',
     rule: 'C1',
     file: 'src/store/leader/delays-and-transactions/expiries.ts',
     old: 'if (!this.#refused) this.#copy.emit(draft);',
