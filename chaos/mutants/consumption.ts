@@ -5,6 +5,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'message is delivered once more than the attempt limit allows',
+    test: 'test/store/attempts.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/expired-leases.ts',
     old: 'isExhausted = lease.attempt >= maxAttempts;',
@@ -29,6 +30,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'redrive resends a message that a consumer is handling',
+    test: 'test/store/redrive.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/dead-letters/redrive.ts',
     old: 'if (lease !== undefined && clients.leaseEnd(lease) > clock())',
@@ -70,7 +72,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'consumer group restarts at the end after each leader change',
-    test: 'test/store/beginnings.test.ts',
+    test: 'test/store/everything.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/begin-work.ts',
     old: 'of topic.queueIds)',
@@ -127,7 +129,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'lease is granted after its consumer group was deleted',
-    test: 'test/store/leases-ahead.test.ts',
+    test: 'test/store/combined.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/seen-progress.ts',
     old: 'deleting.hasOffsets(name, group) || ',
@@ -136,7 +138,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'lease outlives its deleted topic',
-    test: 'test/store/leases-ahead.test.ts',
+    test: 'test/store/combined.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/seen-progress.ts',
     old: 'fromNext >= topic.baseOffset(queueId)',
@@ -145,7 +147,7 @@ export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'lease passes over messages between the consumer group and its beginning',
-    test: 'test/store/arrivals.test.ts',
+    test: 'test/store/leases-ahead.test.ts',
     rule: 'consumer-groups.md',
     file: 'src/store/consumers/progress.ts',
     old: 'if (command.fromNext === this.next) {',

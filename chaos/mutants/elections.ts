@@ -13,6 +13,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     bug: 'B07',
     name: 'vote does not survive a restart',
+    test: 'test/commitlog/recovery.test.ts',
     rule: 'R3',
     file: 'src/commitlog/open/open-log.ts',
     old: '    vote: hard.vote,\n',

@@ -50,6 +50,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'added queues do not wait for earlier messages',
+    test: 'test/store/fifo-model.test.ts',
     rule: 'C11',
     file: 'src/store/leader/waiting-receives/growth-ahead.ts',
     old: 'Math.min(end, ahead.ends[queueId - topic.firstQueue] ?? 0)',
@@ -82,6 +83,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'refused change moves message groups',
+    test: 'test/store/topic-update.test.ts',
     rule: 'C11',
     file: 'src/store/leader/topic-updates.ts',
     old: 'tail(this.#topic).queues = this.#queuesBefore;',
@@ -115,6 +117,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'unused quota accumulates',
+    test: 'test/store/flow.test.ts',
     rule: 'reference/resources.md',
     file: 'src/store/leader/send/send-quota.ts',
     old: 'Math.min(this.perSecond, this.#level + gained)',

@@ -5,6 +5,7 @@ export const forwardingMutants: readonly Mutant[] = [
   {
     bug: 'B13',
     name: 'request that an old leader may have stored is refused',
+    test: 'test/gateway/forward/router.test.ts',
     rule: 'R21',
     file: 'src/gateway/forward/call.ts',
     old: '    if (!unsent) this.#maybeDone = true;\n',

@@ -102,6 +102,7 @@ export const placementMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'the last open broker group is drained',
+    test: 'test/gateway/forward/settings-sync.test.ts',
     rule: 'reference/placement.md',
     file: 'src/store/leader/broker-groups.ts',
     old: 'name !== without && ',

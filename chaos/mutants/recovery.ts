@@ -93,6 +93,7 @@ export const recoveryMutants: readonly Mutant[] = [
   {
     bug: 'B40',
     name: 'claim of a damaged node stops at its last good entry',
+    test: 'test/commitlog/recovery-cases.test.ts',
     rule: 'S14',
     file: 'src/commitlog/open/recovery.ts',
     old: 'if (mark !== undefined && clamped !== undefined && clamped > claimed.index)',
@@ -157,6 +158,7 @@ export const recoveryMutants: readonly Mutant[] = [
   {
     bug: 'B41',
     name: 'log without its identity file is overwritten',
+    test: 'test/commitlog/recovery.test.ts',
     rule: 'S14',
     file: 'src/commitlog/open/identity.ts',
     old: 'if (file.firstNonZero(base, base + 4096) >= 0)',
@@ -258,6 +260,7 @@ export const recoveryMutants: readonly Mutant[] = [
   {
     bug: 'B40',
     name: 'damaged bytes are removed before their claim is stored',
+    test: 'test/commitlog/damaged-start.test.ts',
     rule: 'S14',
     file: 'src/commitlog/write/log-executor.ts',
     old: '    this.#markSlots.write(Buffer.from(damaged.claim));\n    this.#markSlots.sync();\n',

@@ -207,6 +207,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     bug: 'B12',
     name: 'send is acknowledged when it is proposed',
+    test: 'test/store/avoid.test.ts',
     rule: 'R22',
     file: 'src/store/leader/send/send-work.ts',
     old: 'if (!this.#processor.context.host.ackEarly) return;',

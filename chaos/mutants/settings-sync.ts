@@ -21,6 +21,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'new leader serves settings that it has not compared',
+    test: 'test/gateway/forward/settings-sync.test.ts',
     rule: 'reference/placement.md',
     file: 'src/store/leader/settings-sync.ts',
     old: 'if (this.#waiting === undefined) run();',
@@ -29,6 +30,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   {
     bug: '-',
     name: 'leader assigns a version below the one that it knows',
+    test: 'test/gateway/forward/settings-sync.test.ts',
     rule: 'reference/placement.md',
     file: 'src/store/leader/settings-sync.ts',
     old: 'Math.max(storeMs, knownMs + 1, this.#lastVersionMs + 1)',
