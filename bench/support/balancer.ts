@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { splitAddress } from '../../src/net/address.ts';
+import { resetSocket } from '../../src/net/reset-socket.ts';
 
 /**
  * A TCP load balancer that gives each connection to the first backend that accepts it. When a backend's connection ends, the
@@ -28,7 +29,7 @@ export class Balancer implements Disposable {
   }
 
   #relay(client: Socket, [address, ...others]: readonly string[]): void {
-    if (address === undefined) return void client.resetAndDestroy();
+    if (address === undefined) return resetSocket(client);
     const backend = connect({ ...splitAddress(address), noDelay: true });
     let isConnected = false;
     backend.on('error', () => undefined);

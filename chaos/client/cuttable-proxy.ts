@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { splitAddress } from '../../src/net/address.ts';
+import { resetSocket } from '../../src/net/reset-socket.ts';
 
 /** A TCP proxy that can be cut. Cutting it resets all its connections and refuses new ones. */
 export class CuttableProxy implements AsyncDisposable {
@@ -42,7 +43,7 @@ export class CuttableProxy implements AsyncDisposable {
 
   cut(): void {
     this.#server.close();
-    for (const socket of this.#sockets) socket.resetAndDestroy();
+    for (const socket of this.#sockets) resetSocket(socket);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,5 +1,4 @@
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import { sizeOf } from '../../bytes/shared-bytes.ts';
 import { memoryBudget, smallBytes } from '../../net/memory/budget.ts';
 import { deliveryMemory, deliveryMemoryLimits } from '../../net/memory/delivery-memory.ts';
@@ -18,6 +17,7 @@ import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
 import { FrameReader } from '../../proto/remoting/frame-reader.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Response } from './response.ts';
+import { resetSocket } from '../../net/reset-socket.ts';
 
 export const connectionLimits = {
   /** A connection on which the client sends nothing for this long is closed. Clients send a heartbeat every 30 s. */
@@ -100,9 +100,7 @@ export class Connection {
 
   /** Closes the connection with a TCP reset. After an orderly close, a Java 4.x client would wait 30 s for its pulls. */
   close(): void {
-    const socket = this.#socket;
-    if (socket instanceof TLSSocket || socket.destroyed || socket.writableEnded) socket.destroy();
-    else socket.resetAndDestroy();
+    resetSocket(this.#socket);
   }
 
   /** Sends a one-way request. It is dropped if the client is not reading, because the server repeats all such requests. */
