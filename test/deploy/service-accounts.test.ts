@@ -1,3 +1,4 @@
+// Needs real processes, because a Kubernetes API server issues the tokens.
 /** Runs in the network namespace of the control plane that machine/control-plane.sh starts. The test does the kubelet's work. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

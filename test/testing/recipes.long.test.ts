@@ -1,3 +1,4 @@
+// Needs real processes, because it runs the recipes with their frameworks.
 import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -67,3 +67,15 @@ test('random test input comes from the seed of the run', (t) => {
     ['test/support/fast-check.ts', 'test/support/seed.ts'],
   );
 });
+
+test('a new smoke or system test says why it needs real processes', (t) => {
+  const measured = readFileSync(join(root, 'test/runner/process-costs.txt'), 'utf8');
+  const unexplained = findTestFiles()
+    .filter((file) => !measured.includes(file) && ['smoke', 'system'].includes(suiteOf(file)))
+    .filter((file) => !readFileSync(join(root, file), 'utf8').includes('// Needs real processes'));
+  t.deepEqual(
+    unexplained,
+    [],
+    'add a comment that starts with "Needs real processes", or test at a cheaper level',
+  );
+});

@@ -1,3 +1,4 @@
+// Needs real processes, because it tests the SDK against RocketMQ.
 import test from 'ava';
 import { connect, type Flotilla } from '../../../src/client/index.ts';
 import { rocketmqFault, RocketmqServer } from './rocketmq/rocketmq-server.ts';
