@@ -296,7 +296,7 @@ test('a floor hidden by damaged units is not guessed: the queue is distrusted an
   }
 });
 
-test('a position that is out of range is reported as damage, which background tasks survive', async (t) => {
+test('a position that is out of range is reported as damage', async (t) => {
   const dir = tempDir(t);
   const first = await ConsumeQueues.open({ ...onDisk(dir), ...small });
   fill(first, 'a', 0, 350);
