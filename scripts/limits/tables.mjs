@@ -32,6 +32,7 @@ const exhaustive = [
       'quotas',
       'maxOfflineMessages',
       'idleExpiryMs',
+      'immediateRedeliveries',
     ],
   ],
   [mqtt, [...Object.keys(channelLimits), 'unsentResponseBytes', 'readAheadBytes']],

@@ -33,6 +33,7 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
     createDestinations(gateway, {
       brokerName,
       ackTimeoutMs,
+      immediateRedeliveries: config.immediateRedeliveries,
       createTopicsOnUse,
       separateQueuesAndTopics,
       logger,

@@ -180,6 +180,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     separateQueuesAndTopics: values.separateQueuesAndTopics,
     maxDelayMs: values['messages.maxDelay'],
     memoryBudgetBytes: values['memory.budgetBytes'],
+    immediateRedeliveries: values['consumerGroups.immediateRedeliveries'],
     ackTimeoutMs: values['consumerGroups.ackTimeout'],
     avoid: values['sends.avoid'],
     ...(values['consumerGroups.idleExpiry'] !== neverMs && {

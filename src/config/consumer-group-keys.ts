@@ -1,5 +1,8 @@
+import { z } from 'zod';
 import { key } from './key.ts';
 import { quantity } from './quantity.ts';
+import { groupLimits } from '../model/groups.ts';
+import { defaultImmediateRedeliveries } from '../model/jms.ts';
 import { formatDuration, parseDuration } from '../model/unit-syntax.ts';
 
 /** The value of `never`. It is finite, so that it survives serialization as JSON. */
@@ -20,6 +23,12 @@ export const consumerGroupKeys = {
       'How long a consumer group or durable subscription may have no consumer on a topic before it loses its offsets and its backlog there. `flotilla group set --idle-expiry` overrides it. Does not apply to permanent JMS queues or MQTT sessions. Must be the same on all brokers.',
     fallback: 'never',
     show,
+  }),
+  'consumerGroups.immediateRedeliveries': key(z.coerce.number().int().min(0).max(groupLimits.attempts), {
+    type: 'number',
+    about:
+      'How often the broker immediately redelivers a message that an AMQP or STOMP consumer fails, before the default retry delays start. Does not apply to a consumer group with its own delays. Must be the same on all brokers.',
+    fallback: String(defaultImmediateRedeliveries),
   }),
   'consumerGroups.ackTimeout': key(expiry, {
     type: 'duration|never',

@@ -263,6 +263,8 @@ export interface BrokerConfig {
   readonly avoid?: AvoidTable;
   /** The idle expiry of the consumer groups that do not have their own. @default never */
   readonly idleExpiryMs?: number;
+  /** How often a message that an AMQP or STOMP consumer fails is redelivered before the default retry delays start. @default 3 */
+  readonly immediateRedeliveries?: number;
   /** How long an AMQP or STOMP client may hold its oldest message, or keep a transaction open. @default 24 h */
   readonly ackTimeoutMs?: number;
   /** The offline queue limit of MQTT sessions. The leader applies it even if it does not serve MQTT itself. @default no limit */

@@ -1,5 +1,5 @@
 import { isSubscriptionGroup } from './generated-groups.ts';
-import { isDefaultRetry, type RetryPolicy } from './groups.ts';
+import { defaultGroupSettings, isDefaultRetry, retryDelayMs, type RetryPolicy } from './groups.ts';
 import type { MessageFields } from './message/decode-message.ts';
 import { groupOfDeadLetters, resourceKey, splitKey } from './resource-key.ts';
 
@@ -24,7 +24,19 @@ export function isJmsGroup(topic: string, group: string): boolean {
   return group === queueGroup(topic) || isSubscriptionGroup(topic, group);
 }
 
-/** Whether the consumer group's retry delays apply only to repeatedly released messages, and not after a rollback or failure. */
+export const defaultImmediateRedeliveries = 3;
+
+/**
+ * Returns the default delay after an AMQP or STOMP consumer has failed the given attempt. JMS applications expect a rollback to
+ * redeliver at once, so the default retry delays start only after the immediate redeliveries.
+ */
+export function redeliveryDelayMs(attempt: number, immediateRedeliveries: number): number {
+  return attempt <= immediateRedeliveries
+    ? 0
+    : retryDelayMs(defaultGroupSettings.retry, attempt - immediateRedeliveries);
+}
+
+/** Whether immediate redeliveries precede the consumer group's retry delays. */
 export function retriesImmediately(
   group: string,
   retry: RetryPolicy,

@@ -1,3 +1,4 @@
+import { defaultImmediateRedeliveries } from '../model/jms.ts';
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 
@@ -49,6 +50,8 @@ export interface StoreLimits {
   readonly maxTransactionAgeMs: number;
   /** The idle expiry of the consumer groups that do not have their own. @default never */
   readonly idleExpiryMs: number;
+  /** How often a message that an AMQP or STOMP consumer fails is redelivered before the default retry delays start. @default 3 */
+  readonly immediateRedeliveries: number;
   /** How many messages may wait for an offline MQTT session before the oldest are dropped. @default 0, which means no limit */
   readonly maxOfflineMessages: number;
   readonly quotas: QuotaLimits;
@@ -92,6 +95,7 @@ export const defaultLimits: StoreLimits = {
   maxChecks: 15,
   maxTransactionAgeMs: 24 * 3_600_000,
   idleExpiryMs: Infinity,
+  immediateRedeliveries: defaultImmediateRedeliveries,
   maxOfflineMessages: 0,
   quotas: defaultQuotas,
   maxConfiguredGroups: 100_000,

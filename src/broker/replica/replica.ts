@@ -4,6 +4,7 @@ import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { RepairSource } from '../../commitlog/repair/log-repair.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { CommitLogOptions } from '../../commitlog/open/open-log.ts';
+import { defaultImmediateRedeliveries } from '../../model/jms.ts';
 import { defaultAvoidTable, type AvoidTable } from '../../config/avoid-table.ts';
 import type { BrokerConfig, TransactionSettings } from '../../config/types.ts';
 import { ResourceStack } from '../../lifecycle/resource-stack.ts';
@@ -77,7 +78,9 @@ interface ReplicaDeps<T extends Transport> {
 }
 
 interface ReplicaConfig
-  extends LogConfig, Pick<BrokerConfig, 'idleExpiryMs' | 'maxOfflineMessages' | 'quotas' | 'site'> {
+  extends
+    LogConfig,
+    Pick<BrokerConfig, 'idleExpiryMs' | 'immediateRedeliveries' | 'maxOfflineMessages' | 'quotas' | 'site'> {
   readonly archive?: ArchiveDeps['settings'] | undefined;
   readonly transactions?: TransactionSettings;
   readonly avoid?: AvoidTable;
@@ -392,6 +395,7 @@ async function openStorage(
     limits: {
       ...config.transactions,
       avoid: config.avoid ?? defaultAvoidTable,
+      immediateRedeliveries: config.immediateRedeliveries ?? defaultImmediateRedeliveries,
       idleExpiryMs: config.idleExpiryMs ?? Infinity,
       maxOfflineMessages: config.maxOfflineMessages ?? 0,
       ...(config.quotas && { quotas: config.quotas }),

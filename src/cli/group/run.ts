@@ -76,11 +76,11 @@ function printDeliverySettings(
   isImmediate: boolean,
 ): void {
   const delays = `after ${formatRetryPolicy(retry)}`;
-  const retries = isImmediate ? 'immediately after a rollback or failure' : delays;
+  const retries = isImmediate ? `immediately at first, then ${delays}` : delays;
   print(
     `max attempts ${maxAttempts}, starts at the ${consumeFrom} message of a new topic, retries ${retries}`,
   );
-  if (isImmediate) print(`a message that an AMQP consumer keeps releasing is retried ${delays}`);
+  if (isImmediate) print('consumerGroups.immediateRedeliveries sets the number of immediate retries');
 }
 
 function printOptionalSettings(group: string, settings: GroupSettings): void {

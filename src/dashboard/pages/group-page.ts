@@ -172,7 +172,7 @@ function settingsOf(group: string, settings: GroupSettings, queues: readonly Que
     [
       'Retry delays',
       retriesImmediately(group, retry, queues)
-        ? `none after a rollback or failure; ${retries} if an AMQP consumer keeps releasing a message`
+        ? `none at first (consumerGroups.immediateRedeliveries), then ${retries}`
         : retries,
     ],
     ['Start position on a new topic', `the ${consumeFrom} message`],

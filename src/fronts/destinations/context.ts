@@ -19,6 +19,7 @@ export interface BrokerContext {
   readonly separateQueuesAndTopics: boolean;
   /** How long a client may hold its oldest message, or keep a transaction open. */
   readonly ackTimeoutMs: number;
+  readonly immediateRedeliveries: number;
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
   readonly wallMs: () => number;

@@ -3,6 +3,7 @@ import { defaultAckTimeoutMs } from '../../config/consumer-group-keys.ts';
 import { refused, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { isOverQuota, isTransient } from '../../errors/retry-policy.ts';
 import { detachedLimits, type Gateway, type GatewayLogger } from '../../gateway/api.ts';
+import { defaultImmediateRedeliveries } from '../../model/jms.ts';
 import { sessionTimes } from '../../model/sessions/session.ts';
 import { delay } from '../../runtime/clock.ts';
 import { watchDrain } from '../drain.ts';
@@ -24,6 +25,8 @@ export interface DestinationsOptions {
   readonly separateQueuesAndTopics?: boolean | undefined;
   /** How long a client may hold its oldest message, or keep a transaction open. @default 24 h */
   readonly ackTimeoutMs?: number | undefined;
+  /** How often a message that an AMQP or STOMP consumer fails is redelivered before the default retry delays start. @default 3 */
+  readonly immediateRedeliveries?: number | undefined;
   readonly logger: GatewayLogger;
 }
 
@@ -106,6 +109,7 @@ function createContext(
     createTopicsOnUse,
     separateQueuesAndTopics = true,
     ackTimeoutMs = defaultAckTimeoutMs,
+    immediateRedeliveries = defaultImmediateRedeliveries,
     logger,
   }: DestinationsOptions,
   signal: AbortSignal,
@@ -117,6 +121,7 @@ function createContext(
     createTopicsOnUse,
     separateQueuesAndTopics,
     ackTimeoutMs,
+    immediateRedeliveries,
     logger,
     dropped: { expired: 0, undeliverable: 0 },
 

@@ -11,7 +11,7 @@ export type Settlement =
   | 'accepted'
   /** Redelivers the message immediately, without counting an attempt. */
   | 'released'
-  /** Counts an attempt. For AMQP and STOMP, the consumer group's retry delays apply only if they differ from the default. */
+  /** Counts an attempt. For AMQP and STOMP, the default retry delays start only after the immediate redeliveries. */
   | 'failed'
   /** Counts an attempt, and always applies the retry delays. */
   | 'delayed'

@@ -3,7 +3,8 @@ import { isUnreadable } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { GiveBackRequest, Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
-import { isDefaultRetry, retryDelayMs, type RetryPolicy } from '../../model/groups.ts';
+import { isDefaultRetry, retryDelayMs } from '../../model/groups.ts';
+import { redeliveryDelayMs } from '../../model/jms.ts';
 import { parseHandle, type ReceiptHandle } from '../consumers/handle.ts';
 import { isHosted } from '../consumers/lease-limits.ts';
 import { addNumber } from '../../model/number-ranges.ts';
@@ -83,7 +84,7 @@ export class GiveBackProcessor {
     // text.
     const isLast = count === 1 && error !== '' && attempts >= maxAttemptsOf(state, topic, group);
     const invisibleMs = isByPolicy
-      ? policyDelayMs(state.groups.settings(group).retry, attempts, lease, request)
+      ? policyDelayMs(this.#context, run, attempts, request)
       : request.invisibleMs;
     const refund = isUntouched && format() >= dataFormats.releases ? 1 : 0;
     if (!isLast) return this.#log(run, { invisibleMs, refund }, reply);
@@ -123,15 +124,20 @@ export class GiveBackProcessor {
   }
 }
 
-/** JMS applications expect a rollback to redeliver at once, so the default policy applies to their consumers only if they request a delay. */
+/** With the default policy, an AMQP or STOMP consumer gets immediate redeliveries first, unless it requests a delay. */
 function policyDelayMs(
-  policy: RetryPolicy,
+  { state, limits }: LeaderContext,
+  { topic, progress, handle }: Run,
   attempts: number,
-  lease: Lease | undefined,
-  { invisibleMs }: GiveBackRequest,
+  { group, invisibleMs }: GiveBackRequest,
 ): number {
-  const isImmediate = isHosted(lease?.clientId ?? '') && invisibleMs === 0 && isDefaultRetry(policy);
-  return isImmediate ? 0 : retryDelayMs(policy, attempts);
+  const { retry } = state.groups.settings(group);
+  const clientId = progress.leases.get(handle.offset)?.clientId ?? '';
+  if (!isHosted(clientId) || invisibleMs > 0 || !isDefaultRetry(retry)) return retryDelayMs(retry, attempts);
+  // After the last attempt, a delay would only postpone the dead letters.
+  return attempts < maxAttemptsOf(state, topic, group)
+    ? redeliveryDelayMs(attempts, limits.immediateRedeliveries)
+    : 0;
 }
 
 function encodeAgain(

@@ -40,6 +40,12 @@ async function envOf(cluster: LocalCluster): Promise<Record<string, string>> {
 export async function plain(logDir: string, runs: readonly Run[]): Promise<void> {
   await using cluster = await LocalCluster.start({ ...replicated, mqtt: true, logDir });
   await cluster.createTopic({ name: 'fifo', type: 'FIFO', queues: 4 });
+  await using flotilla = await connect({ addresses: cluster.namesrvAddresses });
+  // With the default delays, this case would need 46 minutes for its 17 attempts.
+  await flotilla.admin.updateGroup({
+    name: 'queue-qpid-jms-dead-letters',
+    retry: { kind: 'list', delaysMs: [1] },
+  });
   await using _echoes = await startEchoes(cluster);
   for (const run of runs) await run.against({ env: await envOf(cluster) });
 }

@@ -7,7 +7,11 @@ import { codeOf, valueOf, waitMs } from './support.ts';
 
 const broker = sharedBroker({
   stomp: true,
-  sets: ['consumerGroups.ackTimeout=1s', 'createTopicsOnUse=true'],
+  sets: [
+    'consumerGroups.ackTimeout=1s',
+    'createTopicsOnUse=true',
+    'consumerGroups.immediateRedeliveries=1000',
+  ],
 });
 
 test('a front confirms unsettled messages and those in a transaction to a new leader (S64)', async (t) => {
@@ -34,12 +38,22 @@ test('consumerGroups.ackTimeout redelivers the message of a connected consumer',
   t.deepEqual(await client.bodies(2), ['job', 'job']);
 });
 
+for (const destination of ['/queue/immediate', '/topic/immediate'])
+  test(`consumerGroups.immediateRedeliveries turns off the backoff of ${destination}`, async (t) => {
+    const client = await StompClient.connect(t, (await broker()).stompAddress);
+    await client.request('SUBSCRIBE', { destination, id: 1, ack: 'client-individual' });
+    client.send('SEND', { destination }, 'job');
+    for (let attempt = 1; attempt < 12; attempt += 1)
+      client.send('NACK', { id: (await client.next())['ack'] ?? '' });
+    t.like(await client.next(), { 'delivery-count': '12' });
+  });
+
 test('group describe shows which retry delays apply to a queue', async (t) => {
   const { stompAddress, clientAddress, flotilla: sdk } = await broker();
   await (await StompClient.connect(t, stompAddress)).request('SEND', { destination: 'described' });
   const describe = async (): Promise<string> =>
     (await flotilla(['group', 'describe', 'queue-described', '--namesrv', clientAddress])).stdout;
-  t.regex(await describe(), /retries immediately after a rollback or failure\n.* keeps releasing .* 1s,5s/);
+  t.regex(await describe(), /retries immediately at first, then after 1s,5s/);
   await sdk.admin.updateGroup({ name: 'queue-described', retry: { kind: 'list', delaysMs: [2000] } });
   t.regex(await describe(), /retries after 2s\n/);
 });

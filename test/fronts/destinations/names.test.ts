@@ -29,7 +29,9 @@ test.serial('a queue and a topic with the same name share only the messages with
     app.send('topic://alerts', 'topic'),
     app.send('alerts', 'bare'),
   ]);
-  await (await new Front(t, gateway, true, false).connect()).send('topic://alerts', 'shared');
+  await (
+    await new Front(t, gateway, { separateQueuesAndTopics: false }).connect()
+  ).send('topic://alerts', 'shared');
   for (const subscriber of subscribers) t.deepEqual(await subscriber.drain(), ['topic', 'bare', 'shared']);
   t.deepEqual(await app.browse('alerts'), ['queue', 'topic', 'bare', 'shared']);
   t.deepEqual(await app.browse('queue://alerts'), ['queue', 'bare', 'shared']);

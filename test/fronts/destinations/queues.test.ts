@@ -91,7 +91,7 @@ test.serial('invalid addresses and missing topics are refused', async (t) => {
   }
   t.is(codeOf(await app.tryOpen('mixed', { selector: 'a =' })), 'INVALID_ARGUMENT');
   t.is(codeOf(await app.tryOpen('%DLQ%queue-missing')), 'TOPIC_NOT_FOUND');
-  const strict = await new Front(t, gateway, false).connect();
+  const strict = await new Front(t, gateway, { createTopicsOnUse: false }).connect();
   t.deepEqual(await strict.trySend('missing', ['m']), ['TOPIC_NOT_FOUND']);
 });
 
@@ -328,7 +328,7 @@ test.serial('a broker reports expired messages in its metrics', async (t) => {
 });
 
 test.serial(
-  'a failed message is redelivered at once, unless its group has its own retry delays',
+  'the first redelivery of a failed message is immediate, unless its group has its own retry delays',
   async (t) => {
     const { app, flotilla } = await setUp(t);
     await app.send('backoff', 'released', 'failed');

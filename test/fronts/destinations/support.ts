@@ -13,7 +13,10 @@ import type {
   Settlement,
   Transaction,
 } from '../../../src/fronts/destinations/contracts.ts';
-import { createDestinations } from '../../../src/fronts/destinations/destinations.ts';
+import {
+  createDestinations,
+  type DestinationsOptions,
+} from '../../../src/fronts/destinations/destinations.ts';
 import { fronts, type OpenFront } from '../../../src/fronts/fronts.ts';
 import { passwordCredentials } from '../../../src/gateway/access/authenticator.ts';
 import type { Gateway } from '../../../src/gateway/gateway.ts';
@@ -164,17 +167,12 @@ export class Front {
   readonly destinations: Destinations;
   readonly #gateway: Gateway;
 
-  constructor(
-    t: ExecutionContext,
-    gateway: Gateway,
-    createTopicsOnUse = true,
-    separateQueuesAndTopics = true,
-  ) {
+  constructor(t: ExecutionContext, gateway: Gateway, options: Partial<DestinationsOptions> = {}) {
     this.#gateway = gateway;
     this.destinations = createDestinations(gateway, {
       brokerName: 'a',
-      createTopicsOnUse,
-      separateQueuesAndTopics,
+      createTopicsOnUse: true,
+      ...options,
       logger: { warn() {}, error() {} },
     });
     t.timeout(2 * waitMs);

@@ -47,7 +47,8 @@ test.serial('a subscriber that does not settle pauses, and then catches up witho
 });
 
 test.serial('a subscriber gets rolled-back messages again, in order and at most 17 times', async (t) => {
-  const { app, front } = await setUp(t);
+  const front = new Front(t, (await setUp(t)).gateway, { immediateRedeliveries: 1000 });
+  const app = await front.connect();
   const receiver = await app.open('/topic/again');
   await app.send('/topic/again', 'a', 'b');
   for (let attempt = 1; attempt <= 17; attempt += 1) {

@@ -1,6 +1,7 @@
 import { refused, type Failure } from '../../../errors/outcome.ts';
 import { isRejection } from '../../../gateway/api.ts';
-import { defaultGroupSettings, retryDelayMs } from '../../../model/groups.ts';
+import { defaultGroupSettings } from '../../../model/groups.ts';
+import { redeliveryDelayMs } from '../../../model/jms.ts';
 import { Account, evictionText } from '../../../net/memory/account.ts';
 import { Admission } from '../../../net/memory/admission.ts';
 import { deliveryMemory, deliveryMemoryLimits } from '../../../net/memory/delivery-memory.ts';
@@ -45,6 +46,8 @@ export class LocalQueue {
   readonly #admission = new Admission(() => this.wake());
   /** The messages that wait for a retry, and the monotonic time at which each is due. */
   readonly #delayed = new Map<Entry, number>();
+  /** The number of delayed messages in each message group. The group's other messages wait for them. */
+  readonly #delayedGroups = new Map<string | undefined, number>();
   #waiting: Entry[] = [];
   #isSorted = true;
   #sequence = 0;
@@ -67,12 +70,8 @@ export class LocalQueue {
     const isDropped = isRejection(settlement) || entry.attempt > defaultGroupSettings.maxAttempts;
     if (isDropped) this.#context.dropped.undeliverable += 1;
     if (isDropped || settlement === 'accepted' || settlement === 'committed') this.#account(entry, -1);
-    else if (settlement === 'delayed')
-      this.#delayed.set(
-        entry,
-        this.#context.clock.monotonicMs() + retryDelayMs(defaultGroupSettings.retry, entry.attempt - 1),
-      );
-    else this.#requeue(entry);
+    else if (settlement === 'released') this.#requeue(entry);
+    else this.#retry(entry, settlement === 'failed' ? this.#context.immediateRedeliveries : 0);
     this.wake();
   }
 
@@ -90,6 +89,7 @@ export class LocalQueue {
     for (const [entry, dueMs] of this.#delayed) {
       if (nowMs < dueMs) continue;
       this.#delayed.delete(entry);
+      this.#countDelayed(entry, -1);
       this.#requeue(entry);
       this.wake();
     }
@@ -106,6 +106,20 @@ export class LocalQueue {
     this.#memory.close();
     this.#admission.close();
     this.#context.tickers.delete(this);
+  }
+
+  #retry(entry: Entry, immediateRedeliveries: number): void {
+    const delayMs = redeliveryDelayMs(entry.attempt - 1, immediateRedeliveries);
+    if (delayMs === 0) return this.#requeue(entry);
+    this.#delayed.set(entry, this.#context.clock.monotonicMs() + delayMs);
+    this.#countDelayed(entry, 1);
+  }
+
+  #countDelayed({ stored: { messageGroup } }: Entry, sign: 1 | -1): void {
+    if (messageGroup === undefined) return;
+    const count = (this.#delayedGroups.get(messageGroup) ?? 0) + sign;
+    if (count === 0) this.#delayedGroups.delete(messageGroup);
+    else this.#delayedGroups.set(messageGroup, count);
   }
 
   #requeue(entry: Entry): void {
@@ -144,6 +158,7 @@ export class LocalQueue {
   }
 
   #offer(entry: Entry): 'removed' | 'kept' | 'noCredit' {
+    if (this.#delayedGroups.size > 0 && this.#delayedGroups.has(entry.stored.messageGroup)) return 'kept';
     let hasCredit = false;
     for (const receiver of this.receivers) {
       if (!receiver.wantsMessages) continue;

@@ -7,6 +7,8 @@ import { PackReader } from '../../../model/message/pack/pack-reader.ts';
 import type { Message } from '../contracts.ts';
 import { isPlaceholderGroup } from '../../../model/message/jms-group.ts';
 
+const isGroupId = ([name]: readonly [string, string]): boolean => name === 'JMSXGroupID';
+
 /** A message that was read from the log. It may come from a client of any protocol. */
 export class StoredMessage {
   readonly id: string;
@@ -32,6 +34,15 @@ export class StoredMessage {
     return this.encoded.length;
   }
 
+  get messageGroup(): string | undefined {
+    const { properties, messageGroup } = this.fields;
+    return (
+      properties['JMSXGroupID'] ??
+      this.envelope?.overflow.find(isGroupId)?.[1] ??
+      (isPlaceholderGroup(messageGroup ?? '') ? undefined : messageGroup)
+    );
+  }
+
   isExpired(nowMs: number): boolean {
     return this.#expiresAtMs !== undefined && this.#expiresAtMs <= nowMs;
   }
@@ -44,13 +55,11 @@ export class StoredMessage {
   /** Decompresses the body if necessary. A body that cannot be decompressed is delivered as it was stored. */
   toMessage(): Message {
     const { fields } = this;
-    const properties = this.#properties();
-    const isPlaceholder = isPlaceholderGroup(fields.messageGroup ?? '');
     return {
       body: fields.readableBody().body,
-      properties,
+      properties: this.#properties(),
       amqp: this.envelope?.amqp,
-      messageGroup: properties['JMSXGroupID'] ?? (isPlaceholder ? undefined : fields.messageGroup),
+      messageGroup: this.messageGroup,
       deliverAtMs: this.envelope?.deliverAtMs,
       expiresAtMs: this.#expiresAtMs,
     };
