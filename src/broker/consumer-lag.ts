@@ -47,8 +47,8 @@ export class ConsumerLag {
       groups === undefined ? [] : [...groups.configured.keys()].filter((group) => groups.isPaused(group));
   }
 
-  #seconds({ messages, oldestMs }: ConsumerBacklog): number | undefined {
-    if (messages === 0) return 0;
+  #seconds({ messages, oldestMs, isOptional }: ConsumerBacklog): number | undefined {
+    if (messages === 0 || isOptional === true) return 0;
     return oldestMs === undefined ? undefined : Math.max(0, this.#clock.wallMs() - oldestMs) / 1000;
   }
 

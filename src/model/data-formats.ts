@@ -67,5 +67,6 @@ export const dataFormats = {
   sessionSkips: 8,
   rearchive: 8,
   topicRestores: 8,
+  addressUses: 8,
   newest: 8,
 } as const;

@@ -5,6 +5,21 @@ import { groupOfDeadLetters, resourceKey, splitKey } from './resource-key.ts';
 
 const queuePrefix = 'queue-';
 
+/** The bits that record how AMQP and STOMP clients have used a topic. They reveal whether an implicit queue is really a queue. */
+export const addressUse = {
+  /** A sender whose messages reach both the queue and the topic's subscribers. */
+  bareSender: 1,
+  /** A sender whose messages reach only the queue. */
+  queueSender: 2,
+  subscriber: 4,
+} as const;
+export type AddressUse = keyof typeof addressUse;
+
+export interface AddressReport {
+  readonly topic: string;
+  readonly use: AddressUse;
+}
+
 /** Returns the consumer group of a queue. On a dead-letter topic, it is the group whose progress records the handled dead letters. */
 export function queueGroup(topic: string): string {
   const { namespace, name } = splitKey(topic);

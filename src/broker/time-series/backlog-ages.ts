@@ -1,4 +1,5 @@
 import { oldestOf } from '../../store/queues/backlog.ts';
+import { isOptionalQueue } from '../../store/topics/implicit-queue.ts';
 import { ScanCache } from '../../store/queues/scan-cache.ts';
 import type { RecordReader } from '../../store/sources.ts';
 import type { Store } from '../../store/store.ts';
@@ -34,7 +35,8 @@ export class BacklogAges {
     const sources = { queues: store.queues, log: boundedReader(new ScanCache(store.log)) };
     const known = new Map<string, Oldest>();
     let queues = 0;
-    for (const [key, backlog] of [...sample.backlogs].sort(([, a], [, b]) => b.lag - a.lag)) {
+    const awaited = [...sample.backlogs].filter(([, { topic, group }]) => !isOptionalQueue(topic, group));
+    for (const [key, backlog] of awaited.sort(([, a], [, b]) => b.lag - a.lag)) {
       const committed = committedOf(backlog);
       const before = this.#known.get(key);
       queues += backlog.topic.queueIds.length;

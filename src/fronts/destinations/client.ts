@@ -37,7 +37,7 @@ import { OpenTransaction } from './transaction.ts';
 
 type Unsettled = 'released' | 'failed';
 
-interface ClientHost extends Pick<ClientScope, 'claims' | 'reads' | 'tagReads'> {
+interface ClientHost extends Pick<ClientScope, 'claims' | 'reads' | 'tagReads' | 'subscribers'> {
   readonly context: BrokerContext;
   /** A client is in this set until it has closed. */
   readonly clients: Set<ConnectedClient>;
@@ -68,7 +68,7 @@ export class ConnectedClient implements Client {
   #closing: Promise<Outcome<null>> | undefined;
 
   constructor(
-    { context, claims, reads, tagReads, clients }: ClientHost,
+    { context, claims, reads, tagReads, subscribers, clients }: ClientHost,
     { caller, identity, clientId }: ClientOptions,
   ) {
     const clientHash = hash('sha256', clientKey(caller.user, clientId), 'base64url').slice(0, 10);
@@ -77,6 +77,7 @@ export class ConnectedClient implements Client {
       claims,
       reads,
       tagReads,
+      subscribers,
       clientId,
       caller: context.allowSends(caller),
       clientHash,

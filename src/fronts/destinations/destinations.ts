@@ -15,6 +15,7 @@ import type { Client, ClientListener, ClientOptions, Destinations } from './cont
 import { destinationLimits } from './limits.ts';
 import { SharedReads } from './receive/shared-reads.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
+import { SubscriberReports } from './receive/subscriber-reports.ts';
 import { TagReads } from './receive/tag-reads.ts';
 
 export interface DestinationsOptions {
@@ -48,6 +49,8 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
   const context = createContext(gateway, options, stopped.signal);
   const reads = new SharedReads(context);
   const tagReads = new TagReads(context, reads);
+  const subscribers = new SubscriberReports();
+  context.tickers.add(subscribers);
   const clients = new Set<ConnectedClient>();
   const timers = [
     watchDrain(gateway.clock, () => clients),
@@ -82,7 +85,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
     const ready = await claims.holder.ready;
     if (ready.kind !== 'done') return ready;
     if (isStopping || claims.holder.hasEnded) return stopping;
-    return new ConnectedClient({ context, claims, reads, tagReads, clients }, client).start(
+    return new ConnectedClient({ context, claims, reads, tagReads, subscribers, clients }, client).start(
       client.isExclusive,
       listener,
     );

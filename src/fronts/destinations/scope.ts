@@ -3,6 +3,7 @@ import type { Claims } from './claims.ts';
 import type { ClientContext } from './context.ts';
 import type { Consumer } from './contracts.ts';
 import type { SharedReads } from './receive/shared-reads.ts';
+import type { SubscriberReports } from './receive/subscriber-reports.ts';
 import type { TagReads } from './receive/tag-reads.ts';
 
 /** What a connection needs to open consumers, subscriptions and temporary destinations. */
@@ -10,6 +11,7 @@ export interface ClientScope extends ClientContext {
   readonly claims: Claims;
   readonly reads: SharedReads;
   readonly tagReads: TagReads;
+  readonly subscribers: SubscriberReports;
   /** Makes the protocol close the connection. */
   readonly fail: (failure: Failure) => void;
 }

@@ -1,4 +1,5 @@
 import { dataFormats } from '../../model/data-formats.ts';
+import type { AddressReport } from '../../model/jms.ts';
 import type { ShareChange } from '../../model/mqtt/shared-groups.ts';
 import { enumOf, nothing, struct, text, withUser } from './codecs.ts';
 import type { Operation } from './operation.ts';
@@ -27,6 +28,18 @@ export const declareQueue: Operation<ByUser<{ readonly topic: string }>, null> =
   request: withUser(struct<{ readonly topic: string }>({ topic: text })),
   result: nothing,
   run: ({ sharedGroups }, { topic, user }, reply) => sharedGroups.declareQueue(topic, reply, user),
+};
+
+/** Records how an AMQP or STOMP client uses a topic. It is idempotent. */
+export const reportAddressUse: Operation<AddressReport, null> = {
+  name: 'reportAddressUse',
+  code: 189,
+  since: dataFormats.addressUses,
+  route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
+  changes: true,
+  request: struct({ topic: text, use: enumOf(['bareSender', 'queueSender', 'subscriber']) }),
+  result: nothing,
+  run: ({ sharedGroups }, report, reply) => sharedGroups.reportAddressUse(report, reply),
 };
 
 /** Joins or leaves a shared subscription. Both actions are idempotent. */

@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { done, type Outcome } from '../../errors/outcome.ts';
 import { clientKey } from '../../model/client-key.ts';
+import { formatOf } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { queueGroup } from '../../model/jms.ts';
+import { queueGroup, type AddressUse } from '../../model/jms.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { deadLetterTopicConfig } from '../../store/messages/dead-letter.ts';
 import { hostedPrefix } from '../../store/consumers/lease-limits.ts';
@@ -12,7 +13,7 @@ import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { findTopic } from '../gateway-state.ts';
 import { giveBackRun } from '../operations/give-back-run.ts';
-import { beginGroup, declareQueue } from '../operations/shared-groups.ts';
+import { beginGroup, declareQueue, reportAddressUse } from '../operations/shared-groups.ts';
 import { createTopic } from '../operations/topics.ts';
 import type { FeedOptions } from '../receive/feed.ts';
 import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
@@ -100,6 +101,15 @@ export class JmsCaller {
       byUser(this.#rights, deadLetterTopicConfig(name)),
       limits,
     );
+  }
+
+  /** Requires the right `sub` on the topic for a subscriber, and `pub` for a sender. */
+  async reportUse(topic: string, use: AddressUse, limits: CallLimits): Promise<Outcome<null>> {
+    // A decommission may copy the topic's state to any other broker group.
+    if (this.#backend.view.groups.some((group) => formatOf(group) < dataFormats.addressUses))
+      return done(null);
+    const refusal = authorize(this.#rights, use === 'subscriber' ? 'sub' : 'pub', 'topic', topic);
+    return refusal ?? this.#backend.call(reportAddressUse, { topic, use }, limits);
   }
 
   /** Makes a declared queue, or one that has no consumer group, keep its messages. Requires the right `pub` on the topic. */

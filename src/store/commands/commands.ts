@@ -91,6 +91,7 @@ export const commandKinds: KindTable = {
   deleteOffsets: { code: 38, subject: 'offsets' },
   recordIdleTime: { code: 39, subject: 'offsets' },
   markImplicitGroup: { code: 42, subject: 'floor' },
+  addAddressUses: { code: 120, subject: 'floor' },
   beginSegment: { code: 43, subject: 'floor' },
   sweepSessions: { code: 44, subject: 'sweeps' },
   rewindSweep: { code: 45, subject: 'sweeps' },

@@ -28,6 +28,8 @@ export type TopicRetentionCommand =
   | TrimTopicCommand
   /** Removes the tombstone of a deleted topic. */
   | { readonly kind: 'forgetTopic'; readonly name: string }
+  /** Adds bits of `addressUse` to the topic. */
+  | { readonly kind: 'addAddressUses'; readonly name: string; readonly uses: number }
   /** Records that the consumer group of the topic's JMS queue was started for a sender, and has had no consumer yet. */
   | { readonly kind: 'markImplicitGroup'; readonly name: string };
 
@@ -42,6 +44,7 @@ export function writeFloorCommand(writer: Writer, command: FloorCommand): void {
   if (command.kind === 'beginSegment') return;
   if ('position' in command) writer.varint(command.index).varint(command.position);
   else writer.string(command.name);
+  if (command.kind === 'addAddressUses') writer.u8(command.uses);
   if (command.kind !== 'trimTopic') return;
   writer.varint(command.firstOffsets.length);
   for (const { queueId, offset } of command.firstOffsets) writer.varint(queueId).varint(offset);
@@ -52,6 +55,7 @@ export function readFloorCommand(kind: FloorCommand['kind'], reader: Reader): Fl
   if (kind === 'advanceFloor' || kind === 'moveFloor')
     return { kind, index: reader.varint(), position: reader.varint() };
   const name = reader.string();
+  if (kind === 'addAddressUses') return { kind, name, uses: reader.u8() };
   if (kind !== 'trimTopic') return { kind, name };
   const firstOffsets = Array.from({ length: reader.count(2) }, () => ({
     queueId: reader.varint(),

@@ -3,6 +3,7 @@ import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
+import { isOptionalQueue } from '../topics/implicit-queue.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { firstUnconsumed } from './unconsumed.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
@@ -46,6 +47,8 @@ export interface ConsumerBacklog {
    * message cannot be read.
    */
   readonly oldestMs: number | undefined;
+  /** Set for an optional JMS queue, whose messages are not late because no consumer is expected. */
+  readonly isOptional?: true;
 }
 
 interface Sources {
@@ -71,14 +74,21 @@ export async function* consumerBacklogs(
       const offsets = byQueue.map((progress) => progress?.committed).join();
       if (messages > 0 && !oldestAt.has(offsets))
         oldestAt.set(offsets, await oldestOf(store, [topic], group));
-      yield { topic: name, group, messages, inFlight, oldestMs: oldestAt.get(offsets) };
+      yield {
+        topic: name,
+        group,
+        messages,
+        inFlight,
+        oldestMs: oldestAt.get(offsets),
+        ...(isOptionalQueue(topic, group) && { isOptional: true }),
+      };
     }
   }
 }
 
 /**
- * Returns the age of a consumer group's oldest unacknowledged message, ignoring dead letters. Returns 0 if there is no backlog,
- * and undefined if the message cannot be read.
+ * Returns the age of a consumer group's oldest unacknowledged message, ignoring dead letters and optional JMS queues. Returns 0 if
+ * there is no backlog, and undefined if the message cannot be read.
  */
 export async function lagMs(
   store: Sources,
@@ -88,6 +98,7 @@ export async function lagMs(
   const behind = topics.filter(
     (topic) =>
       groupOfDeadLetters(topic.config.name) === undefined &&
+      !isOptionalQueue(topic, group) &&
       topic.queueIds.some((queueId) => unacknowledged(store.queues, topic, { group, queueId }) > 0),
   );
   if (behind.length === 0) return 0;

@@ -64,6 +64,7 @@ export function activatePart(state: State, topic: TopicState, position: number):
   });
   inheritOrder(topic, original, copy.aliases, position);
   topic.inherit({ aliases: [...aliases, ...earlier, ...copy.aliases], copy: undefined });
+  topic.addressUses |= original.addressUses;
   if (original.implicitGroup !== undefined && !topic.groups.has(original.implicitGroup))
     topic.markImplicitGroup();
   while (reader.remaining > 0) {

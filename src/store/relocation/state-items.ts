@@ -138,6 +138,7 @@ function applyTopic(state: TransferredState, original: TopicState, position: num
   const topic = state.topics.get(original.config.name);
   if (topic === undefined) return;
   topic.implicitGroup = original.implicitGroup;
+  topic.addressUses = original.addressUses;
   topic.restore = original.restore;
   topic.growths = original.growths.map(({ ends }) => ({ position, ends }));
   state.dirtyTopics.add(topic);

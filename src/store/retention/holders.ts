@@ -4,6 +4,7 @@ import { groupOfDeadLetters, isExpiredTopic } from '../../model/resource-key.ts'
 import { oldestSession } from '../sessions/oldest-session.ts';
 import { minOffset, type QueueIndex } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
+import { isOptionalQueue } from '../topics/implicit-queue.ts';
 import type { TopicState } from '../topics/topics.ts';
 
 /** A reader or setting for which a queue's messages are kept after their segment is due. */
@@ -47,18 +48,14 @@ function* positionsOf(store: HolderSource, topic: TopicState, queueId: number): 
   const committed = (group: string): number => topic.progress(group, queueId)?.committed ?? 0;
   const owner = groupOfDeadLetters(topic.config.name);
   for (const name of topic.groups.keys())
-    if (name !== owner) yield { kind: kindOf(topic, name), name, offset: committed(name) };
+    if (name !== owner)
+      yield { kind: isOptionalQueue(topic, name) ? 'no-consumer' : 'group', name, offset: committed(name) };
   if (owner !== undefined) yield { kind: 'dead-letters', name: owner, offset: committed(owner) };
   else if (store.state.sessions.isPinned(topic.config.name)) {
     const session = oldestSession(store, topic);
     if (session !== undefined) yield { kind: 'session', name: session.name, offset: session.position };
   } else if (topic.groups.size === 0 && topic.config.index !== 'levels')
     yield { kind: isExpiredTopic(topic.config.name) ? 'dead-letters' : 'no-consumer', name: '', offset: 0 };
-}
-
-/** If others consume the topic, its senders may never have meant a JMS queue, whose backlog must then not fill the disk. */
-function kindOf(topic: TopicState, group: string): Holder['kind'] {
-  return group === topic.implicitGroup && topic.groups.size > 1 ? 'no-consumer' : 'group';
 }
 
 /** Returns how long a topic keeps pending dead letters or expired transactions, or undefined if it stores neither. */

@@ -177,7 +177,7 @@ export class ReleasePlanner {
   }
 }
 
-/** A JMS queue that awaits its first consumer beside other consumer groups is limited only by its size. */
+/** An optional JMS queue is limited only by its size. */
 function noConsumerMs({ config, groups }: TopicState, { maxAgeMs }: ReleaseLimits): number {
   return config.retentionMs ?? (groups.size > 0 ? Infinity : maxAgeMs);
 }

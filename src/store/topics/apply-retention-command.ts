@@ -1,5 +1,6 @@
 import type { TopicRetentionCommand } from '../commands/floor.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
+import { hasOtherGroups } from './implicit-queue.ts';
 import type { TopicTable } from './topic-table.ts';
 import type { TopicState } from './topics.ts';
 
@@ -11,8 +12,9 @@ export function applyRetentionCommand(
   if (command.kind === 'forgetTopic') return topics.forget(command.name);
   const topic = topics.get(command.name);
   if (topic === undefined) return undefined;
-  if (command.kind !== 'trimTopic') topic.markImplicitGroup();
-  else if (topic.trim(command.firstOffsets) && topic.groups.size > 1)
+  if (command.kind === 'addAddressUses') topic.addressUses |= command.uses;
+  else if (command.kind !== 'trimTopic') topic.markImplicitGroup();
+  else if (topic.trim(command.firstOffsets) && hasOtherGroups(topic))
     for (const progress of topics.removeImplicitGroup(topic)) dirtyProgress.add(progress);
   return topic;
 }

@@ -25,6 +25,7 @@ export const stateFlag = {
   inheritance: 16,
   restore: 32,
   history: 64,
+  addressUses: 128,
 } as const;
 
 interface Offsets {

@@ -58,6 +58,8 @@ export class TopicState {
   readonly startOffset: number;
   /** The consumer group of the topic's JMS queue, if a sender has started it and no consumer has used it yet. */
   implicitGroup: string | undefined;
+  /** The bits of `addressUse` that clients have reported. */
+  addressUses = 0;
   /** The next offset of each queue, in queue id order. */
   #max: number[];
   /**
@@ -103,6 +105,7 @@ export class TopicState {
     this.#trimmed = [];
     this.#historyOffsets = [];
     this.implicitGroup = undefined;
+    this.addressUses = 0;
     this.growths = [];
     this.barriers.clear();
     this.cooldownElapsedMs = 0;
@@ -339,6 +342,7 @@ export class TopicState {
     writeTopic(writer, this.config);
     this.#writeOffsets(writer);
     if (this.restore !== undefined) writeRestoreProgress(writer, this.restore);
+    if (this.addressUses !== 0) writer.u8(this.addressUses);
     const { index, placement } = this.config;
     const hasParts = placement !== undefined || this.#former.size > 0;
     if (this.growths.length > 0 || index !== undefined || hasParts) writeGrowths(writer, this.growths);
@@ -351,6 +355,7 @@ export class TopicState {
     const flags =
       (this.deleted ? stateFlag.deleted : 0) +
       (this.restore === undefined ? 0 : stateFlag.restore) +
+      (this.addressUses === 0 ? 0 : stateFlag.addressUses) +
       (this.implicitGroup === undefined ? 0 : stateFlag.implicitGroup);
     writeOffsets(writer, flags, {
       start: this.startOffset,
@@ -377,6 +382,7 @@ export class TopicState {
     const flags = reader.u8();
     const { trimmed, historyOffsets, inheritance, ...ends } = readOffsets(reader, flags);
     const restore = (flags & stateFlag.restore) === 0 ? undefined : readRestoreProgress(reader);
+    const addressUses = (flags & stateFlag.addressUses) === 0 ? 0 : reader.u8();
     const growths = reader.remaining > 0 ? readGrowths(reader) : [];
     const indexed = changedTopic(config, { name: config.name, index: readIndex(reader) });
     const parts = reader.remaining > 0 ? readParts(reader) : {};
@@ -389,6 +395,7 @@ export class TopicState {
     if ((flags & stateFlag.implicitGroup) !== 0) topic.markImplicitGroup();
     topic.growths = growths;
     topic.restore = restore;
+    topic.addressUses = addressUses;
     if (reader.remaining > 0) topic.barriers.read(reader);
     if (reader.remaining > 0) topic.cooldownElapsedMs = reader.varint();
     return topic;

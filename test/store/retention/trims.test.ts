@@ -1,6 +1,7 @@
 import test from 'ava';
 import { Trimmer } from '../../../src/broker/storage/retention/trimmer.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
+import type { AddressUse } from '../../../src/model/jms.ts';
 import { settled } from '../../../src/model/placement.ts';
 import type { TopicChange, TopicConfig } from '../../../src/model/topics.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
@@ -287,6 +288,41 @@ test('a JMS queue keeps its messages for its first consumer, but only a small ba
     [[...topicOf(world).groups.keys()], discards(world)],
     [['workers'], ['4 no-consumer queue-orders']],
   );
+});
+
+const reporting = (world: World, use: AddressUse) => (reply: Reply<null>) =>
+  world.session.sharedGroups.reportAddressUse({ topic: name, use }, reply);
+
+async function openWithSubscribers(): Promise<World> {
+  const world = await open();
+  await keepQueue(world);
+  for (const use of ['subscriber', 'bareSender'] as const) {
+    await world.store.checkpoint(world.log.last);
+    await world.value(reporting(world, use));
+  }
+  return world;
+}
+
+test('an implicit JMS queue keeps only a small backlog beside topic subscribers, which a late consumer receives', async (t) => {
+  await using world = await openWithSubscribers();
+  world.nowMs += 400 * dayMs;
+  t.is(await trim(world), 0);
+  t.is(await trim(world, { noConsumerBytes: 0 }), 4);
+  t.deepEqual(discards(world), ['4 no-consumer queue-orders']);
+  await send(world, 'ef');
+  t.is(await receive(world, 'queue-orders'), 'ef');
+  t.is(await trim(world, { noConsumerBytes: 0 }), 4);
+  for (const { topics } of await restored(world)) t.is(topics.get(name)?.addressUses, 5);
+});
+
+test('S26 a planned trim spares an implicit JMS queue that a sender has just named as a queue', async (t) => {
+  await using world = await openWithSubscribers();
+  const releases = await plan(world, { noConsumerBytes: 0 });
+  t.is(releases.length, 1);
+  world.issue(reporting(world, 'queueSender'));
+  submit(world, releases);
+  await world.settle();
+  t.is(first(world), 0);
 });
 
 for (const isImplicit of [false, true])

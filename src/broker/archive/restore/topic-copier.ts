@@ -97,6 +97,8 @@ export class TopicCopier {
   /** Starts the consumer groups before any message is copied, so that neither retention nor `consumeFrom` skips a backlog. */
   async #addGroups(source: TopicState): Promise<void> {
     const { config, queueIds } = this.#target;
+    const uses = source.addressUses & ~this.#target.addressUses;
+    if (uses !== 0) await this.#addCommand({ kind: 'addAddressUses', name: config.name, uses });
     for (const [original, byQueue] of source.groups) {
       const group = restoredGroup(original, source.config.name, config.name);
       if (group === undefined || this.#groups.has(original)) continue;

@@ -44,9 +44,19 @@ export async function openConsumer(
   if (topic.kind !== 'done') return topic;
   const request = { scope, options, listener, selection: new Selection(scope, options, topic.value.name) };
   if (destination.kind === 'queue') return openQueue(request, topic.value);
-  return subscription === undefined
+  const opened = await (subscription === undefined
     ? openSubscriber(request, topic.value.name)
-    : openSubscription(request, topic.value.name, subscription);
+    : openSubscription(request, topic.value.name, subscription));
+  return mapDone(opened, ({ consumer, release }) => {
+    const unregister = scope.subscribers.add(topic.value.name, scope);
+    return {
+      consumer,
+      release: () => {
+        unregister();
+        return release?.() ?? Promise.resolve(done(null));
+      },
+    };
+  });
 }
 
 function unsupported({ destination, subscription, noLocal = false }: ConsumerOptions): Refusal | undefined {

@@ -97,7 +97,7 @@ export class Producer {
     if (target.kind === 'refused') return target;
     this.#targets.set(destination, target);
     if (destination.kind === 'queue' && target.value.tag === undefined)
-      this.#queues.keep(target.value.topic, destination.isDeclared);
+      this.#queues.keep(target.value, destination.isDeclared);
     this.#context.tracked.produces(target.value.topic);
     return target;
   }

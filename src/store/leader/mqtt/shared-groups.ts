@@ -1,6 +1,6 @@
 import { done, refused, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
-import { queueGroup } from '../../../model/jms.ts';
+import { queueGroup, type AddressReport } from '../../../model/jms.ts';
 import { parseShared } from '../../../model/mqtt/names.ts';
 import {
   isSharedGroup,
@@ -14,7 +14,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { ConsumerGroupProcessor } from '../consumer-groups.ts';
 import type { LeaderContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
-import { beginQueueGroup } from '../retention/queue-group.ts';
+import { beginQueueGroup, recordAddressUse } from '../retention/queue-group.ts';
 import { advanceShare, type AbsentShareParts } from './absent-share.ts';
 import type { ByUser } from '../../../model/quotas.ts';
 import { clientKey } from '../../../model/client-key.ts';
@@ -90,6 +90,10 @@ export class SharedGroupProcessor {
 
   declareQueue(name: string, reply: Reply<null>, user = ''): void {
     beginQueueGroup(this.#context, { name, isDeclared: true, user }, reply);
+  }
+
+  reportAddressUse(report: AddressReport, reply: Reply<null>): void {
+    recordAddressUse(this.#context, report, reply);
   }
 
   tick(): void {

@@ -21,6 +21,7 @@ import {
 } from '../../../model/topics.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
+import { isOptionalQueue } from '../../topics/implicit-queue.ts';
 import type { LeaderContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
 import { noFormat, noTopic, notLeader, pinnedTopic } from '../refusals.ts';
@@ -313,7 +314,7 @@ export class PlacementProcessor {
     // The receiver starts ordinary consumer groups, but an implicit group must not hold a topic that others consume.
     return {
       config,
-      consumers: groups.filter((group) => groups.length === 1 || group !== topic?.implicitGroup),
+      consumers: groups.filter((group) => topic === undefined || !isOptionalQueue(topic, group)),
     };
   }
 

@@ -67,6 +67,8 @@ export function neededAfter(command: Command, topic: TopicState, queueId: number
   switch (command.kind) {
     case 'changeSession':
       return topic.config.unconsumed === 'drop' ? Infinity : (command.position ?? Infinity);
+    case 'addAddressUses':
+      return 0;
     case 'lease':
     case 'leaseFifo':
     case 'setOffset':
