@@ -26,7 +26,7 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
     return address === undefined ? [] : [{ address, metrics: new ProtocolMetrics(), ...front }];
   });
   if (enabled.length === 0) return;
-  const { name: brokerName, ackTimeoutMs, createTopicsOnUse = false, separateQueuesAndTopics } = config;
+  const { name: brokerName, ackTimeoutMs, createTopicsOnUse, separateQueuesAndTopics } = config;
   const { gateway, tls, logger } = deps;
   const { createDestinations } = await import('../fronts/destinations/destinations.ts');
   const destinations = stack.use(

@@ -357,11 +357,10 @@ export const brokerKeys = {
       'If false, what an AMQP or STOMP client sends to a queue also reaches the topic with the same name, and vice versa.',
     fallback: 'true',
   }),
-  createTopicsOnUse: key(flag, {
+  createTopicsOnUse: key(flag.optional(), {
     type: 'true|false',
     about:
-      'Whether the broker creates a missing topic when an AMQP or STOMP client uses it. The user needs the right to create that topic. If false, the broker refuses the destination.',
-    fallback: 'false',
+      'Whether the broker creates a missing topic when an AMQP or STOMP client uses it. The user needs the right to create that topic. If false, the broker refuses the destination. Default: true for users with that right, and false for others.',
   }),
   'metrics.maxSeries': key(z.coerce.number().int().min(0).max(100_000), {
     type: 'number',

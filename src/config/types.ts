@@ -249,8 +249,8 @@ export interface BrokerConfig {
   readonly amqpListen?: string | undefined;
   /** @default STOMP is off */
   readonly stompListen?: string | undefined;
-  /** Whether AMQP and STOMP clients create the topics that they use. @default false */
-  readonly createTopicsOnUse?: boolean;
+  /** Whether AMQP and STOMP clients create the topics that they use. @default true for users with the right to do so */
+  readonly createTopicsOnUse?: boolean | undefined;
   /** Whether a JMS queue and a JMS topic with the same name have separate messages. @default true */
   readonly separateQueuesAndTopics?: boolean;
   /** The addresses of load balancers whose clients can reach the brokers directly. @default none */

@@ -15,7 +15,7 @@ export interface BrokerContext {
   readonly store: DestinationStore;
   /** Lets a user send to temporary destinations, whose messages are stored in the front's own topic. */
   readonly allowSends: (caller: Caller) => Caller;
-  readonly createTopicsOnUse: boolean;
+  readonly createTopicsOnUse: boolean | undefined;
   readonly separateQueuesAndTopics: boolean;
   /** How long a client may hold its oldest message, or keep a transaction open. */
   readonly ackTimeoutMs: number;

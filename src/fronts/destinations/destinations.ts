@@ -20,8 +20,8 @@ import { TagReads } from './receive/tag-reads.ts';
 
 export interface DestinationsOptions {
   readonly brokerName: string;
-  /** Whether a missing topic is created when a user with the right `admin` on it first uses it. */
-  readonly createTopicsOnUse: boolean;
+  /** Whether a missing topic is created on first use. Undefined means true for the users with the right `admin` on it. */
+  readonly createTopicsOnUse: boolean | undefined;
   /** Whether a queue and a topic with the same name have separate messages. @default true */
   readonly separateQueuesAndTopics?: boolean | undefined;
   /** How long a client may hold its oldest message, or keep a transaction open. @default 24 h */

@@ -138,10 +138,12 @@ async function create(
       'UNSUPPORTED',
       `virtual topics are not supported; use a shared durable subscription to the topic ${shorten(virtualTopic)} (in STOMP, x-queue-name and durable:true)`,
     );
-  if (!createTopicsOnUse)
+  const alternative =
+    createTopicsOnUse === false ? 'set createTopicsOnUse' : 'grant the user the right admin on it';
+  if (!(createTopicsOnUse ?? caller.authorize('admin', 'topic', topic) === undefined))
     return refused(
       'TOPIC_NOT_FOUND',
-      `topic ${topic} does not exist; run flotilla topic create '${topic}' --type MIXED --queues 1, or set createTopicsOnUse`,
+      `topic ${topic} does not exist; run flotilla topic create '${topic}' --type MIXED --queues 1, or ${alternative}`,
     );
   const created = await retry((limits) => createTopic(context, topic, autoDeleteMs, limits));
   if (created.kind !== 'done' || kind === 'topic') return created;

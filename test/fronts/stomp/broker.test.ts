@@ -222,10 +222,9 @@ test.serial(
       t.like(await (await logIn(guest)).send(command, { destination: 'ready', id: 1 }).next('ERROR'), {
         'error-code': 'FORBIDDEN',
       });
-    // createTopicsOnUse is off by default.
-    t.like(await (await logIn(admin)).send('SEND', { destination: 'missing' }).next('ERROR'), {
-      'error-code': 'TOPIC_NOT_FOUND',
-    });
+    // By default, a user with the right admin creates a missing topic.
+    await (await logIn(admin)).request('SEND', { destination: 'missing' });
+    t.like((await flotilla.admin.topic('missing')).config, { type: 'MIXED', queues: 1 });
 
     const subscription = { destination: 'ready', id: 1, ack: 'client' };
     const before = await StompClient.connect(
