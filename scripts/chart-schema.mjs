@@ -288,6 +288,7 @@ const values = section({
     enabled: flag,
     claimName: text,
     directory,
+    keep: z.union([positive, z.enum(['', 'all'])]),
     schedule: text.min(1),
     timeoutSeconds: positive,
     alert: flag,

@@ -159,7 +159,7 @@ const floorOf = async (must: Commands['must'], { name }: LocalBroker): Promise<n
     .find((row) => row.name === name)?.floorIndex ?? 0;
 
 test.serial(
-  'a backup starts at the retention floor, and does not continue if it missed deleted messages',
+  'a backup starts at the retention floor, in a new generation if it missed deleted messages',
   async (t) => {
     t.timeout(300_000);
     const cluster = await start(t, {
@@ -170,20 +170,21 @@ test.serial(
     if (broker === undefined) throw new Error('no broker');
     await storeMqttState(t, broker.mqttAddress);
     const load = Load.start(t, topic, cluster, { bodyBytes: 16 << 10 });
-    const early = tempDir(t);
-    const { lastIndex } = created.parse(await must('backup', 'create', early));
+    const dir = tempDir(t);
+    const { lastIndex } = created.parse(await must('backup', 'create', dir));
     await load.more(320);
     await within(
       60_000,
       async () => (await floorOf(must, { ...broker, name: await cluster.leader() })) > lastIndex,
       'entries that the backup lacks are deleted',
     );
-    const late = await run('backup', 'create', early);
-    t.is(late.code, 1);
-    t.regex(late.stderr, /deleted messages that were not backed up.*new folder/);
-    const dir = tempDir(t);
     await load.stop();
-    await must('backup', 'create', dir);
+    const late = await run('backup', 'create', dir, '--keep', 'all');
+    t.is(late.code, 0);
+    t.regex(late.stderr, /writing generation 2.*were not backed up/);
+    t.like(await must('backup', 'verify', dir, '--generation', '1'), { lastIndex });
+    const rotated = await run('backup', 'create', dir, '--new-generation', '--keep', '2');
+    t.regex(rotated.stderr, /deleting generation 1, because --keep is 2/);
     const home = tempDir(t);
     await must(
       'backup',

@@ -35,11 +35,23 @@ test('S48 clients miss no new message if one backup is restored twice', async (t
   const dir = tempDir(t);
   await backup('create', dir);
   await sdk.send(topic, 'lost');
+  await backup('create', dir, '--new-generation');
 
   for (const body of ['first', 'second']) {
     await cluster.kill(name);
     rmSync(dataDir, { recursive: true });
-    await backup('restore', dir, dataDir, '--cluster', cluster.clusterName, '--name', name, '--yes');
+    await backup(
+      'restore',
+      dir,
+      dataDir,
+      '--cluster',
+      cluster.clusterName,
+      '--name',
+      name,
+      '--generation',
+      '1',
+      '--yes',
+    );
     cluster.restart(name);
     await cluster.leader();
     await sdk.send(topic, body);
@@ -56,4 +68,6 @@ test('S48 clients miss no new message if one backup is restored twice', async (t
     await device.mqtt.publishAsync('news', body, { qos: body === 'first' ? 1 : 2 });
     t.regex((await device.take(1)).join(), new RegExp(`${body}$`));
   }
+  await backup('create', dir);
+  await backup('verify', dir, '--generation', '3');
 });

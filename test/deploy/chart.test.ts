@@ -20,6 +20,13 @@ helmTest('the plain manifests match the chart', (t) => {
   t.is(status, 0, stderr.toString());
 });
 
+helmTest('the backup CronJob passes --keep only if it is set', (t) => {
+  const backup = { enabled: true, claimName: 'backup' };
+  t.notRegex(renderText({ backup }), /--keep/);
+  for (const keep of [5, 'all'])
+    t.true(renderText({ backup: { ...backup, keep } }).includes(`"--keep","${keep}"`));
+});
+
 test('the plain manifests keep the fields that Kubernetes cannot change in an installed StatefulSet', (t) => {
   const objects = objectsIn(`${read('kubernetes/brokers.yaml')}---\n${read('kubernetes/namesrv.yaml')}`);
   const fixed = z.object({

@@ -326,6 +326,8 @@ backup:
   claimName: ''
   # Each group is stored in DIRECTORY/GROUP on the volume. Default: the cluster's name.
   directory: ''
+  # The number of generations (full copies with their increments) to keep, or all. Default: 3.
+  keep: ''
   schedule: '0 * * * *'
   # A run is stopped after this time, and the next run resumes it.
   timeoutSeconds: 21600

@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import type { CliCommand } from '../shared/command.ts';
-import { withBrokerGroup, withOutput } from '../shared/options.ts';
+import { positiveNumber, withBrokerGroup, withOutput } from '../shared/options.ts';
 
 export function addBackupCommands(program: CliCommand): void {
   const backup = program
@@ -10,9 +10,13 @@ export function addBackupCommands(program: CliCommand): void {
     .description(
       'back up a broker group to a directory; later runs are incremental (read-only for the cluster)',
     )
+    .option('--keep <count>', 'number of generations to keep, or "all" (default: 3)', (text) =>
+      text === 'all' ? Infinity : positiveNumber(text),
+    )
+    .option('--new-generation', 'start a new generation even if none is due', false)
     .addHelpText(
       'after',
-      '\nThe backup contains everything that was acknowledged before the command started.\nIf a backup is interrupted, run the command again to resume it.',
+      '\nThe backup contains everything that was acknowledged before the command started.\nIf a backup is interrupted, run the command again to resume it.\nIf the backup cannot be continued or is mostly outdated, a full copy starts a new generation.',
     )
     .examples('flotilla backup create /backup/g0', 'flotilla backup create /backup/g1 --group g1 --json')
     .runs(async () => (await import('./create.ts')).createBackup);
@@ -25,6 +29,7 @@ export function addBackupCommands(program: CliCommand): void {
     .runs(async () => (await import('./inspect.ts')).backupStatus);
   withArchive(backup.command('verify <dir-or-url>'))
     .description('verify every byte of a backup or an archive; exit code 4 if it is damaged (read-only)')
+    .option('--generation <number>', 'generation of a backup directory (default: the newest)', positiveNumber)
     .examples('flotilla backup verify /backup/g0', 'flotilla backup verify s3://acme-flotilla/prod --json')
     .runs(async () => (await import('./inspect.ts')).verifyBackup);
   addRestore(backup);
@@ -53,6 +58,11 @@ function addRestore(backup: CliCommand): void {
     )
     .option('--source-cluster <name>', 'cluster to restore; required only if the archive holds several')
     .option('--history <id>', 'history to restore (default: the newest one that covers the time)')
+    .option(
+      '--generation <number>',
+      'generation of a backup directory (default: the newest one that covers the time)',
+      positiveNumber,
+    )
     .option('--take-over', 'replace the original cluster: stop its brokers, and take over its archive', false)
     .option(
       '--yes',

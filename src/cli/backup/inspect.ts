@@ -3,10 +3,10 @@ import { periodsText, surveyHistory, type HistorySurvey } from '../../commitlog/
 import { verifyHistory } from '../../commitlog/archive/verify.ts';
 import { expandHome } from '../../config/home-path.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { systemDisk } from '../../runtime/disk.ts';
 import { note, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';
 import { bytes, several } from '../shared/table.ts';
+import { chooseGeneration, refuseGeneration, type GenerationChoice } from './choose-generation.ts';
 import { isUrl, OpenArchive, type ArchiveOptions } from './open-archive.ts';
 import { verifyDirectory } from './verify-directory.ts';
 
@@ -23,11 +23,16 @@ export async function backupStatus(url: string, options: ArchiveOptions & Output
   report(archive, surveys, options);
 }
 
-export async function verifyBackup(source: string, options: ArchiveOptions & OutputOptions): Promise<void> {
+export async function verifyBackup(
+  source: string,
+  options: GenerationChoice & ArchiveOptions & OutputOptions,
+): Promise<void> {
   if (!isUrl(source)) {
     const dir = resolve(expandHome(source));
-    return printObject(options, { dir, ...verifyDirectory({ disk: systemDisk, dir }) }, dir);
+    const chosen = chooseGeneration(dir, options);
+    return printObject(options, { dir, generation: chosen.number, ...verifyDirectory(chosen) }, dir);
   }
+  refuseGeneration(options);
   await using archive = await OpenArchive.open(source, options);
   const { signal, folderOf } = archive;
   const surveys: HistorySurvey[] = [];

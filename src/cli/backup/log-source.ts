@@ -24,11 +24,17 @@ export class LogSource implements Disposable {
     this.#timeoutMs = timeoutMs;
   }
 
-  static async open(options: BrokerGroupOptions, name: string): Promise<LogSource> {
+  static async open(
+    options: BrokerGroupOptions,
+    name: string,
+    isEligible: (broker: string) => boolean = () => true,
+  ): Promise<LogSource> {
     const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
     const group = groups.find((each) => each.name === name);
     const leadsLast = (broker: { name: string }): number => Number(broker.name === group?.leader);
-    const brokers = (group?.brokers ?? []).toSorted((a, b) => leadsLast(a) - leadsLast(b));
+    const brokers = (group?.brokers ?? [])
+      .filter((broker) => isEligible(broker.name))
+      .toSorted((a, b) => leadsLast(a) - leadsLast(b));
     const dialer = clusterDialer(options);
     const relays = clusterAddresses(options);
     const clients = brokers.map(

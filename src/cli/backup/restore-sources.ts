@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import { missingMessages, missingRanges } from '../../commitlog/archive/coverage.ts';
 import { downloadArchive } from '../../commitlog/archive/download.ts';
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
@@ -6,13 +5,12 @@ import { cutBackup } from '../../commitlog/backup/cut-backup.ts';
 import { copyBackup } from '../../commitlog/backup/restore.ts';
 import type { RestoreJournal } from '../../commitlog/backup/restore-journal.ts';
 import type { DataDir } from '../../commitlog/format/paths.ts';
-import { expandHome } from '../../config/home-path.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ArchivedHistory } from '../../model/archive.ts';
-import { systemDisk } from '../../runtime/disk.ts';
 import { note } from '../shared/format.ts';
 import type { Progress } from '../shared/progress.ts';
 import { bytes } from '../shared/table.ts';
+import { chooseGeneration, refuseGeneration, type GenerationChoice } from './choose-generation.ts';
 import { chooseHistory, lastEpoch, type HistoryChoice } from './choose-history.ts';
 import { OpenArchive, type ArchiveOptions } from './open-archive.ts';
 import { verifyDirectory } from './verify-directory.ts';
@@ -38,7 +36,7 @@ export interface RestoreSource extends AsyncDisposable {
   copyTo(home: DataDir, progress: Progress, journal: RestoreJournal): Promise<Copied>;
 }
 
-export interface SourceOptions extends ArchiveOptions, HistoryChoice {
+export interface SourceOptions extends ArchiveOptions, HistoryChoice, GenerationChoice {
   readonly takeOver: boolean;
 }
 
@@ -49,7 +47,7 @@ export function directorySource(
 ): RestoreSource {
   if ((options.history ?? options.sourceCluster) !== undefined)
     throw new FlotillaError('USAGE', "--history and --source-cluster apply only to an archive's URL");
-  const backup = { disk: systemDisk, dir: resolve(expandHome(path)) };
+  const backup = chooseGeneration(path, options, atMs);
   const found = verifyDirectory(backup);
   return {
     cluster: found.cluster,
@@ -75,6 +73,7 @@ export async function archiveSource(
   options: SourceOptions,
   atMs: number | undefined,
 ): Promise<RestoreSource> {
+  refuseGeneration(options);
   const archive = await OpenArchive.open(url, options);
   try {
     const folder = await chooseHistory(archive, options, atMs);

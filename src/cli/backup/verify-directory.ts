@@ -52,7 +52,10 @@ function verified(home: DataDir): Verified {
   if (report.damaged || problems.length > 0) {
     for (const problem of problems) note(problem);
     for (const { position, what } of report.problems) note(`at ${position}: ${what}`);
-    throw new FlotillaError('CHECK_FAILED', `the backup in ${home.dir} is damaged; create a new backup`);
+    throw new FlotillaError(
+      'CHECK_FAILED',
+      `the backup in ${home.dir} is damaged; create a new backup with \`flotilla backup create --new-generation\``,
+    );
   }
   warnIfIncomplete(home);
   return {
@@ -68,6 +71,6 @@ function verified(home: DataDir): Verified {
 export function warnIfIncomplete(home: DataDir): void {
   if (!loadManifest(home).isComplete)
     note(
-      'warning: this backup lacks messages whose queue files were missing on every reachable broker and in the archive, if there is one; back up into a new folder once `flotilla cluster health` reports no missing queue files',
+      'warning: this backup lacks messages whose queue files were missing on every reachable broker and in the archive, if there is one; run `flotilla backup create` with --new-generation once `flotilla cluster health` reports no missing queue files',
     );
 }

@@ -80,7 +80,7 @@ export class BackupDir implements Disposable {
     if (mark === undefined)
       throw new FlotillaError(
         'DATA_CORRUPT',
-        `cannot tell where the backup in ${home.dir} ends, because its flush mark is unreadable; back up into a new folder`,
+        `cannot tell where the backup in ${home.dir} ends, because its flush mark is unreadable`,
       );
     const { index, term, end, chain } = decodeFlushMark(mark.payload);
     this.#last = { index, term, end, chain };
@@ -106,7 +106,7 @@ export class BackupDir implements Disposable {
     if (index !== this.#last.index + 1 || !previousChainAt(data).equals(this.#last.chain))
       throw new FlotillaError(
         'DATA_CORRUPT',
-        `the log of the broker group diverges from this backup at entry ${index}, which happens after a recovery or a restore; back up into a new folder`,
+        `the log of the broker group diverges from this backup at entry ${index}, which happens after a recovery or a restore`,
       );
     const { file, base } = this.#segment(offset, bytes);
     file.write(data, offset - base);

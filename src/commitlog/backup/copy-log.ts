@@ -4,7 +4,7 @@ import { withFile } from '../../runtime/disk.ts';
 import { loadState } from '../floor/boundary-states.ts';
 import { decodeSeedOffer } from '../floor/seed-payload.ts';
 import { listSegments, paths, type DataDir } from '../format/paths.ts';
-import { BackupDir, beginBackup, namesIn } from './backup-dir.ts';
+import { BackupDir, beginBackup, namesIn, type LogOwner } from './backup-dir.ts';
 import { loadManifest, manifestName } from './queue-manifest.ts';
 import { journalName } from './restore-journal.ts';
 
@@ -21,6 +21,7 @@ const ownNames: ReadonlySet<string> = new Set([
   'floor',
   'hardstate',
   'flushmark',
+  'identity.tmp',
   'queues',
   manifestName,
   journalName,
@@ -41,7 +42,7 @@ export async function openBackup(home: DataDir, source: CopySource): Promise<Bac
   if (!home.disk.exists(paths.identity(home.dir))) await begin(home, source);
   const backup = new BackupDir(home);
   try {
-    checkOwner(backup, source.extent);
+    checkOwner(backup.identity, source.extent);
     loadManifest(home);
     checkContinuity(backup, source.extent);
     return backup;
@@ -113,8 +114,8 @@ async function begin(home: DataDir, { extent, read }: CopySource): Promise<void>
   beginBackup(home, { clusterId, groupId, segmentBytes, format }, floor);
 }
 
-function checkOwner(backup: BackupDir, extent: LogExtent): void {
-  const { identity } = backup;
+/** @throws FlotillaError USAGE if the backup belongs to another cluster or broker group */
+export function checkOwner(identity: LogOwner, extent: LogExtent): void {
   const facts = [
     ['cluster', identity.clusterId, extent.cluster],
     ['broker group', identity.groupId, extent.group],
@@ -137,11 +138,11 @@ export function checkContinuity(backup: BackupDir, extent: LogExtent): void {
   if (index > extent.endIndex)
     throw new FlotillaError(
       'CHANGE_REFUSED',
-      'the log of the broker group is shorter than this backup, which happens after a recovery or a restore; back up into a new folder',
+      'the log of the broker group is shorter than this backup, which happens after a recovery or a restore',
     );
   if (decodeSeedOffer(extent.floor).floor.index > index)
     throw new FlotillaError(
       'CHANGE_REFUSED',
-      'cannot continue this backup, because the broker group has deleted messages that were not backed up yet; back up into a new folder',
+      'cannot continue this backup, because the broker group has deleted messages that were not backed up yet',
     );
 }

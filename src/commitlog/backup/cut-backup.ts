@@ -8,6 +8,20 @@ import { checkEmpty, saveFloorState } from './copy-log.ts';
 import { loadManifest } from './queue-manifest.ts';
 import { copyQueueFolders } from './restore.ts';
 
+/** Reads a backup's log, and returns the times that `cutBackup` accepts. */
+export function restorablePeriod(
+  source: DataDir,
+): { readonly fromMs: number; readonly toMs: number } | undefined {
+  const { endIndex } = loadManifest(source);
+  let fromMs: number | undefined;
+  let toMs = 0;
+  walkLog(source, ({ index, storeTimestampMs }) => {
+    if (index >= endIndex) fromMs ??= storeTimestampMs;
+    toMs = storeTimestampMs;
+  });
+  return fromMs === undefined ? undefined : { fromMs, toMs };
+}
+
 /**
  * Copies a verified backup into an empty folder, without the entries after a time.
  * @throws FlotillaError USAGE if the backup does not cover that time

@@ -46,7 +46,7 @@ export function loadManifest(home: DataDir): Manifest {
     return { endIndex: 0, files: [], isComplete: true };
   throw new FlotillaError(
     'DATA_CORRUPT',
-    `${path} is missing, which happens if an older release started the backup; back up into a new folder`,
+    `${path} is missing, which happens if an older release started the backup; \`flotilla backup create\` starts a new generation`,
   );
 }
 

@@ -1,14 +1,19 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { LogExtent } from '../../model/log-copy.ts';
 import { decodeSeedOffer } from '../floor/seed-payload.ts';
-import { listSegments, paths, type DataDir } from '../format/paths.ts';
+import { paths, type DataDir } from '../format/paths.ts';
 import type { BackupDir } from './backup-dir.ts';
 import { checkContinuity, copyLog, openBackup } from './copy-log.ts';
 import { copyQueueFiles, type QueueSource } from './copy-queue-files.ts';
 
 const attemptsMax = 5;
 
-interface BackupEvents {
+export interface BackupResult {
+  readonly extent: LogExtent;
+  readonly lastIndex: number;
+}
+
+export interface BackupEvents {
   readonly onQueueFiles: (doneBytes: number, totalBytes: number) => void;
   readonly onLog: (doneBytes: number, index: number, endIndex: number) => void;
   readonly onRestart: () => void;
@@ -22,7 +27,8 @@ export async function runBackup(
   home: DataDir,
   source: QueueSource,
   events: BackupEvents,
-): Promise<{ readonly extent: LogExtent; readonly lastIndex: number }> {
+): Promise<BackupResult> {
+  await removeDiscardedLog(home);
   const isNew = !home.disk.exists(paths.identity(home.dir));
   for (let attempt = 1; attempt <= attemptsMax; attempt++) {
     if (attempt > 1) events.onRestart();
@@ -43,7 +49,7 @@ export async function runBackup(
         if (opened !== undefined) checkContinuity(opened, current);
         throw error;
       }
-      await discardLog(home, floor.end);
+      await discardLog(home);
     }
   }
   throw new FlotillaError(
@@ -52,11 +58,21 @@ export async function runBackup(
   );
 }
 
-/** Keeps the queue files, which the next attempt reuses. The identity file goes first, because it marks the folder as a backup. */
-async function discardLog(home: DataDir, floorPosition: number): Promise<void> {
+const discardedIdentity = (dir: string): string => `${paths.identity(dir)}.discarded`;
+
+/** Keeps the queue files, which the next attempt reuses. After a crash, the renamed identity file lets the next run finish. */
+async function discardLog(home: DataDir): Promise<void> {
   const { disk, dir } = home;
-  await disk.removeTree(paths.identity(dir));
+  if (!disk.exists(paths.identity(dir))) return disk.removeTree(paths.segments(dir));
+  disk.rename(paths.identity(dir), discardedIdentity(dir));
+  return removeDiscardedLog(home);
+}
+
+async function removeDiscardedLog({ disk, dir }: DataDir): Promise<void> {
+  if (!disk.exists(discardedIdentity(dir))) return;
   disk.syncDirectory(dir);
-  for (const base of listSegments(home)) disk.remove(paths.segment(dir, base));
-  await disk.removeTree(paths.boundaryState(dir, floorPosition));
+  await disk.removeTree(paths.segments(dir));
+  disk.syncDirectory(dir);
+  disk.remove(discardedIdentity(dir));
+  disk.syncDirectory(dir);
 }

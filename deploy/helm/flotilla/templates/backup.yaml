@@ -1,5 +1,6 @@
 {{- with .Values.backup }}
 {{- if .enabled }}
+{{- $keep := empty .keep | ternary "" (print " --keep " .keep) }}
 {{- $directory := .directory | default (include "flotilla.cluster" $) -}}
 apiVersion: batch/v1
 kind: CronJob
@@ -27,7 +28,7 @@ spec:
           # One pod backs up all broker groups, so a ReadWriteOnce volume is enough.
           containers:
             {{- range $name, $_ := $.Values.brokerGroups }}
-            {{- include "flotilla.cliContainer" (list $ $name (printf "backup create /var/lib/flotilla-backup/%s/%s --group %s" $directory $name $name)) | nindent 12 }}
+            {{- include "flotilla.cliContainer" (list $ $name (printf "backup create /var/lib/flotilla-backup/%s/%s --group %s%s" $directory $name $name $keep)) | nindent 12 }}
                 - { name: backup, mountPath: /var/lib/flotilla-backup }
             {{- end }}
           volumes:
