@@ -103,15 +103,16 @@ const memoryBudget = key(bytes('32MiB', '1TiB', '512MiB').optional(), {
 const stopTimeout = key(duration('1s', '1h', '15s'), {
   type: 'duration',
   about:
-    "Timeout for a graceful shutdown. When it expires, the process exits immediately with code 1. Must be shorter than the supervisor's grace period (30s in Kubernetes).",
+    "Timeout for a graceful shutdown. When it expires, the process exits immediately with code 1. The supervisor's grace period must cover it and, on a broker, `drainTimeout`.",
   fallback: '15s',
   show: formatDuration,
 });
-const drainTimeout = key(duration('0s', '1h', '28s'), {
+// The default covers the classic clients' 30-second route refresh, and the time to update the routes.
+const drainTimeout = key(duration('0s', '1h', '35s'), {
   type: 'duration',
   about:
     'How long a broker keeps serving its classic clients after SIGTERM, so that they can move to other brokers. `stopTimeout` starts afterwards. 0s disables the wait.',
-  fallback: '28s',
+  fallback: '35s',
   show: formatDuration,
 });
 const logLevel = key(LEVEL, {

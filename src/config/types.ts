@@ -323,6 +323,6 @@ export interface ProcessSettings {
 }
 
 export interface BrokerProcessSettings extends ProcessSettings {
-  /** How long classic clients may take to move away after SIGTERM. @default 28 s */
+  /** How long classic clients may take to move away after SIGTERM. @default 35 s */
   readonly drainTimeoutMs: number;
 }

@@ -169,7 +169,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     ],
     transactions: { firstCheckMs: 2000, checkIntervalMs: 3000, maxTransactionAgeMs: 3_600_000 },
     logLevel: 'warn',
-    drainTimeoutMs: 28_000,
+    drainTimeoutMs: 35_000,
     stopTimeoutMs: 15_000,
   });
 });

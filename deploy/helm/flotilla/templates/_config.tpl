@@ -49,10 +49,6 @@ peerTls:
 {{- range $protocol, $port := include "flotilla.protocolPorts" $root | fromYaml }}
   {{- $_ = set $config $protocol (dict "listen" (print "0.0.0.0:" $port)) }}
 {{- end }}
-{{- if eq ($root.Values.classicRoutes | default "service") "pods" }}
-  {{- /* Classic clients refresh their routes every 30 s. */}}
-  {{- $_ = set $config "drainTimeout" "35s" }}
-{{- end }}
 {{- with include "flotilla.archiveConfig" $root | fromYaml }}{{ $_ = set $config "archive" . }}{{ end }}
 {{- with ($root.Values.site).name }}{{ $_ = set $config "site" . }}{{ end }}
 {{- $classic := list }}
