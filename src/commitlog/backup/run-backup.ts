@@ -36,11 +36,14 @@ export async function runBackup(
     const { floor } = decodeSeedOffer(extent.floor);
     const log = { extent, read: source.read };
     let opened: BackupDir | undefined;
-    try {
+    const copy = async (): Promise<BackupResult> => {
       using backup = await openBackup(home, log);
       opened = backup;
       await copyLog(backup, log, (bytes) => events.onLog(bytes, backup.last.index, extent.endIndex));
       return { extent, lastIndex: backup.last.index };
+    };
+    try {
+      return await copy();
     } catch (error) {
       const current = await source.describe();
       const isOvertaken = decodeSeedOffer(current.floor).floor.index > (opened?.last ?? floor).index;
