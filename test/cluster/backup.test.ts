@@ -67,6 +67,7 @@ async function startAsPrinted(t: ExecutionContext, dir: string): Promise<void> {
     'broker-0',
   ];
   const { stderr } = await flotilla(order);
+  t.regex(stderr, /reset broadcasting consumers/);
   const printed = /`flotilla (broker start .*)`/.exec(stderr)?.[1] ?? '';
   const client = `127.0.0.1:${await freePort()}`;
   const peer = `127.0.0.1:${await freePort()}`;

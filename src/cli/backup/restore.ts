@@ -16,6 +16,7 @@ import { newHistoryRecord } from '../../store/begin-history.ts';
 import { relaxHeapGrowth } from '../service/heap.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
+import { warnOfClientOffsets } from '../shared/new-history.ts';
 import { LoggedProgress } from '../shared/progress.ts';
 import { timeOf } from '../shared/time.ts';
 import { isUrl } from './open-archive.ts';
@@ -57,6 +58,7 @@ export async function restoreBackup(from: string, dataDir: string, options: Rest
   const restored = { dataDir: home.dir, cluster, group, name, ...(history !== undefined && { history }) };
   printObject(options, { ...restored, lastIndex, storedUntil, seconds }, home.dir);
   for (const warning of warnings) note(`warning: ${warning}`);
+  warnOfClientOffsets();
   if (cluster === source.cluster)
     note(
       'to return to service, start this broker with its usual configuration, and add the other brokers with `flotilla cluster add`; a standby or other broker that still has its old data replicates nothing until you run `flotilla broker rejoin` on it, and `flotilla cluster health` lists those steps',

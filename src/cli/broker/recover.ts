@@ -12,6 +12,7 @@ import {
 } from '../cluster/survivors.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
+import { warnOfClientOffsets } from '../shared/new-history.ts';
 import { count, several } from '../shared/table.ts';
 
 interface RecoverOptions extends BrokerGroupOptions, OutputOptions {
@@ -55,6 +56,7 @@ export async function recoverGroup(options: RecoverOptions): Promise<void> {
   if (options.dryRun) return;
   if (!options.yes) await confirm(`make "${chosen.broker}" the only member`, name);
   await broker.recoverGroup(name, { ignoreOpenPorts, force });
+  warnOfClientOffsets();
   note(
     `"${chosen.broker}" is now the leader and only member of broker group "${name}"; next, add brokers with empty disks: \`flotilla cluster add NAME HOST:PORT --promote\``,
   );

@@ -27,6 +27,10 @@ export async function drainGroup(wanted: string, options: ChangeOptions): Promis
   const view = await fetchView(options);
   const name = groupName(view.groups, wanted);
   const total = topicsOf(view, name).length;
+  if (isIn(view, name, 'open'))
+    note(
+      `to remove "${name}", use \`flotilla cluster decommission ${name}\` without a drain, because drained topics cannot keep their leases when they move`,
+    );
   if (options.dryRun) {
     requireDrainable(view, name);
     printChange(name, `route new messages for ${several(total, 'topic')} to other broker groups`, options);

@@ -14,6 +14,7 @@ import {
 } from '../cluster/survivors.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printList } from '../shared/format.ts';
+import { warnOfClientOffsets } from '../shared/new-history.ts';
 import { count } from '../shared/table.ts';
 import { consequences, decide, planCompletion, planWhenNoticed, type Decision } from './failover-plan.ts';
 import { forAllGroups, selectedGroups, type SiteChangeOptions } from './groups.ts';
@@ -63,6 +64,7 @@ export async function failOver(site: string, options: FailoverOptions): Promise<
     .flatMap(({ members }) => members)
     .filter((each) => each.site === site && !each.alive))
     note(`"${name}" does not respond; start it, and run this command again to complete the failover`);
+  if (recovers) warnOfClientOffsets();
   note(
     outcomes.some(({ changed }) => changed)
       ? `site "${site}" is now active; before you start a broker of the old site, run \`flotilla broker rejoin\` on it`

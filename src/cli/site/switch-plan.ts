@@ -62,6 +62,19 @@ export function planSwitch(group: GroupMembers, site: string, { force }: { force
   };
 }
 
+/** An interrupted demotion can leave a broker outside its group. A switch only warns, because an operator may have removed it. */
+export function nonMemberWarnings(
+  { group, members }: GroupMembers,
+  registered: readonly { readonly name: string; readonly peerAddress: string; readonly live: boolean }[],
+): readonly string[] {
+  return registered
+    .filter(({ name, live }) => live && members.every((member) => member.name !== name))
+    .map(
+      ({ name, peerAddress }) =>
+        `"${name}" is running but is not a member; if an interrupted switch removed it, run \`flotilla cluster add ${name} ${peerAddress} --group ${group}\`, which keeps its data`,
+    );
+}
+
 /** Alternates promotions and demotions, so that the number of voters never falls below `wanted`. */
 function replacements(
   group: GroupMembers,

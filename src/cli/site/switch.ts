@@ -10,7 +10,7 @@ import { confirm } from '../shared/confirm.ts';
 import { note } from '../shared/format.ts';
 import { forAllGroups, selectedGroups, type SiteChangeOptions } from './groups.ts';
 import { printSites } from './status.ts';
-import { planSwitch } from './switch-plan.ts';
+import { nonMemberWarnings, planSwitch } from './switch-plan.ts';
 
 const pollMs = 200;
 
@@ -23,9 +23,8 @@ interface SwitchOptions extends SiteChangeOptions {
 /** Moves the voters of every broker group to a site, through ordinary membership changes. Changes nothing unless all groups can move. */
 export async function switchSite(site: string, options: SwitchOptions): Promise<void> {
   await using stack = new ResourceStack();
-  const clients = (await selectedGroups(options)).map(({ name }) =>
-    stack.use(brokerGroupClient(options, name)),
-  );
+  const selected = await selectedGroups(options);
+  const clients = selected.map(({ name }) => stack.use(brokerGroupClient(options, name)));
   const plans = await forAllGroups(
     clients.map(async (client) => ({ client, ...planSwitch(await client.members(), site, options) })),
   );
@@ -43,6 +42,10 @@ export async function switchSite(site: string, options: SwitchOptions): Promise<
     await setTimeout(options.routeWait);
   }
   const groups = await forAllGroups(plans.map(({ client, finish }) => execute(client, finish, execution)));
+  for (const group of groups) {
+    const registered = selected.find(({ name }) => name === group.group)?.brokers ?? [];
+    for (const warning of nonMemberWarnings(group, registered)) note(`warning: ${warning}`);
+  }
   note(`site "${site}" is ${steps.length === 0 ? 'already' : 'now'} active`);
   printSites(options, groups);
 }

@@ -16,7 +16,10 @@ test('a name that matches both a broker group and a broker must be disambiguated
   t.regex((await run('undrain', 'group:g0', '--dry-run')).stderr, /broker group "g0" is not drained/);
   t.regex((await run('drain', 'group:g0', '--turn-away')).stderr, /--turn-away applies only to brokers/);
   t.regex((await run('drain', 'group:g9')).stderr, /there is no broker group "g9"/);
-  t.regex((await run('drain', 'group:g0')).stderr, /does not use data format 4 yet/);
+  t.regex(
+    (await run('drain', 'group:g0')).stderr,
+    /decommission g0` without a drain.*does not use data format 4 yet/s,
+  );
 });
 
 test('a mistyped name is compared with both brokers and broker groups', async (t) => {

@@ -8,7 +8,7 @@ import {
   planWhenNoticed,
 } from '../../../src/cli/site/failover-plan.ts';
 import { siteRows } from '../../../src/cli/site/status.ts';
-import { planSwitch } from '../../../src/cli/site/switch-plan.ts';
+import { nonMemberWarnings, planSwitch } from '../../../src/cli/site/switch-plan.ts';
 import { findingsOf } from '../../../src/client/admin/findings.ts';
 import type { GroupMember, GroupMembers } from '../../../src/model/members.ts';
 import { systemClock, type Clock } from '../../../src/runtime/clock.ts';
@@ -226,4 +226,11 @@ test('health advises resuming a switch if an even number of voters spans two sit
     )?.next ?? '';
   t.regex(advice('dr'), /^if `flotilla site switch` was interrupted, run it again/);
   t.regex(advice('default'), /^add or remove a voter/);
+});
+
+test('a switch names the running brokers that an interrupted demotion may have removed', (t) => {
+  const registered = ['a', 'x', 'y'].map((name) => ({ name, peerAddress: `${name}:1`, live: name !== 'y' }));
+  const warnings = nonMemberWarnings(sited(voters), registered);
+  t.is(warnings.length, 1);
+  t.regex(warnings.join(), /`flotilla cluster add x x:1 --group g0`/);
 });
