@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
-import { root } from './helm.ts';
+import { root } from '../tidy/sources.ts';
 
 const { drainTimeoutMs, stopTimeoutMs } = resolveBrokerConfig({
   file: join(root, 'deploy/systemd/broker.yaml'),
