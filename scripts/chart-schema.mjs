@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { groupSchema, topicSchema, userSchema } from '../dist/src/cli/apply/schema.js';
 import { brokerKeys, namesrvKeys } from '../dist/src/config/keys.js';
-import { bytesPattern, durationPattern } from '../dist/src/model/unit-syntax.js';
+import { bytesPattern, durationPattern, perSecondPattern } from '../dist/src/model/unit-syntax.js';
 import { userPattern } from '../dist/src/model/access.js';
 import { optionalProtocols } from '../dist/src/net/optional-ports.js';
 import { certificateClaims } from '../dist/src/net/socket-security.js';
@@ -33,6 +33,7 @@ const avoidStep = String.raw`\s*${durationPattern}=\s*${durationPattern}`;
 const parsedTypes = {
   duration: matching(durationPattern).meta({ id: 'duration' }),
   size: matching(bytesPattern).meta({ id: 'size' }),
+  'size per second': matching(`${bytesPattern}(${perSecondPattern})?`),
   'list of host:port': z.union([addresses, z.array(addresses)]),
   'list of LATENCY=TIME': matching(`${avoidStep}(,${avoidStep})*`),
 };
@@ -44,7 +45,7 @@ function configValue({ schema: declared, type }) {
   const schema = declared instanceof z.ZodOptional ? declared.unwrap() : declared;
   if (type === 'true|false') return z.boolean();
   if (schema instanceof z.ZodEnum) return schema;
-  if (type === 'duration' || type === 'size') return parsedTypes[type];
+  if (type === 'duration' || type === 'size' || type === 'size per second') return parsedTypes[type];
   return z.union([...alternatives(schema, type), empty]);
 }
 

@@ -310,7 +310,7 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     mode,
     isStandby: () => replica.isStandby,
     isRetired: () => replica.store.state.brokerGroups.modeOf(config.group) === 'retired',
-    delayMsMax: config.maxDelayMs,
+    delayMsMax: () => config.maxDelayMs,
     wallMs: () => replica.time.clock.wallMs(),
     local: {
       secrets: security.secrets,

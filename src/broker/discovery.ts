@@ -8,6 +8,7 @@ import type { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
 import { Registrar } from './registration/registrar.ts';
 import type { Replica } from './replica/replica.ts';
 import type { ShutdownDrain } from './shutdown-drain.ts';
+import { limits } from '../gateway/validate/limits.ts';
 
 /** The maximum time for which a starting broker delays opening its client port while it waits for a NameServer to respond. */
 const firstResponseMs = 1000;
@@ -66,6 +67,7 @@ export function startDiscovery(
         broker: config.name,
         clientAddress: own.clientAddress,
         peerAddress: own.peerAddress,
+        ...(config.maxDelayMs !== limits.delayMs && { maxDelayMs: config.maxDelayMs }),
       },
       state: () => ({
         ...node.soft,

@@ -61,7 +61,13 @@ export type {
   SearchProgress,
 } from './admin/types/messages.ts';
 export type { MqttAdmin, MqttPage, MqttTarget, RetainedFilter, SessionFilter } from './admin/types/mqtt.ts';
-export type { BalancedTopic, BalanceOptions, NewTopic, SpreadTopic } from './admin/types/topics.ts';
+export type {
+  BalancedTopic,
+  BalanceOptions,
+  NewTopic,
+  SpreadTopic,
+  WithRates,
+} from './admin/types/topics.ts';
 export type { UserChange, Users } from './admin/types/users.ts';
 export type { PartialOptions } from './arguments/options.ts';
 export type {

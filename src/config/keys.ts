@@ -10,7 +10,7 @@ import { flag, key, lowerCase, type Key, wordsOf } from './key.ts';
 import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
 import { consumerGroupKeys } from './consumer-group-keys.ts';
-import { bytes, bytesOrUnlimited, duration, formatByteLimit } from './quantity.ts';
+import { bytes, bytesOrUnlimited, bytesPerSecond, duration, formatByteLimit } from './quantity.ts';
 import { securityKeys } from './security-keys.ts';
 import { formatBytes, formatDuration } from '../model/unit-syntax.ts';
 import { quotaKeys } from './quota-keys.ts';
@@ -89,7 +89,7 @@ const internalAddresses = key(ADDRESSES, {
 const maxDelay = key(duration('1s', '36500d', '40d'), {
   type: 'duration',
   about:
-    'Maximum delay of a delayed message. Must be the same on all brokers and NameServers, because clients can send through any of them.',
+    'Maximum delay of a delayed message. Set it on all brokers. A NameServer uses their value, and its own only if they have the default.',
   fallback: '40d',
   show: formatDuration,
 });
@@ -253,8 +253,8 @@ export const brokerKeys = {
       'With fsync, a message is acknowledged after a majority of brokers has synced it to disk. With page-cache, it is written but not synced, so acknowledged messages can be lost if a majority loses power.',
     fallback: 'fsync',
   }),
-  'commitLog.scrubBytesPerSecond': key(bytes('0B', '1GiB', '2MiB'), {
-    type: 'size',
+  'commitLog.scrubBytesPerSecond': key(bytesPerSecond('0B', '1GiB', '2MiB'), {
+    type: 'size per second',
     about:
       'Bytes per second that each of the three background scrubbers reads to find and repair damaged data. They check sealed segments, queue files and all other files. 0B disables scrubbing.',
     fallback: '2MiB',

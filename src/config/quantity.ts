@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { formatBytes, parseBytes, parseDuration } from '../model/unit-syntax.ts';
+import { amountPerSecond, formatBytes, parseBytes, parseDuration } from '../model/unit-syntax.ts';
 
 type Range = readonly [least: string, most: string, example: string];
 
@@ -20,6 +20,8 @@ export function quantity(
 
 export const duration = (...range: Range): z.ZodType<number> => quantity(parseDuration, range);
 export const bytes = (...range: Range): z.ZodType<number> => quantity(parseBytes, range);
+export const bytesPerSecond = (...range: Range): z.ZodType<number> =>
+  quantity((text) => parseBytes(amountPerSecond(text)), range);
 
 export const bytesOrUnlimited = (least: string): z.ZodType<number> =>
   quantity(

@@ -71,8 +71,8 @@ export const errorCodes = {
   },
   TOPIC_EXISTS: {
     retry: 'no',
-    meaning: 'The topic already exists with different settings.',
-    next: 'view its settings with `flotilla topic describe NAME`; change them with `flotilla topic update NAME`',
+    meaning: 'The topic already exists, and a setting that the request names differs.',
+    next: 'view its settings with `flotilla topic describe NAME`; to use the topic as it is, omit the settings that differ',
   },
   TOPIC_FORBIDDEN: {
     retry: 'no',

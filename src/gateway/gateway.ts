@@ -44,8 +44,8 @@ export interface GatewayOptions extends ClientLimits {
   readonly audit?: AuditOutput;
   /** Counts the requests that are refused because a limit is reached. */
   readonly refusals?: Refusals;
-  /** How far in the future a delayed message's delivery time may be. @default 40 days */
-  readonly delayMsMax?: number;
+  /** Returns how far in the future a delayed message's delivery time may be. @default 40 days */
+  readonly delayMsMax?: () => number;
   /** Returns the current time in ms since 1970, against which delivery times are checked. @default the backend's clock */
   readonly wallMs?: () => number;
   /** Returns this broker's mode, which says whether the broker is drained. @default always `open` */
@@ -106,7 +106,9 @@ export class Gateway {
       filters: new FilterCache(),
       earlyConsumers: new EarlyConsumers(clock),
       refusals: options.refusals ?? new Refusals(),
-      delayMsMax: options.delayMsMax ?? limits.delayMs,
+      get delayMsMax() {
+        return options.delayMsMax?.() ?? limits.delayMs;
+      },
       wallMs,
       local: options.local ?? {},
     };

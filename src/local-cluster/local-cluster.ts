@@ -11,7 +11,7 @@ import { HeldPorts } from './ports.ts';
 import { LocalProcess, type ProcessSpec } from './process.ts';
 import type { BrokerStatus } from '../model/brokers.ts';
 import type { BrokerGroupInfo, ClusterView } from '../model/cluster.ts';
-import type { TopicConfig } from '../model/topics.ts';
+import type { TopicConfig, TopicUpdate } from '../model/topics.ts';
 import { plainDialer } from '../net/dialer.ts';
 import type { OptionalAddresses } from '../net/optional-ports.ts';
 
@@ -238,17 +238,17 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   /**
-   * Creates a topic unless it exists. The default type is NORMAL.
+   * Creates a topic unless it exists. The default type is NORMAL, and `type: undefined` lets the cluster choose.
    * @param brokerGroups the broker groups that host the topic, in the syntax of `flotilla topic create --groups`.
    * By default, the broker group with the fewest topics hosts the topic.
    */
   async createTopic(
-    topic: Pick<TopicConfig, 'name' | 'queues'> & Partial<TopicConfig>,
+    topic: TopicUpdate & Pick<TopicConfig, 'placement'>,
     brokerGroups: readonly string[] = [],
   ): Promise<void> {
     const { groups: count = 1, dialer = plainDialer } = this.#options;
     using admin = new AdminClient({ addresses: this.brokers.map((broker) => broker.clientAddress), dialer });
-    const config = { type: 'NORMAL', permission: 'READ_WRITE', ...topic } as const;
+    const config = { type: 'NORMAL', ...topic } as const;
     const isReady = (group: BrokerGroupInfo): boolean =>
       brokerGroups.length === 0 || canShare(group, config.type);
     if (count > 1) await waitForView(admin, ({ groups }) => groups.filter(isReady).length >= count);

@@ -1,7 +1,7 @@
 // The form in which topics.ts and groups.ts declare their settings, and the operations that work for any setting.
 import { periodProblem, periodForJson } from './periods.ts';
 import { parseRetryPolicy, formatRetryPolicy, type RetryPolicy } from './retry-policy.ts';
-import { parseBytes, parsePeriod, formatPeriod, formatBytes } from './unit-syntax.ts';
+import { amountPerSecond, parseBytes, parsePeriod, formatPeriod, formatBytes } from './unit-syntax.ts';
 
 export type SettingValue = string | number | boolean | RetryPolicy;
 
@@ -121,8 +121,13 @@ export function parseValue(setting: Kind, text: string): SettingValue | undefine
   if (setting.kind === 'switch') return [true, false].find((value) => String(value) === text);
   if (setting.kind === 'period') return parsePeriod(text);
   if (setting.kind === 'retry') return parseRetryPolicy(text);
-  if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
-  return setting.kind === 'size' ? parseBytes(text) : undefined;
+  const amount = isQuota(setting) ? amountPerSecond(text) : text;
+  if (/^\d+$/.test(amount) && Number.isSafeInteger(Number(amount))) return Number(amount);
+  return setting.kind === 'size' ? parseBytes(amount) : undefined;
+}
+
+export function isQuota(setting: Kind): boolean {
+  return 'noun' in setting && setting.noun === 'quota';
 }
 
 /** Formats a value in the syntax that `parseValue` accepts. Plain numbers and booleans keep their type, for JSON and YAML. */

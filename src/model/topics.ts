@@ -26,7 +26,8 @@ export const permissions: readonly Permission[] = ['NONE', 'READ', 'WRITE', 'REA
 
 /**
  * A topic accepts only messages of its own type, except from classic producers. A MIXED topic accepts normal, delayed and
- * transactional messages. A MIXED_FIFO topic is a FIFO topic that also accepts those three types.
+ * transactional messages. A MIXED_FIFO topic is a FIFO topic that also accepts those three types. A PRIORITY topic also accepts
+ * normal and delayed messages.
  */
 export type TopicType = MessageType | 'MIXED' | 'MIXED_FIFO';
 export type Permission = 'NONE' | 'READ' | 'WRITE' | 'READ_WRITE';
@@ -115,7 +116,7 @@ const table = {
   type: {
     kind: 'choice',
     choices: topicTypes,
-    default: 'NORMAL',
+    default: 'MIXED',
     isRequired: true,
     flag: 'type',
     argument: 'type',
@@ -336,10 +337,12 @@ export function namesRetention(settings: TopicRetentionChange): boolean {
 
 const mixedTypes: readonly MessageType[] = ['NORMAL', 'DELAY', 'TRANSACTION'];
 const mixedFifoTypes: readonly MessageType[] = [...mixedTypes, 'FIFO'];
+const priorityTypes: readonly MessageType[] = ['PRIORITY', 'NORMAL', 'DELAY'];
 
 /** Returns the types of message that a topic of this type accepts. */
 export function acceptedTypes(type: TopicType): readonly MessageType[] {
   if (type === 'MIXED_FIFO') return mixedFifoTypes;
+  if (type === 'PRIORITY') return priorityTypes;
   return type === 'MIXED' ? mixedTypes : [type];
 }
 
@@ -351,6 +354,19 @@ export function accepts(type: TopicType, message: MessageType): boolean {
 /** Whether an update may set the type `wanted` on a topic of this type. */
 export function canBecome(type: TopicType, wanted: TopicType): boolean {
   return type === wanted || (wanted === 'MIXED' && mixedTypes.some((mixed) => mixed === type));
+}
+
+/** Returns a `flotilla topic update` command for an error message, quoted so that it can be pasted into a shell. */
+export function updateCommand(name: string, flags: string): string {
+  return `\`flotilla topic update ${name.includes('|') ? `'${name}'` : name} ${flags}\``;
+}
+
+/** Explains how to send a type of message that the topic refuses. It recommends a conversion only if that would help. */
+export function typeAdvice({ name, type }: Pick<TopicConfig, 'name' | 'type'>, message: MessageType): string {
+  const suitable = accepts('MIXED', message) ? 'MIXED' : message;
+  return canBecome(type, suitable)
+    ? `convert it with ${updateCommand(name, `--type ${suitable}`)}`
+    : `create another topic with \`flotilla topic create NAME --type ${suitable}\``;
 }
 
 /** Whether a topic of this type delivers each message group in order. Comments call every such topic a FIFO topic. */

@@ -115,3 +115,11 @@ export function formatPeriod(periodMs = 0, unlimited: 'forever' | 'never' = 'for
   if (periodMs === 0) return 'default';
   return periodMs === Infinity ? unlimited : formatDuration(periodMs);
 }
+
+/** The optional suffix of a rate, in the same form as `durationPattern`. */
+export const perSecondPattern: string = String.raw`\s*/\s*(s|sec|second)`;
+
+/** Returns the amount of a rate, such as `100` for `100/s`. Any other text is returned unchanged. */
+export function amountPerSecond(text: string): string {
+  return text.replace(new RegExp(`${perSecondPattern}$`), '');
+}

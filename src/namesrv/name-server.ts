@@ -102,7 +102,7 @@ export class NameServer implements AsyncDisposable {
       logger,
       audit: auditOutput(`NameServer ${hostname()}:${splitAddress(listen).port}`, auditLogger),
       refusals,
-      delayMsMax: config.maxDelayMs,
+      delayMsMax: () => registry.maxDelayMs ?? config.maxDelayMs,
       local: { secrets: security.secrets, diagnostics: () => security.diagnostics(authenticator) },
     });
     const service = new NameService({ clusterName, registry, gateway });

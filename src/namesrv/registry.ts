@@ -69,6 +69,7 @@ export class Registry {
   readonly #memoryMs: number;
   readonly #maxBrokers: number;
   #brokers = 0;
+  #maxDelayMs: number | undefined;
   #lastSweepMs: number;
 
   constructor(options: RegistryOptions) {
@@ -104,6 +105,11 @@ export class Registry {
     return this.#brokers;
   }
 
+  /** The largest `messages.maxDelay` that a registered broker has set. It remains while no broker is registered. */
+  get maxDelayMs(): number | undefined {
+    return this.#maxDelayMs;
+  }
+
   /**
    * Registers a broker, replacing any earlier registration with the same name.
    * @throws FlotillaError INVALID_ARGUMENT for a wrong cluster or an empty field, OVERLOADED if there are too many brokers
@@ -114,6 +120,7 @@ export class Registry {
     if (!group.members.has(identity.broker)) this.#brokers += 1;
     const entry: Entry = { identity, report, lastSeenMs: this.#now() };
     group.members.set(identity.broker, entry);
+    this.#refreshMaxDelay();
     this.#miss(report);
     this.#refresh(group);
     return entry;
@@ -163,6 +170,13 @@ export class Registry {
       this.#follow(group);
     }
     this.#publish();
+  }
+
+  #refreshMaxDelay(): void {
+    let largest = 0;
+    for (const { members } of this.#groups.values())
+      for (const { identity } of members.values()) largest = Math.max(largest, identity.maxDelayMs ?? 0);
+    if (this.#brokers > 0) this.#maxDelayMs = largest === 0 ? undefined : largest;
   }
 
   #check(identity: BrokerIdentityMessage): void {
@@ -229,6 +243,7 @@ export class Registry {
   #remove(group: Group, entry: Entry): void {
     group.members.delete(entry.identity.broker);
     this.#brokers -= 1;
+    this.#refreshMaxDelay();
   }
 
   /**

@@ -94,6 +94,19 @@ export function topicMessage({ placement, ...settings }: TopicConfig): TopicSett
   };
 }
 
+/** Returns the settings that the caller of CreateTopic has chosen. */
+export function namedSettings(
+  message: TopicMessage | null,
+  omitted: readonly string[],
+): Partial<TopicValues> {
+  const config = topicFrom(message);
+  return valuesOf(topicSettings, (setting) =>
+    omitted.includes(setting.field) || (message?.[setting.field] ?? '') === ''
+      ? undefined
+      : currentValue(setting, config),
+  );
+}
+
 /** Parses a topic update from a protobuf message. Throws INVALID_ARGUMENT, naming the invalid field. */
 export function topicUpdateFrom(message: UpdateTopicRequest__Output): TopicUpdate {
   const { name, queues = 1 } = message;

@@ -6,6 +6,7 @@ import type {
   Flotilla,
   Message,
   NewTopic,
+  WithRates,
   Of,
   Telemetry,
 } from '../client/index.ts';
@@ -14,8 +15,8 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { startFakeBroker } from './fake-broker.ts';
 
 export interface FakeOptions extends Pick<ConnectOptions, 'namespace' | 'hooks' | 'telemetry'> {
-  /** Topics to create. A plain name creates a NORMAL topic. @default none */
-  readonly topics?: readonly (string | NewTopic)[] | undefined;
+  /** Topics to create. A plain name creates a MIXED topic. @default none */
+  readonly topics?: readonly (string | WithRates<NewTopic>)[] | undefined;
 }
 
 /** A client with its own in-process cluster. Closing the client also stops the cluster. */

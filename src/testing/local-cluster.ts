@@ -1,12 +1,12 @@
 import { LocalCluster as Processes } from '../local-cluster/local-cluster.ts';
-import { connect, type NewTopic } from '../client/index.ts';
+import { connect, type NewTopic, type WithRates } from '../client/index.ts';
 import { addressesOf } from '../net/optional-ports.ts';
 
 export interface LocalClusterOptions {
   /** The number of brokers. Three tolerate one failure, and five tolerate two. @default 3 */
   readonly brokers?: 1 | 3 | 5 | undefined;
-  /** Topics to create. A plain name creates a NORMAL topic. @default none */
-  readonly topics?: readonly (string | NewTopic)[] | undefined;
+  /** Topics to create. A plain name creates a MIXED topic. @default none */
+  readonly topics?: readonly (string | WithRates<NewTopic>)[] | undefined;
   /** Whether the brokers also serve MQTT, at `mqttAddresses`. @default false */
   readonly mqtt?: boolean | undefined;
   /** Whether the brokers also serve AMQP 1.0, at `amqpAddresses`. Its clients create topics on first use. @default false */
@@ -71,7 +71,7 @@ export async function startLocalCluster(options: LocalClusterOptions = {}): Prom
 
 async function createTopics(
   addresses: readonly string[],
-  topics: readonly (string | NewTopic)[],
+  topics: readonly (string | WithRates<NewTopic>)[],
 ): Promise<void> {
   if (topics.length === 0) return;
   await using flotilla = await connect({ addresses });

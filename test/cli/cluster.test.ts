@@ -101,7 +101,7 @@ test.serial('topics, messages and status over a cluster of one broker', async (t
   const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };
   const run = async (...args: readonly string[]): Promise<Run> => flotilla(args, env);
 
-  const created = await run('topic', 'create', 'orders', '--queues', '4');
+  const created = await run('topic', 'create', 'orders', '--type', 'NORMAL', '--queues', '4');
   t.like(created, { code: 0, stdout: 'orders\n' });
   t.regex(created.stderr, /^topic "orders" is ready: NORMAL, 4 queues/m);
   t.like(await run('topic', 'create', 'orders', '--queues', '4'), { code: 0 }, 'a retry succeeds');
@@ -169,11 +169,11 @@ test.serial('topics, messages and status over a cluster of one broker', async (t
   t.is((await run('topic', 'create', alerts, '--type', 'PRIORITY', '--queues', '3')).code, 0);
   for (const priority of ['0', '9', '1', '2'])
     t.is((await run('produce', alerts, priority, '--priority', priority)).code, 0);
-  t.is((await run('produce', alerts, 'none')).code, 1, 'a message without a priority');
+  t.is((await run('produce', alerts, 'none')).code, 0, 'a message without a priority');
   const urgent = jsonLines((await run('consume', alerts, '-g', 'tenant%pagers', '--json')).stdout);
   t.deepEqual(
     urgent.map(({ body }) => body),
-    ['9', '2', '1', '0'],
+    ['9', '2', '1', '0', 'none'],
   );
 
   const status: unknown = JSON.parse((await run('cluster', 'status', '--json')).stdout);

@@ -197,7 +197,10 @@ test('mutually exclusive options are refused before the cluster is contacted', a
 test('a count of one is singular', async (t) => {
   await using gateway = await startGateway();
   const run = (...args: string[]) => flotilla(args, { FLOTILLA_NAMESRV: gateway.address });
-  t.regex((await run('topic', 'create', 'orders', '--queues', '1')).stderr, /NORMAL, 1 queue\b/);
+  t.regex(
+    (await run('topic', 'create', 'orders', '--type', 'NORMAL', '--queues', '1')).stderr,
+    /NORMAL, 1 queue\b/,
+  );
   const config = { name: 'orders', type: 'NORMAL', queues: 1, permission: 'READ_WRITE' } as const;
   const queues = [{ queueId: 0, minOffset: 0, maxOffset: 1 }];
   gateway.backend.describeTopic = () => Promise.resolve(done({ config, queues, pending: 0, expired: 0 }));

@@ -63,7 +63,7 @@ test('a MIXED_FIFO topic keeps a message group in order among other messages', a
 });
 
 test('the error for a delayed message in a NORMAL topic recommends a conversion that works', async (t) => {
-  const { flotilla } = await brokerWith(t, 'orders');
+  const { flotilla } = await brokerWith(t, { name: 'orders', type: 'NORMAL' });
   await t.throwsAsync(flotilla.send('orders', 'a', { delayMs: 60_000 }), { message: /--type MIXED/ });
   t.like(await flotilla.admin.updateTopic({ name: 'orders', type: 'MIXED' }), { type: 'MIXED' });
   t.truthy((await flotilla.send('orders', 'a', { delayMs: 60_000 })).recallHandle);

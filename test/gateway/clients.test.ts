@@ -117,7 +117,7 @@ test('Java: no queue has an unspecified permission or message type; C#: each bro
     const { messageQueues } = await call(gateway, 'QueryRoute', { topic });
     for (const queue of messageQueues) {
       t.is(queue.permission, 'READ_WRITE');
-      t.deepEqual(queue.acceptMessageTypes, [type]);
+      t.deepEqual(queue.acceptMessageTypes, type === 'PRIORITY' ? [type, 'NORMAL', 'DELAY'] : [type]);
       t.is(queue.broker?.endpoints?.addresses.length, 1);
       t.true((queue.broker?.endpoints?.addresses[0]?.port ?? 0) > 0);
     }

@@ -82,7 +82,12 @@ test('if the delivery time occurs twice, the limit check and the leader use the 
     nowMs: 0,
     delayMsMax: 7002,
   });
-  t.like(late, { ok: false, rejected: { message: 'the delivery time is more than 7002ms in the future' } });
+  t.like(late, {
+    ok: false,
+    rejected: {
+      message: 'the delivery time is more than 7002ms in the future; raise messages.maxDelay on the brokers',
+    },
+  });
 });
 
 test('a delivery time beyond the limit is refused; the limit can be set', async (t) => {
@@ -90,18 +95,18 @@ test('a delivery time beyond the limit is refused; the limit can be set', async 
   t.is((await call(gateway, 'SendMessage', { messages: [delayed(40 * day - 10)] })).status?.code, 'OK');
   const refusal = {
     code: 'ILLEGAL_DELIVERY_TIME',
-    message: 'the delivery time is more than 40d in the future',
+    message: 'the delivery time is more than 40d in the future; raise messages.maxDelay on the brokers',
   };
   const response = await call(gateway, 'SendMessage', { messages: [delayed(40 * day + 10)] });
   t.deepEqual(response.status as unknown, refusal);
   t.deepEqual(response.entries[0]?.status as unknown, refusal);
   t.is(response.entries[0]?.recallHandle, '');
 
-  await using strict = await delayGateway({ delayMsMax: 90_000 });
+  await using strict = await delayGateway({ delayMsMax: () => 90_000 });
   t.is((await call(strict, 'SendMessage', { messages: [delayed(80)] })).status?.code, 'OK');
   t.deepEqual((await call(strict, 'SendMessage', { messages: [delayed(100)] })).status as unknown, {
     code: 'ILLEGAL_DELIVERY_TIME',
-    message: 'the delivery time is more than 90s in the future',
+    message: 'the delivery time is more than 90s in the future; raise messages.maxDelay on the brokers',
   });
   t.is(strict.backend.storedIn('later').length, 1);
 });

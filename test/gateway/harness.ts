@@ -70,7 +70,7 @@ export interface TestGateway extends AsyncDisposable {
 export async function startGateway(
   options: ClientLimits & {
     readonly clock?: Clock;
-    readonly delayMsMax?: number;
+    readonly delayMsMax?: () => number;
     readonly hasTls?: boolean;
   } = {},
   authenticatorOf: (backend: FakeBackend) => Authenticator = () => noAuthentication,

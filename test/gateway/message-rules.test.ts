@@ -264,7 +264,10 @@ test('SendMessage: a delivery time lies at most 40 days ahead, to the millisecon
   for (const aheadMs of [-nowMs, -20_000, 0, limitMs]) t.true(delivered(aheadMs).ok, `${aheadMs} ms`);
   t.like(delivered(limitMs + 1), {
     ok: false,
-    rejected: { reason: 'deliveryTime', message: 'the delivery time is more than 40d in the future' },
+    rejected: {
+      reason: 'deliveryTime',
+      message: 'the delivery time is more than 40d in the future; raise messages.maxDelay on the brokers',
+    },
   });
 });
 

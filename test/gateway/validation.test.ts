@@ -18,10 +18,6 @@ const badMessages: Record<string, [Code__Output, Message]> = {
     'BAD_REQUEST',
     { ...system({ messageType: 'PRIORITY', priority: -1 }), topic: { name: 'priority' } },
   ],
-  'normal message to a priority topic': [
-    'MESSAGE_PROPERTY_CONFLICT_WITH_TYPE',
-    { ...system({}), topic: { name: 'priority' } },
-  ],
   'lite message': [
     'MESSAGE_PROPERTY_CONFLICT_WITH_TYPE',
     system({ messageType: 'LITE', liteTopic: 'chat-1' }),
@@ -99,6 +95,7 @@ for (const [title, [code, bad]] of Object.entries(badMessages))
 
 const goodMessages: Record<string, Message> = {
   'priority of a normal message, which means nothing there': system({ priority: 1 }),
+  'normal message to a priority topic': { ...system({}), topic: { name: 'priority' } },
   'priority message': { ...system({ messageType: 'PRIORITY', priority: 0 }), topic: { name: 'priority' } },
   'message of no type with a priority': {
     ...system({ messageType: 'MESSAGE_TYPE_UNSPECIFIED', priority: 2 ** 31 - 1 }),

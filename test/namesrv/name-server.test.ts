@@ -9,6 +9,8 @@ import type { QueryRouteResponse__Output } from '../../src/proto/gen/apache/rock
 import { loadService } from '../../src/proto/loader.ts';
 import { clusterName, identity, report, startNameServer, topic } from './support.ts';
 import { splitAddress } from '../../src/net/address.ts';
+import { connect } from '../../src/client/index.ts';
+import { startBroker } from '../fronts/broker.ts';
 
 const messaging = loadService('apache/rocketmq/v2/service.proto', 'apache.rocketmq.v2.MessagingService');
 
@@ -98,3 +100,21 @@ test('closing is idempotent', async (t) => {
   await using again = await startNameServer(server.address);
   t.is(again.address, server.address);
 });
+
+test.serial(
+  "a NameServer applies the brokers' messages.maxDelay to the sends that it forwards",
+  async (t) => {
+    t.timeout(120_000);
+    await using server = await startNameServer();
+    await startBroker(t, { sets: [`namesrv=${server.address}`, 'messages.maxDelay=100d'] });
+    await using flotilla = await connect({ addresses: server.address });
+    await flotilla.admin.createTopic({ name: 'reminders' }, { timeoutMs: 60_000 });
+    const send = (days: number) => flotilla.send('reminders', 'a', { delayMs: days * 86_400_000 });
+    t.truthy((await send(99)).recallHandle);
+    await t.throwsAsync(send(101), { message: /100d in the future; raise messages.maxDelay/ });
+    const other = server.registry.join({ ...identity('b9', 'g9'), maxDelayMs: 1e10 }, report(1, undefined));
+    t.is(server.registry.maxDelayMs, 1e10);
+    server.registry.leave(other);
+    t.is(server.registry.maxDelayMs, 100 * 86_400_000);
+  },
+);

@@ -2,6 +2,7 @@ import test from 'ava';
 import type { Delivery } from '../../src/store/api.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
+import { messageType } from '../../src/model/message/fields.ts';
 
 const alerts: TopicConfig = { ...plain, type: 'PRIORITY', queues: 4 };
 
@@ -47,8 +48,10 @@ test('a high priority precedes older messages, even on redelivery', async (t) =>
   t.deepEqual(await receive(world, 1), ['1:0']);
 });
 
-test('a message without the type of the topic is refused by the leader too', async (t) => {
+test('a FIFO message is refused by the leader too', async (t) => {
   await using world = await openWith([]);
-  const outcome = await world.request((reply) => world.session.sends.send(sendGroup({ id: 'a' }), reply));
+  const outcome = await world.request((reply) =>
+    world.session.sends.send(sendGroup({ id: 'a', type: messageType.FIFO, messageGroup: 'g' }), reply),
+  );
   t.like(outcome, { kind: 'refused', code: 'TOPIC_TYPE_MISMATCH' });
 });

@@ -120,11 +120,13 @@ test('scripts that the documents name exist', (t) => {
   }
 });
 
+const program = buildProgram();
+
 /** Returns the command that a line invokes, and the remaining arguments. */
 function findCommand(line: string): { readonly command: Command; readonly rest: readonly string[] } {
   const [text = ''] = line.split(/\s(?:[#|<>;]|&&)/);
   const [, ...words] = text.match(/'[^']*'|"[^"]*"|[^\s'"]+/g) ?? [];
-  let command: Command = buildProgram();
+  let command: Command = program;
   for (const [i, word] of words.entries()) {
     const next = command.commands.find((child) => child.name() === word);
     if (next === undefined) return { command, rest: words.slice(i) };
@@ -164,4 +166,40 @@ test('configuration keys that the documents name exist', (t) => {
           auditActions.some((action) => action === key),
         `${page} names ${key}`,
       );
+});
+
+/** Returns the source files without their comments, and with a placeholder for each interpolated value. */
+function hintSources(): readonly { readonly path: string; readonly code: string }[] {
+  return readSources('src').map(({ path, code }) => ({ path, code: code.replaceAll(/\$\{[^{}]*\}/g, 'X') }));
+}
+
+test('commands and options that errors and hints recommend exist', (t) => {
+  const wrong: string[] = [];
+  for (const { path, code } of hintSources())
+    for (const [line] of code.matchAll(
+      /(?<=[`'"]|(?:run|see|with|use|:) )flotilla [a-z](?:(?! flotilla |\. )[^`'"\\\n;,()])*/g,
+    )) {
+      const { command, rest } = findCommand(line.replaceAll(/(?<=[a-z])X+\b/g, ''));
+      if (command.name() === 'chaos' || (command.commands.length > 0 && rest[0] === 'X')) continue;
+      const known = ['--help', '--X', ...command.options.flatMap(({ short, long }) => [short, long])];
+      const words = command.commands.length > 0 ? rest : rest.filter((word) => /^--?[a-z]/.test(word));
+      if (words.some((word) => !known.includes(word.replace(/([.:]|=.*)$/, ''))))
+        wrong.push(`${path}: ${line}`);
+    }
+  t.deepEqual(wrong, []);
+});
+
+test('configuration keys and pages that errors and hints recommend exist', (t) => {
+  const keys = Object.keys(brokerKeys);
+  const wrong: string[] = [];
+  for (const { path, code } of hintSources()) {
+    for (const [key] of code.matchAll(
+      /(?<=\b(?:[Ss]et|[Rr]aise|lower|increase|enable|check|remove) \\?`?)[a-z]\w*(?:\.[a-z]\w*)+/g,
+    ))
+      if (!keys.some((known) => `${known}.`.startsWith(`${key}.`))) wrong.push(`${path}: ${key}`);
+    for (const [link, page = '', anchor] of code.matchAll(/(docs\/[a-z/-]+\.md)(?:#([a-z\d-]+))?/g))
+      if (!existsSync(join(root, page)) || (anchor !== undefined && !anchorsOf(page).includes(anchor)))
+        wrong.push(`${path}: ${link}`);
+  }
+  t.deepEqual(wrong, []);
 });

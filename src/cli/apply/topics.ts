@@ -8,6 +8,7 @@ import { ownersOf, versionOf } from '../../model/placement.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
 import {
+  canBecome,
   changedTopic,
   topicSettings,
   topicSettingsInHelpOrder,
@@ -35,6 +36,7 @@ import {
 } from './plan.ts';
 import type { Declaration, Declarations } from './resource-file.ts';
 import { withGroups, type TopicSpec } from './schema.ts';
+import { defaultType } from '../../gateway/admin/topic-creation.ts';
 
 /** Returns a topic's settings as a resource file would declare them. */
 export function declaredTopic(config: TopicConfig): Settings {
@@ -68,7 +70,10 @@ function updateOf(name: string, spec: object): TopicUpdate {
 
 function planCreation({ admin, view }: Planning, { name, spec }: Declaration<TopicSpec>): Step {
   const defaults = withTopicDefaults({ name });
-  const config = changedTopic(withTopicDefaults(updateOf(name, spec)), { name });
+  const declared = updateOf(name, spec);
+  const complete = withTopicDefaults(declared);
+  const type = declared.type ?? defaultType(complete, view);
+  const config = changedTopic(complete, { name, type });
   throwIfRefused(validated(() => newTopicKey(name)));
   throwIfRefused(topicProblem(config));
   throwIfRefused(readyForSettings(config, view));
@@ -82,7 +87,7 @@ function planCreation({ admin, view }: Planning, { name, spec }: Declaration<Top
     name,
     action: 'create',
     changes,
-    run: () => admin.createTopic(config, spec.groups),
+    run: () => admin.createTopic(declared, spec.groups),
   };
 }
 
@@ -94,8 +99,13 @@ async function planUpdate(
   const { admin, view, options } = planning;
   const { name, spec } = declaration;
   const before = declaredTopic(current);
-  warnOfOmitted(planning, declaration, declaredTopic(withTopicDefaults({ name })), before);
-  const declared = updateOf(name, spec);
+  // A topic that was created without a type can also be NORMAL.
+  const defaults = withTopicDefaults({ name, type: current.type === 'NORMAL' ? 'NORMAL' : undefined });
+  warnOfOmitted(planning, declaration, declaredTopic(defaults), before);
+  const { type = current.type, ...others } = updateOf(name, spec);
+  const isWider = type !== current.type && canBecome(type, current.type);
+  if (isWider) planning.warnings.push(`${declaration.location} keeps the type MIXED, which includes ${type}`);
+  const declared = { ...others, type: isWider ? current.type : type };
   const wanted = { ...changedTopic(current, declared), queues: declared.queues ?? current.queues };
   const changes = changesBetween(before, declaredTopic(wanted));
   // Send only what differs, because a cluster with an older data format refuses newer settings even at their defaults.

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import { parseBytes } from '../../model/unit-syntax.ts';
 import type { CliCommand } from '../shared/command.ts';
-import { durationOption, positiveNumber, withCluster, withOutput, wholeNumber } from '../shared/options.ts';
+import { durationOption, perSecond, withCluster, withOutput, wholeNumber } from '../shared/options.ts';
 
 const maxBodyBytes = 4 * 1024 * 1024;
 
@@ -41,7 +41,7 @@ export function addBenchCommands(program: CliCommand): void {
     .description(
       'send messages and measure the time until a majority of brokers has them on disk (modifies state)',
     )
-    .option('--rate <n>', 'messages per second (default: as many as possible)', positiveNumber)
+    .option('--rate <n>', 'messages per second (default: as many as possible)', perSecond())
     .addHelpText('after', aboutLatency)
     .examples(
       'flotilla bench produce',
@@ -55,7 +55,7 @@ export function addBenchCommands(program: CliCommand): void {
     .runs(async () => (await import('./run.ts')).benchConsume);
   withDistribution(withLoad(bench.command('e2e')))
     .description('send and consume concurrently, and measure end-to-end latency (modifies state)')
-    .option('--rate <n>', 'messages per second', positiveNumber, 1000)
+    .option('--rate <n>', 'messages per second', perSecond(), 1000)
     .addHelpText('after', aboutLatency.split(' Without')[0] ?? '')
     .examples('flotilla bench e2e', 'flotilla bench e2e --rate 10000 --clients 4 --duration 1m')
     .runs(async () => (await import('./run.ts')).benchEndToEnd);

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from 'commander';
 import { addressProblem, callProblem, joinAddress } from '../../net/address.ts';
 import type { CliCommand } from '../shared/command.ts';
-import { collect, durationOption, wholeNumber } from '../shared/options.ts';
+import { collect, durationOption, perSecond, wholeNumber } from '../shared/options.ts';
 
 function brokerCount(...allowed: readonly number[]): (text: string) => number {
   return (text) => {
@@ -32,7 +32,7 @@ function addDemo(program: CliCommand): void {
     .description('start a local cluster, kill its leader under load, and check the result (about 20 s)')
     .option('--brokers <n>', 'number of brokers per broker group: 3 or 5', brokerCount(3, 5), 3)
     .option('--groups <n>', groupsHelp, wholeNumber(1, groupsMax), 1)
-    .option('--rate <n>', 'messages per second', wholeNumber(1, 100_000), 500)
+    .option('--rate <n>', 'messages per second', perSecond(wholeNumber(1, 100_000)), 500)
     .addOption(durationOption('--duration <duration>', 'how long to send', '10s'))
     .option('--messages <n>', 'number of messages; overrides --duration', wholeNumber(1, 10_000_000))
     .option(

@@ -23,7 +23,6 @@ interface DevOptions {
   readonly topic?: readonly string[] | undefined;
 }
 
-const TOPIC_QUEUES = 8;
 const WATCH_MS = 1000;
 const localContext = 'local';
 
@@ -107,7 +106,7 @@ function useCluster({ namesrvAddresses }: LocalCluster): void {
 async function introduce(cluster: LocalCluster, { dataDir, topic = [] }: DevOptions): Promise<void> {
   for (const name of topic) {
     try {
-      await cluster.createTopic({ name, queues: TOPIC_QUEUES });
+      await cluster.createTopic({ name, type: undefined });
     } catch (error) {
       if (!(error instanceof FlotillaError && error.code === 'TOPIC_EXISTS')) throw error;
       note(`topic "${name}" already exists with different settings and was left unchanged`);

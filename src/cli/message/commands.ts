@@ -3,6 +3,7 @@ import type { CliCommand } from '../shared/command.ts';
 import {
   collect,
   durationOption,
+  perSecond,
   positiveNumber,
   wholeNumber,
   withCluster,
@@ -19,7 +20,9 @@ function addProduce(program: CliCommand): void {
       '--message-group <group>',
       'FIFO topics: messages in the same message group are delivered in order',
     )
-    .addOption(durationOption('--delay <duration>', 'MIXED and DELAY topics: deliver after this delay'))
+    .addOption(
+      durationOption('--delay <duration>', 'MIXED, PRIORITY and DELAY topics: deliver after this delay'),
+    )
     .option(
       '--priority <n>',
       'PRIORITY topics: messages with a higher priority are delivered first',
@@ -27,7 +30,7 @@ function addProduce(program: CliCommand): void {
     )
     .option('--count <n>', 'send BODY this many times', positiveNumber, 1)
     .option('--file <file>', 'send the lines of this file instead of standard input')
-    .option('--rate <n>', 'maximum number of messages per second (default: unlimited)', positiveNumber)
+    .option('--rate <n>', 'maximum number of messages per second (default: unlimited)', perSecond())
     .examples(
       'flotilla produce orders "hello" -k order-1 -t new',
       'seq 1000 | flotilla produce orders --json',

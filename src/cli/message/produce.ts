@@ -166,11 +166,8 @@ export async function produce(
 ): Promise<void> {
   const report = new Report(topic, options);
   const { key: keys, tag, messageGroup, delay: delayMs, priority } = options;
-  if ([messageGroup, delayMs, priority].filter((given) => given !== undefined).length > 1)
-    throw new FlotillaError(
-      'USAGE',
-      'specify only one of --message-group (FIFO topics), --delay (MIXED and DELAY topics) and --priority (PRIORITY topics)',
-    );
+  if ([delayMs, priority].some((given) => given !== undefined && messageGroup !== undefined))
+    throw new FlotillaError('USAGE', '--message-group cannot be combined with --delay or --priority');
   const hasBody = body !== undefined && body !== '-';
   if (hasBody && options.file !== undefined)
     throw new FlotillaError('USAGE', 'specify either BODY or --file');
@@ -208,6 +205,6 @@ export async function produce(
 function withFlagHint(error: unknown): unknown {
   if (!FlotillaError.is(error, 'TOPIC_TYPE_MISMATCH') || !(error.cause instanceof Error)) return error;
   const hint =
-    'the flags select the type: --message-group (FIFO), --delay (DELAY), --priority (PRIORITY), or none (NORMAL); a MIXED topic accepts both NORMAL and DELAY';
+    'the flags select the type: --message-group (FIFO), --delay (DELAY), --priority (PRIORITY), or none (NORMAL)';
   return new FlotillaError(error.code, `${error.cause.message}; ${hint}`);
 }

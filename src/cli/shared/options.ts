@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { parseDuration } from '../../model/unit-syntax.ts';
+import { amountPerSecond, parseDuration } from '../../model/unit-syntax.ts';
 
 /** Adds the options of commands that print data. */
 export function withOutput<T extends Command>(command: T, formats = 'table, json, yaml, csv or name'): T {
@@ -105,3 +105,8 @@ export function wholeNumber(least: number, most: number): (text: string) => numb
 }
 
 export const positiveNumber: (text: string) => number = wholeNumber(1, 1_000_000_000);
+
+/** Returns a parser for a number of messages per second, such as `100` or `100/s`. */
+export function perSecond(parseAmount: (text: string) => number = positiveNumber): (text: string) => number {
+  return (text) => parseAmount(amountPerSecond(text));
+}

@@ -2,6 +2,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { CliCommand } from './command.ts';
 import {
+  isQuota,
   valuesOf,
   parseValue,
   formatValue,
@@ -11,16 +12,16 @@ import {
   type SettingDeclaration,
 } from '../../model/setting-table.ts';
 
-/** Adds a flag for each setting. A flag that has no value in `defaults` leaves its setting unchanged if it is omitted. */
+/** Adds a flag for each setting. `defaults` appear only in the help, so that the command can tell which flags were given. */
 export function withSettings<T>(
   command: CliCommand,
   settings: readonly Setting<T>[],
   defaults: NoInfer<Partial<T>> = {},
 ): CliCommand {
   for (const setting of settings) {
-    const option = new Option(`--${setting.flag} <${setting.argument}>`, setting.help).default(
-      defaults[setting.field],
-    );
+    const fallback = defaults[setting.field];
+    const help = fallback === undefined ? setting.help : `${setting.help} (default: ${String(fallback)})`;
+    const option = new Option(`--${setting.flag} <${setting.argument}>`, help);
     if (setting.kind === 'choice') option.choices(setting.helpChoices ?? setting.choices);
     command.addOption(option.argParser((text) => parseFlag(setting, text)));
   }
@@ -42,6 +43,8 @@ function expectation(setting: SettingDeclaration): string {
     return `Allowed choices are ${(setting.helpChoices ?? setting.choices).join(', ')}.`;
   if (setting.kind === 'period')
     return `expected a duration such as 1h or 400d, ${setting.unlimited}, or default`;
+  if (setting.kind === 'limit' && isQuota(setting))
+    return 'expected a whole number or a rate such as 100/s, or 0 for no limit';
   if (setting.kind === 'size') return 'expected a size such as 500KiB, 16MiB or 10GB, or 0 for no limit';
   if (setting.kind === 'switch') return 'expected true or false';
   return `expected a whole number from ${setting.kind === 'count' ? `1 to ${setting.max}` : `0 to ${Number.MAX_SAFE_INTEGER}`}`;

@@ -25,7 +25,7 @@ const updateSettings = createSettings.map((setting): Setting<TopicValues> =>
 export function addTopicCommands(program: CliCommand): void {
   const topic = program.command('topic').description('manage topics');
   withSettings(withCluster(topic.command('create <name>')), createSettings, withTopicDefaults({ name: '' }))
-    .description('create a topic; succeeds if an identical one exists (modifies state)')
+    .description('create a topic; succeeds if it exists with the given settings (modifies state)')
     .option(
       '--groups <groups>',
       'broker groups to spread the topic across: all, a number, or names such as g0,g1 (default: one group)',
@@ -33,7 +33,7 @@ export function addTopicCommands(program: CliCommand): void {
     )
     .examples(
       'flotilla topic create orders',
-      'flotilla topic create events --type MIXED',
+      'flotilla topic create jobs --type PRIORITY --queues 3',
       'flotilla topic create payments --type FIFO --queues 16',
       'flotilla topic create clicks --groups all',
       "flotilla topic create 'tenant%orders'",

@@ -14,7 +14,6 @@ import { groupOfQueue, ownersOf } from '../../model/placement.ts';
 import {
   isOrdered,
   topicSettings,
-  withTopicDefaults,
   type TopicConfig,
   type TopicStatus,
   type TopicValues,
@@ -29,7 +28,7 @@ interface CreateOptions extends ClusterOptions {
 }
 
 export async function createTopic(name: string, options: CreateOptions): Promise<void> {
-  const config = withTopicDefaults({ name, ...settingsIn(topicSettings, options) });
+  const config = { name, ...settingsIn(topicSettings, options) };
   const created = await withAdmin(options, (admin) => admin.createTopic(config, options.groups));
   note(
     `topic "${created.name}" is ready: ${created.type}, ${several(created.queues, 'queue')}${placeOf(created)}, ${created.permission}`,

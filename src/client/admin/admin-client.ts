@@ -24,6 +24,7 @@ import {
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
 import {
   topicSettings,
+  withTopicDefaults,
   type TopicConfig,
   type TopicStatus,
   type TopicTotal,
@@ -78,8 +79,16 @@ export class AdminClient implements Disposable {
   }
 
   /** @param brokerGroups a list of broker group names, `['all']`, or a count such as `['2']`. If empty, the cluster chooses. */
-  async createTopic(config: TopicConfig, brokerGroups: readonly string[] = []): Promise<TopicConfig> {
-    const response = await this.call('CreateTopic', { topic: config, brokerGroups });
+  async createTopic(
+    config: TopicConfig | TopicUpdate,
+    brokerGroups: readonly string[] = [],
+  ): Promise<TopicConfig> {
+    // An older server ignores `omittedSettings`, and may not know the type MIXED.
+    const topic = { ...config, ...withTopicDefaults(config), type: config.type ?? 'NORMAL' };
+    const omittedSettings = topicSettings
+      .map(({ field }) => field)
+      .filter((field) => config[field] === undefined);
+    const response = await this.call('CreateTopic', { topic, brokerGroups, omittedSettings });
     return checkStored(config, topicFrom(response.topic));
   }
 

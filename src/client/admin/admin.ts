@@ -24,7 +24,7 @@ import type {
   ListDelayed,
 } from './types/messages.ts';
 import type { MqttAdmin } from './types/mqtt.ts';
-import type { BalanceOptions, BalancedTopic, NewTopic, SpreadTopic } from './types/topics.ts';
+import type { BalanceOptions, BalancedTopic, NewTopic, WithRates, SpreadTopic } from './types/topics.ts';
 import type { Users } from './types/users.ts';
 
 /**
@@ -32,10 +32,10 @@ import type { Users } from './types/users.ts';
  * change takes effect or the call times out.
  */
 export interface Admin extends Inventory {
-  /** Creates a topic. Also succeeds if the topic already exists with the same settings. */
-  createTopic(topic: NewTopic, options?: CallOptions): Promise<TopicConfig>;
+  /** Creates a topic. Also succeeds if it exists with the settings that the call names, or has since grown or become MIXED. */
+  createTopic(topic: WithRates<NewTopic>, options?: CallOptions): Promise<TopicConfig>;
   /** Changes the given settings of a topic and keeps the others. Returns all settings. */
-  updateTopic(change: TopicUpdate, options?: CallOptions): Promise<TopicConfig>;
+  updateTopic(change: WithRates<TopicUpdate>, options?: CallOptions): Promise<TopicConfig>;
   /**
    * Changes which broker groups receive a topic's new messages. Stored messages do not move. Returns the topic's settings with
    * the new placement.

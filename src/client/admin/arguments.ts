@@ -36,11 +36,11 @@ import type { DryRunOptions, HealthOptions, MemberOptions } from './types/cluste
 import type { PurgeGroup, ResetGroup } from './types/consumer-groups.ts';
 import type { Redrive, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
 import type { InTopic, FindMessages, ListDelayed } from './types/messages.ts';
-import type { NewTopic, SpreadTopic } from './types/topics.ts';
+import type { NewTopic, SpreadTopic, WithRates } from './types/topics.ts';
 import type { UserChange } from './types/users.ts';
 import { durationMs } from './retry-list.ts';
 import type { DeviceCredentials } from '../../model/devices.ts';
-import type { Setting } from '../../model/setting-table.ts';
+import { isQuota, parseValue, valuesOf, type Setting } from '../../model/setting-table.ts';
 
 /** Validation rules for the arguments of `flotilla.admin`. The cluster, not the client, checks each setting's allowed range. */
 
@@ -78,14 +78,29 @@ const retryPolicy: Rule = (value) => {
   return (value['kind'] === 'exponential' ? exponential : list)(value);
 };
 
+function quota<T>(setting: Setting<T>): Rule {
+  const rate = expected(
+    `a whole number, or a rate such as "${setting.kind === 'size' ? '10MB' : '100'}/s"`,
+    (value) => parseValue(setting, String(value)) !== undefined,
+  );
+  return (value) => (typeof value === 'string' ? rate : amount)(value);
+}
+
+/** Returns the settings that a validated argument names, with its quotas as numbers. */
+export function topicValuesOf(topic: WithRates<TopicUpdate>): Partial<TopicValues> {
+  return valuesOf(topicSettings, (setting) => {
+    const value = topic[setting.field];
+    return typeof value === 'string' ? parseValue(setting, value) : value;
+  });
+}
+
 function settingRules<T>(table: readonly Setting<T>[]): Readonly<Record<string, Rule>> {
   const rules = { count: amount, limit: amount, size: amount, period, retry: retryPolicy, switch: flag };
-  return Object.fromEntries(
-    table.map((setting) => [
-      setting.field,
-      optional(setting.kind === 'choice' ? oneOf(...setting.choices) : rules[setting.kind]),
-    ]),
-  );
+  const ruleOf = (setting: Setting<T>): Rule => {
+    if (setting.kind === 'choice') return oneOf(...setting.choices);
+    return isQuota(setting) ? quota(setting) : rules[setting.kind];
+  };
+  return Object.fromEntries(table.map((setting) => [setting.field, optional(ruleOf(setting))]));
 }
 
 const topicRules = { ...withoutDryRun, name: named('a topic'), ...settingRules(topicSettings) };

@@ -8,12 +8,7 @@ import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 import type { GroupSettings, GroupStatus, GroupSummary, ResetQueue } from '../../model/groups.ts';
 import type { History, HistoryQuery } from '../../model/history.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
-import {
-  withTopicDefaults,
-  type TopicConfig,
-  type TopicStatus,
-  type TopicUpdate,
-} from '../../model/topics.ts';
+import { type TopicConfig, type TopicStatus, type TopicUpdate } from '../../model/topics.ts';
 import { keyIn } from '../../model/resource-key.ts';
 import { callOptions } from '../arguments/rules.ts';
 import { expect, named, optional } from '../arguments/expect.ts';
@@ -32,7 +27,7 @@ import type {
   FoundMessages,
   ListDelayed,
 } from './types/messages.ts';
-import type { NewTopic, SpreadTopic } from './types/topics.ts';
+import type { NewTopic, WithRates, SpreadTopic } from './types/topics.ts';
 import type { AdminClient } from './admin-client.ts';
 import { AdminConnections } from './admin-connections.ts';
 import { policyOf } from './retry-list.ts';
@@ -67,17 +62,19 @@ export class SdkAdmin implements Admin, Disposable {
     this.#connections = new AdminConnections(session);
   }
 
-  async createTopic(topic: NewTopic, options?: CallOptions): Promise<TopicConfig> {
+  async createTopic(topic: WithRates<NewTopic>, options?: CallOptions): Promise<TopicConfig> {
     expect('topic', topic, rules.newTopic);
     const groups = rules.groupsOf(topic.brokerGroups ?? []);
     return this.#call(options, (client) =>
-      client.createTopic({ ...withTopicDefaults(topic), name: this.key(topic.name) }, groups),
+      client.createTopic({ ...rules.topicValuesOf(topic), name: this.key(topic.name) }, groups),
     );
   }
 
-  async updateTopic(change: TopicUpdate, options?: CallOptions): Promise<TopicConfig> {
+  async updateTopic(change: WithRates<TopicUpdate>, options?: CallOptions): Promise<TopicConfig> {
     expect('change', change, rules.topicUpdate);
-    return this.#call(options, (client) => client.updateTopic({ ...change, name: this.key(change.name) }));
+    return this.#call(options, (client) =>
+      client.updateTopic({ ...rules.topicValuesOf(change), name: this.key(change.name) }),
+    );
   }
 
   async spreadTopic(spread: SpreadTopic, options?: CallOptions): Promise<TopicConfig> {

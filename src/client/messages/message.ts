@@ -34,12 +34,12 @@ export interface MessageOptions {
    */
   readonly messageGroup?: string | undefined;
   /**
-   * The delivery delay in milliseconds, for MIXED and DELAY topics. The maximum is 40 days, unless the cluster sets another
+   * The delivery delay in milliseconds, for MIXED, PRIORITY and DELAY topics. The maximum is 40 days, unless the cluster sets another
    * limit. Set either `delayMs` or `deliverAt`, not both.
    */
   readonly delayMs?: number | undefined;
   readonly deliverAt?: Date | undefined;
-  /** The priority, for PRIORITY topics: an integer of 0 or more. Messages with a higher priority are delivered first. */
+  /** The priority, for PRIORITY topics: an integer of 0 (the default) or more. Messages with a higher priority are delivered first. */
   readonly priority?: number | undefined;
   /** The W3C `traceparent` of the operation that produced the message. @default the current span, if `telemetry` is enabled */
   readonly traceContext?: string | undefined;

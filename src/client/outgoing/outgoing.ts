@@ -63,13 +63,15 @@ function deliverAtOf({ deliverAt, delayMs }: MessageOptions, wallMs: () => numbe
   return deliverAt?.getTime() ?? (delayMs === undefined ? undefined : Math.ceil(wallMs() + delayMs));
 }
 
-/** Rejects options that imply different message types, because a message has only one type. */
+/** Rejects options that imply different message types, because a message has only one type. A delayed message may have a priority. */
 function checkOneType(options: MessageOptions): void {
   const given = (['messageGroup', 'delayMs', 'deliverAt', 'priority'] as const).filter(
     (name) => options[name] !== undefined,
   );
-  if (given.length > 1)
-    throw new FlotillaError('INVALID_ARGUMENT', `options: set only one of ${given.join(' and ')}`);
+  const conflicting =
+    options.messageGroup === undefined ? given.filter((name) => name !== 'priority') : given;
+  if (conflicting.length > 1)
+    throw new FlotillaError('INVALID_ARGUMENT', `options: set only one of ${conflicting.join(' and ')}`);
 }
 
 /**

@@ -1,14 +1,13 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { MessageType } from '../../model/message/fields.ts';
 
-const useMixed =
-  'a MIXED topic accepts normal, delayed and transactional messages (flotilla topic update NAME --type MIXED)';
 const byOptions = {
-  NORMAL: `to send another type, use messageGroup (FIFO), delayMs or deliverAt (DELAY), priority (PRIORITY) or transactions() (TRANSACTION); ${useMixed}`,
+  NORMAL:
+    'to send another type, use messageGroup (FIFO), delayMs or deliverAt (DELAY), priority (PRIORITY) or transactions() (TRANSACTION)',
   FIFO: 'messageGroup makes this a FIFO message',
-  DELAY: `delayMs or deliverAt makes this a DELAY message; ${useMixed}`,
+  DELAY: 'delayMs or deliverAt makes this a DELAY message',
   PRIORITY: 'priority makes this a PRIORITY message',
-  TRANSACTION: `transactions need a topic of type TRANSACTION or MIXED; ${useMixed}`,
+  TRANSACTION: 'transactions() makes this a TRANSACTION message',
 } as const satisfies Record<MessageType, string>;
 
 /**

@@ -69,8 +69,8 @@ function form(draft: Draft, type: TopicType | undefined): Markup {
 <label>Body <textarea name="body" rows="10" required spellcheck="false">\n${draft.body}</textarea></label>
 ${field('keys', 'Keys, separated by spaces', 'none')}${field('tag', 'Tag', 'none')}
 ${only(['FIFO', 'MIXED_FIFO'], field('messageGroup', 'Message group', 'FIFO topics', 'FIFO'))}
-${only(['DELAY', 'MIXED', 'MIXED_FIFO'], field('delay', 'Delay', 'such as 30s or 1h', 'DELAY'))}
-${only(['PRIORITY'], field('priority', 'Priority', '0 or more', 'PRIORITY'))}
+${only(['DELAY', 'MIXED', 'MIXED_FIFO', 'PRIORITY'], field('delay', 'Delay', 'such as 30s or 1h', 'DELAY'))}
+${only(['PRIORITY'], field('priority', 'Priority', '0 or more'))}
 <label>Properties, one NAME=VALUE per line <textarea name="properties" rows="3" spellcheck="false">${draft.properties}</textarea></label>
 <p class="next">This is a real message: every consumer group of the topic receives it. The form holds up to 64 KiB after URL encoding.</p>
 <button>Send to ${draft.topic}</button></form>`;

@@ -1,5 +1,5 @@
 import { markup, type Markup } from './markup.ts';
-import type { Setting } from '../../model/setting-table.ts';
+import { isQuota, type Setting } from '../../model/setting-table.ts';
 import { fieldName } from '../read/setting-fields.ts';
 
 export function choice(name: string, values: readonly string[], chosen: string): Markup {
@@ -15,7 +15,7 @@ export function settingInput<T>(setting: Setting<T>, text: string, attributes: M
   if (setting.kind === 'choice') return choice(name, setting.choices, text);
   if (setting.kind === 'count')
     return markup`<input name="${name}" type="number" min="1" max="${setting.max}" value="${text}" ${attributes}>`;
-  if (setting.kind === 'limit')
+  if (setting.kind === 'limit' && !isQuota(setting))
     return markup`<input name="${name}" type="number" min="0" value="${text}" ${attributes}>`;
   return markup`<input name="${name}" value="${text}" ${attributes} spellcheck="false">`;
 }

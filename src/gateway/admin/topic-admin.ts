@@ -1,7 +1,7 @@
 import { done, mapDone, refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
-import type { TopicConfig, TopicStatus, TopicTotal, TopicUpdate } from '../../model/topics.ts';
+import type { TopicConfig, TopicStatus, TopicTotal, TopicUpdate, TopicValues } from '../../model/topics.ts';
 import { authorize, maySeeGroup, maySeeTopic, type Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
@@ -25,6 +25,7 @@ import { everyGroupHas, readyForSettings } from '../../model/setting-checks.ts';
 import { describeRestore } from '../operations/restores.ts';
 import type { TopicRestoreRequest } from './restore/plan.ts';
 import { TopicRestore, type RestoreStatus } from './restore/topic-restore.ts';
+import { coversPlacement, defaultType, matchExisting, readyForDefaultType } from './topic-creation.ts';
 
 /** The latest time that a `Date` can hold. */
 const timeMaxMs = 8.64e15;
@@ -53,24 +54,36 @@ export class TopicAdmin {
   }
 
   /**
-   * Creates a topic.
+   * Creates a topic, or returns an existing one that satisfies the request.
    * @param brokerGroups where to create the topic: broker group names, `all` or a count. An empty list selects the broker groups
    * in the `placement` field of the given settings. If that field is absent too, the cluster chooses one broker group
+   * @param named the settings that the caller has chosen. The others are defaults
    */
   async create(
     { placement: like, ...config }: TopicConfig,
     brokerGroups: readonly string[],
     limits: CallLimits,
+    named: Partial<TopicValues> = config,
   ): Promise<Outcome<TopicConfig>> {
     const name = this.#authorize(config.name) ?? validated(() => newTopicKey(config.name));
     if (name.kind !== 'done') return name;
     const ready = await onceReady(
       this.#backend.clock,
-      () => readyForSettings(config, this.#backend.view),
+      (isLast) => {
+        const { view } = this.#backend;
+        const outcome = readyForSettings(config, view);
+        return outcome.kind === 'done' && named.type === undefined
+          ? readyForDefaultType(view, isLast)
+          : outcome;
+      },
       limits,
     );
     if (ready.kind !== 'done') return ready;
-    const topic = { ...config, name: name.value };
+    const topic = {
+      ...config,
+      name: name.value,
+      type: named.type ?? defaultType(config, this.#backend.view),
+    };
     const groups = brokerGroups.length > 0 ? brokerGroups : (like?.groups ?? []);
     const placement = await onceReady(
       this.#backend.clock,
@@ -79,11 +92,27 @@ export class TopicAdmin {
     );
     if (placement.kind !== 'done') return placement;
     if (isFrontTopic(topic) && isSpread(placement.value)) return pinnedTopic(topic.name, 'be spread');
-    return this.#backend.call(
-      createTopic,
-      byUser(this.#rights, { ...topic, ...(placement.value && { placement: placement.value }) }),
-      limits,
-    );
+    return this.#createOrMatch(topic, placement.value, named, limits);
+  }
+
+  async #createOrMatch(
+    topic: TopicConfig,
+    placement: TopicConfig['placement'],
+    named: Partial<TopicValues>,
+    limits: CallLimits,
+  ): Promise<Outcome<TopicConfig>> {
+    const wanted = { ...topic, ...(placement && { placement }) };
+    const created = await this.#backend.call(createTopic, byUser(this.#rights, wanted), limits);
+    if (created.kind !== 'refused' || created.code !== 'TOPIC_EXISTS') return created;
+    // The leader accepts only an identical topic, because it does not know which settings are defaults.
+    const found = await this.describe(topic.name, true, limits);
+    if (found.kind !== 'done')
+      return found.kind === 'refused' && found.code === 'TOPIC_NOT_FOUND' ? created : found;
+    const existing = found.value.value.config;
+    return existing.autoDeleteMs === topic.autoDeleteMs &&
+      coversPlacement(existing, wanted, this.#backend.view)
+      ? matchExisting(existing, { ...named, name: topic.name })
+      : created;
   }
 
   async update(update: TopicUpdate, limits: CallLimits): Promise<Outcome<TopicConfig>> {

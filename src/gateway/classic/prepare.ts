@@ -45,7 +45,7 @@ export function checkSend(
   if (handling.type === 'DELAY' && (handling.timeMs ?? 0) > nowMs + delayMsMax)
     throw new Rejected(
       'deliveryTime',
-      `the delivery time is more than ${formatDuration(delayMsMax)} in the future`,
+      `the delivery time is more than ${formatDuration(delayMsMax)} in the future; raise messages.maxDelay on the brokers`,
     );
 }
 

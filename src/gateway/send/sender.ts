@@ -18,6 +18,7 @@ import { dataFormats } from '../../model/data-formats.ts';
 import { hasJmsGroup } from '../../model/message/jms-group.ts';
 import { formatGap } from '../../model/cluster.ts';
 import { groupsWith } from '../view/topics.ts';
+import { messageType } from '../../model/message/fields.ts';
 
 interface SendOptions {
   /**
@@ -40,6 +41,8 @@ interface TransactionEnd {
 
 /** A response can return recall handles and transaction ids only for all messages of a request, or for none. */
 const severalTypes = refused('TOPIC_TYPE_MISMATCH', 'all messages of a batch must have the same type');
+/** The exception is a batch in which only some messages have a priority. */
+const optionalPriority = (1 << messageType.NORMAL) | (1 << messageType.PRIORITY);
 
 /** Returns a copy of messages that were already passed to `Sender.send`, so that the send can be retried. */
 export function forRetry(messages: PreparedMessages): PreparedMessages {
@@ -94,7 +97,7 @@ export class Sender {
     const { backend, clients } = this.#state;
     const refusal = clients.closedRefusal() ?? this.#authorize(topic);
     if (refusal !== undefined) return Promise.resolve(refusal);
-    if ((types & (types - 1)) !== 0) return Promise.resolve(severalTypes);
+    if ((types & (types - 1)) !== 0 && types !== optionalPriority) return Promise.resolve(severalTypes);
     const request =
       options.checksIds === true ? { topic, records, count, checksIds: true } : { topic, records, count };
     return options.isNonAtomic === true

@@ -375,7 +375,7 @@ export class MessageScan {
     if (this.deliveryMs !== undefined && this.deliveryMs > nowMs + this.delayMsMax)
       reject(
         'deliveryTime',
-        `the delivery time is more than ${formatDuration(this.delayMsMax)} in the future`,
+        `the delivery time is more than ${formatDuration(this.delayMsMax)} in the future; raise messages.maxDelay on the brokers`,
       );
     if (this.#recoveryMs > limits.recoveryMs)
       reject('badRequest', `orphaned_transaction_recovery_duration is above ${limits.recoveryMs / 1000} s`);

@@ -117,7 +117,7 @@ function writeHandling(
   writer.u8(systemTag.messageType).u8(messageType[type]);
   if (type === 'FIFO')
     writer.varint(systemTag.messageGroup).string(properties.get(systemNames.messageGroup) ?? '');
-  if (type === 'PRIORITY')
+  if (type === 'PRIORITY' || (type === 'DELAY' && properties.has(systemNames.priority)))
     writer.varint(systemTag.priority).varint(Math.max(0, Number(properties.get(systemNames.priority)) | 0));
   if (timeMs === undefined) return;
   const tag = type === 'DELAY' ? systemTag.deliveryTimestamp : systemTag.orphanedTransactionRecoveryDuration;

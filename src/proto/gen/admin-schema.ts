@@ -245,6 +245,7 @@ export const adminMessages = {
   CreateTopicRequest: [
     { name: 'topic', number: 1, type: 'TopicSettings', label: 'single' },
     { name: 'brokerGroups', number: 2, type: 'string', label: 'repeated' },
+    { name: 'omittedSettings', number: 3, type: 'string', label: 'repeated' },
   ],
   CreateTopicResponse: [
     { name: 'topic', number: 1, type: 'TopicSettings', label: 'single' },

@@ -274,7 +274,7 @@ function existsElsewhere(topic: string, holders: readonly string[]): Outcome<nev
  * Whether an existing topic and a request to create it specify the same choice of broker groups (`Placement.goal`). The function
  * does not compare the topic's actual broker groups, because they may have changed since the topic was created.
  */
-function hasSameGoal({ placement }: TopicConfig, wanted: TopicConfig['placement']): boolean {
+export function hasSameGoal({ placement }: TopicConfig, wanted: TopicConfig['placement']): boolean {
   const [known, goal] = [placement?.goal.toSorted() ?? [], wanted?.goal.toSorted() ?? []];
   return goal.length > 0 && isDeepStrictEqual(known, goal);
 }

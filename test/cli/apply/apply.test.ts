@@ -129,3 +129,14 @@ users:
   t.like(await apply(file), { code: 0, stdout: '' });
   t.deepEqual(await admin.users.list(), users);
 });
+
+test('a topic without a type is MIXED, and neither default type is drift', async (t) => {
+  const { admin, apply } = await start(t);
+  await admin.createTopic({ name: 'old', type: 'NORMAL' });
+  const file = 'topics: { old: {}, new: { maxSendRate: 100/s, maxSendBytes: 10MB/s } }';
+  t.like(await apply(file), { code: 0, stderr: 'changed 1 object, 1 unchanged\n' });
+  t.like((await admin.topic('new')).config, { type: 'MIXED', maxSendRate: 100, maxSendBytes: 1e7 });
+  const typed = await apply('topics: { new: { type: NORMAL } }');
+  t.like(typed, { code: 0, stdout: '' });
+  t.regex(typed.stderr, /keeps the type MIXED/);
+});

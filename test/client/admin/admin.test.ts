@@ -3,13 +3,15 @@ import test from 'ava';
 import { connect, FlotillaError } from '../../../src/client/index.ts';
 import { startGateway } from '../../gateway/harness.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
 
 test('a topic needs only a name, and gets the namespace of the client', async (t) => {
   await using gateway = await startGateway();
   await using flotilla = await connect({ addresses: gateway.address, namespace: 'shop' });
   const { admin } = flotilla;
+  gateway.backend.reportedFormat = dataFormats.newest;
   const created = await admin.createTopic({ name: 'orders' });
-  t.deepEqual(created, { name: 'shop%orders', type: 'NORMAL', queues: 8, permission: 'READ_WRITE' });
+  t.deepEqual(created, { name: 'shop%orders', type: 'MIXED', queues: 8, permission: 'READ_WRITE' });
   t.deepEqual((await admin.topic('orders')).config, created);
   await admin.createTopic({ name: 'office%letters', type: 'FIFO' });
   t.deepEqual(
@@ -28,7 +30,9 @@ test('an abort rejects with its reason before the send, and with it as the cause
     stop.abort(reason);
     return new Promise(() => undefined);
   };
-  const error = await t.throwsAsync(flotilla.admin.createTopic({ name: 'a' }, { signal: stop.signal }));
+  const error = await t.throwsAsync(
+    flotilla.admin.createTopic({ name: 'a', type: 'NORMAL' }, { signal: stop.signal }),
+  );
   t.true(FlotillaError.is(error, 'OUTCOME_UNKNOWN'));
   t.is(error.cause, reason);
 });

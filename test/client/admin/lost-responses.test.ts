@@ -85,7 +85,7 @@ test('after a lost response, a refusal does not prove that nothing happened', as
   const config = { name: 'new', type: 'FIFO', queues: 3, permission: 'READ' } as const;
   await t.throwsAsync(admin.createTopic(config), {
     code: 'OUTCOME_UNKNOWN',
-    message: /TOPIC_EXISTS: it differs/,
+    message: /TOPIC_EXISTS: .*type is DELAY, not FIFO/,
   });
 });
 

@@ -3,7 +3,7 @@ import { FlotillaError, json, topic, type Flotilla, type NewTopic } from '../../
 import { refusesWrongArguments } from './wrong-arguments.ts';
 
 const topics: readonly NewTopic[] = [
-  { name: 'orders', queues: 2 },
+  { name: 'orders', type: 'NORMAL', queues: 2 },
   { name: 'accounts', type: 'FIFO' },
   { name: 'reminders', type: 'DELAY' },
   { name: 'payments', type: 'TRANSACTION' },

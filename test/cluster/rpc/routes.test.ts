@@ -57,7 +57,11 @@ for (const { type, permission, queues } of kinds)
   test.serial(`every process returns the same route: ${queues} queues, ${type}, ${permission}`, async (t) => {
     const name = await raw().topic(`${type}-${permission}`, { type, permission, queues });
     const ids = Array.from({ length: queues }, (_, id) => id);
-    const route = expectedQueues(name, { ids, permission, types: [type] });
+    const route = expectedQueues(name, {
+      ids,
+      permission,
+      types: type === 'PRIORITY' ? [type, 'NORMAL', 'DELAY'] : [type],
+    });
     const assignment = expectedQueues(name, { ids: [-1], permission, types: [] });
     const routeBytes: Buffer[] = [];
     const assignmentBytes: Buffer[] = [];

@@ -114,7 +114,10 @@ test.serial('FIFO, PRIORITY and NORMAL topics keep their rules', async (t) => {
       properties: { JMSPriority },
     })),
   );
-  t.deepEqual(await (await app.open('PRIORITY')).take(3), ['9', '5', '1']);
+  const ranked = await app.open('PRIORITY');
+  t.deepEqual(await ranked.take(3), ['9', '5', '1']);
+  await app.send('PRIORITY', { body: Buffer.from('later'), deliverAtMs: Date.now() + 600_000 });
+  t.like(await flotilla.admin.topic('PRIORITY'), { pending: 1 });
   t.deepEqual(await app.trySend('PRIORITY', [{ messageGroup: 'a' }]), ['TOPIC_TYPE_MISMATCH']);
   for (const topic of ['FIFO', 'NORMAL', 'TRANSACTION'])
     t.deepEqual(await app.trySend(topic, [{ deliverAtMs: Date.now() + 600_000 }]), ['TOPIC_TYPE_MISMATCH']);

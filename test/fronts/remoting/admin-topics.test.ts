@@ -38,10 +38,16 @@ test('concurrent requests create a topic, and a later one updates it and keeps i
   t.is(await peer.call(getTopicConfig('missing')), undefined);
 });
 
+test('an application can create its topic again after an operator has added queues', async (t) => {
+  await peer.call(topicRequest('grown', 2));
+  await admin.updateTopic({ name: 'grown', queues: 6 });
+  await peer.call(topicRequest('grown', 2));
+  t.like((await admin.topic('grown')).config, { queues: 6 });
+});
+
 test('settings that Flotilla cannot honor are refused and change nothing', async (t) => {
   await peer.call(topicRequest('strict', 4));
   const refusals = new Map([
-    [topicRequest('strict', 2), /cannot be reduced/],
     [createTopic({ topicName: 'strict', readQueueNums: 8, writeQueueNums: 4 }), /as many read queues/],
     [topicRequest('strict', 8, { attributes: { 'message.type': 'FIFO' } }), /type cannot be changed/],
     [topicRequest('strict', 8, { attributes: { 'message.type': 'LITE' } }), /attribute message.type=LITE/],

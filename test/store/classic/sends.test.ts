@@ -58,6 +58,14 @@ for (const type of topicTypes)
     t.is(pulled(await pull(world, { queue })), 'nhd');
   });
 
+test('a delayed classic message keeps its priority', async (t) => {
+  await using world = await classicWorld({ ...orders, type: 'PRIORITY', queues: 3 });
+  const properties = { _SYS_MSG_PRIORITY_: '2' };
+  await sendRecords(world, 1, recordOf('d', { properties }, { type: 'DELAY', timeMs: world.nowMs + 5000 }));
+  await pass(world, 5000);
+  t.is(pulled(await pull(world, { queue: 2 })), 'd');
+});
+
 test('a multi-group FIFO topic stores a message without a message group in any selected queue', async (t) => {
   const placement = { ...placed(['g0', 'g1'], 1), owners: [0, 1, 1, 1] };
   await using world = await groupWith('g0', [{ ...orders, type: 'FIFO' }], placement);

@@ -4,7 +4,7 @@ import type { DryRunOptions } from './cluster.ts';
 
 /**
  * Settings for a new topic. Only `name` is required.
- * @default type NORMAL, 8 queues, permission READ_WRITE, no quotas
+ * @default type MIXED, 8 queues, permission READ_WRITE, no quotas
  */
 export interface NewTopic extends TopicUpdate {
   readonly name: string;
@@ -14,6 +14,14 @@ export interface NewTopic extends TopicUpdate {
    */
   readonly brokerGroups?: 'all' | number | readonly string[] | undefined;
 }
+
+/** Topic settings whose quotas may also be written as rates, such as `'100/s'` and `'10MB/s'`. */
+export type WithRates<Settings> = Omit<Settings, 'maxSendRate' | 'maxSendBytes'> & {
+  /** The send quota in messages per second, or 0 for none. */
+  readonly maxSendRate?: number | string | undefined;
+  /** The send quota in bytes per second, or 0 for none. */
+  readonly maxSendBytes?: number | string | undefined;
+};
 
 export interface SpreadTopic {
   readonly name: string;

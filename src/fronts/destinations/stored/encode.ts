@@ -3,7 +3,7 @@ import { limits, Rejected } from '../../../gateway/api.ts';
 import { encodeEnvelope, type Envelope } from '../../../model/message/jms-envelope.ts';
 import type { MessageContent } from '../../../model/message/record-encoder.ts';
 import { hasControlCharacter, PropertyBudget } from '../../../model/message/user-property.ts';
-import { accepts, isOrdered } from '../../../model/topics.ts';
+import { accepts, typeAdvice, isOrdered } from '../../../model/topics.ts';
 import type { Message } from '../contracts.ts';
 import { destinationLimits } from '../limits.ts';
 import type { Target } from '../targets.ts';
@@ -134,7 +134,7 @@ function typeProblem({ jmsGroup, deliverAtMs }: MessageContent, target: Target):
       'priorities would reorder a message group, so remove the JMSXGroupID or use a MIXED topic',
     );
   if (deliverAtMs !== undefined && !accepts(type, 'DELAY'))
-    return mismatch(target, 'a delivery delay needs a MIXED or DELAY topic');
+    return mismatch(target, `for a delivery delay, ${typeAdvice({ name: target.topic, type }, 'DELAY')}`);
   return undefined;
 }
 

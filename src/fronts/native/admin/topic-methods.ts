@@ -1,7 +1,7 @@
 import { done, mapDone, type Outcome } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/api.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
-import { topicFrom, topicMessage, topicUpdateFrom } from '../../../proto/admin-wire.ts';
+import { namedSettings, topicFrom, topicMessage, topicUpdateFrom } from '../../../proto/admin-wire.ts';
 import type { CreateTopicRequest__Output } from '../../../proto/gen/flotilla/v1/CreateTopicRequest.ts';
 import type { DescribeTopicRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeTopicRequest.ts';
 import type { DescribeTopicResponse } from '../../../proto/gen/flotilla/v1/DescribeTopicResponse.ts';
@@ -25,24 +25,38 @@ type TopicMethod =
   | 'ListTopics'
   | 'TopicTotals';
 
+/** The settings are decoded inside the change, so that FORBIDDEN takes precedence over a decoding error. */
+function createTopic(gateway: Gateway): AdminHandlers<TopicMethod>['CreateTopic'] {
+  return unaryMethod(
+    gateway,
+    async ({ change }, { topic, brokerGroups, omittedSettings }: CreateTopicRequest__Output, limits) =>
+      topicResponse(
+        await change.topic(
+          {
+            action: 'topic.create',
+            name: topic?.name ?? '',
+            details: {
+              ...valuesForJson(topicSettings, topic ?? {}),
+              ...(omittedSettings.includes('type') && { type: 'default' }),
+              brokerGroups,
+            },
+          },
+          limits,
+          (topics) =>
+            topics.create(
+              permanentTopic(topicFrom(topic)),
+              brokerGroups,
+              limits,
+              namedSettings(topic, omittedSettings),
+            ),
+        ),
+      ),
+  );
+}
+
 export function topicMethods(gateway: Gateway): AdminHandlers<TopicMethod> {
   return {
-    // The settings are decoded inside the change, so that FORBIDDEN takes precedence over a decoding error.
-    CreateTopic: unaryMethod(
-      gateway,
-      async ({ change }, { topic, brokerGroups }: CreateTopicRequest__Output, limits) =>
-        topicResponse(
-          await change.topic(
-            {
-              action: 'topic.create',
-              name: topic?.name ?? '',
-              details: { ...valuesForJson(topicSettings, topic ?? {}), brokerGroups },
-            },
-            limits,
-            (topics) => topics.create(permanentTopic(topicFrom(topic)), brokerGroups, limits),
-          ),
-        ),
-    ),
+    CreateTopic: createTopic(gateway),
     UpdateTopic: unaryMethod(gateway, async ({ change }, request: UpdateTopicRequest__Output, limits) =>
       topicResponse(
         await change.topic(

@@ -112,7 +112,13 @@ async function createOrUpdate(
     wanted === undefined || wanted === displayedType(known.value.config.type)
       ? undefined
       : classicType(wanted);
-  return void unwrap(await topics.update({ ...settings, type }, limits));
+  // Applications send this request at every start, so it must succeed after an operator has added queues.
+  const update = {
+    ...settings,
+    type,
+    queues: queues > 0 && queues < known.value.config.queues ? undefined : queues,
+  };
+  return void unwrap(await topics.update(update, limits));
 }
 
 function permissionOf(perm: number): Permission {

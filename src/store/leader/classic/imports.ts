@@ -135,7 +135,7 @@ function problemOf(
   { queue, mode }: QueueImport,
 ): Outcome<never> | undefined {
   const { name, type, queues, permission } = config;
-  if (type !== 'PRIORITY' && !accepts(type, 'NORMAL'))
+  if (!accepts(type, 'NORMAL'))
     return refused(
       'TOPIC_TYPE_MISMATCH',
       `topic ${name} has type ${type}; import into a NORMAL, MIXED, MIXED_FIFO or PRIORITY topic`,

@@ -1,14 +1,17 @@
 import { refused, type Outcome } from '../../../errors/outcome.ts';
 import { notInQueue, type SendRequest } from '../../api.ts';
 import { packRecord, isPack } from '../../../model/message/pack/layout.ts';
-import { hasTopic, messageEnd } from '../../../model/message/record-fields.ts';
-import { messageType } from '../../../model/message/fields.ts';
+import { hasTopic, messageEnd, priorityOf } from '../../../model/message/record-fields.ts';
+import { messageType, type MessageType } from '../../../model/message/fields.ts';
 import { isWholePack } from '../../messages/packed-message.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
 import type { PendingType } from './dedup.ts';
-import { acceptedTypes, accepts, isOrdered, type TopicConfig } from '../../../model/topics.ts';
+import { acceptedTypes, accepts, isOrdered, typeAdvice, type TopicConfig } from '../../../model/topics.ts';
+
+const typeNames: readonly MessageType[] = ['NORMAL', 'FIFO', 'DELAY', 'TRANSACTION', 'PRIORITY'];
+const typesByCode = new Map<number, MessageType>(typeNames.map((name) => [messageType[name], name]));
 
 /** Returns a refusal if the messages do not fit in one log entry. */
 export function tooLarge({ length }: Pick<Buffer, 'length'>, max: number): Outcome<never> | undefined {
@@ -36,15 +39,16 @@ export function checkMessages(request: SendRequest, topic: TopicState): Outcome<
 }
 
 function recordsRefusal(request: SendRequest, topic: TopicState): Outcome<never> | undefined {
-  const { type, name } = topic.config;
+  const { name } = topic.config;
   let at = 0;
   for (let i = 0; i < request.count; i++) {
     const end = messageEnd(request.records, at);
     if (end < 0 || !hasTopic(request.records, at, topic.nameBytes)) {
       return refused('INVALID_ARGUMENT', `message ${i} is malformed or does not belong to topic ${name}`);
     }
-    const found = request.records.readUInt8(at + messageRecord.messageType);
-    if (request.allowsAnyType !== true && !fits(found, type)) return wrongType(topic);
+    const refusal =
+      request.allowsAnyType === true ? undefined : typeRefusal(topic.config, request.records, at);
+    if (refusal !== undefined) return refusal;
     at = end;
   }
   const whole = at === request.records.length && request.count > 0;
@@ -72,18 +76,18 @@ function packRefusal({ records, count }: SendRequest, topic: TopicState): Outcom
       `the pack is malformed or does not belong to topic ${topic.config.name}`,
     );
   const { type } = topic.config;
-  return accepts(type, 'NORMAL') && !isOrdered(type) ? undefined : wrongType(topic);
+  return accepts(type, 'NORMAL') && !isOrdered(type) ? undefined : wrongType(topic.config, 'NORMAL');
 }
 
-function wrongType({ config: { name, type } }: TopicState): Outcome<never> {
-  return refused(
-    'TOPIC_TYPE_MISMATCH',
-    `topic ${name} accepts only messages of type ${acceptedTypes(type).join(', ')}`,
-  );
+function typeRefusal(config: TopicConfig, records: Buffer, at: number): Outcome<never> | undefined {
+  const declared = typesByCode.get(records.readUInt8(at + messageRecord.messageType) || messageType.NORMAL);
+  // Any other topic would silently ignore the priority of a delayed message.
+  const type = declared === 'DELAY' && priorityOf(records, at) > 0 ? 'PRIORITY' : declared;
+  return type !== undefined && accepts(config.type, type) ? undefined : wrongType(config, type);
 }
 
-function fits(found: number, type: TopicConfig['type']): boolean {
-  return acceptedTypes(type).some(
-    (accepted) => messageType[accepted] === (found === 0 ? messageType.NORMAL : found),
-  );
+function wrongType(config: TopicConfig, sent: MessageType | undefined): Outcome<never> {
+  const text = `topic ${config.name} accepts only messages of type ${acceptedTypes(config.type).join(', ')}`;
+  const advice = sent === undefined ? '' : `; for ${sent} messages, ${typeAdvice(config, sent)}`;
+  return refused('TOPIC_TYPE_MISMATCH', text + advice);
 }

@@ -6,6 +6,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { BacklogLimit } from '../backlogs/backlog-limit.ts';
 import type { SendQuota } from './send-quota.ts';
 import { jmsGroupHash } from '../../../model/message/jms-group.ts';
+import { isPack } from '../../../model/message/pack/layout.ts';
 
 /**
  * The state that the leader needs to assign queues and offsets to a topic's next messages. Unlike the applied state, this state
@@ -44,10 +45,10 @@ export function tailOf(topic: TopicState, isPinned: boolean): Tail {
 
 /**
  * Returns the index of the queue that a message must go to, or undefined if any queue will do. Each queue of a PRIORITY topic
- * holds one priority, and the last queue also holds all higher priorities.
+ * holds one priority, and the last queue also holds all higher priorities. The messages of a pack have no priority.
  */
 export function queueOf(type: TopicType, queues: number, records: Buffer, at: number): number | undefined {
-  if (type === 'PRIORITY') return Math.min(priorityOf(records, at), queues - 1);
+  if (type === 'PRIORITY') return isPack(records) ? 0 : Math.min(priorityOf(records, at), queues - 1);
   const hash = (isOrdered(type) ? messageGroupHash(records, at) : undefined) ?? jmsGroupHash(records, at);
   return hash === undefined ? undefined : hash % queues;
 }

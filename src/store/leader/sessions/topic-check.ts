@@ -1,12 +1,12 @@
 import { refused, type Refusal } from '../../../errors/outcome.ts';
 import { versionOf } from '../../../model/placement.ts';
-import { accepts, isOrdered, type TopicConfig } from '../../../model/topics.ts';
+import type { TopicConfig } from '../../../model/topics.ts';
 import type { Tail } from '../send/tail.ts';
 
 /** Returns a refusal if the topic cannot hold sessions, which are positions in a single queue. */
 export function sessionTopicProblem({ name, type, queues, placement }: TopicConfig): Refusal | undefined {
   const groups = placement?.groups.length ?? 1;
-  if (accepts(type, 'NORMAL') && !isOrdered(type) && queues === 1 && groups === 1) return undefined;
+  if ((type === 'NORMAL' || type === 'MIXED') && queues === 1 && groups === 1) return undefined;
   return refused(
     'TOPIC_TYPE_MISMATCH',
     `topic ${name} cannot hold sessions (type: ${type}, queues: ${queues}, broker groups: ${groups}); ` +

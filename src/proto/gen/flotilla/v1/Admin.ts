@@ -223,14 +223,14 @@ export interface AdminClient extends grpc.Client {
   compareSecrets(argument: _flotilla_v1_CompareSecretsRequest, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
   
   /**
-   * Also succeeds if the topic already exists with the same settings.
+   * Also succeeds if the topic already exists with the settings that the request names, or has since grown or become MIXED.
    */
   CreateTopic(argument: _flotilla_v1_CreateTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
   CreateTopic(argument: _flotilla_v1_CreateTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
   CreateTopic(argument: _flotilla_v1_CreateTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
   CreateTopic(argument: _flotilla_v1_CreateTopicRequest, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
   /**
-   * Also succeeds if the topic already exists with the same settings.
+   * Also succeeds if the topic already exists with the settings that the request names, or has since grown or become MIXED.
    */
   createTopic(argument: _flotilla_v1_CreateTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
   createTopic(argument: _flotilla_v1_CreateTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_CreateTopicResponse__Output>): grpc.ClientUnaryCall;
@@ -1165,7 +1165,7 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   CompareSecrets: grpc.handleUnaryCall<_flotilla_v1_CompareSecretsRequest__Output, _flotilla_v1_CompareSecretsResponse>;
   
   /**
-   * Also succeeds if the topic already exists with the same settings.
+   * Also succeeds if the topic already exists with the settings that the request names, or has since grown or become MIXED.
    */
   CreateTopic: grpc.handleUnaryCall<_flotilla_v1_CreateTopicRequest__Output, _flotilla_v1_CreateTopicResponse>;
   

@@ -1,5 +1,6 @@
 // Original file: proto/flotilla/v1/namesrv.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 /**
  * Identifies the registering broker. It does not change during a stream.
@@ -16,6 +17,11 @@ export interface BrokerIdentity {
    * host:port.
    */
   'peerAddress'?: (string);
+  /**
+   * The broker's messages.maxDelay, which the NameServer applies to the sends that it forwards. Absent if it has its default.
+   */
+  'maxDelayMs'?: (number | string | Long);
+  '_maxDelayMs'?: "maxDelayMs";
 }
 
 /**
@@ -33,4 +39,9 @@ export interface BrokerIdentity__Output {
    * host:port.
    */
   'peerAddress': (string);
+  /**
+   * The broker's messages.maxDelay, which the NameServer applies to the sends that it forwards. Absent if it has its default.
+   */
+  'maxDelayMs'?: (number);
+  '_maxDelayMs'?: "maxDelayMs";
 }

@@ -8,6 +8,11 @@ export interface CreateTopicRequest {
    * The broker groups for the topic: names, `all` or a count. If it is empty, the cluster chooses one group.
    */
   'brokerGroups'?: (string)[];
+  /**
+   * The fields of `topic`, in camel case, that hold defaults instead of the caller's choices. They are not compared with an
+   * existing topic. If `type` is listed, the server chooses the type.
+   */
+  'omittedSettings'?: (string)[];
 }
 
 export interface CreateTopicRequest__Output {
@@ -16,4 +21,9 @@ export interface CreateTopicRequest__Output {
    * The broker groups for the topic: names, `all` or a count. If it is empty, the cluster chooses one group.
    */
   'brokerGroups': (string)[];
+  /**
+   * The fields of `topic`, in camel case, that hold defaults instead of the caller's choices. They are not compared with an
+   * existing topic. If `type` is listed, the server chooses the type.
+   */
+  'omittedSettings': (string)[];
 }
