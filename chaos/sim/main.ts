@@ -80,7 +80,13 @@ const program = new Command('sim')
       '--sabotage <guarantee...>',
       'break these guarantees deliberately, to check that the runs fail',
     )
-      .choices([...grpcSabotageKinds, ...retentionSabotageKinds, ...archiveSabotageKinds, 'unchecked-leases'])
+      .choices([
+        ...grpcSabotageKinds,
+        ...retentionSabotageKinds,
+        ...archiveSabotageKinds,
+        'unchecked-leases',
+        'redrive-to-all',
+      ])
       .default([]),
   )
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))

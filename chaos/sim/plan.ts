@@ -75,6 +75,8 @@ export interface SimPlan {
   readonly further?: readonly ExtraGroup[] | undefined;
   /** Whether the first broker group also runs the session workload. @default false */
   readonly sessions?: boolean | undefined;
+  /** Whether the session workload includes redrives. @default false */
+  readonly redrives?: boolean | undefined;
   /** Whether the run ends with a forced recovery of the first broker group. @default false */
   readonly recovery?: boolean | undefined;
   /** Whether the run ends with a failover of the first broker group to a second site. @default false */

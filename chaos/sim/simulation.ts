@@ -95,7 +95,7 @@ export class Simulation {
       plan,
       this.#groups.map((group) => group.cluster),
     );
-    this.#sessions = plan.sessions === true ? new SessionRun(this.#first.cluster) : undefined;
+    this.#sessions = plan.sessions === true ? new SessionRun(this.#first.cluster, plan) : undefined;
     const { cluster, hasTrueClocks } = this.#first;
     const { archive } = cluster.world;
     this.#archive = archive && new ArchiveRun(archive, { cluster, hasTrueClocks, time: this.#time });

@@ -33,6 +33,7 @@ export const sabotageKinds: readonly Sabotage[] = [
   ...grpcSabotageKinds,
   ...retentionSabotageKinds,
   ...archiveSabotageKinds,
+  'redrive-to-all',
   'ack-wrong-offset',
   'resume-at-end',
   'drop-retries',

@@ -189,6 +189,8 @@ export type Sabotage =
    * offset as the pack's last message.
    */
   | 'pack-count-off-by-one'
+  /** The leader confirms a redrive to one consumer group, but publishes the messages to all groups. */
+  | 'redrive-to-all'
   /** Streams and connections stay open after their token has expired. */
   | 'ignore-token-expiry'
   /** The leader acknowledges a classic send with a queue offset that is one too high. */

@@ -54,17 +54,21 @@ async function showPreview(visit: Visit, group: string, action: string): Promise
   }
   if (action !== 'redrive') return groupActions.get(action)?.preview(visit, group);
   if (!query.has('position'))
-    return redrivePage(group, await redrive(link, group, true).catch(asFlotillaError));
+    return redrivePage(group, await redrive(link, { group, dryRun: true }).catch(asFlotillaError));
   const letter = { group, position: textOf(query, 'position') };
   return redriveOnePage(letter, await planRedriveOne(link, letter).catch(asFlotillaError));
 }
 
-async function applyRedrive({ query, link }: Visit, group: string): Promise<string | Page> {
+async function applyRedrive(
+  { query, link }: Visit,
+  group: string,
+  allGroups: boolean,
+): Promise<string | Page> {
   if (query.has('position')) {
-    await link.admin.redriveOne({ group, position: textOf(query, 'position') });
+    await link.admin.redriveOne({ group, position: textOf(query, 'position'), allGroups });
     return deadLettersPath(group);
   }
-  const result = await redrive(link, group, false);
+  const result = await redrive(link, { group, allGroups });
   const isPartial = result.skipped > 0 || result.missing.length > 0 || result.isCutShort;
   return isPartial ? redrivenPage(group, result) : groupPath(group);
 }
@@ -86,7 +90,7 @@ export const groups: Section = {
   async change(visit, form) {
     const [group, action, ...rest] = visit.path;
     if (group === undefined || action === undefined || rest.length > 0) return undefined;
-    if (action === 'redrive') return applyRedrive(visit, group);
+    if (action === 'redrive') return applyRedrive(visit, group, form.has('allGroups'));
     if (action === 'reset') await applyReset(visit.link, group, form);
     else if (action === 'change') await changeSettings(visit.link, group, form);
     else return groupActions.get(action)?.apply(visit, group, form);

@@ -21,6 +21,8 @@ export interface RedriveRequest {
   readonly to: string;
   /** If true, the broker only counts the dead letters and does not redrive them. */
   readonly dryRun: boolean;
+  /** Whether only the dead letters' own consumer group should receive the messages. Older gateways omit it. */
+  readonly isGroupOnly?: boolean | undefined;
 }
 export interface RedriveResult {
   /** The number of dead letters that were redriven. In a dry run, the number that would have been redriven. */
@@ -31,11 +33,29 @@ export interface RedriveResult {
   readonly next: number;
   /** The reason why a dead letter could not be redriven, or '' if none was skipped. */
   readonly problem: string;
+  /** Whether the leader has honored the request's `isGroupOnly`. It is absent otherwise, because older gateways cannot decode it. */
+  readonly isGroupOnly?: boolean | undefined;
 }
 
 /** A request to redrive the dead letter at one offset. The dead letters before it stay pending. */
-export interface RedriveOneRequest extends Pick<RedriveRequest, 'topic' | 'queueId' | 'to' | 'dryRun'> {
+export interface RedriveOneRequest extends Pick<
+  RedriveRequest,
+  'topic' | 'queueId' | 'to' | 'dryRun' | 'isGroupOnly'
+> {
   readonly offset: number;
+}
+/** Null unless the leader has honored the request's `isGroupOnly`. */
+export type RedriveOneResult = { readonly isGroupOnly: boolean } | null;
+
+/** Selects who receives redriven messages. */
+export interface RedriveAudience {
+  readonly to: string;
+  readonly allGroups: boolean;
+}
+
+/** A redrive is only for the dead letters' own consumer group, unless the caller names a topic or asks for all groups. */
+export function isForOwnGroup({ to, allGroups }: RedriveAudience): boolean {
+  return to === '' && !allGroups;
 }
 
 /** A request for the pending dead letters of one queue that have offsets in the range [from, until). */

@@ -292,6 +292,14 @@ test('dead letters are counted before they are redriven', async (t) => {
     gateway.backend.redrives.map(({ dryRun }) => dryRun),
     [true, false],
   );
+  await pages.post('/groups/billing/redrive', { allGroups: 'on' });
+  t.deepEqual(
+    gateway.backend.redrives.map(({ isGroupOnly }) => isGroupOnly),
+    [true, true, false],
+  );
+  gateway.backend.redrive = () =>
+    Promise.resolve({ kind: 'done', value: { moved: 1, skipped: 0, next: 3, problem: '' } });
+  t.regex(await (await pages.get('/groups/billing/redrive')).text(), /Warning: every consumer group/);
 });
 
 test('topics are created, changed and deleted; a deletion needs the name', async (t) => {

@@ -5,7 +5,8 @@ import type { ReadMessagesResult } from '../../src/store/api.ts';
 import { listEntry } from '../../src/store/search/listing.ts';
 import type { RecordIndex } from '../../src/store/search/log-finder.ts';
 import { lookedUp, openWorld, send, sendPack } from './search/support.ts';
-import { plain, type World } from './support.ts';
+import { message, plain, type World } from './support.ts';
+import { withRecipient } from '../../src/model/message/recipient.ts';
 
 const topic: TopicConfig = { ...plain, queues: 1, index: 'levels' };
 const names = Array.from({ length: 5000 }, (_, at) => `site/${at % 1000}/door`);
@@ -59,6 +60,13 @@ test('one indexed read finds what a scan needs several responses for', async (t)
   const scan = await pages(scanned, 'site/7/#');
   t.true(scan.length > 1);
   t.deepEqual(scan.flat(), expected);
+});
+
+test('an indexed read omits a message that was redriven to a consumer group', async (t) => {
+  await using world = await filled(topic);
+  const records = withRecipient(message({ id: 'redriven', keys: ['other'] }), 'workers');
+  await world.value((reply) => world.session.sends.send({ topic: topic.name, records, count: 1 }, reply));
+  t.deepEqual(await pages(world, 'other'), [[5001]]);
 });
 
 test('an indexed read starts and stops inside a pack', async (t) => {

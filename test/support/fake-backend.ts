@@ -337,7 +337,9 @@ export class FakeBackend implements ClusterBackend {
   readonly redrives: Placed<RedriveRequest>[] = [];
   redrive(request: Placed<RedriveRequest>): Promise<Outcome<RedriveResult>> {
     this.redrives.push(request);
-    return Promise.resolve(done({ moved: 1, skipped: 0, next: request.until, problem: '' }));
+    return Promise.resolve(
+      done({ moved: 1, skipped: 0, next: request.until, problem: '', isGroupOnly: request.isGroupOnly }),
+    );
   }
   readonly readDeadLetters = (): Promise<unknown> => Promise.resolve(done({ records: [], hasMore: false }));
   readonly redriveOne = (): Promise<unknown> =>

@@ -11,10 +11,11 @@ import { Ledger } from './ledger.ts';
 import { SimSubscriber } from './subscriber.ts';
 import { SimTransfers } from './transfers.ts';
 import { SimMessageGroups } from './message-groups.ts';
+import { SimRedrives } from './redrives.ts';
 
 /** Adds the session workload to a plan. Only the first broker group is kept, because sessions never span broker groups. */
 export function withSessions(plan: SimPlan): SimPlan {
-  return { ...plan, further: [], sessions: true };
+  return { ...plan, further: [], sessions: true, redrives: true };
 }
 
 /** The session workload of a run: fronts that publish and take over sessions, a subscriber, atomic transfers and message groups (C30 to C35, C52). */
@@ -28,15 +29,17 @@ export class SessionRun {
   readonly #fronts: readonly SimFront[];
   readonly #transfers: SimTransfers;
   readonly #groups: SimMessageGroups;
+  readonly #redrives: SimRedrives | undefined;
   #load: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
-  constructor(cluster: SimCluster) {
+  constructor(cluster: SimCluster, plan: SimPlan) {
     this.#cluster = cluster;
     this.#calls = new Calls(cluster, 'session admin');
     this.#subscriber = new SimSubscriber(cluster, this.#ledger);
     this.#transfers = new SimTransfers(cluster);
     this.#groups = new SimMessageGroups(cluster);
+    this.#redrives = plan.redrives === true ? new SimRedrives(cluster) : undefined;
     this.#fronts = ['front0', 'front1'].map((name) => new SimFront(cluster, this.#ledger, name));
   }
 
@@ -48,7 +51,9 @@ export class SessionRun {
       while (!this.#subscriber.hasSubscribed) await this.#subscriber.visit();
       await this.#transfers.prepare();
       await this.#groups.prepare();
+      await this.#redrives?.prepare();
       this.#load = Promise.all([
+        this.#redrives?.run(),
         this.#groups.run(),
         this.#transfers.run(),
         ...this.#fronts.map((front) => front.run()),
@@ -64,6 +69,7 @@ export class SessionRun {
     for (const front of this.#fronts) front.stop();
     this.#transfers.stop();
     this.#groups.stop();
+    this.#redrives?.stop();
     this.#start(async () => {
       await this.#load;
       const request = { topic, prefix: '', state: 'any', after: '', limit: 100 } as const;

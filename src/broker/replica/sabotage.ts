@@ -58,6 +58,7 @@ export class ReplicaSabotage {
   lead(leader: LeaderParts): void {
     this.#miscount(leader);
     this.#leak(leader);
+    if (this.#config.sabotage.includes('redrive-to-all')) redriveToAll(leader);
     this.#misleadClassicClients(leader);
     this.#misleadMqttClients(leader);
     if (this.#config.sabotage.includes('unchecked-leases')) leader.sessions.commits.isHeld = () => true;
@@ -106,7 +107,7 @@ export class ReplicaSabotage {
   }
 }
 
-type LeaderParts = Pick<Leader, 'classic' | 'moveFloor' | 'sends' | 'sessions'>;
+type LeaderParts = Pick<Leader, 'classic' | 'moveFloor' | 'redrives' | 'sends' | 'sessions'>;
 
 /** A mark trails the deliveries by a second or two, so a smaller error would have no effect at the rate of a chaos run. */
 const markAheadBy = 500;
@@ -125,6 +126,12 @@ function acknowledgeWrongOffsets({ classic: { sends } }: LeaderParts): void {
     send(request, (outcome) =>
       reply(mapDone(outcome, (sent) => ({ ...sent, queueOffset: sent.queueOffset + 1 }))),
     );
+}
+
+function redriveToAll({ redrives }: LeaderParts): void {
+  const redrive = redrives.redrive.bind(redrives);
+  redrives.redrive = ({ isGroupOnly, ...request }, reply) =>
+    redrive(request, (outcome) => reply(mapDone(outcome, (result) => ({ ...result, isGroupOnly }))));
 }
 
 function resumeAtEnd({ classic: { offsets }, sends }: LeaderParts): void {

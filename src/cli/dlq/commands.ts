@@ -25,7 +25,7 @@ export function addDeadLetterCommands(program: CliCommand): void {
     .runs(async () => (await import('./show.ts')).showDeadLetters);
   withOutput(withCluster(dlq.command('redrive <group>')))
     .description(
-      "resend a consumer group's dead letters; stop with Ctrl-C and run again to resume (modifies state)",
+      "resend a consumer group's dead letters to that group; stop with Ctrl-C and run again to resume (modifies state)",
     )
     .option('--rate <n/s>', 'maximum number of messages per second', readRate)
     .option('--limit <n>', 'maximum number of messages', positiveNumber)
@@ -35,7 +35,8 @@ export function addDeadLetterCommands(program: CliCommand): void {
         'limit',
       ]),
     )
-    .option('--to <topic>', 'send the messages to this topic (default: their original topic)')
+    .option('--all-groups', 'deliver to every consumer group and subscriber of the original topic', false)
+    .option('--to <topic>', 'publish the messages to this topic, for all of its consumer groups')
     .option('--dry-run', 'only count the messages that would be sent', false)
     .examples(
       'flotilla dlq redrive billing --dry-run',

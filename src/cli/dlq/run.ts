@@ -17,6 +17,7 @@ interface RedriveOptions extends ClusterOptions, OutputOptions {
   /** The position of the only dead letter to redrive. */
   readonly position?: string | undefined;
   readonly to?: string | undefined;
+  readonly allGroups: boolean;
   readonly dryRun: boolean;
 }
 
@@ -40,10 +41,13 @@ export async function listDeadLetters(options: ClusterOptions & OutputOptions): 
   missing.throwIfAny();
 }
 
-/** Returns a callback that prints the progress at most once a second. */
+/** Returns a callback that prints the progress at most once a second, and a warning at once, so that the user can interrupt. */
 function progressNotes(total: number): (counts: RedriveCounts) => void {
   let reportedAtMs = performance.now();
-  return ({ moved, skipped }) => {
+  let hasWarned = false;
+  return ({ moved, skipped, warning }) => {
+    if (warning !== undefined && !hasWarned) note(`warning: ${warning}`);
+    hasWarned = warning !== undefined;
     if (performance.now() - reportedAtMs < PROGRESS_MS) return;
     reportedAtMs = performance.now();
     note(`${count(moved)} of ${count(total)} redriven, ${count(skipped)} skipped`);
@@ -57,9 +61,11 @@ function progressNotes(total: number): (counts: RedriveCounts) => void {
 export async function redrive(group: string, options: RedriveOptions): Promise<void> {
   const { rate = Number.POSITIVE_INFINITY, limit = Number.POSITIVE_INFINITY, to = '', dryRun } = options;
   const counts: RedriveCounts = { moved: 0, skipped: 0, problem: '', unsure: false };
-  const { position, timeout: timeoutMs } = options;
+  const { position, allGroups, timeout: timeoutMs } = options;
   if (position !== undefined) {
-    await withAdmin(options, (admin) => redriveOne(admin, { group, position, to, dryRun }, { timeoutMs }));
+    const request = { group, position, to, allGroups, dryRun };
+    const warning = await withAdmin(options, (admin) => redriveOne(admin, request, { timeoutMs }));
+    if (warning !== undefined) note(`warning: ${warning}`);
     return report(group, { ...counts, moved: 1 }, options);
   }
   const missing = new MissingGroups();
@@ -81,7 +87,7 @@ export async function redrive(group: string, options: RedriveOptions): Promise<v
       timeoutMs,
     };
     try {
-      await redriveAll({ queues, to, limit, rate, dryRun }, counts, world);
+      await redriveAll({ queues, to, allGroups, limit, rate, dryRun }, counts, world);
     } finally {
       report(group, counts, options);
     }

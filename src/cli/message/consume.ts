@@ -37,7 +37,7 @@ async function readAll(topic: string, options: ConsumeOptions): Promise<number> 
     let offset = Math.max(minOffset, start);
     while (offset < maxOffset) {
       const page = await reader.pull({ queueId, offset }, { max: pageMax, timeoutMs });
-      // An empty page means that retention has deleted the queue's remaining messages.
+      // An empty page means that the queue's remaining messages were deleted, or are only for one consumer group.
       if (page.length === 0) break;
       for (const message of page) {
         if (count >= most) return count;

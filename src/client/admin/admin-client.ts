@@ -181,7 +181,12 @@ export class AdminClient implements Disposable {
   }
 
   /** Redrives one batch of dead letters, without retries. Fails with OVERLOADED if a consumer is receiving the same dead letters. */
-  async redrive(request: RedriveRequest & { readonly brokerGroup: string }): Promise<RedriveResult> {
+  async redrive(
+    request: Omit<RedriveRequest, 'isGroupOnly'> & {
+      readonly brokerGroup: string;
+      readonly allGroups?: boolean;
+    },
+  ): Promise<RedriveResult> {
     return this.call('Redrive', request);
   }
 

@@ -91,14 +91,15 @@ export interface Admin extends Inventory {
    */
   readDeadLetters(request: ReadDeadLetters, options?: CallOptions): Promise<DeadLetters>;
   /**
-   * Republishes one dead letter. The other dead letters stay pending, and a later `redrive` does not republish this one again.
+   * Like `redrive`, for one dead letter. The other dead letters stay pending, and a later `redrive` omits this one.
    * @throws FlotillaError MESSAGE_NOT_FOUND if the dead letter is no longer pending; CHANGE_REFUSED if it cannot be republished;
    * LIMIT_EXCEEDED if more than 20,000 older dead letters are pending in its queue
    */
   redriveOne(request: RedriveOne, options?: CallOptions): Promise<void>;
   /**
-   * Republishes a consumer group's dead letters, by default to their original topics. Every consumer group of the destination
-   * topic receives the republished messages. Dead letters in a broker group that has no leader are left in place. Aborting the
+   * Delivers a consumer group's dead letters to that group again, through their original topics. Other groups receive them only
+   * with `allGroups` or `to`, or if the cluster does not use data format 8 yet, which causes a process warning.
+   * Dead letters in a broker group that has no leader are left in place. Aborting the
    * signal stops the redrive early. `timeoutMs` limits the wait for each response, not the whole redrive.
    */
   redrive(request: Redrive, options?: CallOptions): Promise<Redriven>;

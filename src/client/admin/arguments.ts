@@ -181,6 +181,7 @@ export const redriveRequest = options<Redrive & { readonly position?: undefined 
   position: (value) => (value === undefined ? undefined : ': use redriveOne to redrive a single dead letter'),
   group: named('a consumer group'),
   to: optional(named('a topic')),
+  allGroups: optional(flag),
   max: optional(whole(1)),
   perSecond: optional(whole(1)),
   dryRun: optional(flag),
@@ -190,6 +191,7 @@ export const redriveOneRequest = options<RedriveOne>('redriveOne', {
   group: named('a consumer group'),
   position: text,
   to: optional(named('a topic')),
+  allGroups: optional(flag),
   dryRun: optional(flag),
 });
 

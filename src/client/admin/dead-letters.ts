@@ -14,12 +14,15 @@ import type { AdminClient } from './admin-client.ts';
 import { foundMessage } from './message-search.ts';
 import type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
 import type { AdminRequest } from '../../proto/admin-codec.ts';
+import { audienceWarning } from './redrive.ts';
 
 type Client = Pick<AdminClient, 'call' | 'listDeadLetters'>;
 
 /** A page ends early once its dead letters have this many bytes, which bounds the client's memory. */
 const resultBytesMax = 16 * 1024 * 1024;
 const busyPauseMs = 50;
+const unconfirmedAudience =
+  'the dead letter was redriven, but the response was lost; if the cluster does not use data format 8 yet, every consumer group receives the message';
 
 /**
  * Reads one page of a consumer group's pending dead letters. Each broker group has its own dead-letter queue, so the function
@@ -171,22 +174,28 @@ export async function readDeadLetter(client: Client, group: string, position: st
 }
 
 /**
- * Redrives one dead letter. Retries while the queue is busy with another redrive or a receive request.
+ * Redrives one dead letter, and returns its `audienceWarning`. Retries while the queue is busy with another redrive or a receive request.
  * @throws FlotillaError MESSAGE_NOT_FOUND if the dead letter is no longer pending, CHANGE_REFUSED if it cannot be redriven
  */
 export async function redriveOne(
   client: Client,
-  { group, position, to = '', dryRun = false }: RedriveOne,
+  { group, position, to = '', allGroups = false, dryRun = false }: RedriveOne,
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
-): Promise<void> {
-  const request = { ...addressOf(group, position), to, dryRun } satisfies AdminRequest<'RedriveOne'>;
+): Promise<string | undefined> {
+  const request = {
+    ...addressOf(group, position),
+    to,
+    allGroups,
+    dryRun,
+  } satisfies AdminRequest<'RedriveOne'>;
   // If a retry no longer finds the dead letter, the attempt whose response was lost has redriven it.
-  const proof = { provenBy: 'MESSAGE_NOT_FOUND', value: {} } as const;
+  const proof = { provenBy: 'MESSAGE_NOT_FOUND', value: { isGroupOnly: false } } as const;
   const untilMs = performance.now() + timeoutMs;
   for (;;) {
     try {
-      await client.call('RedriveOne', request, proof).catch(explained);
-      return;
+      const response = await client.call('RedriveOne', request, proof).catch(explained);
+      const warning = audienceWarning(request, response.isGroupOnly);
+      return warning !== undefined && response === proof.value ? unconfirmedAudience : warning;
     } catch (error) {
       if (!FlotillaError.is(error, 'OVERLOADED') || performance.now() > untilMs) throw error;
     }

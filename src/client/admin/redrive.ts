@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { isBusyOrUnresponsive } from '../../errors/retry-policy.ts';
 import type { AdminClient } from './admin-client.ts';
-import type { DeadLetterQueue } from '../../model/dead-letters.ts';
+import { isForOwnGroup, type DeadLetterQueue, type RedriveAudience } from '../../model/dead-letters.ts';
 
 export interface RedrivePlan {
   /**
@@ -11,6 +11,8 @@ export interface RedrivePlan {
   readonly queues: readonly DeadLetterQueue[];
   /** The destination topic, or '' for each message's original topic. */
   readonly to: string;
+  /** @default false */
+  readonly allGroups?: boolean;
   readonly limit: number;
   /** The maximum number of dead letters to redrive per second. */
   readonly rate: number;
@@ -24,6 +26,8 @@ export interface RedriveCounts {
   problem: string;
   /** True if a response was lost, in which case more dead letters may have been redriven than `moved` reports. */
   unsure: boolean;
+  /** The result of `audienceWarning`, if any batch has had one. */
+  warning?: string;
 }
 
 export interface RedriveWorld {
@@ -39,6 +43,18 @@ export interface RedriveWorld {
 
 const stepMax = 64;
 const busyPauseMs = 50;
+
+/** Returns a warning if a redrive was meant for one consumer group, but the response does not confirm that. */
+export function audienceWarning(
+  audience: RedriveAudience,
+  isGroupOnly: boolean | undefined,
+): string | undefined {
+  if (isGroupOnly === true || !isForOwnGroup(audience)) return undefined;
+  return (
+    'every consumer group and subscriber of the topic receives the redriven messages, because a redrive to one group needs ' +
+    'data format 8; upgrade all brokers and NameServers, then run flotilla cluster finalize-upgrade'
+  );
+}
 
 /**
  * Redrives dead letters in batches, until none are left, the limit is reached or the signal is aborted. Updates `counts` after
@@ -80,13 +96,15 @@ async function step(
   world: RedriveWorld,
 ): Promise<number> {
   const { topic, brokerGroup, queueId, end: until } = queue;
-  const { to, dryRun } = plan;
+  const { to, allGroups = false, dryRun } = plan;
   const giveUpMs = world.nowMs() + world.timeoutMs;
   let isLost = false;
   for (;;) {
     try {
-      const request = { topic, brokerGroup, queueId, from, until, max, to, dryRun };
-      const { moved, skipped, next, problem } = await world.admin.redrive(request);
+      const request = { topic, brokerGroup, queueId, from, until, max, to, allGroups, dryRun };
+      const { moved, skipped, next, problem, isGroupOnly } = await world.admin.redrive(request);
+      const warning = audienceWarning(request, isGroupOnly);
+      if (warning !== undefined) counts.warning = warning;
       counts.moved += moved;
       counts.skipped += skipped;
       if (problem !== '') counts.problem = problem;

@@ -189,7 +189,8 @@ export class SdkAdmin implements Admin, Disposable {
     const { group, to } = request;
     const keyed = { ...request, group: this.key(group), to: to === undefined ? to : this.key(to) };
     const limits = { timeoutMs: options?.timeoutMs ?? defaultTimeoutMs, signal: options?.signal };
-    await this.#call(options, (client) => redriveOne(client, keyed, limits));
+    const warning = await this.#call(options, (client) => redriveOne(client, keyed, limits));
+    if (warning !== undefined) process.emitWarning(warning, 'FlotillaWarning');
   }
 
   async redrive(params: Redrive, options: CallOptions = {}): Promise<Redriven> {
@@ -208,7 +209,8 @@ export class SdkAdmin implements Admin, Disposable {
         `consumer group ${group} has no dead-letter topic, or you have no access to it`,
       );
     const counts: RedriveCounts = { moved: 0, skipped: 0, problem: '', unsure: false };
-    const plan = { queues, to: to === undefined ? '' : this.key(to), limit, rate, dryRun };
+    const { allGroups = false } = params;
+    const plan = { queues, to: to === undefined ? '' : this.key(to), allGroups, limit, rate, dryRun };
     await redriveAll(plan, counts, {
       admin: { redrive: (request) => this.#call({ timeoutMs }, (client) => client.redrive(request)) },
       signal,
@@ -217,8 +219,11 @@ export class SdkAdmin implements Admin, Disposable {
       onProgress: () => undefined,
       timeoutMs: timeoutMs,
     });
-    const { moved, skipped, problem } = counts;
-    return { moved, skipped, problem: problem === '' ? undefined : problem, missing };
+    const { moved, skipped, problem, warning } = counts;
+    const result = { moved, skipped, problem: problem === '' ? undefined : problem, missing };
+    if (warning === undefined) return result;
+    if (!dryRun) process.emitWarning(warning, 'FlotillaWarning');
+    return { ...result, warning };
   }
 
   async message(id: string, options: InTopic = {}): Promise<FoundMessage> {

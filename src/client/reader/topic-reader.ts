@@ -160,8 +160,11 @@ export class TopicReader<Out> implements Reader<Out> {
         Array.from({ length: run.count }, async (_, index) => this.#decoder.message(run, index)),
       );
       const messages = (await Promise.all(read)).filter((message) => message !== undefined);
-      if (messages.length > 0 || (read.length === 0 && performance.now() >= untilMs)) return messages;
-      at = response.positions[0] ?? at;
+      const [next = at] = response.positions;
+      // An empty response can still advance, past messages that were redriven to a consumer group.
+      const isAtEnd = read.length === 0 && next.queueOffset <= at.queueOffset;
+      if (messages.length > 0 || (isAtEnd && performance.now() >= untilMs)) return messages;
+      at = next;
     }
   }
 

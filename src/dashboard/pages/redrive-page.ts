@@ -1,7 +1,7 @@
-import type { DeadLetter, RedriveOne } from '../../client/admin/types/dead-letters.ts';
+import type { RedriveOne } from '../../client/admin/types/dead-letters.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { several } from '../../model/figures.ts';
-import type { TimedRedrive } from '../read/redrive.ts';
+import type { PlannedDeadLetter, TimedRedrive } from '../read/redrive.ts';
 import { bodyOf } from './body.ts';
 import { deadLettersPath, errorOf } from './dead-letters-page.ts';
 import type { Page } from './layout.ts';
@@ -31,7 +31,7 @@ ${plan instanceof FlotillaError ? noResponse(plan, 'The change cannot be preview
 function effect(path: string, plan: TimedRedrive): Markup {
   const { moved, isCutShort } = plan;
   return markup`<p class="effect">${isCutShort && 'At least '}${several(moved, 'message')} would be redriven to the original topics and delivered again.</p>
-${problemNotes(plan)}${moved > 0 && confirmation(path)}`;
+${problemNotes(plan)}${moved > 0 && confirmation(path, plan.warning)}`;
 }
 
 function problemNotes({ skipped, problem, missing }: TimedRedrive): Markup {
@@ -39,9 +39,12 @@ function problemNotes({ skipped, problem, missing }: TimedRedrive): Markup {
 ${missing.length > 0 && markup`<p class="fault">Broker group ${missing.join(', ')} has no leader, so its dead letters are not redriven.</p>`}`;
 }
 
-function confirmation(cancelPath: string): Markup {
-  return markup`<p class="next">Every consumer group of a topic receives its redriven messages, including groups that have already processed them.</p>
-<form method="post" class="line"><button>Redrive</button> <a href="${cancelPath}">Cancel</a></form>`;
+function confirmation(cancelPath: string, warning: string | undefined): Markup {
+  const buttons = markup`<button>Redrive</button> <a href="${cancelPath}">Cancel</a>`;
+  if (warning !== undefined)
+    return markup`<p class="fault">Warning: ${warning}.</p><form method="post" class="line">${buttons}</form>`;
+  return markup`<p class="next">By default, only this consumer group receives redriven messages.</p>
+<form method="post" class="line"><label><input type="checkbox" name="allGroups"> Also deliver to all other consumer groups and subscribers</label> ${buttons}</form>`;
 }
 
 /** Reports a redrive that left dead letters behind. */
@@ -62,7 +65,10 @@ ${result.isCutShort && markup`<p class="fault">The redrive reached the dashboard
  * Previews the redrive of one dead letter, with a button to run it.
  * @param plan the dead letter, or the error that prevented the preview
  */
-export function redriveOnePage({ group, position }: RedriveOne, plan: DeadLetter | FlotillaError): Page {
+export function redriveOnePage(
+  { group, position }: RedriveOne,
+  plan: PlannedDeadLetter | FlotillaError,
+): Page {
   const isUnknown = plan instanceof FlotillaError && plan.isPassing;
   const path = deadLettersPath(group);
   return {
@@ -75,7 +81,7 @@ ${plan instanceof FlotillaError ? noResponse(plan, 'The change cannot be preview
   };
 }
 
-function deadLetterEffect(path: string, letter: DeadLetter): Markup {
+function deadLetterEffect(path: string, letter: PlannedDeadLetter): Markup {
   const { id, originalTopic, storedAt, attempts, body, bodyError } = letter;
   const facts = factList([
     ['Message id', messageLink({ id })],
@@ -84,6 +90,6 @@ function deadLetterEffect(path: string, letter: DeadLetter): Markup {
     ['Error', errorOf(letter)],
   ]);
   return markup`<p class="effect">This message would be redriven to ${originalTopic} and delivered again.</p>
-${confirmation(path)}${facts}
+${confirmation(path, letter.warning)}${facts}
 <section><h2>Body</h2><pre tabindex="0">${bodyError ?? bodyOf(body).text}</pre></section>`;
 }

@@ -1,4 +1,4 @@
-import type { Redriven, DeadLetter, RedriveOne } from '../../client/admin/types/dead-letters.ts';
+import type { Redrive, Redriven, DeadLetter, RedriveOne } from '../../client/admin/types/dead-letters.ts';
 import { readDeadLetter, redriveOne } from '../../client/admin/dead-letters.ts';
 import type { ClusterLink } from './cluster-link.ts';
 
@@ -14,14 +14,13 @@ export interface TimedRedrive extends Redriven {
   readonly isCutShort: boolean;
 }
 
-/**
- * Redrives a consumer group's dead letters to their original topics.
- * @param dryRun whether to count the dead letters without redriving them
- */
-export async function redrive(link: ClusterLink, group: string, dryRun: boolean): Promise<TimedRedrive> {
+export type PlannedDeadLetter = DeadLetter & { readonly warning: string | undefined };
+
+/** Redrives a consumer group's dead letters within the time limit. */
+export async function redrive(link: ClusterLink, request: Redrive): Promise<TimedRedrive> {
   const signal = AbortSignal.timeout(budgetMs);
   return {
-    ...(await link.admin.redrive({ group, dryRun }, { timeoutMs, signal })),
+    ...(await link.admin.redrive(request, { timeoutMs, signal })),
     isCutShort: signal.aborted,
   };
 }
@@ -30,7 +29,7 @@ export async function redrive(link: ClusterLink, group: string, dryRun: boolean)
 export async function planRedriveOne(
   link: ClusterLink,
   { group, position }: RedriveOne,
-): Promise<DeadLetter> {
-  await redriveOne(link.cluster, { group, position, dryRun: true }, { timeoutMs });
-  return readDeadLetter(link.cluster, group, position);
+): Promise<PlannedDeadLetter> {
+  const warning = await redriveOne(link.cluster, { group, position, dryRun: true }, { timeoutMs });
+  return { ...(await readDeadLetter(link.cluster, group, position)), warning };
 }

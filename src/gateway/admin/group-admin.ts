@@ -5,6 +5,7 @@ import type {
   DeadLetterPageRequest,
   DeadLetterQueue,
   RedriveOneRequest,
+  RedriveOneResult,
   RedriveRequest,
   RedriveResult,
 } from '../../model/dead-letters.ts';
@@ -160,7 +161,10 @@ export class GroupAdmin {
   }
 
   /** Redrives one dead letter. It requires the same rights as `redrive`. */
-  async redriveOne(request: Placed<RedriveOneRequest>, limits: CallLimits): Promise<Outcome<null>> {
+  async redriveOne(
+    request: Placed<RedriveOneRequest>,
+    limits: CallLimits,
+  ): Promise<Outcome<RedriveOneResult>> {
     const refusal = this.#authorizeRedrive(request) ?? checkOffsets([request.offset]);
     return refusal ?? this.#backend.call(redriveOne, request, limits);
   }

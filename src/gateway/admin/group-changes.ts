@@ -1,5 +1,10 @@
 /** Describes the changes to a consumer group's progress for the audit log. */
-import type { RedriveOneRequest, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
+import type {
+  RedriveOneRequest,
+  RedriveOneResult,
+  RedriveRequest,
+  RedriveResult,
+} from '../../model/dead-letters.ts';
 import type { GroupReset, ResetQueue } from '../../model/groups.ts';
 import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { Placed } from '../operations/operation.ts';
@@ -30,17 +35,18 @@ export function redriveChange(request: Placed<RedriveRequest>): Change<RedriveRe
     action: 'group.redrive',
     name: groupOfDeadLetters(topic) ?? topic,
     details: { brokerGroup, queue: queueId, from, until, to },
-    result: ({ moved, skipped }) => ({ moved, skipped }),
+    result: ({ moved, skipped, isGroupOnly }) => ({ moved, skipped, allGroups: isGroupOnly !== true }),
     isExempt: dryRun,
   };
 }
 
-export function redriveOneChange(request: Placed<RedriveOneRequest>): Change<object> {
+export function redriveOneChange(request: Placed<RedriveOneRequest>): Change<RedriveOneResult> {
   const { topic, brokerGroup, queueId, offset, to, dryRun } = request;
   return {
     action: 'group.redrive',
     name: groupOfDeadLetters(topic) ?? topic,
     details: { brokerGroup, queue: queueId, offset, to },
+    result: (result) => ({ allGroups: result?.isGroupOnly !== true }),
     isExempt: dryRun,
   };
 }

@@ -1,12 +1,24 @@
 import { done } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { buffers, flag, leaderGroup, listOf, nothing, struct, text, varint, wholeNumber } from './codecs.ts';
+import {
+  buffers,
+  flag,
+  leaderGroup,
+  listOf,
+  nothing,
+  optionalTail,
+  struct,
+  text,
+  varint,
+  wholeNumber,
+} from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 import type {
   DeadLetterPage,
   DeadLetterPageRequest,
   DeadLetterQueue,
   RedriveOneRequest,
+  RedriveOneResult,
   RedriveRequest,
   RedriveResult,
 } from '../../model/dead-letters.ts';
@@ -46,13 +58,20 @@ export const redrive: Operation<Placed<RedriveRequest>, RedriveResult> = {
     max: wholeNumber,
     to: text,
     dryRun: flag,
+    isGroupOnly: optionalTail(flag, undefined, dataFormats.groupRedrives),
   }),
-  result: struct({ moved: varint, skipped: varint, next: varint, problem: text }),
+  result: struct({
+    moved: varint,
+    skipped: varint,
+    next: varint,
+    problem: text,
+    isGroupOnly: optionalTail(flag, undefined),
+  }),
   run: ({ redrives }, request, reply) => redrives.redrive(request, reply),
 };
 
 /** Redrives one dead letter. It is not a flag of `redrive`, because an older leader would ignore the flag and redrive many. */
-export const redriveOne: Operation<Placed<RedriveOneRequest>, null> = {
+export const redriveOne: Operation<Placed<RedriveOneRequest>, RedriveOneResult> = {
   name: 'redriveOne',
   code: 81,
   since: dataFormats.singleDeadLetters,
@@ -65,8 +84,9 @@ export const redriveOne: Operation<Placed<RedriveOneRequest>, null> = {
     offset: varint,
     to: text,
     dryRun: flag,
+    isGroupOnly: optionalTail(flag, undefined, dataFormats.groupRedrives),
   }),
-  result: nothing,
+  result: optionalTail(struct<NonNullable<RedriveOneResult>>({ isGroupOnly: flag }), null),
   run: ({ redrives }, request, reply) => redrives.redriveOne(request, reply),
 };
 

@@ -23,6 +23,7 @@ import {
   varint,
 } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
+import { formatOfRecipients } from '../../model/message/recipient.ts';
 
 const atTarget = {
   since: dataFormats.relocation,
@@ -77,6 +78,7 @@ export const transferTopics: Operation<Placed<RelocationStep>, null> = {
   name: 'transferTopics',
   code: 233,
   ...atTarget,
+  formatOf: ({ records }) => formatOfRecipients(records),
   request: struct({
     brokerGroup: leaderGroup,
     source: text,

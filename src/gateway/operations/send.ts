@@ -11,6 +11,7 @@ import { sendElsewhere, sliceMoved } from '../../store/leader/refusals.ts';
 import { queryDuplicate } from '../../store/leader/send/duplicate-query.ts';
 import { checkRecords, unassigned } from './records.ts';
 import { slicesInOrder } from './slices.ts';
+import { formatOfRecipients } from '../../model/message/recipient.ts';
 
 /** The wire format and retry behavior shared by the send operations. */
 const sendCodecs: Pick<
@@ -96,6 +97,8 @@ export const acceptMigrated: Operation<Placed<SendRequest>, SendResult> = {
   name: 'acceptMigrated',
   code: 42,
   since: dataFormats.moves,
+  // The messages of a redrive share their recipient, so the first record decides.
+  formatOf: ({ records }) => formatOfRecipients([records]),
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
   request: {

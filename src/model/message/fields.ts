@@ -19,6 +19,8 @@ export const messageTag = {
   jms: sized(1002),
   /** Flotilla's own field for the hash of a JMSXGroupID in a message that is not FIFO. gRPC clients skip it. */
   jmsGroup: varint(1010),
+  /** Flotilla's own field for the only consumer group that receives a redriven message. gRPC clients skip it. */
+  recipient: sized(1011),
 } as const;
 
 export const systemTag = {

@@ -114,4 +114,10 @@ export function tagHash(tag: string): Buffer {
 }
 
 /** The bit masks for `messageRecord.flags`. A bit is set if the stored message contains the optional field of the same name. */
-export const recordFlag = { digest: 1, encoding: 2, bornTimestamp: 4, jmsGroup: 0x100 } as const;
+export const recordFlag = {
+  digest: 1,
+  encoding: 2,
+  bornTimestamp: 4,
+  jmsGroup: 0x100,
+  recipient: 0x200,
+} as const;

@@ -504,8 +504,11 @@ export const adminMessages = {
     { name: 'offset', number: 4, type: 'uint64', label: 'single' },
     { name: 'to', number: 5, type: 'string', label: 'single' },
     { name: 'dryRun', number: 6, type: 'bool', label: 'single' },
+    { name: 'allGroups', number: 7, type: 'bool', label: 'single' },
   ],
-  RedriveOneResponse: [],
+  RedriveOneResponse: [
+    { name: 'isGroupOnly', number: 1, type: 'bool', label: 'single' },
+  ],
   RedriveRequest: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },
     { name: 'brokerGroup', number: 2, type: 'string', label: 'single' },
@@ -515,12 +518,14 @@ export const adminMessages = {
     { name: 'max', number: 6, type: 'uint32', label: 'single' },
     { name: 'to', number: 7, type: 'string', label: 'single' },
     { name: 'dryRun', number: 8, type: 'bool', label: 'single' },
+    { name: 'allGroups', number: 9, type: 'bool', label: 'single' },
   ],
   RedriveResponse: [
     { name: 'moved', number: 1, type: 'uint32', label: 'single' },
     { name: 'skipped', number: 2, type: 'uint32', label: 'single' },
     { name: 'next', number: 3, type: 'uint64', label: 'single' },
     { name: 'problem', number: 4, type: 'string', label: 'single' },
+    { name: 'isGroupOnly', number: 5, type: 'bool', label: 'single' },
   ],
   GroupSubscription: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },

@@ -9,6 +9,7 @@ import type { TopicState } from '../topics/topics.ts';
 import { Allowance } from '../queues/allowance.ts';
 import { isOrdered } from '../../model/topics.ts';
 import { UnreadableError, type UnreadableRanges } from './unreadable-ranges.ts';
+import { isVisibleTo } from '../../model/message/recipient.ts';
 
 /** The maximum number of ConsumeQueue entries fetched at once, unless the scan takes whole packs. */
 const stepMax = 1024;
@@ -22,6 +23,8 @@ export interface ReadTarget {
   readonly filter: MessageFilter | undefined;
   /** Maps each queue id to the next offset to read, in the order of the request. The scan advances the offsets. */
   readonly next: Map<number, number>;
+  /** Whether the scan copies the queues, and therefore includes the messages that were redriven to one consumer group. */
+  readonly isCopy?: boolean;
 }
 
 interface Sources {
@@ -176,11 +179,16 @@ export class ReadScan {
     return stored.then((record) => record && { record, count: 1 });
   }
 
+  #isWanted(record: Buffer): boolean {
+    const { request, filter, isCopy = false } = this.#target;
+    return (isCopy || isVisibleTo(record, request.unacknowledgedBy)) && filter?.matches(record) !== false;
+  }
+
   /** Adds the run to the response if it matches the filter, and advances the cursor unless the response is full. */
   #take(cursor: Cursor, run: StoredRun | undefined): void {
-    const { filter, next } = this.#target;
+    const { next } = this.#target;
     const allowance = this.#allowance;
-    if (run !== undefined && filter?.matches(run.record) !== false) {
+    if (run !== undefined && this.#isWanted(run.record)) {
       if (!allowance.admits(run.record.length)) return unpin(run.record);
       this.records.push(run.record);
       allowance.take(run.record.length, run.count);

@@ -13,6 +13,7 @@ import {
 import { messageRecord as at, messageView } from '../../model/message/message-record.ts';
 import { writeProperty } from '../../model/message/user-property.ts';
 import { deadLetterQueueTag, messageTag, propertyTag, systemTag } from '../../model/message/fields.ts';
+import { withoutRecipient } from '../../model/message/recipient.ts';
 
 /**
  * Returns the configuration with which the server creates a topic for retries, dead letters or expired transactions. A dead-letter topic
@@ -52,7 +53,7 @@ export function deadLetterRecord(record: Buffer, into: Resource, facts: DeadLett
   const properties = addedProperties.map((name) => property(name, values[name]));
   const { error = '' } = facts;
   return keptRecord(
-    record,
+    withoutRecipient(record),
     into,
     error === '' ? properties : [property(errorProperty, error), ...properties],
   );

@@ -8,6 +8,7 @@ import { QueueReader } from './queue-reader.ts';
 import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
+import { isVisibleTo } from '../../model/message/recipient.ts';
 
 interface Sources {
   readonly log: RecordReader;
@@ -19,6 +20,7 @@ export class QueueScan {
   readonly #sources: Sources;
   readonly #topic: TopicState;
   readonly #queueId: number;
+  readonly #group: string;
   readonly #filter: MessageFilter | undefined;
   readonly #reader: QueueReader;
   readonly #allowance: Allowance;
@@ -29,6 +31,7 @@ export class QueueScan {
     this.#sources = sources;
     this.#topic = topic;
     this.#queueId = topic.firstQueue + request.queue;
+    this.#group = request.broadcastGroup ?? request.group;
     this.#filter = filter;
     this.#reader = new QueueReader(sources, { omitsHashes: true });
     this.#allowance = new Allowance({ batchSize: request.maxMessages, runBytes: request.maxBytes });
@@ -72,7 +75,7 @@ export class QueueScan {
         allowance.read(units.recordOffset(i), units.recordBytes(i));
         const stored = this.#reader.record(this.#topic, this.#queueId, units, i);
         const record = stored instanceof Promise ? await stored : stored;
-        if (record !== undefined && filter?.matches(record) !== false) {
+        if (record !== undefined && isVisibleTo(record, this.#group) && filter?.matches(record) !== false) {
           if (!allowance.fits(record.length)) return false;
           allowance.take(record.length);
           this.#records.push({ record, physicalOffset: this.#reader.physicalOffset(units, i) });

@@ -19,6 +19,7 @@ import { CommandSteps, type CommandStep, type QueuedMessage } from './command-st
 import { queueName, runHashes, topicHash, viewOf, viewOfText, waitingHash } from './hashes.ts';
 import { idHashes, Matcher } from './matching.ts';
 import { Search, type SearchedStore } from './search.ts';
+import { isVisibleTo } from '../../model/message/recipient.ts';
 
 /**
  * How many bytes of the log a trace reads to find out when Raft committed a message. Each log entry records the commit index at
@@ -88,7 +89,7 @@ export class Trace {
       ...noDetails,
       ...queuedMessage({ topic, record }),
     }));
-    const consumption = found.flatMap(({ record }) => this.#consumptionOf(queuedMessage({ topic, record })));
+    const consumption = found.flatMap(({ record }) => this.#consumptionOf({ topic, record }));
     return { steps, consumption, gaps };
   }
 
@@ -143,7 +144,8 @@ export class Trace {
     const commands = new CommandSteps(message);
     await this.#follow(copy, runHashes(name, message.queueOffset), (command, entry) => {
       const step = commands.read(command, entry);
-      return step === undefined ? undefined : { ...step, step: this.#meaning(step, message, entry) };
+      if (step === undefined || !isVisibleTo(copy.record, step.group)) return undefined;
+      return { ...step, step: this.#meaning(step, message, entry) };
     });
   }
 
@@ -227,7 +229,7 @@ export class Trace {
   #consumption(): readonly Consumption[] {
     return this.#copies
       .filter(({ kind }) => kind !== recordKind.delayed && kind !== recordKind.half)
-      .flatMap((copy) => this.#consumptionOf(queuedMessage(copy)));
+      .flatMap((copy) => this.#consumptionOf(copy));
   }
 
   #noteClassic(progress: QueueProgress | undefined): void {
@@ -236,11 +238,13 @@ export class Trace {
     if (!this.#gaps.includes(gap)) this.#gaps.push(gap);
   }
 
-  #consumptionOf(message: QueuedMessage): readonly Consumption[] {
+  #consumptionOf(copy: Pick<Copy, 'topic' | 'record'>): readonly Consumption[] {
+    const message = queuedMessage(copy);
     const { queueId, queueOffset } = message;
     const topic = this.#store.state.topics.get(message.topic);
     if (topic === undefined || queueOffset < topic.firstOffset(queueId)) return [];
-    return [...topic.groups.keys()].map((group) => {
+    const groups = [...topic.groups.keys()].filter((group) => isVisibleTo(copy.record, group));
+    return groups.map((group) => {
       const progress = topic.progress(group, queueId);
       this.#noteClassic(progress);
       const lease = progress?.leases.get(queueOffset);

@@ -23,6 +23,7 @@ test.serial(
       'holder died',
       'floor advanced',
       'commit retried',
+      'redriven message failed again',
       'commit lost its lease',
     ])
       t.true(seen.has(effect), effect);
@@ -35,4 +36,12 @@ test.serial('the transfers detect a leader that does not check the leases of a c
     sabotage: ['unchecked-leases'],
   });
   t.is((await simulation.run()).failure?.id, 'C35');
+});
+
+test.serial('the redrive workload detects a leader that redrives to every consumer group', async (t) => {
+  const simulation = new Simulation(withSessions(drawPlan(1)), {
+    keepLines: 0,
+    sabotage: ['redrive-to-all'],
+  });
+  t.is((await simulation.run()).failure?.id, 'C55');
 });

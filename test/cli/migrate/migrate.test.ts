@@ -192,7 +192,7 @@ test('a switch reads all retries and dead letters before it stops the producers'
   retries.bodies[0] = 'retry';
   t.like(await migrate(address, 'switch --yes'), { code: 0 });
   t.deepEqual(await stored('%DLQ%former'), ['0 dead']);
-  await admin.redrive({ group: 'pop' });
+  await admin.redrive({ group: 'pop', allGroups: true });
   t.deepEqual(await stored('parcels'), ['0 retry']);
 });
 

@@ -73,6 +73,12 @@ test('the limit counts for all queues together', async (t) => {
   );
 });
 
+test('a server that does not confirm a redrive to one group causes a warning', async (t) => {
+  t.regex((await new Fake().run()).warning ?? '', /every consumer group.*finalize-upgrade/);
+  for (const plan of [{ allGroups: true }, { to: 'x' }])
+    t.is((await new Fake().run(plan)).warning, undefined);
+});
+
 test('the rate is kept', async (t) => {
   const fake = new Fake();
   t.is((await fake.run({ rate: 20 })).moved, 100);

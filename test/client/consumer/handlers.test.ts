@@ -64,6 +64,29 @@ test.serial('a dead letter records the attempts and the error, and a redrive rem
   t.deepEqual(again?.properties, { region: 'eu' });
 });
 
+test.serial('other groups and readers skip a long redrive, unless it is for all groups', async (t) => {
+  const { flotilla } = await brokerWith(t, { name: 'jobs', queues: 1 });
+  const [group, count] = ['mail', 1100];
+  await fill(flotilla, 'jobs', count);
+  const mail = flotilla.consumer('jobs', { group });
+  for (let rejected = 0; rejected < count;)
+    rejected += (await Promise.all((await mail.receive({ max: 256 })).map((job) => job.reject()))).length;
+  await flotilla.admin.redriveOne({ group, position: 'g0:0:0' });
+  await flotilla.admin.redrive({ group, max: count - 3 });
+  await flotilla.admin.redrive({ group, max: 1, allGroups: true });
+  await flotilla.admin.redriveOne({ group, position: `g0:0:${count - 1}`, allGroups: true });
+  const published = [2 * count - 2, 2 * count - 1];
+  const page = await flotilla.reader('jobs').pull({ queueId: 0, offset: count });
+  t.deepEqual(
+    page.map(({ offset }) => offset),
+    published,
+  );
+  const billed: number[] = [];
+  void flotilla.consumer('jobs', { group: 'billing' }).run(({ offset }) => void billed.push(offset));
+  await until(() => billed.length >= count + 2, 'billing has caught up');
+  t.deepEqual(billed.slice(count), published);
+});
+
 test.serial('nack after receive follows the retry policy, and reject records its reason', async (t) => {
   const { flotilla } = await brokerWith(t, 'jobs');
   await flotilla.admin.updateGroup({ name: 'workers', retry: ['1h'] });

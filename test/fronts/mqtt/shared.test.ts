@@ -102,14 +102,30 @@ test.serial(
   },
 );
 
-test.serial('a message that no member can receive becomes a dead letter, and blocks nothing', async (t) => {
-  const broker = await startMqttBroker(t);
-  const client = await member(t, broker, { properties: { maximumPacketSize: 200 } });
-  await broker.flotilla.admin.updateGroup({ group: sharedGroupName('mqtt', filter), maxAttempts: 1 });
-  await publish(broker, 'x'.repeat(500), 'small');
-  t.deepEqual(await take(client), ['small']);
-  await within(60_000, async () => (await broker.flotilla.admin.deadLetters()).length === 1, 'a dead letter');
-});
+test.serial(
+  'a message that no member can receive becomes a dead letter, blocks nothing, and is redriven only to its subscription',
+  async (t) => {
+    const broker = await startMqttBroker(t);
+    const client = await member(t, broker, { properties: { maximumPacketSize: 200 } });
+    await broker.flotilla.admin.updateGroup({ group: sharedGroupName('mqtt', filter), maxAttempts: 1 });
+    await publish(broker, 'x'.repeat(500), 'small');
+    t.deepEqual(await take(client), ['small']);
+    await within(
+      60_000,
+      async () => (await broker.flotilla.admin.deadLetters())[0]?.left === 1,
+      'a dead letter',
+    );
+    const [plain, audit] = [await connected(t, broker), await connected(t, broker)];
+    await subscribe(plain, 'jobs/#');
+    await subscribe(audit, '$share/audit/jobs/#');
+    const larger = await member(t, broker);
+    await disconnect(client);
+    await broker.flotilla.admin.redrive({ group: sharedGroupName('mqtt', filter) });
+    t.deepEqual(await take(larger), ['x'.repeat(500)]);
+    await publish(broker, 'next');
+    t.deepEqual([await take(plain), await take(audit)], [['next'], ['next']]);
+  },
+);
 
 test.serial(
   'a stored session keeps the subscription across a restart, and its end deletes the group',

@@ -356,6 +356,7 @@ test('both kinds of consumer group settings round-trip, and others are refused',
   t.deepEqual(await admin.topicTotals('g0'), [total]);
   const step = { topic: '%DLQ%c', brokerGroup: 'g0', queueId: 0, from: 3, until: 7, max: 2, to: '' };
   t.deepEqual(await admin.redrive({ ...step, dryRun: false }), {
+    isGroupOnly: false,
     moved: 2,
     skipped: 1,
     next: 6,

@@ -7,6 +7,7 @@ import type { TopicConfig } from '../../../src/model/topics.ts';
 import type { Delivery } from '../../../src/store/api.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, type MessageSpec } from '../../store/support.ts';
 import { sendAll, TopicGroups } from './topic-groups.ts';
+import { hasRecipient } from '../../../src/model/message/recipient.ts';
 
 const queues = 2;
 const fifo: TopicConfig = { ...plain, type: 'FIFO', queues, placement: placed(['g0'], 7, queues) };
@@ -26,7 +27,13 @@ test('a dead letter whose queue has moved is always redriven to the current owne
   };
   const sendBack = (brokerGroup: string) => {
     const range = { topic: letters, queueId: 0, from: 0, until: 9, max: 9 };
-    return groups.value(gateway, redrive, { ...range, brokerGroup, to: '', dryRun: false });
+    return groups.value(gateway, redrive, {
+      ...range,
+      brokerGroup,
+      to: '',
+      dryRun: false,
+      isGroupOnly: true,
+    });
   };
   const ends = () =>
     [...groups.worlds.values()].map(({ store }) =>
@@ -46,7 +53,7 @@ test('a dead letter whose queue has moved is always redriven to the current owne
   t.teardown(() => {
     for (const migrator of migrators) migrator[Symbol.dispose]();
   });
-  t.deepEqual(await sendBack('g0'), { moved: 1, skipped: 0, next: 9, problem: '' });
+  t.deepEqual(await sendBack('g0'), { moved: 1, skipped: 0, next: 9, problem: '', isGroupOnly: true });
   t.deepEqual(ends(), [1, 1], 'newer messages of its message group go there, too');
   t.like(await sendBack('g0'), { moved: 0, skipped: 0 });
 
@@ -54,6 +61,10 @@ test('a dead letter whose queue has moved is always redriven to the current owne
   t.deepEqual(await giveUp(), ['a']);
   t.like(await sendBack('g1'), { moved: 1, skipped: 0 });
   t.deepEqual(ends(), [1, 2]);
+  const { store } = groups.world('g1');
+  const queueIds = store.state.topics.get(fifo.name)?.queueIds ?? [];
+  const copies = await Promise.all(queueIds.map((queueId) => store.readQueue(fifo.name, queueId, 0, 9)));
+  t.deepEqual(copies.flat().map(hasRecipient), [true, true]);
 });
 
 test('a broker group refuses a message from another group for a queue that it does not own', async (t) => {

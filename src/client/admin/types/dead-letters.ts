@@ -40,6 +40,8 @@ export interface RedriveOne {
   readonly position: string;
   /** The destination topic. @default the dead letter's original topic */
   readonly to?: string | undefined;
+  /** Delivers to every consumer group and subscriber of the topic, instead of only to `group`. `to` implies it. @default false */
+  readonly allGroups?: boolean | undefined;
   /** Checks that the dead letter can be redriven, without moving it. @default false */
   readonly dryRun?: boolean | undefined;
 }
@@ -49,6 +51,8 @@ export interface Redrive {
   readonly group: string;
   /** The destination topic. @default each dead letter's original topic */
   readonly to?: string | undefined;
+  /** Delivers to every consumer group and subscriber of the topic, instead of only to `group`. `to` implies it. @default false */
+  readonly allGroups?: boolean | undefined;
   /** The maximum number of dead letters to redrive. @default all that exist when the call starts */
   readonly max?: number | undefined;
   /** The maximum rate in messages per second. @default no limit */
@@ -64,4 +68,6 @@ export interface Redriven {
   readonly problem: string | undefined;
   /** The names of the broker groups that had no leader. The dead letters in these broker groups were not redriven. */
   readonly missing: readonly string[];
+  /** Present if other consumer groups receive the messages too, because the cluster does not use data format 8 yet. */
+  readonly warning?: string;
 }

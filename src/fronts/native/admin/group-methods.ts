@@ -23,6 +23,7 @@ import type { RedriveResponse } from '../../../proto/gen/flotilla/v1/RedriveResp
 import type { ResetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/ResetGroupRequest.ts';
 import type { SetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/SetGroupRequest.ts';
 import type { AdminHandlers } from './handlers.ts';
+import { isForOwnGroup } from '../../../model/dead-letters.ts';
 
 type GroupMethod =
   | 'DescribeGroup'
@@ -110,11 +111,22 @@ export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
     ReadDeadLetters: unaryMethod(gateway, ({ groups }, request: ReadDeadLettersRequest__Output, limits) =>
       groups.readDeadLetters(request, limits),
     ),
-    RedriveOne: unaryMethod(gateway, ({ change }, request: RedriveOneRequest__Output, limits) =>
-      change.group(redriveOneChange(request), limits, (groups) => empty(groups.redriveOne(request, limits))),
-    ),
-    Redrive: unaryMethod<RedriveRequest__Output, RedriveResponse>(gateway, ({ change }, request, limits) =>
-      change.group(redriveChange(request), limits, (groups) => groups.redrive(request, limits)),
+    RedriveOne: unaryMethod(gateway, async ({ change }, message: RedriveOneRequest__Output, limits) => {
+      const request = { isGroupOnly: isForOwnGroup(message), ...message };
+      const outcome = await change.group(redriveOneChange(request), limits, (groups) =>
+        groups.redriveOne(request, limits),
+      );
+      return mapDone(outcome, (result) => ({ isGroupOnly: result?.isGroupOnly === true }));
+    }),
+    Redrive: unaryMethod<RedriveRequest__Output, RedriveResponse>(
+      gateway,
+      async ({ change }, message, limits) => {
+        const request = { isGroupOnly: isForOwnGroup(message), ...message };
+        const outcome = await change.group(redriveChange(request), limits, (groups) =>
+          groups.redrive(request, limits),
+        );
+        return mapDone(outcome, (result) => ({ ...result, isGroupOnly: result.isGroupOnly === true }));
+      },
     ),
   };
 }

@@ -1,5 +1,5 @@
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
-import { done, refused, type Outcome } from '../../../errors/outcome.ts';
+import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
 import { ownerOf, versionOf } from '../../../model/placement.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
 import type { Reply } from '../../api.ts';
@@ -20,10 +20,13 @@ import type { SendProcessor } from '../send/sends.ts';
 import type {
   DeadLetterQueue,
   RedriveOneRequest,
+  RedriveOneResult,
   RedriveRequest,
   RedriveResult,
 } from '../../../model/dead-letters.ts';
 import { isOrdered } from '../../../model/topics.ts';
+import { withRecipient } from '../../../model/message/recipient.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
 
 /** The maximum number and total size of the dead letters that one request redrives. The batch must fit in one log entry. */
 const deadLettersMax = 64;
@@ -46,11 +49,13 @@ interface Step {
   readonly passedFrom?: number;
 }
 
-/** A consumer group's dead-letter queue. */
+/** A consumer group's dead-letter queue during a redrive. */
 interface Queue {
   readonly topic: TopicState;
   readonly group: string;
   readonly queueId: number;
+  /** Whether only this consumer group receives the redriven messages. */
+  readonly isGroupOnly: boolean;
 }
 
 /**
@@ -88,7 +93,8 @@ export class RedriveProcessor {
   redrive(request: RedriveRequest, reply: Reply<RedriveResult>): void {
     this.#withQueue(request, reply, async (queue, finish) => {
       const step = await this.#scan(request, queue);
-      const end: Reply<null> = (outcome) => finish(outcome.kind === 'done' ? done(resultOf(step)) : outcome);
+      const end: Reply<null> = (outcome) =>
+        finish(outcome.kind === 'done' ? done(resultOf(step, queue)) : outcome);
       await this.#commit(step, { ...queue, dryRun: request.dryRun }, end);
     });
   }
@@ -97,21 +103,22 @@ export class RedriveProcessor {
    * Redrives the dead letter at one offset. The consumer group's progress is a single offset plus leases, so the undelivered dead
    * letters before that offset get an expired lease. They stay pending, and a later redrive finds them but not this dead letter.
    */
-  redriveOne(request: RedriveOneRequest, reply: Reply<null>): void {
+  redriveOne(request: RedriveOneRequest, reply: Reply<RedriveOneResult>): void {
     this.#withQueue(request, reply, async (queue, finish) => {
       const step = await this.#single(request, queue);
       // Confirm leadership before refusing, because a former leader's progress may be stale.
       if (step.kind !== 'done') return this.#context.reads.read(finish, () => step);
       return this.#commit(step.value, { ...queue, dryRun: request.dryRun }, (outcome) => {
         const problem = step.value.letters[0]?.problem;
-        finish(outcome.kind === 'done' && problem !== undefined ? notRedriven(problem) : outcome);
+        if (outcome.kind === 'done' && problem !== undefined) finish(notRedriven(problem));
+        else finish(mapDone(outcome, () => (queue.isGroupOnly ? { isGroupOnly: true } : null)));
       });
     });
   }
 
   /** Validates a redrive request, and keeps the dead-letter queue reserved until `run` calls `finish` or fails. */
   #withQueue<T>(
-    request: Pick<RedriveRequest, 'topic' | 'queueId'>,
+    request: Pick<RedriveRequest, 'topic' | 'queueId' | 'isGroupOnly'>,
     reply: Reply<T>,
     run: (queue: Queue, finish: Reply<T>) => Promise<void>,
   ): void {
@@ -131,7 +138,9 @@ export class RedriveProcessor {
       release();
       reply(outcome);
     };
-    run({ topic, group, queueId: request.queueId }, finish).catch((error: unknown) => {
+    // Before the upgrade is finalized, an older release could become the leader, and would ignore the recipient.
+    const isGroupOnly = request.isGroupOnly === true && this.#context.format() >= dataFormats.groupRedrives;
+    run({ topic, group, queueId: request.queueId, isGroupOnly }, finish).catch((error: unknown) => {
       const code = error instanceof FlotillaError ? error.code : 'INTERNAL';
       finish(refused(code, toError(error).message));
     });
@@ -187,7 +196,8 @@ export class RedriveProcessor {
   }
 
   /** Reads the next batch of dead letters to redrive. */
-  async #scan(request: RedriveRequest, { topic, group, queueId }: Queue): Promise<Step> {
+  async #scan(request: RedriveRequest, queue: Queue): Promise<Step> {
+    const { topic, group, queueId } = queue;
     const progress = topic.progress(group, queueId);
     const fromNext = progress?.next ?? topic.baseOffset(queueId);
     const step: Step = { letters: [], fromNext, toNext: fromNext, next: request.until };
@@ -196,7 +206,7 @@ export class RedriveProcessor {
     let bytes = 0;
     for (const offset of pendingOffsets(progress, this.#range(request, topic, fromNext))) {
       const lease = progress?.leases.get(offset);
-      const deadLetter = await this.#read(topic, { queueId, offset, lease }, request.to);
+      const deadLetter = await this.#read(queue, { offset, lease }, request.to);
       bytes += deadLetter === undefined ? 0 : bytesOf(deadLetter);
       const isFull = step.letters.length === max || (step.letters.length > 0 && bytes > room);
       if (isFull) {
@@ -211,7 +221,8 @@ export class RedriveProcessor {
   }
 
   /** Reads one dead letter as a batch of its own. Returns a refusal if it is not pending or cannot be redriven. */
-  async #single({ offset, to }: RedriveOneRequest, { topic, group, queueId }: Queue): Promise<Outcome<Step>> {
+  async #single({ offset, to }: RedriveOneRequest, queue: Queue): Promise<Outcome<Step>> {
+    const { topic, group, queueId } = queue;
     const { queues, limits } = this.#context;
     if (offset >= topic.maxOffset(queueId))
       return refused('INVALID_ARGUMENT', `the dead-letter queue ends before offset ${offset}`);
@@ -228,7 +239,7 @@ export class RedriveProcessor {
       return refused('LIMIT_EXCEEDED', text);
     }
     const isPending = offset >= kept && (offset >= fromNext || lease !== undefined);
-    const letter = isPending ? await this.#read(topic, { queueId, offset, lease }, to) : undefined;
+    const letter = isPending ? await this.#read(queue, { offset, lease }, to) : undefined;
     if (letter === undefined)
       return refused('MESSAGE_NOT_FOUND', 'the dead letter was already redriven, acknowledged or deleted');
     if (letter.problem !== undefined) return notRedriven(letter.problem);
@@ -247,11 +258,10 @@ export class RedriveProcessor {
 
   /** Reads a dead letter and builds the message to republish. Returns undefined if retention has removed the dead letter. */
   async #read(
-    topic: TopicState,
-    at: Pick<DeadLetter, 'lease'> & { readonly queueId: number; readonly offset: number },
+    { topic, group, queueId, isGroupOnly }: Queue,
+    { offset, lease }: Pick<DeadLetter, 'offset' | 'lease'>,
     to: string,
   ): Promise<DeadLetter | undefined> {
-    const { queueId, offset, lease } = at;
     const record = await this.#pending.record(topic, queueId, offset);
     if (record === undefined) return undefined;
     const deadLetter = { offset, lease, generation: lease?.generation ?? 0 };
@@ -261,7 +271,8 @@ export class RedriveProcessor {
     const target = to === '' ? originOf(record)?.topic : to;
     if (target === undefined)
       return { ...deadLetter, problem: 'the dead letter does not record its original topic' };
-    const copy = redrivenRecord(record, target);
+    const message = redrivenRecord(record, target);
+    const copy = isGroupOnly ? withRecipient(message, group) : message;
     // A classic producer can send a message of any type, so the original topic must take back any type.
     const problem = this.#problem(target, copy, to === '');
     return problem === undefined
@@ -303,8 +314,14 @@ function bytesOf({ copy }: DeadLetter): number {
   return copy?.length ?? 0;
 }
 
-function resultOf({ letters, next }: Step): RedriveResult {
+function resultOf({ letters, next }: Step, { isGroupOnly }: Queue): RedriveResult {
   const skipped = letters.filter(({ problem }) => problem !== undefined);
   const problem = skipped.at(-1)?.problem ?? '';
-  return { moved: letters.length - skipped.length, skipped: skipped.length, next, problem };
+  return {
+    moved: letters.length - skipped.length,
+    skipped: skipped.length,
+    next,
+    problem,
+    ...(isGroupOnly && { isGroupOnly }),
+  };
 }

@@ -5,13 +5,14 @@ import { deadLetterTopicConfig } from '../../messages/dead-letter.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import type { LeaderContext } from '../context.ts';
 import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
-import { noTopic, notLeader } from '../refusals.ts';
+import { noTopic } from '../refusals.ts';
 import { SendWork } from '../send/send-work.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { MigrationWork, type MigratingMessage } from './migration-work.ts';
+import { formatOfRecipients } from '../../../model/message/recipient.ts';
 
 /** The maximum number and total size of the messages that one call of `begin` starts to migrate. */
 const batchMax = 4000;
@@ -123,7 +124,8 @@ export class MigrationProcessor {
    */
   take(request: SendRequest, reply: Reply<SendResult>): void {
     const { sends, topics } = this.#processors;
-    if (this.#context.closed) return reply(notLeader);
+    const refusal = this.#context.workQueue.refusal(formatOfRecipients([request.records]));
+    if (refusal !== undefined) return reply(refusal);
     const topic = sends.topic(request.topic);
     if (topic !== undefined) return this.#store(topic, request, reply);
     if (!isPerBrokerGroup(request.topic))

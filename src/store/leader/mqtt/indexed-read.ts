@@ -11,6 +11,7 @@ import { messagesIn } from '../../messages/runs.ts';
 import { minOffset } from '../../sources.ts';
 import type { ReadTarget } from '../read-scan.ts';
 import { Allowance } from '../../queues/allowance.ts';
+import { hasRecipient } from '../../../model/message/recipient.ts';
 
 /** A scan reads a shorter backlog in one pass, which is cheaper than a lookup. */
 const backlogMin = 1024;
@@ -92,7 +93,7 @@ export class IndexedRead {
     const record = data.subarray(at, at + messageView.bytes(data, at));
     const first = messageView.queueOffset(record, 0);
     if (first >= this.#end) return true;
-    for (const { name, offset } of readMqttMessages(record)) {
+    for (const { name, offset } of hasRecipient(record) ? [] : readMqttMessages(record)) {
       if (offset < this.#next || !this.#filter.matchesName(name)) continue;
       const own = isPack(record) ? cutPack(record, offset - first, 1) : record;
       if (this.#allowance.isSpent || !this.#allowance.admits(own.length)) return false;

@@ -128,6 +128,7 @@ export class RelocationSource {
           topic,
           filter: undefined,
           next,
+          isCopy: true,
         });
         await read.run();
         if (read.records.length === 0) throw unreadable(name);

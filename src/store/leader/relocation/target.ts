@@ -22,6 +22,7 @@ import { writeCommands } from './write-commands.ts';
 import { copiedEnds, CopyFence, extendParts, preparePart, type CopyWrite } from './part-copies.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { isPart } from '../../relocation/parts.ts';
+import { formatOfRecipients } from '../../../model/message/recipient.ts';
 
 const stepBytesMax = 2 * 1024 * 1024;
 /** How long the copy of a part is kept without a request, unless its source is being decommissioned. */
@@ -206,6 +207,8 @@ export class RelocationTarget {
     const write = this.#writeOf(step, attempt);
     if (write === undefined) return superseded;
     if (this.#context.host.disk.isFull) return diskFull;
+    const refusal = this.#context.workQueue.refusal(formatOfRecipients(step.records));
+    if (refusal !== undefined) return refusal;
     const records = [...write.records];
     if (state.length > 0) records.push(encodeCommand({ kind: 'stageState', source, state }));
     if (isLast) records.push(encodeCommand({ kind: 'activateTopics', source, attempt: attempt.id }));

@@ -17,6 +17,7 @@ import type { Picked } from './picked.ts';
 import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
 import type { ReceiveJobs } from './receive-jobs.ts';
 import { hasJmsGroup } from '../../../model/message/jms-group.ts';
+import { isVisibleTo } from '../../../model/message/recipient.ts';
 
 /** The space in a log entry that is reserved for the lease commands of one receive. */
 const leaseRoomBytes = 32 << 10;
@@ -129,6 +130,7 @@ export class ArrivalLeases {
       const inPack = isPack(record);
       // A later pick from the queue delivers grouped messages, and unpacks packs for a client that does not accept them.
       if (inPack ? request.runBytes === undefined : hasJmsGroup(record, 0)) continue;
+      if (!isVisibleTo(record, request.group)) continue;
       const count = inPack ? record.readUInt32LE(packRecord.count) : 1;
       if (count > allowance.messages || !allowance.fits(record.length)) break;
       const queueId = messageView.queueId(record, 0);

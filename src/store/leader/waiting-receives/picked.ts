@@ -30,8 +30,8 @@ export interface Picked {
   grouping?: Grouping;
   /** The expired leases that end because the receive takes over their message groups, in the format of `again`. */
   revoked?: readonly number[];
-  /** The expired messages that a selective receive acknowledges, as (offset, lease generation) pairs. */
-  discarded?: readonly number[];
+  /** The messages that the receive acknowledges without delivering them, as (offset, lease generation) pairs. */
+  discarded?: number[];
 }
 
 /** The messages that a selective receive should take from one queue. */

@@ -20,6 +20,7 @@ import type { Poll } from './waiting-receives.ts';
 import type { ReceiveRequest } from '../../api.ts';
 import type { GroupPick } from './message-groups/group-pick.ts';
 import { hasGroups, type MessageGroups } from './message-groups/message-groups.ts';
+import { isVisibleTo } from '../../../model/message/recipient.ts';
 
 const scanStep = 256;
 /**
@@ -211,7 +212,7 @@ export class Picker {
       const step = Math.min(stepOf(topic, room, filter), end - cursor);
       const read = unreadable.read(name, queueId, cursor, step);
       const units = read instanceof Promise ? await read : read;
-      await this.#takeUnits({ topic, queueId, filter, units, room }, picked);
+      await this.#takeUnits({ topic, queueId, group, filter, units, room }, picked);
       if (picked.next === cursor || !allowance.mayRead) return;
     }
   }
@@ -230,7 +231,7 @@ export class Picker {
       if (filter?.mayMatch(units.tagHash(i)) !== false) {
         const stored = this.#stored(at, i);
         const run = stored instanceof Promise ? await stored : stored;
-        if (run !== undefined && filter?.matches(run.record) !== false) {
+        if (run !== undefined && isVisibleTo(run.record, at.group) && filter?.matches(run.record) !== false) {
           if (!takeFresh(picked, room, from + i, run)) return unpin(run.record);
           count = run.count;
         }
@@ -292,6 +293,7 @@ function alone(record: Buffer): StoredRun {
 interface Scan {
   readonly topic: TopicState;
   readonly queueId: number;
+  readonly group: string;
   readonly filter: MessageFilter | undefined;
   readonly units: QueueUnits;
   readonly room: Room;

@@ -5,6 +5,7 @@ import type { ReadAhead } from '../../queues/read-ahead.ts';
 import type { QueueIndex, QueueUnits } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { Picked } from './picked.ts';
+import { isVisibleTo } from '../../../model/message/recipient.ts';
 
 interface Queue {
   readonly topic: TopicState;
@@ -59,7 +60,11 @@ export class Redeliveries {
         const stored = this.#read(queue, units, offset, inRuns ? end - offset : 1);
         const run = stored instanceof Promise ? await stored : stored;
         if (run === undefined) offset += 1;
-        else if (take(picked, allowance, { offset, attempt: attempt + step, replaced: generation, ...run }))
+        else if (!isVisibleTo(run.record, picked.progress?.ref.group)) {
+          // A selective receive has skipped this message, which was redriven to another consumer group.
+          (picked.discarded ??= []).push(offset, generation);
+          offset += 1;
+        } else if (take(picked, allowance, { offset, attempt: attempt + step, replaced: generation, ...run }))
           offset += run.count;
         else return;
       }

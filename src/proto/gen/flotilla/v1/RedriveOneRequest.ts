@@ -12,6 +12,10 @@ export interface RedriveOneRequest {
    */
   'to'?: (string);
   'dryRun'?: (boolean);
+  /**
+   * See RedriveRequest.all_groups.
+   */
+  'allGroups'?: (boolean);
 }
 
 export interface RedriveOneRequest__Output {
@@ -24,4 +28,8 @@ export interface RedriveOneRequest__Output {
    */
   'to': (string);
   'dryRun': (boolean);
+  /**
+   * See RedriveRequest.all_groups.
+   */
+  'allGroups': (boolean);
 }

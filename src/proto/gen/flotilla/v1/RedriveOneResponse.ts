@@ -2,7 +2,15 @@
 
 
 export interface RedriveOneResponse {
+  /**
+   * See RedriveResponse.is_group_only.
+   */
+  'isGroupOnly'?: (boolean);
 }
 
 export interface RedriveOneResponse__Output {
+  /**
+   * See RedriveResponse.is_group_only.
+   */
+  'isGroupOnly': (boolean);
 }

@@ -20,6 +20,11 @@ export interface RedriveRequest {
    */
   'to'?: (string);
   'dryRun'?: (boolean);
+  /**
+   * Whether every consumer group and subscriber of the topic receives the messages, instead of only the dead letters' own
+   * consumer group. `to` implies it.
+   */
+  'allGroups'?: (boolean);
 }
 
 export interface RedriveRequest__Output {
@@ -40,4 +45,9 @@ export interface RedriveRequest__Output {
    */
   'to': (string);
   'dryRun': (boolean);
+  /**
+   * Whether every consumer group and subscriber of the topic receives the messages, instead of only the dead letters' own
+   * consumer group. `to` implies it.
+   */
+  'allGroups': (boolean);
 }

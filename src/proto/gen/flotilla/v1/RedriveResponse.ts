@@ -13,6 +13,10 @@ export interface RedriveResponse {
    */
   'next'?: (number | string | Long);
   'problem'?: (string);
+  /**
+   * Whether only the dead letters' own consumer group receives the messages. It is always false before data format 8.
+   */
+  'isGroupOnly'?: (boolean);
 }
 
 export interface RedriveResponse__Output {
@@ -26,4 +30,8 @@ export interface RedriveResponse__Output {
    */
   'next': (number);
   'problem': (string);
+  /**
+   * Whether only the dead letters' own consumer group receives the messages. It is always false before data format 8.
+   */
+  'isGroupOnly': (boolean);
 }

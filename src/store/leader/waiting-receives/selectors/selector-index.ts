@@ -11,6 +11,7 @@ import { UnreadableError, type UnreadableRange } from '../../unreadable-ranges.t
 import type { SelectorWindow } from './selector-window.ts';
 import { noMessageGroup } from '../../../consumers/lease.ts';
 import { groupOfRecord } from '../message-groups/group-pick.ts';
+import { isVisibleTo } from '../../../../model/message/recipient.ts';
 
 /** A scan yields to the event loop after reading this many bytes. Each message counts as at least `messageBytesMin`. */
 const turnBytes = 4 * 1024 * 1024;
@@ -184,7 +185,8 @@ export class SelectorIndex {
   /** An omitted message counts as expired, so that it is discarded instead of filling the window. */
   #summarize(offset: number, record: Buffer, selector: MessageFilter): void {
     this.#properties.load(record);
-    const expiration = selector.omits?.(record) === true ? 1 : Number(this.#properties.text(1));
+    const isOmitted = !isVisibleTo(record, this.#window.group) || selector.omits?.(record) === true;
+    const expiration = isOmitted ? 1 : Number(this.#properties.text(1));
     // A dead letter keeps its original properties, but must stay until it is consumed or redriven.
     const expires = expiration > 0 && groupOfDeadLetters(this.#window.topic.config.name) === undefined;
     const expiresAtMs = expires ? expiration : Infinity;

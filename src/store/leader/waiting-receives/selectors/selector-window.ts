@@ -11,17 +11,17 @@ import type { PollQueue } from '../waiting-receives.ts';
  */
 export class SelectorWindow {
   readonly topic: TopicState;
+  readonly group: string;
   readonly queueId: number;
   readonly progress: QueueProgress | undefined;
   readonly #context: LeaderContext;
   readonly #name: { readonly topic: string; readonly queueId: number };
-  readonly #group: string;
   readonly #rewinds: number | undefined;
 
   constructor(context: LeaderContext, { topic, group }: PollQueue, queueId: number) {
     this.#context = context;
     this.#name = { topic: topic.config.name, queueId };
-    this.#group = group;
+    this.group = group;
     this.topic = topic;
     this.queueId = queueId;
     this.progress = topic.progress(group, queueId);
@@ -30,7 +30,7 @@ export class SelectorWindow {
 
   /** Whether the consumer group was reset or recreated, so that finished messages may be unfinished again. */
   get isStale(): boolean {
-    const progress = this.topic.progress(this.#group, this.queueId);
+    const progress = this.topic.progress(this.group, this.queueId);
     return progress !== this.progress || progress?.rewinds !== this.#rewinds;
   }
 
