@@ -10,10 +10,10 @@ import { pull, pulled, receive } from './classic/support.ts';
 import { keys, open, selecting, start, tick } from './selectors/support.ts';
 import { bodyOf, message, receiveRequest, sendGroup, type MessageSpec, type World } from './support.ts';
 import { deadLetter } from '../../src/gateway/operations/receive.ts';
-import { encodeCommand } from '../../src/store/commands/commands.ts';
 import { fixedWork } from '../../src/store/leader/command-work.ts';
 
 const deadLetters = { topic: '%DLQ%workers', queueId: 0, to: '', dryRun: false, isGroupOnly: true };
+const sent = encodeMessage({ topic: 'orders', id: 'a', body: 'a', bornMs: 0 });
 const bodies = (deliveries: readonly Delivery[]) => deliveries.map(({ record }) => bodyOf(record));
 const take = async (world: World, group: string) => bodies(await receive(world, { group }));
 const send = (world: World, spec: MessageSpec) =>
@@ -32,7 +32,7 @@ async function reject(world: World): Promise<void> {
 
 async function withDeadLetter(): Promise<World> {
   const world = await open();
-  await send(world, { id: 'a' });
+  await world.value((reply) => world.session.sends.send(prepareEncoded({ message: sent }, 0), reply));
   await reject(world);
   return world;
 }
@@ -90,15 +90,8 @@ test("another group's redriven message is not delivered after a selector has ski
   await redrive(world);
   const ref = { ...keys, group: 'billing', queueId: 0 };
   const span = { fromNext: 1, next: 2, fresh: [], again: [], skipped: [1, 1], deadlineMs: world.nowMs };
-  const skip = encodeCommand({
-    kind: 'lease',
-    ...ref,
-    ...span,
-    autoRenew: false,
-    clientId: 'c',
-    attemptId: '',
-  });
-  await world.value((reply) => world.session.workQueue.submit(fixedWork([skip], reply)));
+  const skip = { kind: 'lease', ...ref, ...span, autoRenew: false, clientId: 'c', attemptId: '' } as const;
+  await world.value((reply) => world.session.sends.context.workQueue.submit(fixedWork([skip], reply)));
   t.false(progressOf(world, 'billing')?.isFinished(1));
   await send(world, { id: 'b' });
   t.deepEqual(await take(world, 'billing'), ['b']);
@@ -128,7 +121,6 @@ test('data format 7 stores no recipient, and the result shows that', async (t) =
 });
 
 test('a topic restore keeps the recipient, and a producer cannot set one', (t) => {
-  const sent = encodeMessage({ topic: 'orders', id: 'a', body: 'a', bornMs: 0 });
   const redriven = withRecipient(prepareEncoded({ message: sent }, 0).records, 'mail');
   const audienceOf = (record: Buffer) => ['mail', 'billing'].filter((group) => isVisibleTo(record, group));
   t.deepEqual(audienceOf(restoredRecord(redriven, 'restored')), ['mail']);

@@ -18,6 +18,7 @@ class Fake {
   readonly failures: FlotillaError[] = [];
   nowMs = 0;
   seen = 0;
+  isGroupOnly = true;
   readonly world: RedriveWorld = {
     admin: {
       redrive: (request) => {
@@ -38,7 +39,7 @@ class Fake {
 
   #respond({ from, until, max }: Placed<RedriveRequest>): RedriveResult {
     const next = Math.min(from + max, until);
-    return { moved: next - from, skipped: 0, next, problem: '' };
+    return { moved: next - from, skipped: 0, next, problem: '', isGroupOnly: this.isGroupOnly };
   }
 
   async run(change: Partial<RedrivePlan> = {}): Promise<RedriveCounts> {
@@ -74,9 +75,10 @@ test('the limit counts for all queues together', async (t) => {
 });
 
 test('a server that does not confirm a redrive to one group causes a warning', async (t) => {
-  t.regex((await new Fake().run()).warning ?? '', /every consumer group.*finalize-upgrade/);
-  for (const plan of [{ allGroups: true }, { to: 'x' }])
-    t.is((await new Fake().run(plan)).warning, undefined);
+  const fake = new Fake();
+  fake.isGroupOnly = false;
+  t.regex((await fake.run()).warning ?? '', /every consumer group.*finalize-upgrade/);
+  for (const plan of [{ allGroups: true }, { to: 'x' }]) t.is((await fake.run(plan)).warning, undefined);
 });
 
 test('the rate is kept', async (t) => {

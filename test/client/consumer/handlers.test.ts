@@ -67,7 +67,10 @@ test.serial('a dead letter records the attempts and the error, and a redrive rem
 test.serial('other groups and readers skip a long redrive, unless it is for all groups', async (t) => {
   const { flotilla } = await brokerWith(t, { name: 'jobs', queues: 1 });
   const [group, count] = ['mail', 1100];
-  await fill(flotilla, 'jobs', count);
+  await flotilla.sendAll(
+    'jobs',
+    Array.from({ length: count }, () => 'job'),
+  );
   const mail = flotilla.consumer('jobs', { group });
   for (let rejected = 0; rejected < count;)
     rejected += (await Promise.all((await mail.receive({ max: 256 })).map((job) => job.reject()))).length;

@@ -122,6 +122,25 @@ test.serial('a durable subscription keeps its backlog until it is changed or uns
   t.is(valueOf(await second.client.findSubscription(name)), undefined);
 });
 
+test.serial('a redrive reaches only the subscription that rejected the message', async (t) => {
+  const { front, flotilla } = await setUp(t);
+  const app = await front.connect('shop');
+  const mail = await app.open('/topic/sales', named('mail', 'durable'));
+  const others = [
+    await app.open('/topic/sales'),
+    await app.open('/topic/sales', named('billing', 'durable')),
+  ];
+  await app.send('/topic/sales', 'a');
+  await mail.take(1);
+  mail.settle(1, 'rejected');
+  const pending = async () =>
+    (await flotilla.admin.deadLetters()).find(({ group, left }) => group.startsWith('jms-mail-') && left > 0);
+  await within(waitMs, async () => (await pending()) !== undefined, 'a dead letter');
+  await flotilla.admin.redrive({ group: (await pending())?.group ?? '' });
+  t.deepEqual(await mail.take(1), ['a']);
+  for (const other of others) t.deepEqual(await other.drain(), ['a']);
+});
+
 for (const kind of ['shared', 'both'] as const)
   test.serial(
     `a shared subscription divides its messages, and ${kind === 'both' ? 'outlives' : 'ends with'} its consumers`,

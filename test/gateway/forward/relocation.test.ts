@@ -17,6 +17,7 @@ import { sendOf, stepOf, will } from '../../store/sessions/session-world.ts';
 import { bodyOf, receiveRequest, sendGroup } from '../../store/support.ts';
 import { commitOf, orders, Scene } from './relocation-scene.ts';
 import { openJoinedGroups, setMode } from './topic-groups.ts';
+import { hasRecipient, withRecipient } from '../../../src/model/message/recipient.ts';
 
 const topic = orders.name;
 
@@ -46,6 +47,18 @@ test('leases, commit keys, message ids and pending messages survive a relocation
   await scene.pass(moveCooldownMs);
   await scene.round();
   t.true(scene.source.session.remains.isOver);
+});
+
+test('a redriven message keeps its recipient, and moves only to data format 8', async (t) => {
+  const scene = await Scene.open(t);
+  const request = sendGroup({ id: 'b' });
+  await scene.call(send, { ...request, records: withRecipient(request.records, 'mail') });
+  scene.target.format = 7;
+  await scene.round();
+  t.deepEqual(scene.hosts(), ['g0']);
+  scene.target.format = dataFormats.groupRedrives;
+  await scene.round();
+  t.deepEqual((await scene.target.store.readQueue(topic, 0, 0, 9)).map(hasRecipient), [false, true]);
 });
 
 test('sessions keep their epochs, fields, wills and trimmed positions, and retained messages move', async (t) => {
