@@ -31,6 +31,8 @@ export class SimRedrives {
   /** Maps the queue position of each received copy to the first consumer group that received it as a redriven message. */
   readonly #recipients = new Map<string, string>();
   #sent = 0;
+  /** The number of accepted messages, summed over the consumer groups. */
+  #accepted = 0;
   #isStopped = false;
 
   constructor(cluster: SimCluster) {
@@ -74,7 +76,8 @@ export class SimRedrives {
     const random = this.#cluster.choices.stream(`failures of ${group}`);
     const shipments = new Map<string, Shipment>();
     const accepted = new Set<string>();
-    while (!this.#isStopped || accepted.size < this.#sent) {
+    // A group that has finished keeps receiving, because it could still get the other group's redriven messages.
+    while (!this.#isStopped || this.#accepted < groups.length * this.#sent) {
       for (const { record, handle } of await receiveAs(calls, group, 1000)) {
         const { value: id, queueId, queueOffset } = decodeRecord(record);
         const shipment = shipments.get(id) ?? { failures: random.pick([0, 0, 1, 2]), copies: [] };
@@ -82,6 +85,7 @@ export class SimRedrives {
         if (this.#fails(group, shipment, `${queueId}:${queueOffset}`))
           await calls.attempt(deadLetter, { group, topic, handle, attempts: 1 });
         else {
+          if (!accepted.has(id)) this.#accepted += 1;
           accepted.add(id);
           await calls.attempt(ack, { group, topic, entries: [{ handle, messageId: '' }] });
         }

@@ -39,7 +39,7 @@ test.serial('the transfers detect a leader that does not check the leases of a c
 });
 
 test.serial('the redrive workload detects a leader that redrives to every consumer group', async (t) => {
-  const simulation = new Simulation(withSessions(drawPlan(1)), {
+  const simulation = new Simulation(withSessions(drawPlan(6)), {
     keepLines: 0,
     sabotage: ['redrive-to-all'],
   });
