@@ -42,8 +42,8 @@ export const consumptionMutants: readonly Mutant[] = [
     test: 'test/store/redrive-recipient.test.ts',
     rule: 'S98',
     file: 'src/store/leader/waiting-receives/arrivals.ts',
-    old: 'if (!isVisibleTo(record, request.group))',
-    new: 'if (inPack && !isVisibleTo(record, request.group))',
+    old: '&& isVisibleTo(record, group)',
+    new: '&& (isVisibleTo(record, group) || record.length > 0)',
   },
   {
     bug: '-',

@@ -45,6 +45,11 @@ test('lists print partial results, name the missing broker groups, and exit with
     }
   }
   backend.missing = [];
+  await run('dlq redrive billing --all-groups');
+  t.deepEqual(
+    backend.redrives.map(({ isGroupOnly }) => isGroupOnly),
+    [true, true, false],
+  );
   const [shown, data] = await Promise.all([run('group ls'), run('group ls', '--json')]);
   t.deepEqual([shown.code, data.code], [0, 0]);
   t.notRegex(shown.stdout + data.stdout, /≥|missing/);

@@ -2,6 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { isBusyOrUnresponsive } from '../../errors/retry-policy.ts';
 import type { AdminClient } from './admin-client.ts';
 import { isForOwnGroup, type DeadLetterQueue, type RedriveAudience } from '../../model/dead-letters.ts';
+import type { Redriven } from './types/dead-letters.ts';
 
 export interface RedrivePlan {
   /**
@@ -11,8 +12,7 @@ export interface RedrivePlan {
   readonly queues: readonly DeadLetterQueue[];
   /** The destination topic, or '' for each message's original topic. */
   readonly to: string;
-  /** @default false */
-  readonly allGroups?: boolean;
+  readonly allGroups?: boolean | undefined;
   readonly limit: number;
   /** The maximum number of dead letters to redrive per second. */
   readonly rate: number;
@@ -56,6 +56,18 @@ export function audienceWarning(
   );
 }
 
+export function emitAudienceWarning(warning: string | undefined): void {
+  if (warning !== undefined) process.emitWarning(warning, 'FlotillaWarning');
+}
+
+export function redriveResult(
+  { moved, skipped, problem, warning }: RedriveCounts,
+  missing: readonly string[],
+): Redriven {
+  const result = { moved, skipped, problem: problem === '' ? undefined : problem, missing };
+  return warning === undefined ? result : { ...result, warning };
+}
+
 /**
  * Redrives dead letters in batches, until none are left, the limit is reached or the signal is aborted. Updates `counts` after
  * each batch, so that the counts are correct even if this function throws.
@@ -96,12 +108,22 @@ async function step(
   world: RedriveWorld,
 ): Promise<number> {
   const { topic, brokerGroup, queueId, end: until } = queue;
-  const { to, allGroups = false, dryRun } = plan;
+  const { to, allGroups, dryRun } = plan;
   const giveUpMs = world.nowMs() + world.timeoutMs;
   let isLost = false;
   for (;;) {
     try {
-      const request = { topic, brokerGroup, queueId, from, until, max, to, allGroups, dryRun };
+      const request = {
+        topic,
+        brokerGroup,
+        queueId,
+        from,
+        until,
+        max,
+        to,
+        allGroups: allGroups === true,
+        dryRun,
+      };
       const { moved, skipped, next, problem, isGroupOnly } = await world.admin.redrive(request);
       const warning = audienceWarning(request, isGroupOnly);
       if (warning !== undefined) counts.warning = warning;

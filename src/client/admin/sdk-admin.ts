@@ -46,7 +46,7 @@ import { findMessages, firstWithId, listDelayed, type MessageSource } from './me
 import { membersOf } from './members.ts';
 import { mqttOf } from './mqtt.ts';
 import { discardDeadLetters, pendingQueues, purgeGroup } from './purge.ts';
-import { redriveAll, type RedriveCounts } from './redrive.ts';
+import { emitAudienceWarning, redriveAll, redriveResult, type RedriveCounts } from './redrive.ts';
 import { inventoryOf } from './inventory.ts';
 import { usersOf } from './users.ts';
 import { whoami } from './whoami.ts';
@@ -190,13 +190,20 @@ export class SdkAdmin implements Admin, Disposable {
     const keyed = { ...request, group: this.key(group), to: to === undefined ? to : this.key(to) };
     const limits = { timeoutMs: options?.timeoutMs ?? defaultTimeoutMs, signal: options?.signal };
     const warning = await this.#call(options, (client) => redriveOne(client, keyed, limits));
-    if (warning !== undefined) process.emitWarning(warning, 'FlotillaWarning');
+    emitAudienceWarning(warning);
   }
 
   async redrive(params: Redrive, options: CallOptions = {}): Promise<Redriven> {
     expect('request', params, rules.redriveRequest);
     expect('options', options, callOptions);
-    const { group, to, max: limit = Infinity, perSecond: rate = Infinity, dryRun = false } = params;
+    const {
+      group,
+      to,
+      allGroups,
+      max: limit = Infinity,
+      perSecond: rate = Infinity,
+      dryRun = false,
+    } = params;
     const { signal = this.signal, timeoutMs = defaultTimeoutMs } = options;
     const missing: string[] = [];
     const onMissing = (names: readonly string[]): void => void missing.push(...names);
@@ -209,7 +216,6 @@ export class SdkAdmin implements Admin, Disposable {
         `consumer group ${group} has no dead-letter topic, or you have no access to it`,
       );
     const counts: RedriveCounts = { moved: 0, skipped: 0, problem: '', unsure: false };
-    const { allGroups = false } = params;
     const plan = { queues, to: to === undefined ? '' : this.key(to), allGroups, limit, rate, dryRun };
     await redriveAll(plan, counts, {
       admin: { redrive: (request) => this.#call({ timeoutMs }, (client) => client.redrive(request)) },
@@ -219,11 +225,8 @@ export class SdkAdmin implements Admin, Disposable {
       onProgress: () => undefined,
       timeoutMs: timeoutMs,
     });
-    const { moved, skipped, problem, warning } = counts;
-    const result = { moved, skipped, problem: problem === '' ? undefined : problem, missing };
-    if (warning === undefined) return result;
-    if (!dryRun) process.emitWarning(warning, 'FlotillaWarning');
-    return { ...result, warning };
+    if (!dryRun) emitAudienceWarning(counts.warning);
+    return redriveResult(counts, missing);
   }
 
   async message(id: string, options: InTopic = {}): Promise<FoundMessage> {

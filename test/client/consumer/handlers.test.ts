@@ -74,10 +74,10 @@ test.serial('other groups and readers skip a long redrive, unless it is for all 
   const mail = flotilla.consumer('jobs', { group });
   for (let rejected = 0; rejected < count;)
     rejected += (await Promise.all((await mail.receive({ max: 256 })).map((job) => job.reject()))).length;
-  await flotilla.admin.redriveOne({ group, position: 'g0:0:0' });
+  await flotilla.admin.redriveOne({ group, position: 'fake:0:0' });
   await flotilla.admin.redrive({ group, max: count - 3 });
   await flotilla.admin.redrive({ group, max: 1, allGroups: true });
-  await flotilla.admin.redriveOne({ group, position: `g0:0:${count - 1}`, allGroups: true });
+  await flotilla.admin.redriveOne({ group, position: `fake:0:${count - 1}`, allGroups: true });
   const published = [2 * count - 2, 2 * count - 1];
   const page = await flotilla.reader('jobs').pull({ queueId: 0, offset: count });
   t.deepEqual(

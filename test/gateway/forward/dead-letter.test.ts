@@ -77,13 +77,13 @@ test('settings go to every broker group; groups and dead letters come from all',
     value: ['g0', 'g1'].map((brokerGroup) => ({ ...letters, brokerGroup })),
   });
   const step = { topic: '%DLQ%c', queueId: 0, from: 3, until: 7, max: 2, to: 'x', dryRun: true };
-  t.deepEqual(await router.call(redrive, { ...step, brokerGroup: 'g1' }, limits), {
+  t.deepEqual(await router.call(redrive, { ...step, brokerGroup: 'g1', isGroupOnly: true }, limits), {
     kind: 'done',
-    value: { moved: 2, skipped: 1, next: 6, problem: 'no topic' },
+    value: { moved: 2, skipped: 1, next: 6, problem: 'no topic', isGroupOnly: undefined },
   });
   t.deepEqual(
     leaders.map(({ redrives }) => redrives),
-    [[], [{ ...step, brokerGroup: 'g1' }]],
+    [[], [{ ...step, brokerGroup: 'g1', isGroupOnly: true }]],
   );
   await router.call(changeGroup, { kind: 'delete', group: 'c' }, limits);
   t.is(leaders[1]?.groups.configured.size, 0);

@@ -127,11 +127,8 @@ export class ArrivalLeases {
     const found = new Set<Picked>();
     const allowance = new Allowance(request);
     for (const record of records) {
-      const inPack = isPack(record);
-      // A later pick from the queue delivers grouped messages, and unpacks packs for a client that does not accept them.
-      if (inPack ? request.runBytes === undefined : hasJmsGroup(record, 0)) continue;
-      if (!isVisibleTo(record, request.group)) continue;
-      const count = inPack ? record.readUInt32LE(packRecord.count) : 1;
+      if (!mayLease(record, request)) continue;
+      const count = isPack(record) ? record.readUInt32LE(packRecord.count) : 1;
       if (count > allowance.messages || !allowance.fits(record.length)) break;
       const queueId = messageView.queueId(record, 0);
       if (!shares.has(queueId) && shares.size < queuesMax) shares.set(queueId, this.#shareOf(queue, queueId));
@@ -158,6 +155,11 @@ export class ArrivalLeases {
     const room = this.#context.limits.maxLeasesPerQueue - progress.leased - messages;
     return { picked: { queueId, picks: [], fresh: [], again: [], progress, fromNext: next, next }, room };
   }
+}
+
+/** A later pick from the queue delivers grouped messages, unpacks packs, and skips the redriven messages of other consumer groups. */
+function mayLease(record: Buffer, { runBytes, group }: Poll['request']): boolean {
+  return isPack(record) ? runBytes !== undefined : !hasJmsGroup(record, 0) && isVisibleTo(record, group);
 }
 
 function isIdle({ active, filter, retryQueues }: Poll): boolean {

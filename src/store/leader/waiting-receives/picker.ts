@@ -231,7 +231,7 @@ export class Picker {
       if (filter?.mayMatch(units.tagHash(i)) !== false) {
         const stored = this.#stored(at, i);
         const run = stored instanceof Promise ? await stored : stored;
-        if (run !== undefined && isVisibleTo(run.record, at.group) && filter?.matches(run.record) !== false) {
+        if (run !== undefined && isWanted(run.record, at)) {
           if (!takeFresh(picked, room, from + i, run)) return unpin(run.record);
           count = run.count;
         }
@@ -279,6 +279,10 @@ function stepOf(topic: TopicState, room: Room, filter: MessageFilter | undefined
   const { inRuns, order, remaining } = room;
   if (inRuns) return Math.min(unitsToCover(topic, bytesLeft(room)), remaining);
   return filter === undefined && order === undefined ? remaining : scanStep;
+}
+
+function isWanted(record: Buffer, { group, filter }: Scan): boolean {
+  return isVisibleTo(record, group) && filter?.matches(record) !== false;
 }
 
 function bytesLeft({ bytes, allowance }: Room): number {
