@@ -66,6 +66,7 @@ const planFile = z.object({
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),
   sessions: z.boolean().optional(),
   redrives: z.boolean().optional(),
+  crashingWorkers: z.boolean().optional(),
   recovery: z.boolean().optional(),
   failover: z.boolean().optional(),
   archive: archive.optional(),

@@ -77,6 +77,8 @@ export interface SimPlan {
   readonly sessions?: boolean | undefined;
   /** Whether the session workload includes redrives. @default false */
   readonly redrives?: boolean | undefined;
+  /** Whether the session workload includes workers that die on poison jobs. @default false */
+  readonly crashingWorkers?: boolean | undefined;
   /** Whether the run ends with a forced recovery of the first broker group. @default false */
   readonly recovery?: boolean | undefined;
   /** Whether the run ends with a failover of the first broker group to a second site. @default false */

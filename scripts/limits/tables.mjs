@@ -33,6 +33,7 @@ const exhaustive = [
       'maxOfflineMessages',
       'idleExpiryMs',
       'immediateRedeliveries',
+      'reconnectGraceMs',
     ],
   ],
   [mqtt, [...Object.keys(channelLimits), 'unsentResponseBytes', 'readAheadBytes']],

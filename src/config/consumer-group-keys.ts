@@ -9,11 +9,13 @@ import { formatDuration, parseDuration } from '../model/unit-syntax.ts';
 export const neverMs = Number.MAX_SAFE_INTEGER;
 
 export const defaultAckTimeoutMs = 24 * 3_600_000;
+export const defaultReconnectGraceMs = 8000;
 
-const expiry = quantity(
-  (text) => (text === 'never' ? neverMs : parseDuration(text)),
-  ['1s', 'never', '30d or never'],
-);
+const parse = (text: string): ReturnType<typeof parseDuration> =>
+  text === 'never' ? neverMs : parseDuration(text);
+const expiry = quantity(parse, ['1s', 'never', '30d or never']);
+/** The minimum exceeds the 2.5 s between a gateway's reports that a consumer is connected. */
+const grace = quantity(parse, ['4s', 'never', '30s or never']);
 const show = (value: number): string => (value === neverMs ? 'never' : formatDuration(value));
 
 export const consumerGroupKeys = {
@@ -29,6 +31,13 @@ export const consumerGroupKeys = {
     about:
       'How often the broker immediately redelivers a message that an AMQP or STOMP consumer fails, before the default retry delays start. Does not apply to a consumer group with its own delays. Must be the same on all brokers.',
     fallback: String(defaultImmediateRedeliveries),
+  }),
+  'consumerGroups.reconnectGrace': key(grace, {
+    type: 'duration|never',
+    about:
+      'How long an SDK consumer may take to reconnect before the leader redelivers its messages. With `never`, the leader waits until their leases expire.',
+    fallback: show(defaultReconnectGraceMs),
+    show,
   }),
   'consumerGroups.ackTimeout': key(expiry, {
     type: 'duration|never',

@@ -44,6 +44,7 @@ export const sabotageKinds: readonly Sabotage[] = [
   'skip-retain',
   'keep-dead-holders',
   'unchecked-leases',
+  'charge-bystanders',
   'ignore-token-expiry',
 ];
 

@@ -212,7 +212,9 @@ export type Sabotage =
   /** The leader never disconnects the sessions of a dead broker, so it does not publish their wills. */
   | 'keep-dead-holders'
   /** The leader stores a commit's messages even if the leases that the commit acknowledges have ended. */
-  | 'unchecked-leases';
+  | 'unchecked-leases'
+  /** A consumer's crash uses up an attempt of every message that it held. */
+  | 'charge-bystanders';
 
 export interface BrokerConfig {
   readonly clusterName: string;
@@ -269,6 +271,8 @@ export interface BrokerConfig {
   readonly immediateRedeliveries?: number;
   /** How long an AMQP or STOMP client may hold its oldest message, or keep a transaction open. @default 24 h */
   readonly ackTimeoutMs?: number;
+  /** How long an SDK consumer keeps its messages after its connection has broken. @default 8 s */
+  readonly reconnectGraceMs?: number;
   /** The offline queue limit of MQTT sessions. The leader applies it even if it does not serve MQTT itself. @default no limit */
   readonly maxOfflineMessages?: number;
   readonly quotas?: QuotaLimits;

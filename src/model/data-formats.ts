@@ -12,7 +12,7 @@
  * dead-letter retention, idle expiry and pausing per consumer group. Read-only broker groups. JMS message groups.
  * Acknowledgements of ranges. Sites. The archive. Users with an old secret key or with none, and rules about subjects.
  * 8. Topic restores, queues inherited from a decommissioned broker group, topics bound to one broker group, and messages
- * that are archived again in a later history. Messages that are redriven to one consumer group.
+ * that are archived again in a later history. Messages that are redriven to one consumer group. Crash records.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -66,6 +66,7 @@ export const dataFormats = {
   standaloneBackups: 8,
   sessionSkips: 8,
   rearchive: 8,
+  crashes: 8,
   topicRestores: 8,
   addressUses: 8,
   groupRedrives: 8,

@@ -194,6 +194,8 @@ export interface GiveBackRequest extends GiveBackCause {
   readonly count: number;
   /** How long the messages stay hidden before they are redelivered. */
   readonly invisibleMs: number;
+  /** Whether the consumer's connection was lost. With data format 8, this overrides `isUntouched`. @default false */
+  readonly hasDied?: boolean;
 }
 
 export interface DeadLetterRequest {

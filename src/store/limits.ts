@@ -1,4 +1,5 @@
 import { defaultImmediateRedeliveries } from '../model/jms.ts';
+import { defaultReconnectGraceMs } from '../config/consumer-group-keys.ts';
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 
@@ -52,6 +53,8 @@ export interface StoreLimits {
   readonly idleExpiryMs: number;
   /** How often a message that an AMQP or STOMP consumer fails is redelivered before the default retry delays start. @default 3 */
   readonly immediateRedeliveries: number;
+  /** How long an SDK consumer keeps its messages after its connection has broken. */
+  readonly reconnectGraceMs: number;
   /** How many messages may wait for an offline MQTT session before the oldest are dropped. @default 0, which means no limit */
   readonly maxOfflineMessages: number;
   readonly quotas: QuotaLimits;
@@ -96,6 +99,7 @@ export const defaultLimits: StoreLimits = {
   maxTransactionAgeMs: 24 * 3_600_000,
   idleExpiryMs: Infinity,
   immediateRedeliveries: defaultImmediateRedeliveries,
+  reconnectGraceMs: defaultReconnectGraceMs,
   maxOfflineMessages: 0,
   quotas: defaultQuotas,
   maxConfiguredGroups: 100_000,

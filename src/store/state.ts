@@ -332,6 +332,7 @@ export class ReplicatedState {
     if (isOrdered(topic.config.type) || progress.owners !== undefined) this.touched.add(topic);
     if (command.kind === 'ack' || command.kind === 'ackRanges') progress.applyAck(command);
     else if (command.kind === 'doubtLeases') progress.applyDoubt(command);
+    else if (command.kind === 'recordCrash') progress.applyCrash(command);
     else progress.applyChangeInvisible(command, this.generation);
     this.dirtyProgress.add(progress);
   }

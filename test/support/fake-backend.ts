@@ -82,6 +82,7 @@ export class FakeBackend implements ClusterBackend {
   readonly alive: string[] = [];
   readonly gone: string[] = [];
   readonly cutOff: string[] = [];
+  readonly disconnected: string[] = [];
   brokers: readonly FakeBroker[];
   found: FoundRecords['found'] = [];
   trace: MessageTrace = { steps: [], consumption: [], gaps: [] };
@@ -388,6 +389,10 @@ export class FakeBackend implements ClusterBackend {
   }
   clientGone(clientId: string): void {
     this.gone.push(clientId);
+  }
+  consumerDisconnected({ clientId }: { readonly clientId: string }): Promise<Outcome<null>> {
+    this.disconnected.push(clientId);
+    return Promise.resolve(done(null));
   }
   clientCutOff(clientId: string): void {
     this.cutOff.push(clientId);

@@ -6,6 +6,7 @@ import type { ReplicatedState } from '../../../src/store/state.ts';
 import type { SimPlan } from '../plan.ts';
 import type { SimCluster } from '../world/cluster.ts';
 import { Calls, sessionTopic as topic } from './calls.ts';
+import { SimCrashingWorkers } from './crashing-workers.ts';
 import { SimFront } from './front.ts';
 import { Ledger } from './ledger.ts';
 import { SimSubscriber } from './subscriber.ts';
@@ -15,7 +16,7 @@ import { SimRedrives } from './redrives.ts';
 
 /** Adds the session workload to a plan. Only the first broker group is kept, because sessions never span broker groups. */
 export function withSessions(plan: SimPlan): SimPlan {
-  return { ...plan, further: [], sessions: true, redrives: true };
+  return { ...plan, further: [], sessions: true, redrives: true, crashingWorkers: true };
 }
 
 /** The session workload of a run: fronts that publish and take over sessions, a subscriber, atomic transfers and message groups (C30 to C35, C52). */
@@ -30,6 +31,7 @@ export class SessionRun {
   readonly #transfers: SimTransfers;
   readonly #groups: SimMessageGroups;
   readonly #redrives: SimRedrives | undefined;
+  readonly #workers: SimCrashingWorkers | undefined;
   #load: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -40,6 +42,7 @@ export class SessionRun {
     this.#transfers = new SimTransfers(cluster);
     this.#groups = new SimMessageGroups(cluster);
     this.#redrives = plan.redrives === true ? new SimRedrives(cluster) : undefined;
+    this.#workers = plan.crashingWorkers === true ? new SimCrashingWorkers(cluster) : undefined;
     this.#fronts = ['front0', 'front1'].map((name) => new SimFront(cluster, this.#ledger, name));
   }
 
@@ -55,6 +58,7 @@ export class SessionRun {
       this.#load = Promise.all([
         this.#redrives?.run(),
         this.#groups.run(),
+        this.#workers?.run(),
         this.#transfers.run(),
         ...this.#fronts.map((front) => front.run()),
         this.#repeat(4000, () => this.#subscriber.visit()),
@@ -70,6 +74,7 @@ export class SessionRun {
     this.#transfers.stop();
     this.#groups.stop();
     this.#redrives?.stop();
+    this.#workers?.stop();
     this.#start(async () => {
       await this.#load;
       const request = { topic, prefix: '', state: 'any', after: '', limit: 100 } as const;

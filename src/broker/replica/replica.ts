@@ -80,7 +80,10 @@ interface ReplicaDeps<T extends Transport> {
 interface ReplicaConfig
   extends
     LogConfig,
-    Pick<BrokerConfig, 'idleExpiryMs' | 'immediateRedeliveries' | 'maxOfflineMessages' | 'quotas' | 'site'> {
+    Pick<
+      BrokerConfig,
+      'idleExpiryMs' | 'immediateRedeliveries' | 'maxOfflineMessages' | 'quotas' | 'reconnectGraceMs' | 'site'
+    > {
   readonly archive?: ArchiveDeps['settings'] | undefined;
   readonly transactions?: TransactionSettings;
   readonly avoid?: AvoidTable;
@@ -397,6 +400,7 @@ async function openStorage(
       avoid: config.avoid ?? defaultAvoidTable,
       immediateRedeliveries: config.immediateRedeliveries ?? defaultImmediateRedeliveries,
       idleExpiryMs: config.idleExpiryMs ?? Infinity,
+      ...(config.reconnectGraceMs !== undefined && { reconnectGraceMs: config.reconnectGraceMs }),
       maxOfflineMessages: config.maxOfflineMessages ?? 0,
       ...(config.quotas && { quotas: config.quotas }),
       ...config.limits,

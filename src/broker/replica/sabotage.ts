@@ -62,6 +62,7 @@ export class ReplicaSabotage {
     this.#misleadClassicClients(leader);
     this.#misleadMqttClients(leader);
     if (this.#config.sabotage.includes('unchecked-leases')) leader.sessions.commits.isHeld = () => true;
+    if (this.#config.sabotage.includes('charge-bystanders')) leader.crashes.record = () => undefined;
   }
 
   /** Injects the test bugs `hold-floor`, `keep-expired-sessions` and `leak-holders`. */
@@ -107,7 +108,7 @@ export class ReplicaSabotage {
   }
 }
 
-type LeaderParts = Pick<Leader, 'classic' | 'moveFloor' | 'redrives' | 'sends' | 'sessions'>;
+type LeaderParts = Pick<Leader, 'classic' | 'crashes' | 'moveFloor' | 'redrives' | 'sends' | 'sessions'>;
 
 /** A mark trails the deliveries by a second or two, so a smaller error would have no effect at the rate of a chaos run. */
 const markAheadBy = 500;

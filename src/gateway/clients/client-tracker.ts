@@ -18,8 +18,8 @@ export class ClientTracker {
     return this.#clients.unread;
   }
 
-  keepAlive(clientId: string): void {
-    this.#clients.keepAlive(clientKey(this.#user, clientId));
+  keepAlive(clientId: string, intervalMs?: number): void {
+    this.#clients.keepAlive(clientKey(this.#user, clientId), intervalMs);
   }
 
   markBusy(clientId: string): void {

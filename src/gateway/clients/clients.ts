@@ -28,7 +28,7 @@ interface ClientsOptions extends ClientLimits {
   readonly busyClients?: BusyClientTable;
 }
 
-/** The minimum interval between two reports to the leaders that a client is alive. */
+/** The default minimum interval between two reports to the leaders that a client is alive. */
 const reportEveryMs = 5000;
 
 /**
@@ -66,9 +66,9 @@ export class Clients {
   }
 
   /** Records that the client is alive, so that the leaders keep renewing its leases. */
-  keepAlive(clientId: string): void {
+  keepAlive(clientId: string, intervalMs = reportEveryMs): void {
     const session = this.sessions.touch(clientId);
-    if (session.lastSeenMs - session.lastReportedMs < reportEveryMs) return;
+    if (session.lastSeenMs - session.lastReportedMs < intervalMs) return;
     session.lastReportedMs = session.lastSeenMs;
     this.#backend.clientAlive(clientId);
   }

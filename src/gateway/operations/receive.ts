@@ -284,11 +284,13 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
     write(writer, request, format = dataFormats.first) {
       const { group, topic, handle, count, invisibleMs, isUntouched, isByPolicy, error = '' } = request;
       writer.string(group).string(topic).string(handle).varint(count).varint(whole(invisibleMs));
-      if (format >= dataFormats.releases && hasCause(request))
+      const hasDied = request.hasDied === true && format >= dataFormats.crashes;
+      if (hasDied || (format >= dataFormats.releases && hasCause(request)))
         writer
           .u8(isUntouched === true ? 1 : 0)
           .u8(isByPolicy === true ? 1 : 0)
           .string(error);
+      if (hasDied) writer.u8(1);
     },
     read: (reader) => ({
       group: reader.string(),
@@ -301,6 +303,7 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
         isByPolicy: reader.u8() === 1,
         error: reader.string(),
       }),
+      ...(reader.remaining > 0 && { hasDied: reader.u8() === 1 }),
     }),
   },
   result: numbers,
@@ -317,6 +320,18 @@ export const releaseLeases: Operation<Pick<ReceiveRequest, 'topic' | 'group' | '
   request: struct({ group: text, topic: text, clientId: text }),
   result: nothing,
   run: ({ giveBacks }, request, reply) => giveBacks.releaseAll(request, reply),
+};
+
+/** Reports that an SDK consumer's stream broke, which usually means that its process has died. */
+export const consumerDisconnected: Operation<Pick<ReceiveRequest, 'topic' | 'clientId'>, null> = {
+  name: 'consumerDisconnected',
+  code: 224,
+  since: dataFormats.crashes,
+  route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
+  changes: false,
+  request: struct({ topic: text, clientId: text }),
+  result: nothing,
+  run: ({ receives }, { clientId }, reply) => receives.consumerDisconnected(clientId, reply),
 };
 
 export const deadLetter: Operation<DeadLetterRequest, null> = {

@@ -13,6 +13,8 @@ export type Settlement =
   | 'released'
   /** Counts an attempt. For AMQP and STOMP, the default retry delays start only after the immediate redeliveries. */
   | 'failed'
+  /** Redelivers the message immediately, and reports that its consumer has died. */
+  | 'abandoned'
   /** Counts an attempt, and always applies the retry delays. */
   | 'delayed'
   /** Moves the message to the dead-letter topic. */
@@ -83,6 +85,8 @@ export class Settlements {
   #givingBack = 0;
   #failure: Failure | undefined;
   #hasLostLease = false;
+  /** Whether the consumer's connection was lost, so that the leader must not blame each `failed` message. */
+  hasDied = false;
 
   constructor(
     clock: Clock,
@@ -209,10 +213,15 @@ export class Settlements {
     }
     if (settlement === 'delayed')
       return this.#subscription.giveBack({ handle, count, ...delayedTerms }, limits);
+    if (settlement === 'abandoned')
+      return this.#subscription.giveBack(
+        { handle, count, invisibleMs: 0, isUntouched: true, hasDied: true },
+        limits,
+      );
     const cause =
       settlement === 'released'
         ? { isUntouched: true }
-        : { isByPolicy: true, error: this.#policy.failedText };
+        : { isByPolicy: true, error: this.#policy.failedText, ...(this.hasDied && { hasDied: true }) };
     return this.#subscription.giveBack({ handle, count, invisibleMs: 0, ...cause }, limits);
   }
 }

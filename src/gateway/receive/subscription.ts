@@ -13,6 +13,7 @@ import type {
   ReceiveRequest,
 } from '../../store/api.ts';
 import { parseHandle } from '../../store/consumers/handle.ts';
+import { extensionPrefix } from '../../store/consumers/lease.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import type { Unwatch } from '../access/rights-watcher.ts';
 import { detachedLimits, operationLimits, type CallLimits } from '../call-limits.ts';
@@ -24,6 +25,7 @@ import {
   changeInvisible,
   checkLeases,
   confirmLeases,
+  consumerDisconnected,
   deadLetter,
   releaseLeases,
 } from '../operations/receive.ts';
@@ -209,6 +211,12 @@ export class Subscription {
     return this.#call(confirmLeases, { ...this.#keys(), entries }, callLimits);
   }
 
+  /** Makes the leaders redeliver the client's messages unless it reconnects soon. If the request fails, the leases expire as usual. */
+  reportDisconnected(clientId: string): Promise<Outcome<null>> {
+    const request = { topic: this.topic, clientId: this.#keyOf(clientId) };
+    return this.#state.backend.call(consumerDisconnected, request, detachedLimits(this.clock, releaseMs));
+  }
+
   /** Changes a message's lease to end `invisibleMs` from now, and returns the message's new receipt handle. */
   async changeInvisible(
     handle: string,
@@ -252,8 +260,13 @@ export class Subscription {
   async extendRun(run: Run, invisibleMs: number, callLimits: CallLimits): ChangedRun {
     const checked = validated(() => checkInvisibleTime(invisibleMs, 0));
     if (checked.kind !== 'done') return checked;
+    const prefix = this.#formatOf(run.handle) >= dataFormats.crashes ? extensionPrefix : '';
     return changeEach(run, (handle) =>
-      this.#call(changeInvisible, { ...this.#keys(), handle, invisibleMs, operationId: handle }, callLimits),
+      this.#call(
+        changeInvisible,
+        { ...this.#keys(), handle, invisibleMs, operationId: prefix + handle },
+        callLimits,
+      ),
     );
   }
 
@@ -272,9 +285,13 @@ export class Subscription {
 
   /** Whether the broker group that issued the receipt handle supports giving a message back without counting an attempt. */
   canRelease(handle: string): boolean {
+    return this.#formatOf(handle) >= dataFormats.releases;
+  }
+
+  #formatOf(handle: string): number {
     const brokerGroup = parseHandle(handle)?.brokerGroup;
     const group = this.#state.backend.view.groups.find(({ name }) => name === brokerGroup);
-    return formatOf(group ?? {}) >= dataFormats.releases;
+    return formatOf(group ?? {});
   }
 
   #call<Req, Res>(

@@ -30,6 +30,8 @@ export class LaneCall extends LaneStream implements ServerStream {
   cancelled = false;
   /** Whether the call was over before both sides had ended it. */
   wasReset = false;
+  /** Whether the server closed the lane because the client was unresponsive. */
+  hasTimedOut = false;
   readonly #host: CallHost;
   readonly #deadlineMs: number;
   #hasHeaders = false;

@@ -93,7 +93,9 @@ export class ServerLane {
     this.#bytesWritten = bytesWritten;
     if (this.#call === undefined) this.#idleTicks += 1;
     else this.output.tick(this.#heartbeatSeconds);
-    if (this.#silentTicks > this.#silentSecondsMax || this.#idleTicks > idleSecondsMax) this.destroy();
+    const hasTimedOut = this.#silentTicks > this.#silentSecondsMax;
+    if (hasTimedOut && this.#call !== undefined) this.#call.hasTimedOut = true;
+    if (hasTimedOut || this.#idleTicks > idleSecondsMax) this.destroy();
   }
 
   /** Closes the lane once its current call has ended. */

@@ -91,7 +91,6 @@ export const commandKinds: KindTable = {
   deleteOffsets: { code: 38, subject: 'offsets' },
   recordIdleTime: { code: 39, subject: 'offsets' },
   markImplicitGroup: { code: 42, subject: 'floor' },
-  addAddressUses: { code: 120, subject: 'floor' },
   beginSegment: { code: 43, subject: 'floor' },
   sweepSessions: { code: 44, subject: 'sweeps' },
   rewindSweep: { code: 45, subject: 'sweeps' },
@@ -122,6 +121,8 @@ export const commandKinds: KindTable = {
   prepareQueues: { code: 111, subject: 'relocations' },
   discardQueues: { code: 112, subject: 'relocations' },
   redirectBarriers: { code: 113, subject: 'relocations' },
+  addAddressUses: { code: 120, subject: 'floor' },
+  recordCrash: { code: 150, subject: 'leases' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)

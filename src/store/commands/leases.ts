@@ -76,6 +76,13 @@ export interface DoubtLeasesCommand extends QueueRef {
   readonly entries: readonly number[];
 }
 
+/** Records that a consumer died while it held some leases. It requires data format 8. */
+export interface RecordCrashCommand extends QueueRef {
+  readonly kind: 'recordCrash';
+  /** A flat array of five numbers per range: first offset, count, lease generation, level of suspicion and excused attempts. */
+  readonly entries: readonly number[];
+}
+
 export interface ChangeInvisibleCommand extends QueueRef {
   readonly kind: 'changeInvisible';
   readonly offset: number;
@@ -91,6 +98,7 @@ export type LeasingCommand =
   | AckCommand
   | AckRangesCommand
   | DoubtLeasesCommand
+  | RecordCrashCommand
   | ChangeInvisibleCommand;
 
 /** Visits the leases that a command lists. A single offset counts as a range of one. */
@@ -111,6 +119,7 @@ export function writeLeasingCommand(writer: Writer, command: LeasingCommand): vo
       break;
     case 'ack':
     case 'ackRanges':
+    case 'recordCrash':
     case 'doubtLeases':
       writeRef(writer, command);
       writeNumbers(writer, command.entries);
@@ -132,6 +141,7 @@ export function readLeasingCommand(kind: LeasingCommand['kind'], reader: Reader)
       return readLease(kind, reader);
     case 'ack':
     case 'ackRanges':
+    case 'recordCrash':
     case 'doubtLeases':
       return { kind, ...readRef(reader), entries: readNumbers(reader) };
     case 'changeInvisible':

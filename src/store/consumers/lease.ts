@@ -27,6 +27,35 @@ export interface Lease {
   readonly operationId: string;
   /** The hash of the message group, or `noMessageGroup`. */
   readonly messageGroup: number;
+  /** Absent unless a consumer has died while it held the message. Each new lease of the message inherits it. */
+  readonly crashes?: CrashRecord;
+}
+
+export interface CrashRecord {
+  /** How strongly the leader suspects the message of crashing consumers (`leader/leases/suspicion.ts`). */
+  readonly level: number;
+  /** The number of deliveries that do not count against `maxAttempts`, because another message may have caused their crashes. */
+  readonly excused: number;
+  /** Whether the latest delivery ended in a crash. */
+  readonly isCurrent: boolean;
+}
+
+/** The start of the operation id of an extension. Any other change of the invisible time may be a nack. */
+export const extensionPrefix = '+';
+
+/** Whether a consumer has received the message and has not given it back. */
+export function isHeld({ attemptId, operationId }: Lease): boolean {
+  return attemptId !== '' && (operationId === '' || operationId.startsWith(extensionPrefix));
+}
+
+/** Returns the granted lease with the crash record of the lease that it replaces. */
+export function inheriting(granted: Lease, { crashes, attempt }: Lease): Lease {
+  if (crashes === undefined) return granted;
+  // A give-back that refunds an excused attempt must not excuse it twice.
+  const refunded = crashes.isCurrent && granted.attempt < attempt ? 1 : 0;
+  const excused = Math.max(0, crashes.excused - refunded);
+  const isCurrent = crashes.isCurrent && granted.attempt === attempt && !isHeld(granted);
+  return { ...granted, crashes: { level: crashes.level, excused, isCurrent } };
 }
 
 export const noMessageGroup = -1;
@@ -81,10 +110,10 @@ export function sharing(grant: Grant): Grant {
 }
 
 /** The flag bits of an encoded lease. */
-const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4, run: 8 } as const;
+const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4, run: 8, crashes: 16 } as const;
 
 /** Consecutive offsets with equal leases. */
-interface LeaseRun {
+export interface LeaseRun {
   readonly offset: number;
   readonly lease: Lease;
   count: number;
@@ -104,7 +133,7 @@ export function writeLeases(writer: Writer, leases: LeaseTable<Lease>, hasRuns: 
 }
 
 /** Compares leases by value, because a replica that has loaded a checkpoint shares other objects than one that has not (S11). */
-function runsOf(leases: LeaseTable<Lease>): readonly LeaseRun[] {
+export function runsOf(leases: LeaseTable<Lease>): readonly LeaseRun[] {
   const runs: LeaseRun[] = [];
   let last: LeaseRun | undefined;
   leases.each((offset, lease) => {
@@ -127,23 +156,33 @@ function isEqual(a: Lease, b: Lease): boolean {
       a.doubtful === b.doubtful &&
       a.clientId === b.clientId &&
       a.attemptId === b.attemptId &&
-      a.operationId === b.operationId)
+      a.operationId === b.operationId &&
+      a.crashes?.level === b.crashes?.level &&
+      a.crashes?.excused === b.crashes?.excused &&
+      a.crashes?.isCurrent === b.crashes?.isCurrent)
   );
 }
 
 function encodeLease(lease: Lease, count: number): Buffer {
   const writer = new Writer();
   writer.varint(lease.attempt).varint(lease.generation);
+  const { crashes } = lease;
   const inGroup = lease.messageGroup !== noMessageGroup;
   writer.varint(lease.deadlineMs).varint(lease.leasedAtMs);
   writer.u8(
     (lease.autoRenew ? leaseFlag.autoRenew : 0) +
       (inGroup ? leaseFlag.messageGroup : 0) +
       (lease.doubtful ? leaseFlag.doubtful : 0) +
+      (crashes === undefined ? 0 : leaseFlag.crashes) +
       (count > 1 ? leaseFlag.run : 0),
   );
   writer.string(lease.clientId).string(lease.attemptId).string(lease.operationId);
   if (inGroup) writer.varint(lease.messageGroup);
+  if (crashes !== undefined)
+    writer
+      .varint(crashes.level)
+      .varint(crashes.excused)
+      .u8(crashes.isCurrent ? 1 : 0);
   if (count > 1) writer.varint(count);
   return writer.finish();
 }
@@ -169,6 +208,9 @@ export function readLeaseRun(reader: Reader): Readonly<LeaseRun> {
     attemptId: reader.string(),
     operationId: reader.string(),
     messageGroup: (flags & leaseFlag.messageGroup) === 0 ? noMessageGroup : reader.varint(),
+    ...((flags & leaseFlag.crashes) !== 0 && {
+      crashes: { level: reader.varint(), excused: reader.varint(), isCurrent: reader.u8() === 1 },
+    }),
   };
   return { offset, lease, count: (flags & leaseFlag.run) === 0 ? 1 : reader.varint() };
 }

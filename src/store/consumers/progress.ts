@@ -11,12 +11,14 @@ import {
   type Grouping,
   type LeaseCommand,
   type QueueRef,
+  type RecordCrashCommand,
   type DoubtLeasesCommand,
 } from '../commands/leases.ts';
 import { earliestEndMs } from './lease-limits.ts';
 import { LeaseTable } from './lease-table.ts';
 import { GroupOwners } from './group-owners.ts';
 import {
+  inheriting,
   neverDelivered,
   noMessageGroup,
   readLeaseRun,
@@ -217,7 +219,7 @@ export class QueueProgress {
       if (lease.attempt === 0) this.#countWaiting(lease, -1);
       if (attempt === 0) this.waiting += 1;
       if (attempt > 1) this.recentlyRedelivered += 1;
-      this.leases.set(offset, sharedGrant(attempt, lease.messageGroup));
+      this.leases.set(offset, inheriting(sharedGrant(attempt, lease.messageGroup), lease));
       addNumber(granted, offset);
     }
   }
@@ -253,6 +255,18 @@ export class QueueProgress {
       if (lease === undefined || lease.generation !== entries[i + 1]) continue;
       this.leases.set(offset, { ...lease, doubtful: true });
       this.nextExpiryMs = Math.min(this.nextExpiryMs, lease.deadlineMs);
+    }
+  }
+
+  applyCrash({ entries }: RecordCrashCommand): void {
+    for (let i = 0; i + 4 < entries.length; i += 5) {
+      const [first = 0, count = 0, generation, level = 0, excused = 0] = entries.slice(i, i + 5);
+      for (let offset = first, end = first; offset < first + count; offset = end) {
+        const lease = this.leases.get(offset);
+        end = this.leases.runEnd(offset, first + count);
+        if (lease !== undefined && lease.generation === generation)
+          this.leases.set(offset, { ...lease, crashes: { level, excused, isCurrent: true } }, end - offset);
+      }
     }
   }
 

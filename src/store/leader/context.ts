@@ -9,6 +9,7 @@ import type { EntryReader, QueueIndex, RecordReader } from '../sources.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
+import type { Crashes } from './leases/crashes.ts';
 import type { Deletions } from './deletions.ts';
 import type { SettingsSync } from './settings-sync.ts';
 import type { ClientLiveness } from './leases/clients.ts';
@@ -61,6 +62,7 @@ export interface LeaderContext extends StoreParts {
   readonly host: LeaderHost;
   readonly workQueue: WorkQueue;
   readonly clients: ClientLiveness;
+  readonly crashes: Crashes;
   readonly classicClients: ClientTable;
   readonly classicActivity: ClassicActivity;
   readonly reads: ReadProcessor;
@@ -92,7 +94,7 @@ export interface LeaderContext extends StoreParts {
    * may be acknowledged or may expire, but must not change in any other way.
    */
   readonly resetting: Set<QueueProgress>;
-  /** The queues on which a receive has reached the lease limit, so that the next ack must wake the waiting receives. */
+  /** The queues on which a receive has reached a limit on leases, so that the next ack must wake the waiting receives. */
   readonly atLeaseLimit: WeakSet<QueueProgress>;
   /** Called when the lease for a message's last allowed attempt has expired. It may be called more than once for the same message. */
   onExhausted: (topic: TopicState, progress: QueueProgress, offset: number) => void;

@@ -1,5 +1,6 @@
 import { ClassicActivity } from './classic/activity.ts';
 import { ClientTable } from './classic/client-table.ts';
+import { Crashes } from './leases/crashes.ts';
 import { Deletions } from './deletions.ts';
 import { SettingsSync } from './settings-sync.ts';
 import { ClientLiveness } from './leases/clients.ts';
@@ -50,6 +51,7 @@ export function createContext(
     discards: store.discards,
     workQueue,
     clients,
+    crashes: new Crashes({ state, clients, workQueue, clock, format }),
     classicClients: new ClientTable(clock),
     classicActivity: new ClassicActivity(elapsedMs),
     reads,

@@ -12,6 +12,7 @@ import type { Lease, QueueProgress } from '../consumers/progress.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { commandWork } from './command-work.ts';
 import type { LeaderContext } from './context.ts';
+import { usedAttempts } from './leases/suspicion.ts';
 import type { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
 import { notLeader, overloaded } from './refusals.ts';
 import { checkInvisible, deadHandle, isLive, wakeReceives } from './leases/acks.ts';
@@ -73,20 +74,23 @@ export class GiveBackProcessor {
   }
 
   #take(run: Run, request: GiveBackRequest, reply: Reply<readonly number[]>): void {
-    const { state, clock, format } = this.#context;
+    const { state, clock, format, crashes } = this.#context;
     const { topic, progress, handle, count } = run;
     const { group, isUntouched = false, isByPolicy = false, error = '' } = request;
     this.#stalls.recordError(progress, error);
     const { offset, generation } = handle;
     const lease = progress.leases.get(offset);
-    const attempts = lease !== undefined && isLive(lease, handle, clock()) ? lease.attempt : 1;
+    const isValid = lease !== undefined && isLive(lease, handle, clock());
+    const hasDied = request.hasDied === true && format() >= dataFormats.crashes;
+    if (hasDied && isValid) crashes.record(lease);
+    const attempts = isValid ? usedAttempts(crashes.latest(lease)) : 1;
     // If this was the last attempt, dead-letter the message now. Waiting for the lease to expire would lose the consumer's error
     // text.
     const isLast = count === 1 && error !== '' && attempts >= maxAttemptsOf(state, topic, group);
     const invisibleMs = isByPolicy
-      ? policyDelayMs(this.#context, run, attempts, request)
+      ? policyDelayMs(this.#context, run, Math.max(1, attempts), request)
       : request.invisibleMs;
-    const refund = isUntouched && format() >= dataFormats.releases ? 1 : 0;
+    const refund = isUntouched && !hasDied && format() >= dataFormats.releases ? 1 : 0;
     if (!isLast) return this.#log(run, { invisibleMs, refund }, reply);
     const message = {
       topic,
@@ -96,10 +100,13 @@ export class GiveBackProcessor {
       mayProceed: (now: Lease) => isLive(now, handle, clock()),
     };
     // An unreadable message is dead-lettered later, as an expired lease without attempts.
-    return this.#deadLetters.move(message, { attempts, reason: 'exhausted', error }, (outcome) =>
-      isUnreadable(outcome)
-        ? this.#log(run, { invisibleMs, refund }, reply)
-        : reply(mapDone(outcome, () => [])),
+    return this.#deadLetters.move(
+      message,
+      { attempts, reason: hasDied ? 'crashed' : 'exhausted', error },
+      (outcome) =>
+        isUnreadable(outcome)
+          ? this.#log(run, { invisibleMs, refund }, reply)
+          : reply(mapDone(outcome, () => [])),
     );
   }
 

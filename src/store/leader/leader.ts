@@ -107,6 +107,7 @@ export class Leader implements BrokerGroupLeader {
   readonly audit: AuditProcessor;
   readonly settingsSync: SettingsSync;
   readonly quotas: LeaderContext['quotas'];
+  readonly crashes: LeaderContext['crashes'];
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
   readonly consumerGroups: ConsumerGroupProcessor;
@@ -145,6 +146,7 @@ export class Leader implements BrokerGroupLeader {
     this.time = this.#context.time;
     this.settingsSync = this.#context.settingsSync;
     this.quotas = this.#context.quotas;
+    this.crashes = this.#context.crashes;
     const deletedLeases = new LeasesBelowFloor(this.#context);
     this.trims = new TrimProcessor(this.#context, (topic) => deletedLeases.scan(topic));
     this.sends = new SendProcessor(this.#context);
@@ -347,7 +349,9 @@ export class Leader implements BrokerGroupLeader {
     if (!this.#context.closed) this.receives.clientGone(clientId);
   }
   responsesLost(clientIds: Iterable<string>, withinMs: number): void {
-    this.#doubtfulLeases.responsesLost(clientIds, withinMs);
+    const ids = [...clientIds];
+    for (const clientId of ids) this.#context.clients.cutOff(clientId, this.#context.clock());
+    this.#doubtfulLeases.responsesLost(ids, withinMs);
   }
   /** Called when the clock has jumped forward by `byMs`. The skipped time must not count as client inactivity. */
   clockJumped(nowMs: number, byMs: number): void {

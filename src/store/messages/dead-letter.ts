@@ -29,6 +29,7 @@ export function deadLetterTopicConfig(name: string): TopicConfig {
 /** The values of the `DLQ_REASON` property, which tells consumers why a message became a dead letter. */
 export const deadLetterReason = {
   exhausted: 'attempts exhausted',
+  crashed: 'consumer died',
   givenUp: 'given up by consumer',
 } as const;
 

@@ -44,6 +44,9 @@ export class Allowance {
   get bytes(): number {
     return this.#bytes;
   }
+  get isEmpty(): boolean {
+    return this.#isEmpty;
+  }
   get isSpent(): boolean {
     return this.messages <= 0 || this.units <= 0 || !this.mayRead;
   }

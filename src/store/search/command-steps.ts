@@ -59,6 +59,7 @@ export class CommandSteps {
       case 'setOffset':
         return offsetStep(command, this.#message);
       case 'reopen':
+      case 'recordCrash':
         return undefined;
       default:
         if (!names(command, this.#message)) return undefined;

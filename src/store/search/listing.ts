@@ -138,6 +138,7 @@ function hashesOfCommand(command: Command): readonly number[] {
     case 'reopen':
     case 'finishOffsets':
     case 'forgetFinished':
+    case 'recordCrash':
       return [];
     default:
       return 'queueId' in command ? hashesOfQueueCommand(command) : [];
@@ -146,7 +147,7 @@ function hashesOfCommand(command: Command): readonly number[] {
 
 type QueueCommand = Exclude<
   Extract<Command, QueueRef>,
-  { kind: 'reopen' | 'finishOffsets' | 'forgetFinished' }
+  { kind: 'reopen' | 'finishOffsets' | 'forgetFinished' | 'recordCrash' }
 >;
 
 function hashesOfQueueCommand(command: QueueCommand): readonly number[] {

@@ -45,3 +45,11 @@ test.serial('the redrive workload detects a leader that redrives to every consum
   });
   t.is((await simulation.run()).failure?.id, 'C55');
 });
+
+test.serial('the crashing workers detect a leader that charges every message for a crash', async (t) => {
+  const simulation = new Simulation(withSessions(drawPlan(1)), {
+    keepLines: 0,
+    sabotage: ['charge-bystanders'],
+  });
+  t.is((await simulation.run()).failure?.id, 'S98');
+});

@@ -7,6 +7,7 @@ import { call, startGateway, type TestGateway } from '../../gateway/harness.ts';
 import { eventually } from '../../gateway/wait.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 import { message } from '../../support/messages.ts';
+import { Proxy } from '../../support/proxy.ts';
 
 /** Gives a retried attempt the same messages, as real leaders do. On a slow machine, the move to the leader loses a response. */
 class DeduplicatingBackend extends FakeBackend {
@@ -64,6 +65,20 @@ test('a consumer moves to the leader without losing messages, and returns if the
   t.deepEqual(consumer.got, consumer.expected());
   t.is(consumer.connected.filter((address) => address === leader.address).length, 1);
 });
+
+for (const transport of ['auto', 'grpc'] as const)
+  test(`the server reports a consumer's broken connection to the leader, with transport ${transport}`, async (t) => {
+    const backend = new FakeBackend([]);
+    backend.addTopic('orders', { queues: 1 });
+    await using server = await startGateway({}, undefined, { backend });
+    await using proxy = await Proxy.listen(server.address);
+    await using flotilla = await connect({ addresses: [proxy.address], transport });
+    await call(server, 'SendMessage', { messages: [message('orders')] });
+    await new Promise((resolve) => void flotilla.consumer('orders', { group: 'workers' }).run(resolve));
+    t.deepEqual(backend.disconnected, []);
+    proxy.cut();
+    await eventually(() => backend.disconnected.length === 1);
+  });
 
 test('a consumer stays where it is if the leader does not respond', async (t) => {
   const backend = new FakeBackend([]);

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { flotilla } from '../../cli/flotilla.ts';
+import { within } from '../../support/wait.ts';
 import { sharedBroker } from '../broker.ts';
 import { StompClient } from '../stomp/client.ts';
 import { countConfirmed, startFront, startGroups } from './cluster.ts';
@@ -27,6 +28,24 @@ test('a front confirms unsettled messages and those in a transaction to a new le
   groups.world('g0').elect();
   t.is(await countConfirmed(groups), 2);
   t.is(codeOf(await transaction.commit()), 'done');
+});
+
+test('lost connections isolate their messages, including those in a transaction (S98)', async (t) => {
+  const { front } = startFront(t, await startGroups(t, 'g0'));
+  await (await front.connect()).send('jobs', 'a', 'b');
+  for (let crashes = 0; crashes < 3; crashes++) {
+    const app = await front.connect();
+    const receiver = await app.open('jobs');
+    await receiver.take(2);
+    receiver.settle(1, 'accepted', valueOf(app.client.begin()));
+    await app.client.close('failed');
+  }
+  const receiver = await (await front.connect()).open('jobs');
+  receiver.consumer.setCredit(10);
+  await within(waitMs, () => receiver.seen.deliveries.length > 0, 'a delivery');
+  t.is(receiver.seen.deliveries.length, 1);
+  receiver.settle(1, 'accepted');
+  t.deepEqual(await receiver.take(1), ['b#4']);
 });
 
 test('consumerGroups.ackTimeout redelivers the message of a connected consumer', async (t) => {

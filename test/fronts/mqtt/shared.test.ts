@@ -128,6 +128,28 @@ test.serial(
 );
 
 test.serial(
+  'a message that keeps crashing its member becomes a dead letter, and the next one does not',
+  async (t) => {
+    const broker = await startMqttBroker(t);
+    let client = await member(t, broker);
+    await broker.flotilla.admin.updateGroup({ group: sharedGroupName('mqtt', filter), maxAttempts: 1 });
+    await publish(broker, 'poison', 'job');
+    for (const expected of [['poison', 'job'], ['poison']]) {
+      for (const body of expected) t.is((await client.next('publish')).payload.toString(), body);
+      const next = await member(t, broker);
+      client.socket.destroy();
+      client = next;
+    }
+    t.deepEqual(await take(client), ['job']);
+    await within(
+      60_000,
+      async () => (await broker.flotilla.admin.deadLetters()).length === 1,
+      'a dead letter',
+    );
+  },
+);
+
+test.serial(
   'a stored session keeps the subscription across a restart, and its end deletes the group',
   async (t) => {
     const broker = await startMqttBroker(t);

@@ -8,7 +8,7 @@ export interface DeadLetter extends FoundMessage {
   readonly originalTopic: string | undefined;
   /** The number of deliveries. Undefined if the dead letter does not record it. */
   readonly attempts: number | undefined;
-  /** `attempts exhausted` or `given up by consumer`. Undefined if the dead letter does not record it. */
+  /** `attempts exhausted`, `consumer died` or `given up by consumer`. Undefined if the dead letter does not record it. */
   readonly reason: string | undefined;
   /** The last error of the consumer's handler. Only Flotilla's SDK reports errors. */
   readonly error: string | undefined;

@@ -87,6 +87,7 @@ export class GroupConsumer implements Consumer {
 
   async close(unsettled: 'released' | 'failed'): Promise<Outcome<null>> {
     this.#unwatch?.();
+    this.#hosted.settlements.hasDied = unsettled === 'failed';
     // A receive that is still waiting would lease the messages again as soon as they are given back.
     await this.#hosted.stop();
     this.#ledger.settleRemaining(unsettled);

@@ -92,7 +92,7 @@ export class Dealer {
       this.#inFlight.delete(leased);
       if (isConsumed) this.#settlements.settle(leased, 'accepted');
       else if (offer.isOpen) offer.isRejected = true;
-      else this.#settlements.settle(leased, 'released');
+      else this.#settlements.settle(leased, 'abandoned');
       if (!offer.isOpen) this.#onSettled();
     });
     offer.isOpen = false;

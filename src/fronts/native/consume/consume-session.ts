@@ -66,6 +66,8 @@ const settlingMax = 256;
 const responseBytes = 1024 * 1024;
 /** A session reloads its consumer group's retry policy after every `policyTicks` calls of `tick`. */
 const policyTicks = 12;
+/** After this many ticks without a request, the server's own keepalive timeout may have closed an HTTP/2 connection. */
+const silentTicksMax = 7;
 const resumeIdCharsMax = 64;
 const operationMs = 10_000;
 const nothing: ConsumeResponse = { deliveries: [], settled: [] };
@@ -81,6 +83,9 @@ export class ConsumeSession {
   #opened: Opened | undefined;
   #groupSettings = defaultGroupSettings;
   #ticks = 0;
+  /** The tick of the last request, and that of the first delivery after it. A consumer that holds messages keeps sending requests. */
+  #requestTick = 0;
+  #deliveryTick: number | undefined;
   #settling = 0;
   #paused = false;
   /**
@@ -145,6 +150,8 @@ export class ConsumeSession {
 
   #onFrame(frame: Buffer): void {
     if (this.#isEnded) return;
+    this.#requestTick = this.#ticks;
+    this.#deliveryTick = undefined;
     let request: ConsumeRequest;
     try {
       request = decodeConsumeRequest(frame);
@@ -230,7 +237,8 @@ export class ConsumeSession {
 
   #keepAlive(clientId: string): void {
     const { clients } = this.#deps.caller;
-    clients.keepAlive(clientId);
+    // Every tick is reported, because another server may report the client's previous stream as broken at any time.
+    clients.keepAlive(clientId, 0);
     clients.markBusy(clientId);
   }
 
@@ -259,6 +267,7 @@ export class ConsumeSession {
     giveBack: (lost: readonly Delivery[]) => void,
   ): number {
     const { isOrdered } = subscription;
+    this.#deliveryTick ??= this.#ticks;
     let credit = 0;
     for (let start = 0, end = 0; start < deliveries.length; start = end) {
       let bytes = 0;
@@ -344,7 +353,18 @@ export class ConsumeSession {
     this.#responses.end(failure);
   }
 
+  /** A consumer whose handler blocks its event loop cannot reconnect, so a stream that the server has ended proves nothing. */
+  get #mayHaveDied(): boolean {
+    const call = this.#call;
+    if (this.#isEnded || this.#leaving?.reason !== undefined || !wasReset(call)) return false;
+    if (this.#stopped && this.#leaving !== undefined) return false;
+    if (call instanceof LaneCall) return !call.hasTimedOut;
+    return this.#ticks - (this.#deliveryTick ?? this.#requestTick) < silentTicksMax;
+  }
+
   #close(): void {
+    if (this.#mayHaveDied)
+      this.#opened?.subscription.reportDisconnected(this.#opened.clientId).catch(this.#deps.onInternalError);
     this.#isEnded = true;
     this.#opened?.feed.close();
     this.#opened?.client.close();

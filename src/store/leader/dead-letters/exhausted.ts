@@ -80,7 +80,8 @@ export class ExhaustedLeases {
         if (lease === undefined || lease.clientId !== leaderClientId || lease.operationId !== '')
           return end(true);
         const message = { topic, progress, offset, generation: lease.generation, mayProceed: () => true };
-        return this.#deadLetters.move(message, { attempts: attempt, reason: 'exhausted' }, (outcome) =>
+        const reason = lease.crashes?.isCurrent === true ? 'crashed' : 'exhausted';
+        return this.#deadLetters.move(message, { attempts: attempt, reason }, (outcome) =>
           end(outcome.kind === 'done'),
         );
       },

@@ -2,7 +2,7 @@ import { userShare } from '../../../config/quotas.ts';
 import { userOf } from '../../../model/client-key.ts';
 import { Usage } from '../../../model/quotas.ts';
 import { confirmsLeases, isHosted, leaseLimits } from '../../consumers/lease-limits.ts';
-import type { Lease } from '../../consumers/progress.ts';
+import { isHeld, type Lease } from '../../consumers/lease.ts';
 
 const {
   clientAliveMs,
@@ -14,6 +14,12 @@ const {
 } = leaseLimits;
 /** How late a report that a client is alive may arrive, because gateways send these reports in batches. */
 const lateReportMs = 5000;
+/** Activity within this time after a disconnection does not prove a reconnect, because it may have been in flight. */
+const inFlightMs = 1500;
+/** A client that has been silent for this long, or for half of a lease, is presumed dead when that lease expires. */
+const silentMaxMs = 30_000;
+/** How long a disconnected client is remembered. A longer lease that nobody has taken by then lasts until its deadline. */
+const disconnectedKeptMs = 15 * 60_000;
 
 interface Client {
   /**
@@ -25,6 +31,10 @@ interface Client {
   goodbyeMs: number;
   /** The attempt id of the newest batch that a sticky consumer has requested. */
   attemptId?: string;
+  /** When one of the client's connections last broke. */
+  cutOffMs?: number;
+  /** Set from the time at which an SDK consumer's stream breaks until the consumer has reconnected. */
+  disconnected?: { readonly atMs: number; readonly graceMs: number } | undefined;
 }
 
 /** Compares attempt ids of the form `STREAM.NUMBER`. The batches of different streams have no order. */
@@ -65,7 +75,34 @@ export class ClientLiveness {
 
   recordActivity(clientId: string, nowMs: number): void {
     const client = this.#client(clientId);
-    if (client !== undefined) client.untilMs = nowMs + (isHosted(clientId) ? hostedAliveMs : clientAliveMs);
+    if (client === undefined) return;
+    client.untilMs = nowMs + (isHosted(clientId) ? hostedAliveMs : clientAliveMs);
+    if (nowMs > (client.disconnected?.atMs ?? Infinity) + inFlightMs) client.disconnected = undefined;
+  }
+
+  cutOff(clientId: string, nowMs: number): void {
+    const client = this.#clients.get(clientId);
+    if (client !== undefined) client.cutOffMs = nowMs;
+  }
+
+  /** Ends the leases of the messages that the client holds after `graceMs`, unless it reconnects first. */
+  disconnected(clientId: string, nowMs: number, graceMs: number): void {
+    const client = this.#client(clientId);
+    if (client !== undefined) client.disconnected = { atMs: nowMs, graceMs };
+  }
+
+  /** Whether a lease has expired because its consumer died. A live consumer may also let a lease expire, to report a failure. */
+  hasDied(lease: Lease, nowMs: number, isPolling: (clientId: string) => boolean): boolean {
+    const { clientId, leasedAtMs, deadlineMs } = lease;
+    const { untilMs, goodbyeMs, cutOffMs = -1, disconnected } = this.#clients.get(clientId) ?? unknownClient;
+    if (leasedAtMs <= goodbyeMs) return false;
+    if (disconnected !== undefined || leasedAtMs <= cutOffMs) return true;
+    if (lease.autoRenew) return untilMs <= nowMs;
+    const silentMs = nowMs - (untilMs - clientAliveMs);
+    if (silentMs < Math.min(silentMaxMs, (deadlineMs - leasedAtMs) / 2)) return false;
+    if (!isPolling(clientId)) return true;
+    this.recordActivity(clientId, nowMs);
+    return false;
   }
 
   /** Records a gateway's report that the client is alive, unless the client's sign-off at another gateway has overtaken the report. */
@@ -116,8 +153,9 @@ export class ClientLiveness {
 
   /** Forgets the clients that have been inactive for so long that their auto-renewed leases have expired. */
   prune(nowMs: number): void {
-    for (const [clientId, { untilMs, goodbyeMs }] of this.#clients) {
+    for (const [clientId, { untilMs, goodbyeMs, disconnected }] of this.#clients) {
       if (nowMs <= Math.max(untilMs, goodbyeMs) + 2 * clientAliveMs) continue;
+      if (disconnected !== undefined && nowMs <= disconnected.atMs + disconnectedKeptMs) continue;
       this.#clients.delete(clientId);
       this.#usage.add(userOf(clientId), -1);
     }
@@ -125,7 +163,7 @@ export class ClientLiveness {
 
   /** Returns when the lease expires. For an auto-renewed lease, the result depends on when its client was last active. */
   leaseEnd(lease: Lease): number {
-    if (!lease.autoRenew) return lease.deadlineMs;
+    if (!lease.autoRenew) return Math.min(lease.deadlineMs, this.#releaseTime(lease));
     const { untilMs, goodbyeMs } = this.#clients.get(lease.clientId) ?? unknownClient;
     // A new client may reuse a stopped client's id. The new client must not keep the stopped client's leases alive.
     const isOver = lease.leasedAtMs <= goodbyeMs || (untilMs === 0 && Number.isFinite(goodbyeMs));
@@ -136,6 +174,12 @@ export class ClientLiveness {
     const jumpedMs = lease.leasedAtMs < this.#jumped.atMs ? this.#jumped.byMs : 0;
     const limitMs = lease.doubtful ? lease.deadlineMs : lease.leasedAtMs + autoRenewMaxMs + jumpedMs;
     return renewed <= limitMs ? renewed : Math.min(renewed, Math.max(limitMs, this.#confirmedUntil(lease)));
+  }
+
+  #releaseTime(lease: Lease): number {
+    const disconnected = this.#clients.get(lease.clientId)?.disconnected;
+    if (disconnected === undefined || !isHeld(lease)) return Infinity;
+    return Math.max(disconnected.atMs, this.#graceStartMs) + disconnected.graceMs;
   }
 
   #confirmedUntil(lease: Lease): number {

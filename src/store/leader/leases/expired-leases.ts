@@ -18,12 +18,12 @@ interface Search {
 export function findExpiredLeases(context: LeaderContext, { topic, progress, max }: Search): number[] {
   const nowMs = context.clock();
   if (progress.leases.size === 0 || progress.nextExpiryMs > nowMs) return [];
-  const { clients } = context;
+  const { clients, crashes } = context;
   const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
   const exhausted = (offset: number): void => context.onExhausted(topic, progress, offset);
   const isUnreadable = (offset: number): boolean => context.unreadable.has(progress.ref, offset);
   if (isOrdered(topic.config.type))
-    return expiredInOrder(progress, { max, nowMs, clients, maxAttempts, exhausted, isUnreadable });
+    return expiredInOrder(progress, { max, nowMs, clients, crashes, maxAttempts, exhausted, isUnreadable });
   const offsets: number[] = [];
   let earliest = Number.POSITIVE_INFINITY;
   for (const [offset, lease] of progress.leases) {
@@ -32,7 +32,7 @@ export function findExpiredLeases(context: LeaderContext, { topic, progress, max
       earliest = Math.min(earliest, end);
       continue;
     }
-    const isExhausted = lease.attempt >= maxAttempts;
+    const isExhausted = crashes.isExhausted(lease, maxAttempts);
     const mustWait = isExhausted || isUnreadable(offset);
     earliest = Math.min(earliest, mustWait ? nowMs + recheckMs : end);
     if (isExhausted) exhausted(offset);

@@ -1,4 +1,5 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
+import type { Crashes } from './crashes.ts';
 import type { ClientLiveness } from './clients.ts';
 
 /** How long to wait before rechecking a message that is unreadable, or that has used all its attempts but is not dead-lettered yet. */
@@ -16,6 +17,7 @@ export function expiredInOrder(
     readonly max: number;
     readonly nowMs: number;
     readonly clients: ClientLiveness;
+    readonly crashes: Crashes;
     readonly maxAttempts: number;
     readonly exhausted: (offset: number) => void;
     readonly isUnreadable: (offset: number) => boolean;
@@ -25,9 +27,10 @@ export function expiredInOrder(
   const endOfGroup = lastLeaseEnds(progress, clients);
   const offsets: number[] = [];
   const blocked = new Set<number>();
-  for (const [offset, { messageGroup, attempt }] of progress.leases) {
+  for (const [offset, lease] of progress.leases) {
+    const { messageGroup } = lease;
     if ((endOfGroup.get(messageGroup) ?? 0) > nowMs) continue;
-    if (attempt >= maxAttempts) {
+    if (options.crashes.isExhausted(lease, maxAttempts)) {
       options.exhausted(offset);
       blocked.add(messageGroup);
     } else if (options.isUnreadable(offset)) blocked.add(messageGroup);

@@ -14,6 +14,7 @@ import { isWithheld } from './availability.ts';
 import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped } from './leases-ahead.ts';
 import type { Picked } from './picked.ts';
+import type { SuspectIsolation } from './suspect-isolation.ts';
 import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
 import type { ReceiveJobs } from './receive-jobs.ts';
 import { hasJmsGroup } from '../../../model/message/jms-group.ts';
@@ -51,11 +52,16 @@ export class ArrivalLeases {
   readonly #context: LeaderContext;
   readonly #table: PollTable;
   readonly #jobs: ReceiveJobs;
+  readonly #isolation: SuspectIsolation;
 
-  constructor(context: LeaderContext, { table, jobs }: { table: PollTable; jobs: ReceiveJobs }) {
+  constructor(
+    context: LeaderContext,
+    { table, jobs, isolation }: { table: PollTable; jobs: ReceiveJobs; isolation: SuspectIsolation },
+  ) {
     this.#context = context;
     this.#table = table;
     this.#jobs = jobs;
+    this.#isolation = isolation;
   }
 
   /**
@@ -69,6 +75,7 @@ export class ArrivalLeases {
       for (const queue of queues) {
         for (const poll of queue.polls) {
           if (!isIdle(poll) || queue.attempts.has(poll.request.attemptId)) continue;
+          if (this.#isolation.withholds(poll.request)) continue;
           if (roomBytes < (works.length + 1) * leaseRoomBytes) return works;
           const found = this.#pick(queue, poll, records);
           if (found.length === 0) break;

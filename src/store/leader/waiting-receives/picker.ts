@@ -38,6 +38,8 @@ export interface Source {
   readonly ahead: QueueAhead;
   /** Undefined unless the consumer is sticky. */
   readonly groups: GroupPick | undefined;
+  /** Returns those of the redeliverable messages that the receive may take. If one is a suspect, it also reduces `allowance`. */
+  readonly isolate: (offsets: readonly number[]) => readonly number[];
 }
 
 /**
@@ -87,8 +89,9 @@ export class Picker {
     const { topic, allowance, ahead, groups } = source;
     const inOrder = groups?.available(allowance.messages);
     if (progress !== undefined && !ahead.hasRedeliveries) {
-      const offsets =
-        inOrder ?? findExpiredLeases(this.#context, { topic, progress, max: allowance.messages });
+      const offsets = source.isolate(
+        inOrder ?? findExpiredLeases(this.#context, { topic, progress, max: allowance.messages }),
+      );
       if (offsets.length > 0)
         await this.#redeliveries.pick(source, { offsets, step: 1, inRuns: takesRuns(poll, source) }, picked);
     }
@@ -108,14 +111,14 @@ export class Picker {
     const picked = nothingOf(poll, source);
     const { progress, fromNext } = picked;
     const start = Math.max(fromNext, minOffset(source.topic, this.#context.queues, source.queueId));
-    const offsets = matches.filter((offset) => offset < fromNext);
+    const offsets = source.isolate(matches.filter((offset) => offset < fromNext));
     const discarded = expired.flatMap((offset) => {
       const lease = progress?.leases.get(offset);
       return lease === undefined ? [] : [offset, lease.generation];
     });
     if (discarded.length > 0) picked.discarded = discarded;
     await this.#redeliveries.pick(source, { offsets, step: 1, inRuns: false }, picked);
-    if (picked.picks.length === offsets.length)
+    if (picked.picks.length === offsets.length && source.allowance.messages > 0)
       await this.#pickFreshAt(matches.slice(offsets.length), source, picked);
     const taken = [...numbersOf(picked.fresh), ...expired.filter((offset) => offset >= start)];
     const skipped: number[] = [];

@@ -9,6 +9,7 @@ import { deliveriesOf } from './deliveries.ts';
 import { LeaseWork, type LeaseEnd } from './lease-work.ts';
 import type { Picked, Selected } from './picked.ts';
 import type { Picker, Source } from './picker.ts';
+import type { SuspectIsolation } from './suspect-isolation.ts';
 import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
 import { unreadable } from '../refusals.ts';
 import type { Traffic } from '../../../metrics/traffic.ts';
@@ -35,6 +36,7 @@ interface JobParts {
   readonly table: PollTable;
   readonly picker: Picker;
   readonly groups: MessageGroups;
+  readonly isolation: SuspectIsolation;
   /**
    * Gives back messages that were leased for a receive that has since been cancelled, so that other consumers get them
    * immediately.
@@ -97,7 +99,9 @@ export class ReceiveJobs {
 
   #sourceOf({ queue, poll }: Job, queueId: number, allowance: Allowance): Source {
     const groups = this.#parts.groups.startPick(queue, queueId, poll.request);
-    return { topic: queue.topic, queueId, allowance, ahead: queue.ahead.of(queueId), groups };
+    const isolate: Source['isolate'] = (offsets) =>
+      this.#parts.isolation.admit({ queue, poll, queueId, allowance }, offsets);
+    return { topic: queue.topic, queueId, allowance, isolate, ahead: queue.ahead.of(queueId), groups };
   }
 
   /** Whether a retry that arrives while this job runs must get the job's messages instead of later ones. */

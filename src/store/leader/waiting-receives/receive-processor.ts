@@ -27,6 +27,7 @@ import { Picker } from './picker.ts';
 import { isDraining, Poll, PollTable, type PollQueue } from './waiting-receives.ts';
 import { admittedBegin } from './begin-work.ts';
 import { ReceiveJobs } from './receive-jobs.ts';
+import { SuspectIsolation } from './suspect-isolation.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import type { SubscriptionSide } from './subscriptions.ts';
 import type { Subscription } from '../../../model/groups.ts';
@@ -57,6 +58,7 @@ export class ReceiveProcessor {
   readonly #jobs: ReceiveJobs;
   readonly #availability: Availability;
   readonly #selective: SelectiveReceives;
+  readonly #isolation: SuspectIsolation;
   #prunedMs = 0;
 
   /** @param giveBack ends the lease on a delivery whose receive was cancelled while the lease command was in flight */
@@ -69,11 +71,20 @@ export class ReceiveProcessor {
     const groups = (this.#groups = new MessageGroups(context));
     this.#picker = new Picker(context, groups);
     const table = this.#table;
+    const isolation = (this.#isolation = new SuspectIsolation(context, table));
+    context.crashes.isPolling = (clientId) => table.isPolling(clientId);
     const pump = (queue: PollQueue): void => this.pump(queue);
-    this.#jobs = new ReceiveJobs(context, { table, picker: this.#picker, groups, giveBack, pump });
+    this.#jobs = new ReceiveJobs(context, { table, picker: this.#picker, groups, isolation, giveBack, pump });
     this.#availability = new Availability(context, this.#picker, groups);
-    this.#selective = new SelectiveReceives(context, { table, jobs: this.#jobs, groups, pump, soon });
-    const arrivals = new ArrivalLeases(context, { table, jobs: this.#jobs });
+    this.#selective = new SelectiveReceives(context, {
+      table,
+      jobs: this.#jobs,
+      groups,
+      isolation,
+      pump,
+      soon,
+    });
+    const arrivals = new ArrivalLeases(context, { table, jobs: this.#jobs, isolation });
     context.workQueue.onClosing = (draft, roomBytes) => arrivals.join(draft, roomBytes);
     forgetExpiries(this.#context);
   }
@@ -112,7 +123,13 @@ export class ReceiveProcessor {
     if (queue.attempts.has(request.attemptId) || this.#findRetryQueues(request, topic).length > 0)
       reply(done({ has: 'attempt', queueId: 0 }));
     else if (request.pollMs <= 0 && hasBegun && !isDraining(request))
-      reply(done(findingOf(topic, this.#availability.of(queue)(request).open)));
+      reply(
+        done(
+          this.#isolation.withholds(request)
+            ? nothing
+            : findingOf(topic, this.#availability.of(queue)(request).open),
+        ),
+      );
     else {
       const peek: Peek = {
         request,
@@ -298,6 +315,7 @@ export class ReceiveProcessor {
       return;
     }
     if (!queue.topic.isConsumedBy(queue.group)) return this.#begin(queue);
+    this.#isolation.review(queue);
     const readyFor = this.#availability.of(queue);
     this.#startJobs(queue, readyFor);
     this.#notifyReceivers(queue, readyFor);
@@ -310,6 +328,7 @@ export class ReceiveProcessor {
       // A retry waits while the original attempt is in progress, so that it gets the same messages.
       if (poll.active || queue.attempts.has(poll.request.attemptId)) continue;
       if (poll.selector !== undefined && poll.retryQueues.length === 0) continue;
+      if (poll.retryQueues.length === 0 && this.#isolation.withholds(poll.request)) continue;
       const ready = readyFor(poll.request);
       const from = choose(queue, poll, ready.open);
       if (from.length > 0) this.#jobs.start(queue, poll, { from, open: ready.open });
@@ -323,6 +342,7 @@ export class ReceiveProcessor {
     const isOver = ({ selector, request }: Poll | Peek): boolean =>
       selector === undefined &&
       isDraining(request) &&
+      !this.#isolation.withholds(request) &&
       !queue.attempts.has(request.attemptId) &&
       (queue.isQuiescent || readyFor(request).isDrained);
     for (const poll of queue.polls)
@@ -338,7 +358,7 @@ export class ReceiveProcessor {
     if (queue.peeks.size === 0) return;
     const nowMs = this.#context.clock();
     for (const peek of queue.peeks) {
-      if (peek.selector !== undefined) continue;
+      if (peek.selector !== undefined || this.#isolation.withholds(peek.request)) continue;
       const { open } = readyFor(peek.request);
       if (queue.notified.remaining(open.size, nowMs) <= 0) continue;
       queue.notified.notify(nowMs);
@@ -354,6 +374,7 @@ export class ReceiveProcessor {
   /** Ends the waiting receives and peeks that have timed out, and redelivers messages whose leases have expired. */
   tick(): void {
     const nowMs = this.#context.clock();
+    this.#isolation.tick();
     for (const queue of this.#table.awaited()) {
       this.#endLate(queue);
       this.pump(queue);
@@ -390,6 +411,15 @@ export class ReceiveProcessor {
     }
     this.#groups.clientGone();
     forgetExpiries(this.#context);
+  }
+
+  /** Starts the time within which an SDK consumer must reconnect to keep its messages. */
+  consumerDisconnected(clientId: string, reply: Reply<null>): void {
+    const { clients, clock, limits, closed } = this.#context;
+    if (closed) return reply(notLeader);
+    clients.disconnected(clientId, clock(), limits.reconnectGraceMs);
+    forgetExpiries(this.#context);
+    return reply(done(null));
   }
 
   resign(): void {

@@ -195,6 +195,13 @@ export class PollTable {
     return [...this.#awaited];
   }
 
+  /** Whether the client has a waiting receive or peek. */
+  isPolling(clientId: string): boolean {
+    return this.awaited().some(({ polls, peeks }) =>
+      [...polls, ...peeks].some(({ request }) => request.clientId === clientId),
+    );
+  }
+
   all(): PollQueue[] {
     return [...this.#queues.values()].flatMap((byGroup) => [...byGroup.values()]);
   }

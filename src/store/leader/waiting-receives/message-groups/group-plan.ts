@@ -59,7 +59,7 @@ export class GroupPlan {
       if (endMs > this.#nowMs) {
         this.#validUntilMs = Math.min(this.#validUntilMs, endMs);
         if (group !== undefined) addUnexpired(group, offset, lease);
-      } else if (lease.attempt < maxAttempts) this.#addAvailable(group, offset, lease);
+      } else if (!context.crashes.isExhausted(lease, maxAttempts)) this.#addAvailable(group, offset, lease);
       else {
         context.onExhausted(topic, progress, offset);
         if (group !== undefined) group.blockedFrom = 0;

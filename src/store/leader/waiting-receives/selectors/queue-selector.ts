@@ -100,8 +100,11 @@ export class QueueSelector {
     if (groups?.admits(this.#index.groupOf(offset), offset) === false) return false;
     if (this.#window.isLeased(offset, nowMs) || this.#index.hasExpired(offset, nowMs)) return false;
     const { topic, progress } = this.#window;
-    const attempt = progress?.leases.get(offset)?.attempt ?? 0;
-    if (progress === undefined || attempt < maxAttemptsOf(this.#context.state, topic, this.#queue.group))
+    const lease = progress?.leases.get(offset);
+    if (progress === undefined || lease === undefined) return true;
+    if (
+      !this.#context.crashes.isExhausted(lease, maxAttemptsOf(this.#context.state, topic, this.#queue.group))
+    )
       return true;
     this.#context.onExhausted(topic, progress, offset);
     return false;

@@ -7,6 +7,7 @@ import type { LeaderContext } from '../../context.ts';
 import { findingOf, isWithheld, nothing, queueInTurn } from '../availability.ts';
 import type { Peek } from '../notified-receivers.ts';
 import type { ReceiveJobs } from '../receive-jobs.ts';
+import type { SuspectIsolation } from '../suspect-isolation.ts';
 import type { Poll, PollQueue, PollTable } from '../waiting-receives.ts';
 import { none, pending, QueueSelector, type Finding, type Wanted } from './queue-selector.ts';
 import type { MessageGroups } from '../message-groups/message-groups.ts';
@@ -27,6 +28,7 @@ interface Parts {
   readonly table: PollTable;
   readonly jobs: ReceiveJobs;
   readonly groups: MessageGroups;
+  readonly isolation: SuspectIsolation;
   readonly pump: (queue: PollQueue) => void;
   readonly soon: (run: () => void) => void;
 }
@@ -67,13 +69,13 @@ export class SelectiveReceives {
     for (const poll of queue.polls) {
       const { request, selector } = poll;
       if (selector === undefined || poll.active || poll.retryQueues.length > 0) continue;
-      if (queue.attempts.has(request.attemptId)) continue;
+      if (queue.attempts.has(request.attemptId) || this.#parts.isolation.withholds(request)) continue;
       this.#servePoll(queue, poll, this.#find(queue, { request, selector, discards }, nowMs));
       discards = false;
     }
     for (const peek of queue.peeks) {
       const { request, selector } = peek;
-      if (selector === undefined) continue;
+      if (selector === undefined || this.#parts.isolation.withholds(request)) continue;
       this.#servePeek(queue, peek, this.#find(queue, { request, selector, discards }, nowMs));
       discards = false;
     }

@@ -1,0 +1,49 @@
+import { clientIdOf, clientKey, userOf } from '../../../model/client-key.ts';
+import { isHosted } from '../../consumers/lease-limits.ts';
+import { isHeld, runsOf, type LeaseRun } from '../../consumers/lease.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import type { ReplicatedState } from '../../state.ts';
+import type { TopicState } from '../../topics/topics.ts';
+
+/** The messages that one process holds in one queue. */
+export interface Holding {
+  readonly topic: TopicState;
+  readonly progress: QueueProgress;
+  readonly runs: readonly Readonly<LeaseRun>[];
+}
+
+/** The SDK numbers the consumers of a client after the client's UUID. */
+const consumerNumber = /(?<=@[\da-f-]{36})\.\d+$/;
+
+/** Returns a key that the consumers of one SDK client, or of one AMQP or STOMP connection, share, because they die together. */
+export function processOf(key: string): string {
+  const id = clientIdOf(key);
+  const shared = isHosted(id) ? id.slice(0, id.lastIndexOf('/')) : id.replace(consumerNumber, '');
+  return clientKey(userOf(key), shared);
+}
+
+/** Returns the leases of the messages that a process has received and not settled, including expired leases. */
+export function runsHeldBy(process: string, { leases }: QueueProgress): Holding['runs'] {
+  const prefix = clientIdOf(process);
+  return runsOf(leases).filter(
+    ({ lease }) =>
+      isHeld(lease) && lease.clientId.startsWith(prefix) && processOf(lease.clientId) === process,
+  );
+}
+
+/** Finds a process's messages in all topics and consumer groups. */
+export function holdingsOf({ topics }: ReplicatedState, process: string): Holding[] {
+  const holdings: Holding[] = [];
+  for (const topic of topics.all())
+    for (const byQueue of topic.groups.values())
+      for (const progress of byQueue) {
+        if (progress === undefined || progress.leased === 0) continue;
+        const runs = runsHeldBy(process, progress);
+        if (runs.length > 0) holdings.push({ topic, progress, runs });
+      }
+  return holdings;
+}
+
+export function messagesOf(runs: Holding['runs']): number {
+  return runs.reduce((sum, { count }) => sum + count, 0);
+}
