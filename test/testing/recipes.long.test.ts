@@ -127,6 +127,35 @@ function recipeTests(): void {
     await t.notThrowsAsync(shell(project, 'npx tsc --module nodenext'));
   });
 
+  test.serial(
+    'on SIGTERM, a NestJS handler finishes before the provider that it uses is destroyed',
+    async (t) => {
+      const { project } = extract(home, 'NestJS');
+      const program = `
+      const { setTimeout } = require('node:timers/promises');
+      const { OrdersService } = require('./dist/orders');
+      OrdersService.prototype.onModuleDestroy = () => console.log('step: destroyed');
+      OrdersService.prototype.bill = async () => {
+        process.kill(process.pid, 'SIGTERM');
+        await setTimeout(500);
+        console.log('step: billed');
+        return 'invoice';
+      };
+      require('./dist/main');`;
+      writeFileSync(join(project, 'stop.js'), program);
+      await using cluster = await startLocalCluster({ brokers: 1, topics: ['orders', 'invoices'] });
+      await using flotilla = await connect({ addresses: cluster.addresses });
+      await flotilla.send('orders', 'hello');
+      const output = await shell(project, 'npx tsc --noCheck; node stop.js || echo "step: exit $?"', {
+        FLOTILLA_NAMESRV: cluster.addresses.join(),
+      });
+      t.deepEqual(output.match(/(?<=step: ).*/g), ['billed', 'destroyed', 'exit 143']);
+      const values: string[] = [];
+      for await (const { value } of flotilla.reader('invoices')) values.push(value.toString());
+      t.deepEqual(values, ['invoice']);
+    },
+  );
+
   test.serial('both bundles of the esbuild recipe run without node_modules', async (t) => {
     const { project, commands } = extract(home, 'esbuild');
     await shell(project, commands);
