@@ -1,5 +1,5 @@
 import test from 'ava';
-import { done } from '../../../src/errors/outcome.ts';
+import { done, refused } from '../../../src/errors/outcome.ts';
 import { binary, none, symbol, uint } from '../../../src/fronts/amqp/codec/encode.ts';
 import { encodeFrame } from '../../../src/fronts/amqp/codec/frame-writer.ts';
 import { amqpHeader, saslHeader } from '../../../src/fronts/amqp/connection/handshake.ts';
@@ -98,6 +98,18 @@ test('SASL accepts ANONYMOUS and a PLAIN response after a challenge, and refuses
   t.is(await code(sasl('saslInit', symbol('ANONYMOUS'))), 0);
   t.is(await code(sasl('saslInit', symbol('PLAIN')), sasl('saslResponse', binary(Buffer.from('\0a\0b')))), 0);
   t.is(await code(sasl('saslInit', symbol('EXTERNAL'))), 1);
+});
+
+test('a broker that cannot check a password yet closes the connection without a SASL outcome', async (t) => {
+  const scripted = new Scripted({ login: refused('NO_LEADER', 'the users are not loaded') });
+  await scripted.send(saslHeader, plain('\0a\0b'));
+  t.deepEqual([scripted.peer.all('saslOutcome'), scripted.stream.writableEnded], [[], true]);
+});
+
+test('an overloaded broker refuses a connection with the condition after which clients reconnect', async (t) => {
+  const scripted = new Scripted({ connect: refused('OVERLOADED', 'busy') });
+  await scripted.send(opening());
+  t.is((await scripted.peer.nth('close')).described(0)?.text(0), 'amqp:connection:forced');
 });
 
 const more = { more: true };

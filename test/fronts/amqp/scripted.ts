@@ -2,7 +2,7 @@
 import { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { pino } from 'pino';
-import { done, type Outcome } from '../../../src/errors/outcome.ts';
+import { done, type Outcome, type Refusal } from '../../../src/errors/outcome.ts';
 import { Connection } from '../../../src/fronts/amqp/connection/connection.ts';
 import type {
   Client,
@@ -24,6 +24,12 @@ export const internalErrors: string[] = [];
 const logger = pino({ level: 'error' }, { write: (line) => void internalErrors.push(line) });
 const gateway = new Gateway({ backend: new FakeBackend([]), logger });
 const ok = Promise.resolve(done(null));
+
+function refusingLogins(refusal: Refusal): Gateway {
+  return Object.assign(new Gateway({ backend: new FakeBackend([]), logger }), {
+    authenticate: () => refusal,
+  });
+}
 
 export class Scripted {
   /** What the front asked the destinations to do. */
@@ -70,14 +76,14 @@ export class Scripted {
   readonly wire: Wire;
   #unread: (() => void)[] | undefined;
 
-  constructor() {
+  constructor(refusals: { login?: Refusal; connect?: Refusal } = {}) {
     const channel = { stream: this.stream, remoteAddress: 'memory', transport: 'tcp', waitedMs: 0 } as const;
     const connect = (_options: unknown, listener: ClientListener): Promise<Outcome<Client>> => {
       this.listener = listener;
-      return Promise.resolve(done(this.client));
+      return Promise.resolve(refusals.connect ?? done(this.client));
     };
     const options = {
-      gateway,
+      gateway: refusals.login === undefined ? gateway : refusingLogins(refusals.login),
       destinations: { connect },
       brokerName: 'a',
       clock: { ...systemClock, monotonicMs: () => this.nowMs },

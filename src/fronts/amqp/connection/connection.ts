@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
-import type { Checked, Refusal } from '../../../errors/outcome.ts';
+import type { Checked, Outcome, Refusal } from '../../../errors/outcome.ts';
+import { isRetryable } from '../../../errors/retry-policy.ts';
 import type { Caller } from '../../../gateway/api.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { Destinations } from '../../destinations/contracts.ts';
@@ -8,7 +9,7 @@ import type { Wire, WireListener } from '../../transport/wire.ts';
 import { descriptors } from '../codec/descriptors.ts';
 import { FrameReader, frameTypes, framingError, type Frame } from '../codec/frame-reader.ts';
 import { encodeFrame, FrameWriter } from '../codec/frame-writer.ts';
-import { AmqpError, errorOf, valueOf } from '../errors.ts';
+import { AmqpError, errorOf } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { leftoversOf, type Leftovers } from '../links/link.ts';
 import { Handshake } from './handshake.ts';
@@ -161,7 +162,7 @@ export class Connection implements WireListener {
     if (type !== frameTypes.amqp) throw framingError(`the frame type ${type} is not allowed here`);
     if (body === undefined) return undefined;
     const fields = body.described();
-    if (this.#sessions === undefined) return this.#open(readOpen(fields), valueOf(login));
+    if (this.#sessions === undefined) return this.#open(readOpen(fields), admitted(login));
     if (fields.code === descriptors.close) return this.#close(leftoversOf(fields.described(0)));
     return this.#sessions.receive(channel, fields, body);
   }
@@ -200,7 +201,7 @@ export class Connection implements WireListener {
     );
     if (connected.kind === 'refused' && connected.code === 'RESOURCE_LOCKED')
       throw new AmqpError('amqp:invalid-field', errorOf(connected).message, 'container-id');
-    const client = valueOf(connected);
+    const client = admitted(connected);
     if (this.#state !== 'open') {
       await client.close('released');
       return;
@@ -263,4 +264,10 @@ export class Connection implements WireListener {
     }
     this.#wire.close();
   }
+}
+
+/** Returns the value, or refuses the connection. rhea reconnects only after the condition `forced`. */
+function admitted<T>(outcome: Outcome<T>): T {
+  if (outcome.kind === 'done') return outcome.value;
+  throw errorOf(outcome, isRetryable(outcome) ? 'amqp:connection:forced' : undefined);
 }

@@ -1,4 +1,5 @@
 import type { Checked } from '../../../errors/outcome.ts';
+import { isTransient } from '../../../errors/retry-policy.ts';
 import { afterKeyFetch, type Authenticated, type Caller, type Gateway } from '../../../gateway/api.ts';
 import { logInWithPassword } from '../../transport/login.ts';
 import type { Wire } from '../../transport/wire.ts';
@@ -28,7 +29,7 @@ export class Handshake {
   /**
    * Returns the login once AMQP frames follow, or undefined if more input is needed. The login of a client that skipped SASL may be a
    * refusal, which a `close` frame can explain better than a protocol header. If the result is a promise, read again after it.
-   * @throws AmqpError if the connection must close. The client has already received the response that the standard requires.
+   * @throws AmqpError if the connection must close. The client has already received any response that is due.
    */
   read(input: FrameReader): Checked<Caller> | Promise<void> | undefined {
     for (;;) {
@@ -101,11 +102,12 @@ export class Handshake {
 
   #conclude(login: Checked<Caller>): undefined {
     if (login.kind !== 'done') {
-      // Clients stop reconnecting after `auth`, so a broker that cannot check the password yet must not send it.
-      this.#send(
-        descriptors.saslOutcome,
-        encode.ubyte(login.code === 'UNAUTHORIZED' ? saslCodes.auth : saslCodes.sysTemp),
-      );
+      // rhea stops reconnecting after any failed outcome, so a broker that cannot check the password yet only closes the connection.
+      if (!isTransient(login))
+        this.#send(
+          descriptors.saslOutcome,
+          encode.ubyte(login.code === 'UNAUTHORIZED' ? saslCodes.auth : saslCodes.sysTemp),
+        );
       throw errorOf(login);
     }
     this.#send(descriptors.saslOutcome, encode.ubyte(saslCodes.ok));
