@@ -13,6 +13,8 @@ export interface MqttSettings {
   /** Undefined if there is no limit. */
   readonly maxKeepAliveSeconds: number | undefined;
   readonly onDenied: 'refuse' | 'discard';
+  readonly onUnavailable: 'close' | 'refuse';
+  readonly willGraceMs: number;
 }
 
 const topicName = z.string().regex(/^[\w-]{1,127}$/, 'expected 1..127 letters, digits, "_" or "-"');
@@ -55,6 +57,19 @@ export const mqttKeys = {
       'How to handle an MQTT publish, subscription or will that the access rules deny. With discard, the broker accepts it and discards the denied messages, as Mosquitto does, so an MQTT 3 PUBACK no longer proves that a message is stored (docs/mqtt.md).',
     fallback: 'refuse',
   }),
+  'mqtt.onUnavailable': key(z.enum(['close', 'refuse']), {
+    type: 'close|refuse',
+    about:
+      'How to handle an MQTT CONNECT while the broker is starting, stopping, drained, overloaded or without a leader. With close, the broker closes the connection, so that the client retries. With refuse, it first sends a CONNACK with the reason, after which MQTT.js stops reconnecting.',
+    fallback: 'close',
+  }),
+  'mqtt.willGrace': key(duration('0s', '1h', '30s'), {
+    type: 'duration',
+    about:
+      'How long a will waits after a stopping or drained broker has disconnected its MQTT client. If the client reconnects in that time, the will is discarded. 0s disables the grace period.',
+    fallback: '30s',
+    show: formatDuration,
+  }),
   'mqtt.maxOfflineMessages': key(z.coerce.number().int().min(0).max(1_000_000), {
     type: 'number',
     about:
@@ -71,6 +86,8 @@ interface MqttValues {
   readonly 'mqtt.maxRetainedBytes': number;
   readonly 'mqtt.maxKeepAlive': number;
   readonly 'mqtt.onDenied': MqttSettings['onDenied'];
+  readonly 'mqtt.onUnavailable': MqttSettings['onUnavailable'];
+  readonly 'mqtt.willGrace': number;
 }
 
 /** Returns undefined if MQTT is off. */
@@ -85,5 +102,7 @@ export function readMqtt(values: MqttValues): MqttSettings | undefined {
     maxRetainedBytes: values['mqtt.maxRetainedBytes'],
     maxKeepAliveSeconds: maxKeepAliveMs === 0 ? undefined : Math.ceil(maxKeepAliveMs / 1000),
     onDenied: values['mqtt.onDenied'],
+    onUnavailable: values['mqtt.onUnavailable'],
+    willGraceMs: values['mqtt.willGrace'],
   };
 }

@@ -65,6 +65,7 @@ export const dataFormats = {
   unbinding: 8,
   standaloneBackups: 8,
   sessionSkips: 8,
+  willGrace: 8,
   rearchive: 8,
   crashes: 8,
   topicRestores: 8,

@@ -153,7 +153,7 @@ test('sessions, subscriptions and queues move to another broker group while thei
   const hasLeft = async (): Promise<boolean> => (await admin.cluster()).groups.length === 1;
   await eventually(180_000, hasLeft, 'the broker group has left');
   t.is(await leftDevice.closed, reasonCode.useAnotherServer);
-  await t.throwsAsync(connectClient(t, leavingMqtt), { code: reasonCode.useAnotherServer });
+  await t.throwsAsync(connectClient(t, leavingMqtt), { message: /closed before its CONNACK/ });
   t.regex((await leftClient.next('ERROR')).body, /group has left the cluster/);
   await t.throwsAsync(StompClient.connect(t, leavingStomp), { message: /group has left the cluster/ });
   for (const { name } of cluster.brokers) if (name !== staying) await cluster.kill(name);

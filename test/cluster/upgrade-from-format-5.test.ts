@@ -6,7 +6,7 @@ import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { connect } from '../../src/client/connect/connect.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { flotilla } from '../cli/flotilla.ts';
-import { RawClient } from '../fronts/mqtt/raw-client.ts';
+import { connectClient } from '../fronts/mqtt/connection/clients.ts';
 import { freePort } from '../support/free-port.ts';
 import { within } from '../support/wait.ts';
 import { buildRelease, hasRelease } from './first-release.ts';
@@ -63,7 +63,7 @@ const termMs = 5000;
 
     await upgrade([...cluster.namesrvs, first]);
     // The refusal takes a few seconds, so it overlaps the next steps.
-    const connack = new RawClient(t, mqttAddress).connect();
+    const refusal = t.throwsAsync(connectClient(t, mqttAddress), { message: /closed before its CONNACK/ });
     if ((await cluster.leader()) !== first.name) await must(`cluster transfer-leader --to ${first.name}`);
     await cluster.addBroker('g1');
     await using client = await connect({ addresses: cluster.namesrvAddresses });
@@ -77,14 +77,17 @@ const termMs = 5000;
     await sleep(termMs);
     await load.more(100);
     t.true(cluster.brokers.every(({ running }) => running));
-    t.like(await connack, { reasonCode: 0x88 });
+    await refusal;
     t.regex(readFileSync(first.logFile, 'utf8'), /does not use data format 6.*finalize-upgrade/);
     await upgrade(others);
     await must('cluster finalize-upgrade --group g0 --yes');
     await load.more(100);
     await load.stop();
     const isFinalized = async (): Promise<boolean> =>
-      (await new RawClient(t, mqttAddress).connect()).reasonCode === 0;
+      connectClient(t, mqttAddress).then(
+        () => true,
+        () => false,
+      );
     await within(60_000, isFinalized, 'the front has learned the new data format');
     await storeMqttState(t, mqttAddress);
 

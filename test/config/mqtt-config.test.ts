@@ -19,6 +19,8 @@ test('MQTT is off until mqtt.listen is set', (t) => {
     maxRetainedBytes: 4 << 20,
     maxKeepAliveSeconds: undefined,
     onDenied: 'refuse',
+    onUnavailable: 'close',
+    willGraceMs: 30_000,
   });
 });
 
@@ -30,6 +32,8 @@ test('each MQTT setting is read', (t) => {
       'mqtt.topic=fleet',
       'mqtt.maxSessionExpiry=1m',
       'mqtt.onDenied=discard',
+      'mqtt.onUnavailable=refuse',
+      'mqtt.willGrace=0s',
       ...limits,
     ),
     {
@@ -40,6 +44,8 @@ test('each MQTT setting is read', (t) => {
       maxRetainedBytes: 16_384,
       maxKeepAliveSeconds: 2,
       onDenied: 'discard',
+      onUnavailable: 'refuse',
+      willGraceMs: 0,
     },
   );
 });
@@ -54,6 +60,8 @@ test('an invalid MQTT setting is refused by name', (t) => {
     'mqtt.maxRetainedBytes=5MiB',
     'mqtt.maxKeepAlive=1d',
     'mqtt.onDenied=allow',
+    'mqtt.onUnavailable=wait',
+    'mqtt.willGrace=2h',
   ])
     t.throws(() => mqttOf(set), { message: new RegExp(set.slice(0, set.indexOf('='))) });
 });

@@ -243,6 +243,8 @@ async function configure(
     ...auth?.env,
     // The default drain would outlast a fault.
     FLOTILLA_DRAIN_TIMEOUT: '500ms',
+    // C34 expects the will of every broken connection, because an MQTT 3 client cannot see that a stop was planned.
+    ...(options.mqtt === true && { FLOTILLA_MQTT__WILL_GRACE: '0s' }),
     FLOTILLA_TEST_POISON: '1',
     // A run rarely fills the default cache, which would then never release a slab.
     FLOTILLA_COMMIT_LOG__CACHE_BYTES: '4MiB',

@@ -56,9 +56,10 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
   );
   const context = withSabotage(createContext(gateway, options, shares, stopped.signal), options.sabotage);
   let holder: ConnectionHolder | undefined;
+  let isStopping = false;
 
   function onConnect(link: Link, connect: Connect, caller: Checked<Caller>): LinkListener {
-    const login = logIn(context, caller, connect);
+    const login = isStopping ? problems.stopping : logIn(context, caller, connect);
     if ('code' in login) {
       context.metrics.refused.connect += 1;
       // An unauthenticated user name is not logged, because it may be a secret that was entered in the wrong field.
@@ -79,19 +80,22 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
     return new Connection({ context, holder, link, connect, login });
   }
 
-  const port = await listenMqtt(options.listen, authenticating(gateway, onConnect), (address, problem) =>
-    context.clientLog.refused('connect', { clientId: '', user: '', address }, problem),
-  );
+  const port = await listenMqtt(options.listen, authenticating(gateway, onConnect), {
+    reportsTransient: options.onUnavailable === 'refuse',
+    onInvalid: (address, problem) =>
+      context.clientLog.refused('connect', { clientId: '', user: '', address }, problem),
+  });
   const drain = watchDrain(gateway.clock, () => holder?.connections);
   return {
     address: port.address,
     async [Symbol.asyncDispose]() {
       drain[Symbol.dispose]();
+      isStopping = true;
       port.stopAccepting();
       if (holder !== undefined) {
-        holder.end(problems.stopping);
-        const saved = Promise.all([holder.steps.flush(), shares[Symbol.asyncDispose]()]);
+        const saved = Promise.all([holder.closeSessions(problems.stopping), shares[Symbol.asyncDispose]()]);
         await Promise.race([saved, delay(gateway.clock, stopMs, stopped.signal)]);
+        holder.end(problems.stopping);
       }
       stopped.abort();
       await port[Symbol.asyncDispose]();
@@ -116,6 +120,7 @@ function createContext(
     maxSessionExpiryMs,
     maxRetainedBytes: options.maxRetainedBytes,
     discardsDenied: options.onDenied === 'discard',
+    willGraceMs: options.willGraceMs,
     maxKeepAliveSeconds: options.maxKeepAliveSeconds,
     logger,
     clientLog: new ClientLog({ store, logger, brokerName, signal }),

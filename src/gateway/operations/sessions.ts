@@ -56,6 +56,8 @@ const refs = listOf(ref);
 
 /** From data format 7 on, this bit of an open's flags or of a change's close announces the fields of a client event. */
 const eventBit = 0x80;
+/** From data format 8 on, this bit of a change's close announces the will's grace period. */
+const graceBit = 0x40;
 const cleanBit = 1;
 const clientCause = struct<ClientCause>({ address: text, reason: text, detail: text });
 
@@ -121,22 +123,26 @@ const sends = listOf<StepSend>(
 );
 
 const changes = listOf<SessionChange>({
-  write(writer, change, format = dataFormats.clientEvents) {
+  write(writer, change, format = dataFormats.willGrace) {
     const cause = format < dataFormats.clientEvents ? undefined : change.cause;
+    const graceMs = format < dataFormats.willGrace ? undefined : change.willGraceMs;
+    const bits = (cause === undefined ? 0 : eventBit) | (graceMs === undefined ? 0 : graceBit);
     ref.write(writer, change);
     writeSessionUpdate(writer, change);
-    writer.u8(closes.indexOf(change.close ?? null) | (cause === undefined ? 0 : eventBit));
+    writer.u8(closes.indexOf(change.close ?? null) | bits);
     if (cause !== undefined) clientCause.write(writer, cause);
+    if (graceMs !== undefined) writer.varint(graceMs);
   },
   read(reader, brokerGroup) {
     const change = { ...ref.read(reader, brokerGroup), ...readSessionUpdate(reader) };
     const flags = reader.u8();
-    const close = pick(closes, flags & ~eventBit);
+    const close = pick(closes, flags & ~(eventBit | graceBit));
     if (close === null) return change;
     return {
       close,
       ...change,
       ...((flags & eventBit) !== 0 && { cause: clientCause.read(reader, brokerGroup) }),
+      ...((flags & graceBit) !== 0 && { willGraceMs: reader.varint() }),
     };
   },
 });

@@ -45,6 +45,8 @@ export interface SessionChange extends SessionRef {
   readonly expiryMs?: number;
   /** Disconnects the session, and says what happens to its will. A session whose expiry is 0 is deleted. */
   readonly close?: 'publishWill' | 'discardWill';
+  /** Gives the client this long to reconnect, which cancels its will. It is set only with `close`, and ignored before data format 8. */
+  readonly willGraceMs?: number;
   /** Why the connection ended, for its disconnect event. It is set only with `close`. */
   readonly cause?: ClientCause;
 }

@@ -20,6 +20,8 @@ export interface SessionRow extends Session, RowKey {
   readonly will: Will | undefined;
   /** When the newest connection ended, in ms since 1970, or 0 while it lasts. */
   readonly closedMs: number;
+  /** How long the will waits for a client that its broker disconnected to stop or drain (data format 8). @default 0 */
+  readonly willGraceMs?: number;
 }
 
 /** The newest mark of the holder `name`. */
@@ -76,6 +78,7 @@ export const sessionFormat: RowFormat<SessionRow> = {
     writeWill(writer, row.will);
     writer.varint(row.fields.length);
     for (const field of row.fields) writer.bytes(field);
+    if (row.willGraceMs !== undefined) writer.varint(row.willGraceMs);
   },
   read: (reader) => ({
     topic: reader.string(),
@@ -92,6 +95,7 @@ export const sessionFormat: RowFormat<SessionRow> = {
     position: readOptional(reader),
     will: readWill(reader),
     fields: Array.from({ length: reader.count(1) }, () => reader.bytes()),
+    ...(reader.remaining > 0 && { willGraceMs: reader.varint() }),
   }),
   shifted: (row, ms) => (row.closedMs === 0 ? row : { ...row, closedMs: Math.max(1, row.closedMs + ms) }),
   sizeOf: ({ name, user, will, fields }) =>

@@ -79,6 +79,7 @@ export const commandKinds: KindTable = {
   openSession: { code: 26, subject: 'sessions' },
   changeSession: { code: 27, subject: 'sessions' },
   closeSession: { code: 28, subject: 'sessions' },
+  setWillGrace: { code: 140, subject: 'sessions' },
   dropWill: { code: 29, subject: 'sessions' },
   deleteSession: { code: 30, subject: 'sessions' },
   markSessions: { code: 31, subject: 'sessions' },

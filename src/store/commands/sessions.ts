@@ -27,6 +27,7 @@ export type SessionRowCommand =
   | OpenSessionCommand
   | (RowKey & SessionUpdate & { readonly kind: 'changeSession' })
   | (RowKey & { readonly kind: 'closeSession' })
+  | (RowKey & { readonly kind: 'setWillGrace'; readonly graceMs: number })
   | (RowKey & { readonly kind: 'dropWill' })
   | (RowKey & { readonly kind: 'deleteSession' });
 
@@ -60,6 +61,7 @@ export function writeSessionCommand(writer: Writer, command: SessionCommand): vo
   writer.string(command.topic).string(command.name);
   if (command.kind === 'changeSession') writeSessionUpdate(writer, command);
   else if (command.kind === 'markSessions' || command.kind === 'dropRetained') writer.varint(command.offset);
+  else if (command.kind === 'setWillGrace') writer.varint(command.graceMs);
   else if (command.kind === 'openSession') {
     writer.string(command.user).string(command.holder).varint(command.epoch).varint(command.connection);
     writeWill(writer.u8(Number(command.isResumed)).varint(command.expiryMs), command.will);
@@ -88,6 +90,8 @@ export function readSessionCommand(kind: SessionCommand['kind'], reader: Reader)
     case 'markSessions':
     case 'dropRetained':
       return { kind, ...key, offset: reader.varint() };
+    case 'setWillGrace':
+      return { kind, ...key, graceMs: reader.varint() };
     case 'closeSession':
     case 'dropWill':
     case 'deleteSession':

@@ -103,6 +103,8 @@ export class SessionTable extends RowTable<SessionRow> {
         return this.#changed(row, command);
       case 'closeSession':
         return { ...row, position: this.positionOf(row), followsMark: false, holder: '', closedMs: nowMs };
+      case 'setWillGrace':
+        return { ...row, willGraceMs: command.graceMs };
       case 'dropWill':
         return { ...row, will: undefined };
       case 'deleteSession':

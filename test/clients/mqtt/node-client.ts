@@ -8,7 +8,6 @@ const client = connect(`mqtt://127.0.0.1:${port}`, {
   clientId,
   clean: false,
   resubscribe: false,
-  reconnectOnConnackError: true,
   ...(version === '5' && { protocolVersion: 5, properties: { sessionExpiryInterval: 600 } }),
 });
 client.on('error', (error) => process.stderr.write(`${error.message}\n`));

@@ -25,7 +25,7 @@ import type { FrontContext } from './context.ts';
 import type { HeldConnection, ConnectionHolder } from './holder.ts';
 import { messageProblem, type Login } from './login.ts';
 import { decodePacketIds } from './packet-ids.ts';
-import { beforeConnack, closeProblem, isViolation, problems } from './problems.ts';
+import { beforeConnack, closeProblem, isPlanned, isViolation, problems } from './problems.ts';
 import { applyBatches, takeBatches } from './subscription-batches.ts';
 import { workBytes, type RefusedPublish, type Save, type Submitter, type Work } from './work.ts';
 
@@ -134,7 +134,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
 
   /** Reports that the client uses this broker, and disconnects it if the broker is drained. */
   checkDrain(): void {
-    // A client that awaits its CONNACK is left for the next check, because MQTT.js stops reconnecting after a refusal.
+    // A client that awaits its CONNACK is left for the next check, because only a DISCONNECT can give it the reason.
     if (this.#isClosed || this.#tracked === undefined) return;
     const { clients } = this.#login.caller;
     const retired = clients.retiredRefusal();
@@ -227,6 +227,9 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
 
   #end(problem: Problem | undefined): void {
     if (problem !== undefined) this.#cause = causeOf(problem);
+    // A client without its own id reconnects under a new one, so a late will would report a connected device as offline.
+    if (problem !== undefined && isPlanned(problem) && !this.#isIdAssigned)
+      this.#closing = { ...this.#closing, willGraceMs: this.#context.willGraceMs };
     if (this.link.hasPendingDisconnect && (problem === undefined || !isViolation(problem)))
       this.#closing = { close: 'discardWill' };
     const { clientLog } = this.#context;

@@ -16,6 +16,7 @@ export interface FrontContext {
   readonly maxRetainedBytes: number;
   /** Whether `mqtt.onDenied` is `discard`. */
   readonly discardsDenied: boolean;
+  readonly willGraceMs: number;
   readonly logger: GatewayLogger;
   readonly clientLog: ClientLog;
   /** Aborted when the front has stopped. */

@@ -1,13 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Failure } from '../../../errors/outcome.ts';
-import { isTransient } from '../../../errors/retry-policy.ts';
 import type { OpenedSession, SessionOpen, SessionRef } from '../../../model/sessions/requests.ts';
 import { delay } from '../../../runtime/clock.ts';
 import { Holder } from '../../holder.ts';
 import type { Subscribers } from '../delivery/contracts.ts';
 import type { Problem } from '../wire/packets.ts';
 import type { FrontContext } from './context.ts';
-import { connectProblem, problems } from './problems.ts';
+import { connectProblem, holderProblem, problems } from './problems.ts';
 import { StepQueue } from './step-queue.ts';
 
 const markEveryMs = 1000;
@@ -42,8 +41,9 @@ export class ConnectionHolder {
   /** All connections, including those whose session is not open yet. */
   readonly #connections = new Set<HeldConnection>();
   readonly #applicants: Applicant[] = [];
+  readonly #openRequests = new Set<Promise<void>>();
   #connectionNumber = 0;
-  /** Undefined until the topic exists. */
+  /** Undefined until the topic exists, and after all connections have been closed. */
   #subscribers: Subscribers | undefined;
   #markTimer: Disposable | undefined;
 
@@ -91,11 +91,22 @@ export class ConnectionHolder {
     this.#closeAll(problem);
   }
 
+  /**
+   * Closes all connections, and resolves when their closes are stored. This includes the sessions that are still being opened,
+   * whose wills the leader would otherwise publish as if the broker had died.
+   */
+  async closeSessions(problem: Problem): Promise<void> {
+    this.#closeAll(problem);
+    await Promise.allSettled(this.#openRequests);
+    await this.steps.flush();
+  }
+
   #closeAll(problem: Problem): void {
     this.#markTimer?.[Symbol.dispose]();
     this.#applicants.length = 0;
     for (const connection of this.#connections) connection.close(problem);
     this.#subscribers?.close();
+    this.#subscribers = undefined;
   }
 
   async #start(): Promise<void> {
@@ -113,8 +124,11 @@ export class ConnectionHolder {
   #openWaiting(): void {
     const subscribers = this.#subscribers;
     if (subscribers === undefined) return;
-    while (this.#applicants.length > 0 && this.#holder.acquiring < openRequestsMax)
-      this.#holder.supervise(this.#openSessions(this.#applicants.splice(0, opensPerRequest), subscribers));
+    while (this.#applicants.length > 0 && this.#holder.acquiring < openRequestsMax) {
+      const request = this.#openSessions(this.#applicants.splice(0, opensPerRequest), subscribers);
+      this.#openRequests.add(request);
+      this.#holder.supervise(request.finally(() => this.#openRequests.delete(request)));
+    }
   }
 
   async #openSessions(applicants: readonly Applicant[], subscribers: Subscribers): Promise<void> {
@@ -149,7 +163,6 @@ export class ConnectionHolder {
         { topic: store.topic, connections: this.#connections.size, reason: failure.message },
         'closing all MQTT connections, because their sessions cannot be stored',
       );
-    const { unavailable } = problems;
-    this.#closeAll(isTransient(failure) ? unavailable : { code: unavailable.code, text: failure.message });
+    this.#closeAll(holderProblem(failure));
   }
 }

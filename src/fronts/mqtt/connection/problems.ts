@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../../errors/codes.ts';
-import type { Refusal } from '../../../errors/outcome.ts';
+import type { Failure, Refusal } from '../../../errors/outcome.ts';
+import { isRetryable, isTransient } from '../../../errors/retry-policy.ts';
 import { reason, type Problem } from '../wire/packets.ts';
 
 export const problems = {
@@ -16,9 +17,18 @@ export const problems = {
   unavailable: {
     code: reason.serverBusy,
     text: 'this broker cannot reach the leader of its broker group; connect again, or use another broker',
+    isTransient: true,
   },
-  stopping: { code: reason.serverShuttingDown, text: 'this broker is stopping; connect to another broker' },
-  drained: { code: reason.useAnotherServer, text: 'this broker is drained; connect to another broker' },
+  stopping: {
+    code: reason.serverShuttingDown,
+    text: 'this broker is stopping; connect to another broker',
+    isTransient: true,
+  },
+  drained: {
+    code: reason.useAnotherServer,
+    text: 'this broker is drained; connect to another broker',
+    isTransient: true,
+  },
   lateExpiry: {
     code: reason.protocolError,
     text: 'DISCONNECT must not set a session expiry if the session expiry in CONNECT was 0',
@@ -48,9 +58,24 @@ const reasons: Partial<Record<ErrorCode, number>> = {
   INVALID_ARGUMENT: reason.implementationSpecificError,
 };
 
+/** A deleted topic or a restored broker group ends only the current holder, and the next connection starts a new one. */
+function mayReconnect(refusal: Refusal): boolean {
+  return isRetryable(refusal) || refusal.code === 'TOPIC_NOT_FOUND' || refusal.code === 'POSITION_INVALID';
+}
+
+/** Translates the failure that has ended a holder. */
+export function holderProblem(failure: Failure): Problem {
+  if (failure.kind === 'unknown' || isTransient(failure)) return problems.unavailable;
+  return { code: problems.unavailable.code, text: failure.message, isTransient: mayReconnect(failure) };
+}
+
 /** Translates a refusal for a CONNACK. */
-export function connectProblem({ code, message }: Refusal): Problem {
-  return { code: reasons[code] ?? reason.serverUnavailable, text: message };
+export function connectProblem(refusal: Refusal): Problem {
+  return {
+    code: reasons[refusal.code] ?? reason.serverUnavailable,
+    text: refusal.message,
+    isTransient: mayReconnect(refusal),
+  };
 }
 
 /** Translates a refusal for a PUBACK, PUBREC or DISCONNECT. */
@@ -67,9 +92,15 @@ export function closeProblem({ code, message }: Refusal): Problem {
 }
 
 /** A CONNACK reports as "server unavailable" what a DISCONNECT reports as "server busy" or "server shutting down". */
-export function beforeConnack({ code, text }: Problem): Problem {
+export function beforeConnack(problem: Problem): Problem {
+  const { code } = problem;
   const isUnavailable = code === reason.serverBusy || code === reason.serverShuttingDown;
-  return { code: isUnavailable ? reason.serverUnavailable : code, text };
+  return isUnavailable ? { ...problem, code: reason.serverUnavailable } : problem;
+}
+
+/** Whether the broker closes the connection because it is stopping or drained. */
+export function isPlanned({ code }: Problem): boolean {
+  return code === reason.serverShuttingDown || code === reason.useAnotherServer;
 }
 
 const violations = new Set<number>([

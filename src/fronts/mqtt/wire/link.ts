@@ -87,3 +87,9 @@ export type OnConnect = (link: Link, connect: Connect) => LinkListener;
 
 /** Called when a connection is refused before it has sent a well-formed CONNECT. */
 export type OnInvalidConnect = (remoteAddress: string, problem: Problem) => void;
+
+export interface LinkOptions {
+  readonly onInvalid?: OnInvalidConnect;
+  /** Whether a CONNACK reports a transient problem. MQTT.js stops reconnecting after any CONNACK that refuses it. @default false */
+  readonly reportsTransient?: boolean;
+}

@@ -2,7 +2,7 @@ import { listen, type ListenOptions, type Port } from '../../transport/listen.ts
 import type { WebSocketOptions } from '../../transport/websocket.ts';
 import { Wire } from '../../transport/wire.ts';
 import { limits } from './limits.ts';
-import type { OnConnect, OnInvalidConnect } from './link.ts';
+import type { LinkOptions, OnConnect } from './link.ts';
 import { StreamLink } from './stream-link.ts';
 
 export const mqttWebSocket: WebSocketOptions = {
@@ -20,12 +20,12 @@ export const mqttWebSocket: WebSocketOptions = {
 export function listenMqtt(
   options: ListenOptions,
   onConnect: OnConnect,
-  onInvalid?: OnInvalidConnect,
+  linkOptions?: LinkOptions,
 ): Promise<Port> {
   return listen(options, {
     name: 'MQTT',
     alpn: 'mqtt',
     webSocket: mqttWebSocket,
-    open: (channel, set) => new Wire(channel, set, (wire) => new StreamLink(wire, onConnect, onInvalid)),
+    open: (channel, set) => new Wire(channel, set, (wire) => new StreamLink(wire, onConnect, linkOptions)),
   });
 }

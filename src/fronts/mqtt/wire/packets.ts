@@ -46,7 +46,9 @@ export interface Problem {
   readonly text: string;
   /** Set if the access rules deny the request, and `mqtt.onDenied` applies to it. */
   readonly isDenial?: boolean;
-  /** Set if the connection closes without a packet. MQTT.js stops reconnecting after any CONNACK that refuses it. */
+  /** Set if the same CONNECT may succeed soon or at another broker, and `mqtt.onUnavailable` applies to it. */
+  readonly isTransient?: boolean;
+  /** Set if the connection closes without a packet, whatever `mqtt.onUnavailable` says. */
   readonly isSilent?: boolean;
 }
 

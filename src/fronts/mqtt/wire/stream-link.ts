@@ -14,7 +14,7 @@ import {
 } from './encode-responses.ts';
 import { Framer, packetsPerTurn } from './framer.ts';
 import { limits } from './limits.ts';
-import type { Acceptance, DeliveryOptions, Link, LinkListener, OnConnect, OnInvalidConnect } from './link.ts';
+import type { Acceptance, DeliveryOptions, Link, LinkListener, LinkOptions, OnConnect } from './link.ts';
 import {
   reason,
   type Acknowledgement,
@@ -36,7 +36,7 @@ const timeoutMsPerSecond = 1500;
 export class StreamLink implements Link, WireListener {
   readonly #wire: Wire;
   readonly #onConnect: OnConnect;
-  readonly #onInvalid: OnInvalidConnect | undefined;
+  readonly #options: LinkOptions;
   readonly #framer = new Framer();
   /** A link is `new` until CONNECT has arrived, and then `connecting` until it is accepted. */
   #state: 'new' | 'connecting' | 'open' | 'closed' = 'new';
@@ -56,10 +56,10 @@ export class StreamLink implements Link, WireListener {
   #isYielding = false;
   #hasInputEnded = false;
 
-  constructor(wire: Wire, onConnect: OnConnect, onInvalid?: OnInvalidConnect) {
+  constructor(wire: Wire, onConnect: OnConnect, options: LinkOptions = {}) {
     this.#wire = wire;
     this.#onConnect = onConnect;
-    this.#onInvalid = onInvalid;
+    this.#options = options;
   }
 
   get security(): Link['security'] {
@@ -201,11 +201,11 @@ export class StreamLink implements Link, WireListener {
   }
 
   onOverload({ message }: Refusal): void {
-    this.close({ code: reason.serverBusy, text: message });
+    this.close({ code: reason.serverBusy, text: message, isTransient: true });
   }
 
   onShutdown(): void {
-    this.close({ code: reason.serverShuttingDown, text: 'the broker is shutting down' });
+    this.close({ code: reason.serverShuttingDown, text: 'the broker is shutting down', isTransient: true });
   }
 
   /** Returns the interval that replaces the client's, if the client has requested a longer one or none. */
@@ -230,8 +230,10 @@ export class StreamLink implements Link, WireListener {
 
   #report(problem: Problem): void {
     this.#wire.logger.debug({ client: this.remoteAddress, ...problem }, 'closing an MQTT connection');
-    if (this.#state === 'new') this.#onInvalid?.(this.remoteAddress, problem);
+    if (this.#state === 'new') this.#options.onInvalid?.(this.remoteAddress, problem);
     if (problem.isSilent === true) return;
+    if (this.#state !== 'open' && problem.isTransient === true && this.#options.reportsTransient !== true)
+      return;
     const packet = (this.#state === 'open' ? encodeDisconnect : encodeRefusal)(this.#peer, problem);
     if (packet !== undefined && packet.length <= this.#peer.maximumPacketBytes) this.#wire.write(packet);
   }

@@ -36,6 +36,8 @@ export interface TransactionDeps {
   readonly context: LeaderContext;
   readonly sends: SendProcessor;
   readonly projection: Projection;
+  /** When this leader started to serve, on its clock. */
+  readonly electedMs: number;
   /** Called when a change to a session has been applied, with the resulting row and the previous one. */
   readonly onChanged: (key: RowKey, row: SessionRow | undefined, old: SessionRow | undefined) => void;
 }
@@ -65,6 +67,10 @@ export class Transaction {
 
   get nowMs(): number {
     return this.#draft.nowMs;
+  }
+
+  get electedMs(): number {
+    return this.#deps.electedMs;
   }
 
   get hasRecords(): boolean {

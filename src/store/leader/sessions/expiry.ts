@@ -28,7 +28,7 @@ export class SessionExpiry {
   }
 
   changed(row: SessionRow): void {
-    this.#nextDueMs = Math.min(this.#nextDueMs, dueMs(row));
+    this.#nextDueMs = Math.min(this.#nextDueMs, dueMs(row, this.#deps.electedMs));
   }
 
   adopt({ config: { name: topic } }: TopicState): void {
@@ -82,7 +82,7 @@ export class SessionExpiry {
           host.disk.copiesBelow < Infinity &&
           row.will !== undefined &&
           (row.position === undefined || row.closedMs + row.expiryMs > nowMs);
-        if (dueMs(row) <= nowMs && !isBlocked) due.push(row);
+        if (dueMs(row, this.#deps.electedMs) <= nowMs && !isBlocked) due.push(row);
       }
     return due;
   }

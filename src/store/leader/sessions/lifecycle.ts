@@ -14,9 +14,19 @@ export function isExpired(row: SessionRow, nowMs: number): boolean {
   return row.holder === '' && row.closedMs + row.expiryMs <= nowMs;
 }
 
+/**
+ * Returns when a will's grace period ends, or 0 if it has none. A new leader grants the full period again, because the client could
+ * not reconnect while the broker group had no leader.
+ */
+export function graceEndMs({ will, willGraceMs = 0, closedMs }: SessionRow, electedMs: number): number {
+  return will === undefined || willGraceMs === 0 ? 0 : Math.max(closedMs, electedMs) + willGraceMs;
+}
+
 /** Returns when the leader must publish a session's will or delete the session, in ms since 1970. */
-export function dueMs({ holder, closedMs, expiryMs, will }: SessionRow): number {
-  return holder === '' ? closedMs + Math.min(expiryMs, will?.delayMs ?? Infinity) : Infinity;
+export function dueMs(row: SessionRow, electedMs: number): number {
+  if (row.holder !== '') return Infinity;
+  const delayMs = Math.min(row.expiryMs, row.will?.delayMs ?? Infinity);
+  return Math.max(row.closedMs + delayMs, graceEndMs(row, electedMs));
 }
 
 /** Disconnects a session. Publishes its will and deletes the session, unless they have a delay. */
@@ -28,7 +38,7 @@ export function disconnect(transaction: Transaction, name: string): void {
 /** Publishes the will of a disconnected session if it is due, and deletes the session if it has expired. */
 export function settle(transaction: Transaction, name: string): void {
   const row = transaction.session(name);
-  if (row === undefined || dueMs(row) > transaction.nowMs) return;
+  if (row === undefined || dueMs(row, transaction.electedMs) > transaction.nowMs) return;
   const key = transaction.keyOf(name);
   const isOver = isExpired(row, transaction.nowMs);
   if (transaction.publishWill(row) === undefined)

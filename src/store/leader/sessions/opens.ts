@@ -12,7 +12,7 @@ import { willBytes, type RowKey, type SessionRow } from '../../codecs/session-ro
 import { resumableFrom } from '../../sessions/oldest-session.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { Holders } from './holders.ts';
-import { dueMs, endBytes, eventBytes, isExpired } from './lifecycle.ts';
+import { dueMs, endBytes, eventBytes, graceEndMs, isExpired } from './lifecycle.ts';
 import { textOf } from '../commits/projection.ts';
 import { pendingTopicProblem } from './topic-check.ts';
 import { forAll, transact } from '../commits/transact.ts';
@@ -134,8 +134,7 @@ export class OpenProcessor {
   /** Publishes the previous connection's will if necessary, and then gives the session to the new connection. */
   #replace(transaction: Transaction, open: Open, old: SessionRow | undefined): Refusal | undefined {
     const isResumed = old !== undefined && this.#mayResume(transaction, open, old);
-    // Resuming a session cancels a will whose delay has not passed (MQTT-3.1.3-9).
-    if (old !== undefined && (!isResumed || old.will?.delayMs === 0 || dueMs(old) <= transaction.nowMs)) {
+    if (old !== undefined && !this.#cancelsWill(transaction, open, old)) {
       const failure = transaction.publishWill(old);
       if (failure?.kind === 'refused') return failure;
     }
@@ -146,6 +145,15 @@ export class OpenProcessor {
     return transaction.write({ kind: 'openSession', ...opened, epoch, isResumed })
       ? undefined
       : transaction.refusal;
+  }
+
+  #cancelsWill(transaction: Transaction, open: Open, old: SessionRow): boolean {
+    const { nowMs, electedMs } = transaction;
+    if (old.user === open.user && graceEndMs(old, electedMs) > nowMs) return true;
+    // Resuming a session cancels a will whose delay has not passed (MQTT-3.1.3-9).
+    return (
+      this.#mayResume(transaction, open, old) && old.will?.delayMs !== 0 && dueMs(old, electedMs) > nowMs
+    );
   }
 
   #problem({ topic, nowMs }: Transaction, open: Open, old: SessionRow | undefined): Refusal | undefined {

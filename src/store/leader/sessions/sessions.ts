@@ -64,7 +64,8 @@ export class SessionProcessors {
       if (row !== undefined) this.#expiry.changed(row);
       if (row === undefined || row.holder === '') this.#opens.released(key);
     };
-    this.#deps = { context, sends, projection: new Projection(context.state, context.quotas), onChanged };
+    const projection = new Projection(context.state, context.quotas);
+    this.#deps = { context, sends, projection, electedMs: context.clock(), onChanged };
     this.holders = new Holders(context);
     sends.onTopicDeleted = (topic) => this.holders.topicDeleted(topic);
     this.claims = new ClaimProcessor(this.#deps, this.holders);
@@ -153,6 +154,7 @@ export class SessionProcessors {
       transaction.recordEvent(row, leaderCauses.deleted);
       // Expire the session instead of removing its row, so that its will survives a critically full disk.
       transaction.write({ kind: 'changeSession', ...key, expiryMs: 0 });
+      if (row.willGraceMs !== undefined) transaction.write({ kind: 'setWillGrace', ...key, graceMs: 0 });
       if (row.holder === '') settle(transaction, key.name);
       else disconnect(transaction, key.name);
       return done(!isExpired(row, transaction.nowMs));

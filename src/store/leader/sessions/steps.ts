@@ -1,4 +1,5 @@
 import { done, refused, type Failure, type Outcome } from '../../../errors/outcome.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
 import type {
   SessionChange,
   SessionRef,
@@ -57,8 +58,9 @@ export class StepProcessor {
     if (stale.length > 0) return done({ ...stored, stale });
     const oversizedRetained = this.#send(transaction, request.sends);
     if ('kind' in oversizedRetained) return oversizedRetained;
+    const allowsGrace = this.#deps.context.format() >= dataFormats.willGrace;
     const oversizedChanges = changes.flatMap((change, at) =>
-      applyChange(transaction, change, defersWills) ? [] : [at],
+      applyChange(transaction, change, { defersWills, allowsGrace }) ? [] : [at],
     );
     if (oversizedChanges.length > 0 || oversizedRetained.length > 0) {
       transaction.rollBack();
@@ -95,8 +97,12 @@ function isCurrent(transaction: Transaction, holder: string, { name, epoch }: Se
 }
 
 /** Returns false if the change would exceed a bound. */
-function applyChange(transaction: Transaction, change: SessionChange, defersWill: boolean): boolean {
-  const { name, epoch: _epoch, close, cause, ...update } = change;
+function applyChange(
+  transaction: Transaction,
+  change: SessionChange,
+  { defersWills, allowsGrace }: Record<'defersWills' | 'allowsGrace', boolean>,
+): boolean {
+  const { name, epoch: _epoch, close, cause, willGraceMs = 0, ...update } = change;
   const key = transaction.keyOf(name);
   const row = transaction.session(name);
   // An earlier change in the same step may have closed the session.
@@ -105,7 +111,9 @@ function applyChange(transaction: Transaction, change: SessionChange, defersWill
     return false;
   if (cause !== undefined) transaction.recordEvent(row, cause);
   if (close === 'discardWill' && row.will !== undefined) transaction.write({ kind: 'dropWill', ...key });
-  if (close !== undefined && defersWill) transaction.write({ kind: 'closeSession', ...key });
+  if (close === 'publishWill' && row.will !== undefined && willGraceMs > 0 && allowsGrace)
+    transaction.write({ kind: 'setWillGrace', ...key, graceMs: willGraceMs });
+  if (close !== undefined && defersWills) transaction.write({ kind: 'closeSession', ...key });
   else if (close !== undefined) disconnect(transaction, name);
   return true;
 }

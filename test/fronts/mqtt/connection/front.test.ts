@@ -65,7 +65,9 @@ test("a takeover closes the old connection, and its will precedes the new connec
 test('of many simultaneous connections with one client id, exactly one remains', async (t) => {
   const { mqttAddress } = await startMqttBroker(t);
   const clients = Array.from({ length: 8 }, () => new RawClient(t, mqttAddress));
-  await Promise.all(clients.map((client) => client.connect({ clientId: 'twin' })));
+  // A connection that is overtaken before its CONNACK closes without one.
+  for (const client of clients) client.send({ cmd: 'connect', protocolVersion: 5, clientId: 'twin' });
+  await Promise.all(clients.map((client) => client.read()));
   for (const client of clients) client.send(publish('a'));
   const responses = await Promise.all(clients.map((client) => client.read()));
   t.is(responses.filter((packet) => packet?.cmd === 'puback').length, 1);

@@ -139,6 +139,7 @@ export class ScriptedFront implements Disposable {
       brokerName: 'a',
       maxSessionExpiryMs: 60_000,
       maxRetainedBytes: Infinity,
+      willGraceMs: 30_000,
       discardsDenied: false,
       logger: { warn: ignore, error: ignore },
       clientLog: new ClientLog({

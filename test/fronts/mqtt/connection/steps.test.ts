@@ -3,7 +3,7 @@ import test from 'ava';
 import { done, refused, unknown } from '../../../../src/errors/outcome.ts';
 import { decodePacketIds, encodePacketIds } from '../../../../src/fronts/mqtt/connection/packet-ids.ts';
 import { clientCauses } from '../../../../src/fronts/mqtt/events/causes.ts';
-import { problems } from '../../../../src/fronts/mqtt/connection/problems.ts';
+import { connectProblem, holderProblem, problems } from '../../../../src/fronts/mqtt/connection/problems.ts';
 import { retry } from '../../../../src/fronts/retry.ts';
 import { systemClock } from '../../../../src/runtime/clock.ts';
 import { namesIn, publish, ScriptedFront, stepResult } from './scripted-front.ts';
@@ -329,4 +329,27 @@ test('a drain disconnects a connecting client only after its CONNACK', async (t)
   await front.grant();
   connection.checkDrain();
   t.deepEqual(link.sent, ['connack', 'close 0x9c']);
+});
+
+test('a stopping broker also closes a session that is still being opened, with a grace period', async (t) => {
+  using front = new ScriptedFront();
+  front.apply('a');
+  while (front.opens.waiting.length === 0) await setTimeout(1);
+  const closed = front.holder.closeSessions(problems.stopping).then(() => 'closed');
+  await front.grant();
+  const step = await front.steps.next();
+  t.like(step.request.changes, [{ close: 'publishWill', willGraceMs: 30_000 }]);
+  t.is(await Promise.race([closed, setTimeout(1, 'waiting')]), 'waiting');
+  await step.respond(stepResult());
+  await closed;
+});
+
+test('only a refusal that a later CONNECT can overcome is transient', (t) => {
+  const transient = ['NO_LEADER', 'OVERLOADED', 'CHANGE_PENDING', 'DISK_FULL', 'POSITION_INVALID'] as const;
+  const codes = [...transient, 'UNAUTHORIZED', 'LIMIT_EXCEEDED', 'TOPIC_TYPE_MISMATCH'] as const;
+  for (const translate of [connectProblem, holderProblem])
+    t.deepEqual(
+      codes.filter((code) => translate(refused(code, '')).isTransient),
+      [...transient],
+    );
 });
