@@ -6,7 +6,7 @@ import { isPack } from './pack/layout.ts';
 import { fieldAt } from './record-fields.ts';
 
 /*
- * A redriven message is stored in its original topic, but has a recipient: the only consumer group that receives it (S98).
+ * A redriven message is stored in its original topic, but has a recipient: the only consumer group that receives it (S92).
  * The recipient's name is the last field of the protobuf message, and counts only if a flag in the record's header is set.
  * Clients never supply that header, so a producer cannot forge a recipient, and a forwarded message has none.
  */

@@ -370,7 +370,9 @@ test('changing a consumer group or redriving its dead letters requires admin per
   );
   const step = { brokerGroup: 'g0', queueId: 0, from: 1, until: 5, max: 3, to: '', dryRun: false };
   t.like(await admin.redrive({ ...step, topic: '%DLQ%mine' }), { moved: 1, next: 5 });
-  t.deepEqual(gateway.backend.redrives, [{ ...step, topic: '%DLQ%mine' }]);
+  t.deepEqual(gateway.backend.redrives, [
+    { ...step, topic: '%DLQ%mine', allGroups: false, isGroupOnly: true },
+  ]);
   t.is(await code(admin.redrive({ ...step, topic: '%DLQ%seen' })), 'FORBIDDEN');
   t.is(await code(admin.redrive({ ...step, topic: '%DLQ%mine', to: 'orders' })), 'FORBIDDEN');
   await admin.deleteGroup('mine');
