@@ -227,11 +227,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
 
   #end(problem: Problem | undefined): void {
     if (problem !== undefined) this.#cause = causeOf(problem);
-    // A client without its own id reconnects under a new one, so a late will would report a connected device as offline.
-    if (problem !== undefined && isPlanned(problem) && !this.#isIdAssigned)
-      this.#closing = { ...this.#closing, willGraceMs: this.#context.willGraceMs };
-    if (this.link.hasPendingDisconnect && (problem === undefined || !isViolation(problem)))
-      this.#closing = { close: 'discardWill' };
+    this.#decideWill(problem);
     const { clientLog } = this.#context;
     if (this.#tracked === undefined && problem !== undefined)
       clientLog.refused('connect', this.#client, problem);
@@ -244,6 +240,14 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     const progress = this.#subscriber?.detach();
     this.#subscriber = undefined;
     this.#release(progress ?? {});
+  }
+
+  #decideWill(problem: Problem | undefined): void {
+    // A client without its own id reconnects under a new one, so a late will would report a connected device as offline.
+    if (problem !== undefined && isPlanned(problem) && !this.#isIdAssigned)
+      this.#closing = { ...this.#closing, willGraceMs: this.#context.willGraceMs };
+    if (this.link.hasPendingDisconnect && (problem === undefined || !isViolation(problem)))
+      this.#closing = { close: 'discardWill' };
   }
 
   #watchLogin(): readonly Unwatch[] {

@@ -8,6 +8,7 @@ import type {
   StepSend,
 } from '../../../model/sessions/requests.ts';
 import type { Reply } from '../../api.ts';
+import type { SessionRow } from '../../codecs/session-rows.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import { noTopic } from '../refusals.ts';
 import { disconnect, endBytes, eventBytes } from './lifecycle.ts';
@@ -110,12 +111,23 @@ function applyChange(
   if (Object.keys(update).length > 0 && !transaction.write({ kind: 'changeSession', ...key, ...update }))
     return false;
   if (cause !== undefined) transaction.recordEvent(row, cause);
-  if (close === 'discardWill' && row.will !== undefined) transaction.write({ kind: 'dropWill', ...key });
-  if (close === 'publishWill' && row.will !== undefined && willGraceMs > 0 && allowsGrace)
-    transaction.write({ kind: 'setWillGrace', ...key, graceMs: willGraceMs });
-  if (close !== undefined && defersWills) transaction.write({ kind: 'closeSession', ...key });
-  else if (close !== undefined) disconnect(transaction, name);
+  if (close === undefined) return true;
+  changeWill(transaction, row, close, allowsGrace ? willGraceMs : 0);
+  if (defersWills) transaction.write({ kind: 'closeSession', ...key });
+  else disconnect(transaction, name);
   return true;
+}
+
+function changeWill(
+  transaction: Transaction,
+  row: SessionRow,
+  close: SessionChange['close'],
+  graceMs: number,
+): void {
+  const key = transaction.keyOf(row.name);
+  if (close === 'discardWill' && row.will !== undefined) transaction.write({ kind: 'dropWill', ...key });
+  else if (graceMs > 0 && row.will !== undefined)
+    transaction.write({ kind: 'setWillGrace', ...key, graceMs });
 }
 
 function requestProblem({ topic, holder, key, sends }: StepRequest): Failure | undefined {
