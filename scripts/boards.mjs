@@ -245,7 +245,8 @@ const boards = {
       lines('Topics', 'short', [
         [ofLeaders('flotilla_topics'), 'topics, counted per broker group'],
         ['max(flotilla_metrics_left_out)', 'aggregated as (others)'],
-        ['sum(flotilla_subscription_conflicts)', 'consumer groups with conflicting filters'],
+        ['sum(flotilla_subscription_conflicts)', 'consumer groups with different filters'],
+        ['sum(flotilla_filter_problems)', 'filters that skip or block messages'],
       ]),
     ],
   },

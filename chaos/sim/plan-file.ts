@@ -64,6 +64,7 @@ const planFile = z.object({
   }),
   faults,
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),
+  mixedFilters: z.boolean().optional(),
   sessions: z.boolean().optional(),
   redrives: z.boolean().optional(),
   crashingWorkers: z.boolean().optional(),

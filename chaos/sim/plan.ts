@@ -75,6 +75,8 @@ export interface SimPlan {
   readonly further?: readonly ExtraGroup[] | undefined;
   /** Whether the first broker group also runs the session workload. @default false */
   readonly sessions?: boolean | undefined;
+  /** Whether the session workload includes workers with different filters. */
+  readonly mixedFilters?: boolean | undefined;
   /** Whether the session workload includes redrives. @default false */
   readonly redrives?: boolean | undefined;
   /** Whether the session workload includes workers that die on poison jobs. @default false */

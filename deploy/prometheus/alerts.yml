@@ -86,6 +86,13 @@ groups:
           summary: '{{ $labels.instance }} deleted unread messages ({{ $labels.reason }})'
           runbook: docs/runbooks/messages-discarded.md
 
+      - alert: FlotillaFilterConflict
+        expr: flotilla_filter_problems > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has a consumer group whose different filters skip or block messages'
+          runbook: docs/runbooks/filter-conflict.md
+
       - alert: FlotillaDeadLettersExpiring
         expr: flotilla_dead_letters_expiring > 0
         labels: { severity: warning }

@@ -32,6 +32,7 @@ import { inFlightMax as searches } from '../../dist/src/store/leader/search.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
 import { fieldLimits } from '../../dist/src/bytes/request-reader.js';
+import { groupFilterLimits } from '../../dist/src/model/filter/group-filters.js';
 
 export const generalSections = [
   {
@@ -209,6 +210,14 @@ export const generalSections = [
           filterDepth: 'Nesting depth of parentheses, NOT and signs',
           filterPatternChars: 'All LIKE patterns of a filter together',
           selectorWindow: 'Undelivered messages per queue that JMS selectors or message groups can skip',
+        },
+      ],
+      [store, { filterWindow: 'Messages per queue that wait for another filter (FIFO: as for selectors)' }],
+      [
+        groupFilterLimits,
+        {
+          filters: 'Different filters per consumer group and topic',
+          totalChars: 'Total length of those filters',
         },
       ],
     ],

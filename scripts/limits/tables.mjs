@@ -34,6 +34,7 @@ const exhaustive = [
       'idleExpiryMs',
       'immediateRedeliveries',
       'reconnectGraceMs',
+      'filterExpiryMs',
     ],
   ],
   [mqtt, [...Object.keys(channelLimits), 'unsentResponseBytes', 'readAheadBytes']],

@@ -151,6 +151,7 @@ function observeMessages(metrics: Metrics, { replica, clients }: BrokerParts): v
   metrics.observe('flotilla_overdue_checks', () => replica.leader?.overdueChecks ?? 0);
   metrics.observe('flotilla_expired_transactions_total', () => replica.expiredTransactions);
   metrics.observe('flotilla_subscription_conflicts', () => replica.leader?.conflicts ?? 0);
+  metrics.observe('flotilla_filter_problems', () => replica.leader?.filterProblems.all().length ?? 0);
   metrics.observe('flotilla_drained', () => (replica.mode === 'open' ? 0 : 1));
   metrics.observe('flotilla_group_mode', () =>
     brokerGroupModes.indexOf(replica.store.state.brokerGroups.modeOf(replica.log.identity.groupId)),

@@ -16,6 +16,9 @@ import { diskFullProblem } from '../model/disk-usage.ts';
 import type { LogExtent, LogPart } from '../model/log-copy.ts';
 import { frontProblems } from './front-topics.ts';
 import type { ClusterView } from '../model/cluster.ts';
+import { filterProblemText } from '../model/filter/group-filters.ts';
+
+const filterProblemsMax = 20;
 
 interface LocalReplicaParts {
   readonly readiness: Readiness;
@@ -118,6 +121,7 @@ function statusOf(
       ...replica.time.problems,
       ...frontProblems(config, directory.view),
       ...replica.archiver.problems,
+      ...(replica.leader?.filterProblems.all() ?? []).slice(0, filterProblemsMax).map(filterProblemText),
     ],
     clockMs: Date.now(),
     storeTimeLeadMs: replica.time.storeTimeLeadMs,

@@ -184,6 +184,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     reconnectGraceMs: values['consumerGroups.reconnectGrace'],
     ackTimeoutMs: values['consumerGroups.ackTimeout'],
     avoid: values['sends.avoid'],
+    filterExpiryMs: values['consumerGroups.filterExpiry'],
     ...(values['consumerGroups.idleExpiry'] !== neverMs && {
       idleExpiryMs: values['consumerGroups.idleExpiry'],
     }),

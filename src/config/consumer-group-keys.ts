@@ -4,6 +4,7 @@ import { quantity } from './quantity.ts';
 import { groupLimits } from '../model/groups.ts';
 import { defaultImmediateRedeliveries } from '../model/jms.ts';
 import { formatDuration, parseDuration } from '../model/unit-syntax.ts';
+import { defaultFilterExpiryMs } from '../model/filter/group-filters.ts';
 
 /** The value of `never`. It is finite, so that it survives serialization as JSON. */
 export const neverMs = Number.MAX_SAFE_INTEGER;
@@ -37,6 +38,13 @@ export const consumerGroupKeys = {
     about:
       'How long an SDK consumer may take to reconnect before the leader redelivers its messages. With `never`, the leader waits until their leases expire.',
     fallback: show(defaultReconnectGraceMs),
+    show,
+  }),
+  'consumerGroups.filterExpiry': key(quantity(parse, ['0s', 'never', '5m or never']), {
+    type: 'duration|never',
+    about:
+      'How long messages wait for a filter whose last consumer has left, while other consumers of the group are running. With `0s`, each consumer skips messages for the whole group, as in RocketMQ. Must be the same on all brokers.',
+    fallback: show(defaultFilterExpiryMs),
     show,
   }),
   'consumerGroups.ackTimeout': key(expiry, {

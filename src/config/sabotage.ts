@@ -38,6 +38,7 @@ export const sabotageKinds: readonly Sabotage[] = [
   'resume-at-end',
   'drop-retries',
   'forget-locks',
+  'forget-filters',
   'mark-ahead',
   'release-early',
   'ignore-epochs',

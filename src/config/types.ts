@@ -201,6 +201,8 @@ export type Sabotage =
   | 'drop-retries'
   /** A new leader treats the queue locks of earlier terms as expired. */
   | 'forget-locks'
+  /** A filter skips the messages that other consumers of its group want. */
+  | 'forget-filters'
   /** The leader advances MQTT sessions past messages that they have not received. */
   | 'mark-ahead'
   /** The broker sends a QoS 2 PUBLISH or PUBREL before the session's state is committed. */
@@ -269,6 +271,8 @@ export interface BrokerConfig {
   readonly idleExpiryMs?: number;
   /** How often a message that an AMQP or STOMP consumer fails is redelivered before the default retry delays start. @default 3 */
   readonly immediateRedeliveries?: number;
+  /** How long messages wait for a filter that has no consumer. @default 5 min */
+  readonly filterExpiryMs?: number;
   /** How long an AMQP or STOMP client may hold its oldest message, or keep a transaction open. @default 24 h */
   readonly ackTimeoutMs?: number;
   /** How long an SDK consumer keeps its messages after its connection has broken. @default 8 s */

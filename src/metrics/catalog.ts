@@ -368,7 +368,11 @@ export const messageMetrics = {
   },
   flotilla_subscription_conflicts: {
     kind: 'gauge',
-    help: 'Consumer group and topic pairs whose clients use conflicting filters. Reported by the leader.',
+    help: 'Consumer group and topic pairs whose clients use different filters. Reported by the leader.',
+  },
+  flotilla_filter_problems: {
+    kind: 'gauge',
+    help: 'Cases in which different filters in a consumer group skip or block messages. Reported by the leader.',
   },
   flotilla_drained: {
     kind: 'gauge',

@@ -71,5 +71,6 @@ export const dataFormats = {
   topicRestores: 8,
   addressUses: 8,
   groupRedrives: 8,
+  groupFilters: 8,
   newest: 8,
 } as const;

@@ -77,7 +77,7 @@ export interface GroupStatus {
     readonly lag: number;
     readonly leased: number;
   }[];
-  /** The filters that the consumer group's connected clients use. Two different filters for the same topic indicate a conflict. */
+  /** The filters that the consumer group's connected clients use. */
   readonly subscriptions: readonly Subscription[];
   /** The queues in which messages are being retried or are overdue. Undefined if a server runs an older release. */
   readonly stalls?: readonly QueueStall[];

@@ -2,6 +2,7 @@ import { defaultImmediateRedeliveries } from '../model/jms.ts';
 import { defaultReconnectGraceMs } from '../config/consumer-group-keys.ts';
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
+import { defaultFilterExpiryMs } from '../model/filter/group-filters.ts';
 
 /** The limits of the store. A request that would exceed a limit is refused, never queued indefinitely. */
 export interface StoreLimits {
@@ -25,6 +26,10 @@ export interface StoreLimits {
    * @default 10,000
    */
   readonly selectorWindow: number;
+  /** Replaces `selectorWindow` for a consumer group with several tag or SQL filters, except in a FIFO topic. @default 100,000 */
+  readonly filterWindow: number;
+  /** How long messages wait for a filter that has no consumer. With 0, each filter skips messages for the whole group. @default 5 min */
+  readonly filterExpiryMs: number;
   /** The maximum total size of the requests that have not been applied yet. @default 64 MiB */
   readonly maxPendingBytes: number;
   /** The maximum total size of the records in one log entry. A larger entry would not fit in a segment. @default unlimited */
@@ -87,6 +92,8 @@ export const defaultLimits: StoreLimits = {
   maxLeasesPerQueue: 20_000,
   maxWaitingPerQueue: 1024,
   selectorWindow: 10_000,
+  filterWindow: 100_000,
+  filterExpiryMs: defaultFilterExpiryMs,
   maxPendingBytes: 64 * 1024 * 1024,
   maxEntryBytes: Number.MAX_SAFE_INTEGER,
   maxParkedPolls: 10_000,

@@ -165,6 +165,8 @@ tests:
         values: '1x20'
       - series: 'flotilla_messages_discarded_total{instance="a",reason="no-consumer"}'
         values: '0x10 5x10'
+      - series: 'flotilla_filter_problems{instance="a"}'
+        values: '1+0x20'
       - series: 'flotilla_messages_discarded_total{instance="a",reason="backlog-limit"}'
         values: '0+9x20'
     alert_rule_test:
@@ -182,6 +184,13 @@ tests:
             exp_annotations:
               summary: a refuses sends to the topics that hold the most disk space
               runbook: docs/runbooks/disk-full.md
+      - eval_time: 16m
+        alertname: FlotillaFilterConflict
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: a has a consumer group whose different filters skip or block messages
+              runbook: docs/runbooks/filter-conflict.md
       - eval_time: 16m
         alertname: FlotillaMessagesDiscarded
         exp_alerts:

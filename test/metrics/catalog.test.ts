@@ -38,6 +38,7 @@ const firstRelease = [
   'flotilla_seed_total_bytes',
   'flotilla_store_persisted_index',
   'flotilla_subscription_conflicts',
+  'flotilla_filter_problems',
   'flotilla_telemetry_streams',
   'flotilla_topics',
   'nodejs_eventloop_lag_seconds',

@@ -37,6 +37,7 @@ export function fakeHost(): FakeHost {
     otherGroups: () => otherGroups,
     onWork: () => undefined,
     onConflict: () => undefined,
+    onSkipped: () => undefined,
     onExpired: () => undefined,
   };
 }

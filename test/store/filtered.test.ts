@@ -6,11 +6,12 @@ import { bodyOf, plain, receiveRequest, sendGroup, World, type MessageSpec } fro
 import type { GroupStatus } from '../../src/model/groups.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
 import type { FilterExpression } from '../../src/model/filter/message-filter.ts';
+import type { StoreOptions } from '../../src/store/store.ts';
 
 const oneQueue: TopicConfig = { ...plain, queues: 1 };
 
-async function open(): Promise<World> {
-  const world = await World.open({});
+async function open(options: Partial<StoreOptions> = {}): Promise<World> {
+  const world = await World.open(options);
   await world.value((reply) => world.session.topics.create(oneQueue, reply));
   return world;
 }
@@ -53,14 +54,15 @@ test('messages for which the condition is false or unknown count as consumed, al
   t.deepEqual(await ack(world, got), ['ok', 'ok']);
   t.deepEqual(await receive(world, { filter }), []);
   t.is(await committed(world), 6);
+  world.nowMs += 30_000;
   world.elect();
-  t.deepEqual(await receive(world), [], 'skipped messages are not delivered under another filter');
+  t.deepEqual(await receive(world), [], 'skipped messages are not delivered under a later filter');
   await send(world, [{ id: 'g', properties: { price: '30', region: 'eu' } }]);
   t.deepEqual(bodies(await receive(world, { filter })), ['g']);
 });
 
-test('a leased message is redelivered to the next receiver, regardless of its filter', async (t) => {
-  await using world = await open();
+test('with a filter expiry of 0, a message is redelivered to the next receiver, regardless of its filter', async (t) => {
+  await using world = await open({ filterExpiryMs: 0 });
   await send(world, [{ id: 'a', properties: { price: '30' } }]);
   t.is((await receive(world, { filter: sql('price > 20') })).length, 1);
   world.nowMs += 10_000;
@@ -96,8 +98,11 @@ async function progressOf(world: World, filter: FilterExpression): Promise<numbe
     offsets.push(world.store.state.topics.get('orders')?.progress('workers', 0)?.next ?? 0);
   }
   assert(parked.outcomes.length === 0, 'nothing is found');
-  const [beginning, ...moved] = offsets;
-  assert(beginning === 0, "the group's start offsets are set before its first read");
+  const [beginning, recorded, ...moved] = offsets;
+  assert(
+    beginning === 0 && recorded === 0,
+    "the group's start offsets and filter are set before its first read",
+  );
   return moved;
 }
 

@@ -178,13 +178,14 @@ test('tags filter messages, and those that do not match count as consumed', asyn
   const got = await receive(world, { filter });
   t.deepEqual(bodies(got), ['a', 'd']);
   await ack(world, got);
-  t.deepEqual(await receive(world), []);
   await send(world, { id: 'e', tag: 'blue' });
   t.deepEqual(await receive(world, { filter }), []);
   const status = await world.value<GroupStatus>((reply) =>
     world.session.consumerGroups.describe('workers', reply),
   );
   t.is(status.queues[0]?.committedOffset, 5);
+  world.nowMs += 30_000;
+  t.deepEqual(await receive(world), [], 'after its startup period, the group does not return to them');
 });
 
 test('an auto-renewed lease lasts while its client sends heartbeats, and ends soon after a goodbye', async (t) => {

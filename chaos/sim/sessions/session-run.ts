@@ -13,10 +13,18 @@ import { SimSubscriber } from './subscriber.ts';
 import { SimTransfers } from './transfers.ts';
 import { SimMessageGroups } from './message-groups.ts';
 import { SimRedrives } from './redrives.ts';
+import { SimMixedFilters } from './mixed-filters.ts';
 
 /** Adds the session workload to a plan. Only the first broker group is kept, because sessions never span broker groups. */
 export function withSessions(plan: SimPlan): SimPlan {
-  return { ...plan, further: [], sessions: true, redrives: true, crashingWorkers: true };
+  return {
+    ...plan,
+    further: [],
+    sessions: true,
+    mixedFilters: plan.seed % 3 === 2,
+    redrives: true,
+    crashingWorkers: true,
+  };
 }
 
 /** The session workload of a run: fronts that publish and take over sessions, a subscriber, atomic transfers and message groups (C30 to C35, C52). */
@@ -32,6 +40,7 @@ export class SessionRun {
   readonly #groups: SimMessageGroups;
   readonly #redrives: SimRedrives | undefined;
   readonly #workers: SimCrashingWorkers | undefined;
+  readonly #filters: SimMixedFilters | undefined;
   #load: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -43,6 +52,10 @@ export class SessionRun {
     this.#groups = new SimMessageGroups(cluster);
     this.#redrives = plan.redrives === true ? new SimRedrives(cluster) : undefined;
     this.#workers = plan.crashingWorkers === true ? new SimCrashingWorkers(cluster) : undefined;
+    this.#filters =
+      plan.mixedFilters === true
+        ? new SimMixedFilters(cluster, plan.seed % 4 === 0 ? 'FIFO' : 'NORMAL')
+        : undefined;
     this.#fronts = ['front0', 'front1'].map((name) => new SimFront(cluster, this.#ledger, name));
   }
 
@@ -59,6 +72,7 @@ export class SessionRun {
         this.#redrives?.run(),
         this.#groups.run(),
         this.#workers?.run(),
+        this.#filters?.run(),
         this.#transfers.run(),
         ...this.#fronts.map((front) => front.run()),
         this.#repeat(4000, () => this.#subscriber.visit()),
@@ -75,6 +89,7 @@ export class SessionRun {
     this.#groups.stop();
     this.#redrives?.stop();
     this.#workers?.stop();
+    this.#filters?.stop();
     this.#start(async () => {
       await this.#load;
       const request = { topic, prefix: '', state: 'any', after: '', limit: 100 } as const;

@@ -82,7 +82,13 @@ interface ReplicaConfig
     LogConfig,
     Pick<
       BrokerConfig,
-      'idleExpiryMs' | 'immediateRedeliveries' | 'maxOfflineMessages' | 'quotas' | 'reconnectGraceMs' | 'site'
+      | 'filterExpiryMs'
+      | 'idleExpiryMs'
+      | 'immediateRedeliveries'
+      | 'maxOfflineMessages'
+      | 'quotas'
+      | 'reconnectGraceMs'
+      | 'site'
     > {
   readonly archive?: ArchiveDeps['settings'] | undefined;
   readonly transactions?: TransactionSettings;
@@ -252,10 +258,9 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       ackEarly: this.#parts.config.sabotage.includes('ack-early'),
       onWork: () => this.node.wake(),
       onConflict: (conflict) =>
-        logger.warn(
-          { ...conflict },
-          'clients of a consumer group use different filters for a topic; messages that one client skips are never delivered to the others',
-        ),
+        logger.warn({ ...conflict }, 'clients of a consumer group use different filters for a topic'),
+      onSkipped: (problem) =>
+        logger.warn({ ...problem }, 'a consumer group skipped messages that one of its filters matches'),
       onExpired: (expired) => {
         this.#expiredTransactions += 1;
         logger.warn({ ...expired }, 'a transaction expired; its message is kept for the operator');
@@ -399,6 +404,7 @@ async function openStorage(
       ...config.transactions,
       avoid: config.avoid ?? defaultAvoidTable,
       immediateRedeliveries: config.immediateRedeliveries ?? defaultImmediateRedeliveries,
+      ...(config.filterExpiryMs !== undefined && { filterExpiryMs: config.filterExpiryMs }),
       idleExpiryMs: config.idleExpiryMs ?? Infinity,
       ...(config.reconnectGraceMs !== undefined && { reconnectGraceMs: config.reconnectGraceMs }),
       maxOfflineMessages: config.maxOfflineMessages ?? 0,

@@ -27,9 +27,13 @@ export class ReplicaSabotage {
     return sabotage.includes('quorum-1') ? (_sets, matchOf) => matchOf(name) : undefined;
   }
 
-  /** Injects the test bug `no-dedup`: the deduplication window shrinks to a single entry. */
+  /** Injects the test bugs `no-dedup`, which shrinks the deduplication window to a single entry, and `forget-filters`. */
   get limits(): Partial<StoreLimits> {
-    return this.#config.sabotage.includes('no-dedup') ? { dedupWindow: 1 } : {};
+    const { sabotage } = this.#config;
+    return {
+      ...(sabotage.includes('no-dedup') && { dedupWindow: 1 }),
+      ...(sabotage.includes('forget-filters') && { filterExpiryMs: 0 }),
+    };
   }
 
   /** Injects the test bug `commit-early`: followers treat every entry that they receive as committed. */

@@ -21,6 +21,7 @@ import type { Diagnostics } from '../../model/diagnostics.ts';
 import { askerOf } from './ask-broker.ts';
 import type { BrokerGroupOptions } from './broker-group.ts';
 import { modeOf, type ClusterView } from '../../model/cluster.ts';
+import { filterAdvice } from '../../model/filter/group-filters.ts';
 
 const RECHECK_MS = 250;
 
@@ -34,6 +35,8 @@ function noGroup(wanted: string | undefined, { groups }: ClusterView): string {
 interface HealthOptions extends BrokerGroupOptions {
   /** The name of a broker. If set, the check reports the problems that stopping this broker would cause. */
   readonly without?: string;
+  /** How long to wait for the cluster to become healthy, in ms. */
+  readonly wait?: number;
 }
 
 export async function checkHealth(
@@ -65,7 +68,14 @@ export async function checkHealth(
   );
   if (facts.some(isForbidden))
     notices.push('not permitted: only administrators can check replication, disks and certificates');
-  return { view: { ...view, groups }, findings, notices: [...new Set(notices)] };
+  // Rollouts wait for the brokers, so an application's filters must not block them.
+  const ignored = (options.wait ?? 0) > 0 ? findings.filter(({ next }) => next === filterAdvice) : [];
+  notices.push(...ignored.map(({ what, next }) => `${what}; ${next}`));
+  return {
+    view: { ...view, groups },
+    findings: findings.filter((each) => !ignored.includes(each)),
+    notices: [...new Set(notices)],
+  };
 }
 
 /** Fetches diagnostics from the NameServers among the command's cluster addresses. Skips any address that belongs to a broker. */
@@ -139,9 +149,7 @@ function noteReminders(view: ClusterView, without: string | undefined): void {
 }
 
 /** Checks the cluster and prints one line per finding. Throws CHECK_FAILED if there are any findings. */
-export async function clusterHealth(
-  options: HealthOptions & OutputOptions & { readonly wait?: number },
-): Promise<void> {
+export async function clusterHealth(options: HealthOptions & OutputOptions): Promise<void> {
   const deadline = performance.now() + (options.wait ?? 0);
   const { view, findings, notices } = await checkUntil(deadline, options);
   const { without } = options;

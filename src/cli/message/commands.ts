@@ -53,7 +53,7 @@ function addConsume(program: CliCommand): void {
     )
     .option(
       '--filter <tags>',
-      'only messages with these tags, for example "new || paid"; a consumer group skips all others permanently',
+      'only messages with these tags, for example "new || paid"; a consumer group skips those that none of its consumers wants',
     )
     .option('--sql <condition>', 'only messages whose properties match, for example "price > 20"')
     .option('-n, --max <n>', 'stop after this many messages', positiveNumber)

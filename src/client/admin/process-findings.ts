@@ -9,6 +9,7 @@ import { span } from '../../model/figures.ts';
 import { clockSkewProblem, type BrokerStatus } from '../../model/brokers.ts';
 import type { Finding } from './types/cluster.ts';
 import { frontProblem } from '../../model/front-topics.ts';
+import { filterAdvice, filterProblem } from '../../model/filter/group-filters.ts';
 
 /** A health problem, as a pair of its description and advice on how to fix it. */
 export type Problem = [what: string, next: string];
@@ -34,6 +35,7 @@ export function tlsAdvice(cause: string): string | undefined {
 export function problemAdvice(problem: string): string {
   if (problem.startsWith(archiveProblem))
     return 'sends are not affected, but the backup may be incomplete; see docs/runbooks/archive-problem.md';
+  if (problem.startsWith(filterProblem)) return filterAdvice;
   if (problem.startsWith(frontProblem))
     return 'if this persists, save any messages that you need from the topic, and run `flotilla topic delete` on it; the next client recreates it';
   return problem.startsWith(clockSkewProblem)

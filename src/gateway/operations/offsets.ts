@@ -5,6 +5,7 @@ import type { OffsetDeletion } from '../../store/leader/idle/offset-deletions.ts
 import { flag, leaderGroup, listOf, nothing, struct, text, texts } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 import type { ConsumersByTopic } from '../../store/leader/host.ts';
+import { filterProblemText } from '../../model/filter/group-filters.ts';
 
 export const deleteOffsets: Operation<OffsetDeletion, null> = {
   name: 'deleteOffsets',
@@ -59,4 +60,20 @@ export const listConsumers: Operation<Placed<{ readonly topics: readonly string[
   request: struct({ brokerGroup: leaderGroup, topics: texts }),
   result: listOf(texts),
   run: ({ trims }, { topics }, reply) => trims.remoteConsumers.list(topics, reply),
+};
+
+/** Describes how a consumer group's different filters skip or block the messages of a topic. */
+export const filterWarnings: Operation<GroupTopic, readonly string[]> = {
+  name: 'filterWarnings',
+  code: 174,
+  since: dataFormats.groupFilters,
+  route: {
+    to: 'topic',
+    topic: ({ topic }) => topic,
+    shared: { to: 'parts', join: (results) => results.flat() },
+  },
+  changes: false,
+  request: struct({ group: text, topic: text }),
+  result: texts,
+  run: ({ filterProblems }, request, reply) => reply(done(filterProblems.of(request).map(filterProblemText))),
 };

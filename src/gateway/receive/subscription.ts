@@ -39,6 +39,8 @@ import { isReadable, topicInView } from '../view/topics.ts';
 import { firstPositions, pageOf, type BrowseOptions, type BrowsePage } from './browse.ts';
 import { Feed, type FeedHost, type FeedOptions } from './feed.ts';
 import { longPoll, withAttemptId, type PollCall, type Polled } from './long-poll.ts';
+import { filterAdvice } from '../../model/filter/group-filters.ts';
+import { filterWarnings } from '../operations/offsets.ts';
 
 export interface PollOptions {
   readonly clientId: string;
@@ -275,6 +277,13 @@ export class Subscription {
     return changeEach(run, async (handle) =>
       mapDone(await this.deadLetter({ handle, ...cause }, callLimits), () => ''),
     );
+  }
+
+  /** Returns a warning for the client if the consumer group's different filters are known to skip or block messages. */
+  async filterWarning(callLimits: CallLimits): Promise<string | undefined> {
+    const outcome = await this.#call(filterWarnings, this.#keys(), callLimits);
+    const [first] = outcome.kind === 'done' ? outcome.value : [];
+    return first && `${first}; ${filterAdvice}`;
   }
 
   /** Whether the topic delivers its messages in order. */

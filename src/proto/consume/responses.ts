@@ -71,6 +71,8 @@ export interface ConsumeResponse {
    * forwarding between brokers. The value is '' if this server is that leader, or if there is no suitable leader.
    */
   readonly leader?: string;
+  /** A problem of the consumer group that the application's developer should know about. */
+  readonly warning?: string;
 }
 
 /** An encoded response, as buffers that must be sent in order. */
@@ -79,7 +81,14 @@ export interface MessageParts {
   readonly bytes: number;
 }
 
-const responseTag = { delivery: 0x0a, settled: 0x12, stopped: 0x18, batch: 0x20, leader: 0x2a } as const;
+const responseTag = {
+  delivery: 0x0a,
+  settled: 0x12,
+  stopped: 0x18,
+  batch: 0x20,
+  leader: 0x2a,
+  warning: 0x62,
+} as const;
 const deliveryTag = {
   handle: 0x0a,
   attempt: 0x10,
@@ -109,12 +118,13 @@ const sharedBytesMin = 16 * 1024;
 const retainedRatioMax = 8;
 
 export function encodeConsumeResponse(response: ConsumeResponse): MessageParts {
-  const { deliveries, settled, stopped = false, batch = 0, leader = '' } = response;
-  return encodeDeliveries(deliveries, 16 + settled.length * 48 + leader.length, (writer) => {
+  const { deliveries, settled, stopped = false, batch = 0, leader = '', warning = '' } = response;
+  return encodeDeliveries(deliveries, 16 + settled.length * 48 + leader.length + warning.length, (writer) => {
     for (const one of settled) writeSettled(writer.varint(responseTag.settled), one);
     if (stopped) writer.varint(responseTag.stopped).varint(1);
     if (batch > 0) writer.varint(responseTag.batch).varint(batch);
     if (leader !== '') writer.varint(responseTag.leader).string(leader);
+    if (warning !== '') writer.varint(responseTag.warning).string(warning);
   });
 }
 
@@ -224,6 +234,7 @@ export function decodeConsumeResponse(frame: Buffer): ConsumeResponse {
   let stopped = false;
   let batch = 0;
   let leader = '';
+  let warning = '';
   while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === responseTag.delivery) deliveries.push(readRun(reader.sub(reader.varint())));
@@ -231,9 +242,10 @@ export function decodeConsumeResponse(frame: Buffer): ConsumeResponse {
     else if (tag === responseTag.stopped) stopped = reader.varint() !== 0;
     else if (tag === responseTag.batch) batch = reader.varint();
     else if (tag === responseTag.leader) leader = reader.string();
+    else if (tag === responseTag.warning) warning = reader.string();
     else skipField(reader, tag);
   }
-  return { deliveries, settled, stopped, batch, leader };
+  return { deliveries, settled, stopped, batch, leader, ...(warning !== '' && { warning }) };
 }
 
 const runNumberNames = ['attempt', 'retryDelayMs', 'maxAttempts', 'queueId', 'queueOffset'] as const;

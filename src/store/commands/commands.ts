@@ -79,7 +79,6 @@ export const commandKinds: KindTable = {
   openSession: { code: 26, subject: 'sessions' },
   changeSession: { code: 27, subject: 'sessions' },
   closeSession: { code: 28, subject: 'sessions' },
-  setWillGrace: { code: 140, subject: 'sessions' },
   dropWill: { code: 29, subject: 'sessions' },
   deleteSession: { code: 30, subject: 'sessions' },
   markSessions: { code: 31, subject: 'sessions' },
@@ -123,6 +122,9 @@ export const commandKinds: KindTable = {
   discardQueues: { code: 112, subject: 'relocations' },
   redirectBarriers: { code: 113, subject: 'relocations' },
   addAddressUses: { code: 120, subject: 'floor' },
+  setFilters: { code: 130, subject: 'offsets' },
+  recoverSkipped: { code: 131, subject: 'offsets' },
+  setWillGrace: { code: 140, subject: 'sessions' },
   recordCrash: { code: 150, subject: 'leases' },
 };
 const kindsByCode = new Map(

@@ -1,5 +1,6 @@
 import type { Reader, Writer } from '../../bytes/bytes.ts';
 import { unreachable } from '../../errors/flotilla-error.ts';
+import { readNumbers, writeNumbers } from '../codecs/numbers.ts';
 
 /** Identifies one consumer group's progress on one queue. */
 export interface QueueRef {
@@ -164,17 +165,6 @@ function writeRef(writer: Writer, ref: QueueRef): void {
 
 function readRef(reader: Reader): QueueRef {
   return { group: reader.string(), topic: reader.string(), queueId: reader.varint() };
-}
-
-function writeNumbers(writer: Writer, numbers: readonly number[]): void {
-  writer.varint(numbers.length).varints(numbers);
-}
-
-function readNumbers(reader: Reader): number[] {
-  const numbers: number[] = [];
-  numbers.length = reader.count(1);
-  for (let i = 0; i < numbers.length; i++) numbers[i] = reader.varint();
-  return numbers;
 }
 
 function writeLease(writer: Writer, command: LeaseCommand | FifoLeaseCommand): void {

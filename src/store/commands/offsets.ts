@@ -1,18 +1,47 @@
 import type { Reader, Writer } from '../../bytes/bytes.ts';
 import type { GroupTopic } from '../../model/groups.ts';
+import { readGroupFilters, writeGroupFilters, type GroupFilters } from '../codecs/group-filters.ts';
+import { readNumbers, writeNumbers } from '../codecs/numbers.ts';
 
-/** The commands that apply to all of a consumer group's offsets on one topic. */
+/** The commands that apply to a consumer group's offsets on one topic. */
 export type OffsetsCommand =
   | (GroupTopic & { readonly kind: 'deleteOffsets' })
   /** Records a lower bound for how long the consumer group has had no consumer on the topic. */
-  | (GroupTopic & { readonly kind: 'recordIdleTime'; readonly idleMs: number });
+  | (GroupTopic & { readonly kind: 'recordIdleTime'; readonly idleMs: number })
+  /** An empty `from` stands for the consumer group's next offsets when the command is applied. */
+  | (GroupTopic & { readonly kind: 'setFilters'; readonly value: GroupFilters })
+  | RecoverSkippedCommand;
+
+/** Makes messages that a filter has skipped wait for their first delivery (data format 8). */
+export interface RecoverSkippedCommand extends GroupTopic {
+  readonly kind: 'recoverSkipped';
+  readonly queueId: number;
+  readonly offsets: readonly number[];
+  /** In a FIFO topic, the hash of each message's group. Otherwise empty. */
+  readonly messageGroups: readonly number[];
+}
 
 export function writeOffsetsCommand(writer: Writer, command: OffsetsCommand): void {
   writer.string(command.group).string(command.topic);
   if (command.kind === 'recordIdleTime') writer.varint(command.idleMs);
+  else if (command.kind === 'setFilters') writeGroupFilters(writer, command.value);
+  else if (command.kind === 'recoverSkipped') {
+    writeNumbers(writer.varint(command.queueId), command.offsets);
+    writeNumbers(writer, command.messageGroups);
+  }
 }
 
 export function readOffsetsCommand(kind: OffsetsCommand['kind'], reader: Reader): OffsetsCommand {
   const [group, topic] = [reader.string(), reader.string()];
+  if (kind === 'setFilters') return { kind, group, topic, value: readGroupFilters(reader) };
+  if (kind === 'recoverSkipped')
+    return {
+      kind,
+      group,
+      topic,
+      queueId: reader.varint(),
+      offsets: readNumbers(reader),
+      messageGroups: readNumbers(reader),
+    };
   return kind === 'deleteOffsets' ? { kind, group, topic } : { kind, group, topic, idleMs: reader.varint() };
 }

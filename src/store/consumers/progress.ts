@@ -29,6 +29,8 @@ import {
   type Lease,
 } from './lease.ts';
 import { FinishedRanges } from './finished-ranges.ts';
+import { readGroupFilters, writeGroupFilters, type GroupFilters } from '../codecs/group-filters.ts';
+import type { RecoverSkippedCommand } from '../commands/offsets.ts';
 
 export type { Lease };
 
@@ -41,8 +43,9 @@ export type { Lease };
  *   same leases. `nextExpiryMs` is only a cache for the leader and is not stored.
  * - Every offset below `next` either has a lease or is finished, which means acknowledged or filtered out. No offset at or above
  *   `next` has a lease.
- * - A finished message is never leased again, unless an operator resets the consumer group or a classic consumer has asked for a
- *   retry. Only a reset or a classic consumer's commit can decrease `next`, and both first remove all leases.
+ * - A finished message is never leased again, unless an operator resets the consumer group, a classic consumer has asked for a
+ *   retry, or a new filter recovers it before its first delivery.
+ * - Only a reset or a classic consumer's commit can decrease `next`, and both first remove all leases.
  * - A message has at most one lease. Granting a lease or changing its deadline gives it a new generation, and a command that
  *   names an older generation has no effect on it. A late ack therefore cannot end another consumer's lease.
  * - A command leases new messages only if its `fromNext` equals `next`, so no message gets two first deliveries.
@@ -63,6 +66,8 @@ const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode
 
 /** A flag in the encoded mode. If it is set, `finishedAhead` follows (data format 8). */
 const finishedFlag = 0x80;
+/** Likewise for `filters`. */
+const filtersFlag = 0x40;
 const rememberedAttempts = 64;
 /** Sizes the buffer of a checkpoint, so that encoding thousands of leases does not grow it repeatedly. */
 const typicalLeaseBytes = 128;
@@ -86,6 +91,8 @@ export class QueueProgress {
   owners: GroupOwners | undefined;
   /** The finished offsets above `next`, if any. Deliveries stop before them, and `next` skips them. */
   finishedAhead: FinishedRanges | undefined;
+  /** The consumer group's filters on the whole topic. Only the progress of the topic's first queue has them. */
+  filters: GroupFilters | undefined;
   /** Changes whenever finished messages may have become unfinished, which invalidates the leader's caches. It is not stored. */
   rewinds = 0;
   /**
@@ -307,6 +314,24 @@ export class QueueProgress {
     this.nextExpiryMs = 0;
   }
 
+  /** @param first the queue's first retained offset */
+  applyRecovery({ offsets, messageGroups }: RecoverSkippedCommand, generation: number, first: number): void {
+    const grant = sharing((_attempt, messageGroup) => ({
+      ...neverDelivered,
+      generation,
+      operationId: '',
+      messageGroup,
+    }));
+    for (const [i, offset] of offsets.entries()) {
+      if (offset < first || offset >= this.next || this.leases.has(offset)) continue;
+      const lease = grant(0, messageGroups[i] ?? noMessageGroup);
+      this.leases.set(offset, lease);
+      this.#countWaiting(lease, 1);
+    }
+    this.rewinds += 1;
+    this.nextExpiryMs = 0;
+  }
+
   #keepSkipped(ranges: readonly number[], grant: Grant): void {
     const lease = { ...grant(0, noMessageGroup), ...neverDelivered };
     const offsets = numbersOf(ranges);
@@ -370,9 +395,13 @@ export class QueueProgress {
     writer.string(this.ref.group).string(this.ref.topic).varint(this.ref.queueId).varint(this.next);
     writeLeases(writer, this.leases, hasRuns);
     const hasIdleTime = this.idleMs > 0 || this.owners !== undefined;
-    const mode = modes.indexOf(this.mode) + (this.finishedAhead === undefined ? 0 : finishedFlag);
+    const mode =
+      modes.indexOf(this.mode) +
+      (this.finishedAhead === undefined ? 0 : finishedFlag) +
+      (this.filters === undefined ? 0 : filtersFlag);
     if (mode > 0 || hasIdleTime) writer.u8(mode);
     this.finishedAhead?.write(writer);
+    if (this.filters !== undefined) writeGroupFilters(writer, this.filters);
     if (hasIdleTime) writer.varint(this.idleMs);
     this.owners?.write(writer);
     return writer.finish();
@@ -388,8 +417,9 @@ export class QueueProgress {
       if (lease.attempt === 0) progress.#countWaiting(lease, count);
     }
     const mode = reader.remaining > 0 ? reader.u8() : 0;
-    progress.mode = pick(modes, mode % finishedFlag);
+    progress.mode = pick(modes, mode % filtersFlag);
     if (mode >= finishedFlag) progress.finishedAhead = FinishedRanges.read(reader);
+    if ((mode & filtersFlag) !== 0) progress.filters = readGroupFilters(reader);
     if (reader.remaining > 0) progress.idleMs = reader.varint();
     if (reader.remaining > 0) progress.owners = GroupOwners.read(reader);
     progress.#restoreAttempts();

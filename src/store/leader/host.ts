@@ -5,6 +5,7 @@ import type { DiskBudget } from '../../model/disk-usage.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import type { CopyRequest, Inspection, InspectionRequest } from '../../model/topic-restore.ts';
+import type { FilterProblem } from '../../model/filter/group-filters.ts';
 
 /** What a leader needs from the broker that runs it. The leader reads each member when it needs it, so the values may change. */
 export interface LeaderHost {
@@ -18,6 +19,8 @@ export interface LeaderHost {
   readonly onWork: () => void;
   /** Called when the clients of a consumer group start to use different filters for a topic. */
   readonly onConflict: (conflict: SubscriptionConflict) => void;
+  /** Called when a consumer group has skipped messages that one of its filters matches. */
+  readonly onSkipped: (problem: FilterProblem) => void;
   /** Called when a transaction has expired. */
   readonly onExpired: (expired: ExpiredTransaction) => void;
 }

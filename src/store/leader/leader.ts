@@ -60,6 +60,7 @@ import type { ArchiveCommand } from '../commands/archive.ts';
 import type { Processor } from './processor.ts';
 import { createContext } from './create-context.ts';
 import { RestoreProcessor } from './restore/restores.ts';
+import { FilterProblems } from './filter-problems.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
 export interface LeaderRequest<Req, Res> extends Routed<Req> {
@@ -259,7 +260,11 @@ export class Leader implements BrokerGroupLeader {
 
   /** The number of (consumer group, topic) pairs whose clients currently use different filters. */
   get conflicts(): number {
-    return this.receives.conflicts;
+    return this.receives.conflicts.length;
+  }
+
+  get filterProblems(): FilterProblems {
+    return new FilterProblems(this.#context, this.receives);
   }
 
   /** The number of open transactions whose check is overdue because no gateway has reached their producers. */

@@ -146,10 +146,11 @@ export class ResetProcessor {
     const end = (): void => this.#end(reset, done(changes));
     const fence = (): void =>
       void this.#fenced.add({ untilMs: this.#context.clock() + leaseLimits.afterResetMs, end });
+    const filters = filtersAfterReset(reset);
     const work: Work = {
       bytes: targets.reduce(
         (sum, { progress }) => sum + 512 + (progress?.leases.size ?? 0) * 16,
-        topic.queueIds.length * 256,
+        topic.queueIds.length * 256 + (filters?.length ?? 0),
       ),
       emit: (draft) => {
         changes = changesOf(topic, targets);
@@ -160,6 +161,7 @@ export class ResetProcessor {
         if (isSeen) {
           this.#beginOthers(draft, reset);
           for (const target of targets) this.#addMove(draft, reset, target);
+          if (filters !== undefined) addRecord(draft, filters);
         } else this.#end(reset, gone);
         return isSeen;
       },
@@ -228,6 +230,20 @@ const tooManyLeases = refused(
   'LIMIT_EXCEEDED',
   'the consumer group has too many unacknowledged messages to reset in one log entry; reset its queues one by one',
 );
+
+/** Encodes the command that keeps a consumer group's filters, but forgets what they have skipped. */
+function filtersAfterReset({ topic, group }: Reset): Buffer | undefined {
+  const old = topic.filtersOf(group);
+  return (
+    old &&
+    encodeCommand({
+      kind: 'setFilters',
+      group,
+      topic: topic.config.name,
+      value: { ...old, from: [], missed: undefined },
+    })
+  );
+}
 
 function faultOf(topic: TopicState, positions: GroupReset['positions']): string | undefined {
   const { name } = topic.config;

@@ -60,6 +60,7 @@ export class CommandSteps {
         return offsetStep(command, this.#message);
       case 'reopen':
       case 'recordCrash':
+      case 'recoverSkipped':
         return undefined;
       default:
         if (!names(command, this.#message)) return undefined;

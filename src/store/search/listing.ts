@@ -136,6 +136,7 @@ function hashesOfCommand(command: Command): readonly number[] {
     case 'checked':
       return command.entries.map(({ idHash: key }) => waitingHash(viewOf(key)));
     case 'reopen':
+    case 'recoverSkipped':
     case 'finishOffsets':
     case 'forgetFinished':
     case 'recordCrash':
@@ -147,7 +148,7 @@ function hashesOfCommand(command: Command): readonly number[] {
 
 type QueueCommand = Exclude<
   Extract<Command, QueueRef>,
-  { kind: 'reopen' | 'finishOffsets' | 'forgetFinished' | 'recordCrash' }
+  { kind: 'reopen' | 'recoverSkipped' | 'finishOffsets' | 'forgetFinished' | 'recordCrash' }
 >;
 
 function hashesOfQueueCommand(command: QueueCommand): readonly number[] {

@@ -1,17 +1,48 @@
-import type { OffsetsCommand } from '../commands/offsets.ts';
+import type { OffsetsCommand, RecoverSkippedCommand } from '../commands/offsets.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import type { TopicTable } from './topic-table.ts';
+import type { TopicState } from './topics.ts';
+import type { GroupFilters } from '../codecs/group-filters.ts';
 
-export function applyOffsetsCommand(
-  { topics, dirtyProgress }: { readonly topics: TopicTable; readonly dirtyProgress: Set<QueueProgress> },
-  command: OffsetsCommand,
-): void {
+interface State {
+  readonly topics: TopicTable;
+  readonly dirtyProgress: Set<QueueProgress>;
+  generation: number;
+}
+
+export function applyOffsetsCommand(state: State, command: OffsetsCommand): void {
+  const { topics, dirtyProgress } = state;
   const topic = topics.get(command.topic);
   if (topic === undefined) return;
+  if (command.kind === 'setFilters') return setFilters(state, topic, command.group, command.value);
+  if (command.kind === 'recoverSkipped') return recoverSkipped(state, topic, command);
   for (const progress of topic.groups.get(command.group) ?? []) {
     if (progress === undefined) continue;
     if (command.kind === 'recordIdleTime') progress.idleMs = command.idleMs;
     dirtyProgress.add(progress);
   }
   if (command.kind === 'deleteOffsets') topics.deleteOffsets(topic, command.group);
+}
+
+function setFilters(
+  { topics, dirtyProgress }: State,
+  topic: TopicState,
+  group: string,
+  value: GroupFilters,
+): void {
+  if (!topic.isConsumedBy(group)) return;
+  const nextOf = (queueId: number): number =>
+    topic.progress(group, queueId)?.next ?? topic.baseOffset(queueId);
+  const ref = { group, topic: topic.config.name, queueId: topic.firstQueue };
+  const progress = topics.progressFor(ref, nextOf(ref.queueId));
+  if (progress === undefined) return;
+  progress.filters = value.from.length > 0 ? value : { ...value, from: topic.queueIds.map(nextOf) };
+  dirtyProgress.add(progress);
+}
+
+function recoverSkipped(state: State, topic: TopicState, command: RecoverSkippedCommand): void {
+  const progress = topic.progress(command.group, command.queueId);
+  if (progress?.mode !== 'leases') return;
+  progress.applyRecovery(command, (state.generation += 1), topic.firstOffset(command.queueId));
+  state.dirtyProgress.add(progress);
 }

@@ -326,6 +326,10 @@ export class TopicState {
     return this.groups.get(group)?.[queueId - this.firstQueue];
   }
 
+  filtersOf(group: string): QueueProgress['filters'] {
+    return this.progress(group, this.firstQueue)?.filters;
+  }
+
   #extend(): void {
     const { firstQueue } = this;
     const { aliases, copy } = this.#inheritance;

@@ -53,3 +53,11 @@ test.serial('the crashing workers detect a leader that charges every message for
   });
   t.is((await simulation.run()).failure?.id, 'S98');
 });
+
+test.serial("workers with different filters detect a leader that skips one worker's jobs", async (t) => {
+  const simulation = new Simulation(withSessions(drawPlan(8)), {
+    keepLines: 0,
+    sabotage: ['forget-filters'],
+  });
+  t.is((await simulation.run()).failure?.id, 'S97');
+});

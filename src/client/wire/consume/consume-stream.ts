@@ -10,6 +10,7 @@ import type { ConsumeTransport, TransportListener } from './consume-transport.ts
 import type { ConnectTime } from '../connect-time.ts';
 import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
 import type { Connection } from '../connection.ts';
+import { warnOnce } from '../../arguments/warnings.ts';
 
 const tickMs = 1000;
 /**
@@ -105,7 +106,8 @@ class ConsumeStream implements ConsumeTransport {
     if (this.#isOver || frame.length === 0) return;
     try {
       const response = decodeConsumeResponse(frame);
-      const { leader = '' } = response;
+      const { leader = '', warning } = response;
+      if (warning !== undefined) warnOnce(warning, () => warning);
       if (leader !== '') void this.#move(leader);
       this.#parts.listener.onResponse(response);
     } catch (error) {

@@ -141,6 +141,8 @@ export class ConsumeSession {
     this.#opened.feed.pump();
     this.#ticks += 1;
     if (this.#ticks % policyTicks === 0) this.#refreshPolicy(group);
+    // The first tick can precede the first receive.
+    if (this.#ticks <= 2 || this.#ticks % policyTicks === 0) void this.#reportFilters(subscription);
   }
 
   /** Ends the stream gracefully, so that the client continues on another server. */
@@ -246,6 +248,11 @@ export class ConsumeSession {
     const leader = mainLeaderOf(this.#deps.caller.view, topic);
     if (leader !== undefined && leader.name !== this.#deps.selfName)
       this.#responses.send({ ...nothing, leader: leader.clientAddress });
+  }
+
+  async #reportFilters(subscription: Subscription): Promise<void> {
+    const warning = await subscription.filterWarning(detachedLimits(subscription.clock, operationMs));
+    if (warning !== undefined && !this.#isEnded) this.#responses.send({ ...nothing, warning });
   }
 
   /** Reloads the consumer group's settings, because its retry delays can change at any time. */

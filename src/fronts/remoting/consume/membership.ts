@@ -15,6 +15,7 @@ import { callLimits, jsonList, parseBody, type BrokerCall } from '../call.ts';
 import { classicIdentity } from '../client-identity.ts';
 import { peerOf } from '../peer.ts';
 import { failureResponse, isTransient, jsonResponse, success, unwrap, type Response } from '../response.ts';
+import { filterWarning } from './filter-warnings.ts';
 
 /** Java and Go write the name of an enum value, and C++ writes its number. */
 const enumValue = z.union([z.string(), z.number()]).nullish();
@@ -68,7 +69,10 @@ export async function heartbeat(call: BrokerCall): Promise<Response> {
     consumers: consumers.flatMap((consumer) => (consumer.kind === 'done' ? [consumer.value] : [])),
   });
   const failure = refusal ?? consumers.find((consumer) => consumer.kind !== 'done');
-  return failure === undefined ? success : failureResponse(failure);
+  if (failure !== undefined) return failureResponse(failure);
+  // The protocol has no warnings, but clients log a failed heartbeat and continue.
+  const remark = filterWarning(call, session.membership?.client.consumers ?? []);
+  return remark === undefined ? success : { code: responseCodes.systemError, remark };
 }
 
 function consumerOf({

@@ -69,6 +69,8 @@ export function neededAfter(command: Command, topic: TopicState, queueId: number
       return topic.config.unconsumed === 'drop' ? Infinity : (command.position ?? Infinity);
     case 'addAddressUses':
       return 0;
+    case 'recoverSkipped':
+      return command.queueId === queueId ? (command.offsets[0] ?? Infinity) : Infinity;
     case 'lease':
     case 'leaseFifo':
     case 'setOffset':

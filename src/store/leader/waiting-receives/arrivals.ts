@@ -119,8 +119,9 @@ export class ArrivalLeases {
     return this.#table
       .of(topic)
       .filter(
-        ({ group, polls, beginning }) =>
+        ({ group, polls, beginning, hasOutdatedFilters }) =>
           !beginning &&
+          !hasOutdatedFilters &&
           topic.groups.has(group) &&
           !isWithheld(this.#context, topic, group) &&
           growthAhead(topic, group) === undefined &&

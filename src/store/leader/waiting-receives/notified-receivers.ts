@@ -3,8 +3,9 @@ import type { PeekResult, ReceiveRequest, Reply } from '../../api.ts';
 
 /** A request that asks whether messages are available. A peek leases nothing, so it can be cancelled at any time. */
 export interface Peek {
-  /** The filter, if the peek is for a selective receive. */
-  readonly selector: MessageFilter | undefined;
+  readonly filter: MessageFilter | undefined;
+  /** As in `Poll`. */
+  selector: MessageFilter | undefined;
   readonly request: ReceiveRequest;
   deadlineMs: number;
   readonly reply: Reply<PeekResult>;

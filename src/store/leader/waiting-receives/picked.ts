@@ -39,7 +39,7 @@ export interface Selected {
   readonly queueId: number;
   /** The offsets of the messages to deliver, in ascending order. */
   readonly matches: readonly number[];
-  /** The offsets of the messages to discard because their time to live has passed. */
+  /** The offsets of the messages to discard because their time to live has passed, or because no filter matches them. */
   readonly expired: readonly number[];
   /** Returns the hash of the message group of a message that the selector has searched. */
   readonly groupOf: (offset: number) => number;

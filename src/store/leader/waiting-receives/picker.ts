@@ -119,7 +119,11 @@ export class Picker {
     if (discarded.length > 0) picked.discarded = discarded;
     await this.#redeliveries.pick(source, { offsets, step: 1, inRuns: false }, picked);
     if (picked.picks.length === offsets.length && source.allowance.messages > 0)
-      await this.#pickFreshAt(matches.slice(offsets.length), source, picked);
+      await this.#pickFreshAt(
+        matches.filter((offset) => offset >= fromNext),
+        source,
+        picked,
+      );
     const taken = [...numbersOf(picked.fresh), ...expired.filter((offset) => offset >= start)];
     const skipped: number[] = [];
     picked.next = start;
@@ -128,6 +132,7 @@ export class Picker {
         if (progress?.finishedAhead?.has(passed) !== true) addNumber(skipped, passed);
       picked.next = offset + 1;
     }
+    if (isOrdered(source.topic.config.type)) return inFifoFormat(picked, skipped, groupOf);
     if (skipped.length > 0) picked.skipped = skipped;
     for (const offset of numbersOf([...picked.fresh, ...skipped]))
       source.groups?.addMember(groupOf(offset), offset);
@@ -260,6 +265,16 @@ export class Picker {
 /** Whether a pack's messages are redelivered together. Message groups need a separate pick for each message. */
 function takesRuns({ request }: Poll, { topic, groups }: Source): boolean {
   return request.runBytes !== undefined && groups === undefined && !isOrdered(topic.config.type);
+}
+
+/** Converts the new messages of a selective pick for the `leaseFifo` command, in which skipped messages wait like blocked ones. */
+function inFifoFormat(picked: Picked, skipped: readonly number[], groupOf: Selected['groupOf']): Picked {
+  const taken = new Set(numbersOf(picked.fresh));
+  const offsets = [...taken, ...numbersOf(skipped)].toSorted((a, b) => a - b);
+  return {
+    ...picked,
+    fresh: offsets.flatMap((offset) => [offset, groupOf(offset), Number(taken.has(offset))]),
+  };
 }
 
 function scanForAttempt({ leases }: QueueProgress, attemptId: string): number[] {

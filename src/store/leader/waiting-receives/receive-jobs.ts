@@ -205,6 +205,9 @@ export class ReceiveJobs {
   #applied(job: Job): void {
     const { queue, poll } = job;
     for (const picked of job.found) queue.ahead.passed(picked);
+    // The FIFO messages that a filter has left behind are available to a consumer without a filter at once.
+    if (poll.selector !== undefined)
+      for (const { progress } of job.found) if (progress !== undefined) progress.nextExpiryMs = 0;
     release(job);
     const found =
       job.isRetry === true ? job.found.map((picked) => this.#giveBackBlocked(job, picked)) : job.found;

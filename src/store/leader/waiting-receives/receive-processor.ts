@@ -24,7 +24,7 @@ import {
 } from './availability.ts';
 import type { Peek } from './notified-receivers.ts';
 import { Picker } from './picker.ts';
-import { isDraining, Poll, PollTable, type PollQueue } from './waiting-receives.ts';
+import { hasMemberFilter, isDraining, Poll, PollTable, type PollQueue } from './waiting-receives.ts';
 import { admittedBegin } from './begin-work.ts';
 import { ReceiveJobs } from './receive-jobs.ts';
 import { SuspectIsolation } from './suspect-isolation.ts';
@@ -36,6 +36,7 @@ import { newGroupRefusal } from '../quota-admission.ts';
 import { userOf } from '../../../model/client-key.ts';
 import { MessageGroups } from './message-groups/message-groups.ts';
 import { forgetExpiries } from '../leases/expired-leases.ts';
+import { FilterRegistry } from './filters/filter-registry.ts';
 
 const idleMs = 60_000;
 /** How long a draining request may wait for locked queues or for a selector's search. */
@@ -48,8 +49,16 @@ export interface Reservation {
   release(): void;
 }
 
+interface Admitted {
+  readonly request: ReceiveRequest;
+  readonly queue: PollQueue;
+  readonly filter: CompiledFilter['matcher'];
+  readonly deadlineMs: number;
+}
+
 /** Handles receive requests. Each request waits until messages are available or its deadline passes. */
 export class ReceiveProcessor {
+  readonly groupFilters: FilterRegistry;
   readonly #context: LeaderContext;
   readonly #groups: MessageGroups;
   readonly #picker: Picker;
@@ -70,6 +79,7 @@ export class ReceiveProcessor {
     this.#context = context;
     const groups = (this.#groups = new MessageGroups(context));
     this.#picker = new Picker(context, groups);
+    this.groupFilters = new FilterRegistry(context, soon);
     const table = this.#table;
     const isolation = (this.#isolation = new SuspectIsolation(context, table));
     context.crashes.isPolling = (clientId) => table.isPolling(clientId);
@@ -94,10 +104,10 @@ export class ReceiveProcessor {
     return this.#table.parked;
   }
 
-  receive(request: ReceiveRequest, reply: Reply<readonly Delivery[]>): () => void {
-    const admitted = this.#admit(request, reply);
+  receive(original: ReceiveRequest, reply: Reply<readonly Delivery[]>): () => void {
+    const admitted = this.#admit(original, reply);
     if (admitted === undefined) return () => undefined;
-    const { queue, filter, deadlineMs } = admitted;
+    const { request, queue, filter, deadlineMs } = admitted;
     const poll = new Poll(request, filter, { deadlineMs, reply });
     poll.retryQueues = this.#findRetryQueues(request, queue.topic);
     queue.notified.arrived();
@@ -113,12 +123,12 @@ export class ReceiveProcessor {
   }
 
   /** Replies as soon as messages are available, without leasing any. For a new consumer group, first commits the start offsets. */
-  peek(request: PeekRequest, reply: Reply<PeekResult>): () => void {
-    const admitted = this.#admit(request, reply);
+  peek(original: PeekRequest, reply: Reply<PeekResult>): () => void {
+    const admitted = this.#admit(original, reply);
     if (admitted === undefined) return () => undefined;
-    const { queue, filter, deadlineMs } = admitted;
+    const { request, queue, filter, deadlineMs } = admitted;
     const { topic, group } = queue;
-    queue.hasBegunElsewhere ||= request.hasBegunElsewhere === true;
+    queue.hasBegunElsewhere ||= original.hasBegunElsewhere === true;
     const hasBegun = topic.isConsumedBy(group) && !queue.beginning;
     if (queue.attempts.has(request.attemptId) || this.#findRetryQueues(request, topic).length > 0)
       reply(done({ has: 'attempt', queueId: 0 }));
@@ -133,6 +143,7 @@ export class ReceiveProcessor {
     else {
       const peek: Peek = {
         request,
+        filter,
         selector: request.isSelective === true ? filter : undefined,
         deadlineMs,
         reply,
@@ -158,10 +169,7 @@ export class ReceiveProcessor {
   }
 
   /** Validates a receive or peek and returns its `PollQueue`. If the request is refused, sends the reply and returns undefined. */
-  #admit(
-    request: ReceiveRequest,
-    reply: Reply<never>,
-  ): { queue: PollQueue; filter: CompiledFilter['matcher']; deadlineMs: number } | undefined {
+  #admit(request: ReceiveRequest, reply: Reply<never>): Admitted | undefined {
     const topic = this.#context.state.topics.get(request.topic);
     if (topic === undefined) {
       this.#context.reads.read(reply, () => noTopic(request.topic));
@@ -180,6 +188,11 @@ export class ReceiveProcessor {
     const nowMs = this.#context.clock();
     this.#context.clients.recordActivity(request.clientId, nowMs);
     const queue = this.#table.get(topic, request.group);
+    const refusal = this.groupFilters.record(queue, request, filter);
+    if (refusal !== undefined) {
+      reply(refusal);
+      return undefined;
+    }
     // Selectors may differ within a consumer group, so they never conflict.
     if (request.isSelective === true) queue.hasSelectors = true;
     else this.#noteFilter(queue, { filter: filter.canonical, clientId: request.clientId });
@@ -187,10 +200,18 @@ export class ReceiveProcessor {
     queue.lastClientId = request.clientId;
     queue.lastRequestMs = this.#context.elapsedMs();
     queue.isEarly ||= request.isEarly === true;
-    const drains = isDraining(request);
+    // A selector searches in the background, so even a request that does not poll must wait for the result.
+    const served =
+      request.pollMs <= 0 && this.groupFilters.isMixed(queue) ? { ...request, isDrain: true } : request;
+    const drains = isDraining(served);
     queue.hasDrains ||= drains;
     queue.hasStickyConsumers ||= this.#groups.isSticky(request);
-    return { queue, filter: filter.matcher, deadlineMs: nowMs + (drains ? drainMaxMs : request.pollMs) };
+    return {
+      request: served,
+      queue,
+      filter: filter.matcher,
+      deadlineMs: nowMs + (drains ? drainMaxMs : request.pollMs),
+    };
   }
 
   #problem(request: ReceiveRequest, topic: TopicState): Outcome<never> | undefined {
@@ -245,10 +266,10 @@ export class ReceiveProcessor {
       );
   }
 
-  /** The number of (consumer group, topic) pairs whose clients currently use different filters. */
-  get conflicts(): number {
+  /** The (consumer group, topic) pairs whose clients currently use different filters. */
+  get conflicts(): readonly PollQueue[] {
     const isAlive = this.#isAlive();
-    return this.#table.all().filter(({ subscriptions }) => subscriptions.sides(isAlive).length > 1).length;
+    return this.#table.all().filter(({ subscriptions }) => subscriptions.sides(isAlive).length > 1);
   }
 
   /** Returns the queues with messages that are still leased under the request's attempt id. Only a retry has such queues. */
@@ -270,14 +291,53 @@ export class ReceiveProcessor {
     if (queue.reserved.size > 0) return;
     // During resignation, `resign` refuses the receives, after those with a lease in flight have got an unknown outcome.
     if (this.#context.closed) return;
+    queue.hasUnrecordedFilters = true;
+    const end = this.#suspend(queue);
+    this.#context.workQueue.submit(admittedBegin(this.#context, queue, userOf(queue.lastClientId), end));
+  }
+
+  /** Suspends a consumer group's receives until the returned function is called, which fails them if it gets a failure. */
+  #suspend(queue: PollQueue): (failure: Outcome<never> | undefined) => void {
     queue.beginning = true;
-    const end = (outcome: Outcome<never> | undefined): void => {
+    return (outcome) => {
       queue.beginning = false;
       if (outcome !== undefined) this.#endAll(queue, outcome);
       this.pump(queue);
       this.#endLate(queue);
     };
-    this.#context.workQueue.submit(admittedBegin(this.#context, queue, userOf(queue.lastClientId), end));
+  }
+
+  /** Applies the consumer group's replicated filters to its waiting requests. Returns false if the filters must change first. */
+  #applyFilters(queue: PollQueue): boolean {
+    const { groupFilters } = this;
+    // A filter must not expire while a request waits with it, because that request would skip the others' messages.
+    if (queue.hasUnrecordedFilters ? groupFilters.isEnabled : groupFilters.isOutdated(queue))
+      this.#recordWaiting(queue);
+    queue.hasOutdatedFilters = groupFilters.isOutdated(queue);
+    if (queue.hasOutdatedFilters) {
+      if (queue.isQuiescent && !this.#context.closed) void groupFilters.change(queue, this.#suspend(queue));
+      return false;
+    }
+    const mixed = groupFilters.mixedOf(queue);
+    if (mixed === undefined && queue.mixed === undefined) return true;
+    queue.mixed = mixed;
+    for (const waiting of [...queue.polls, ...queue.peeks])
+      if (hasMemberFilter(waiting.request)) waiting.selector = mixed && waiting.filter;
+    return true;
+  }
+
+  #recordWaiting(queue: PollQueue): void {
+    queue.hasUnrecordedFilters = false;
+    for (const waiting of [...queue.polls, ...queue.peeks]) {
+      const refusal = this.groupFilters.record(
+        queue,
+        waiting.request,
+        this.#filters.get(waiting.request.filter),
+      );
+      if (refusal === undefined) continue;
+      if (waiting instanceof Poll) this.#table.finish(queue, waiting, refusal);
+      else this.#table.endPeek(queue, waiting, refusal);
+    }
   }
 
   /** Blocks a consumer group's receives on a queue until the returned function is called. Returns undefined if the queue is in use. */
@@ -316,11 +376,12 @@ export class ReceiveProcessor {
     }
     if (!queue.topic.isConsumedBy(queue.group)) return this.#begin(queue);
     this.#isolation.review(queue);
+    if (!this.#applyFilters(queue)) return;
     const readyFor = this.#availability.of(queue);
     this.#startJobs(queue, readyFor);
     this.#notifyReceivers(queue, readyFor);
     if (queue.hasDrains) this.#endDrains(queue, readyFor);
-    if (queue.hasSelectors) this.#selective.serve(queue);
+    if (queue.hasSelectors || queue.mixed !== undefined) this.#selective.serve(queue);
   }
 
   #startJobs(queue: PollQueue, readyFor: ReadyFor): void {
@@ -375,6 +436,7 @@ export class ReceiveProcessor {
   tick(): void {
     const nowMs = this.#context.clock();
     this.#isolation.tick();
+    this.groupFilters.tick();
     for (const queue of this.#table.awaited()) {
       this.#endLate(queue);
       this.pump(queue);

@@ -1,9 +1,6 @@
 import type { Subscription } from '../../../model/groups.ts';
 
-/**
- * A conflict in which clients of one consumer group use different filters for one topic. Each client then skips messages that the
- * other clients want.
- */
+/** Clients of one consumer group that use different filters for one topic. */
 export interface SubscriptionConflict {
   readonly topic: string;
   readonly group: string;
@@ -17,10 +14,7 @@ const filtersMax = 8;
 /** The maximum number of clients remembered for one consumer group and topic. */
 const clientsMax = 1000;
 
-/**
- * Tracks the filters that one consumer group's clients use on one topic. All clients should use the same filter, because a
- * message that one filter skips counts as consumed for the whole consumer group. This state is not replicated.
- */
+/** Tracks the filters of one consumer group's connected clients on one topic, for reports. This state is not replicated. */
 export class Subscriptions {
   /** Maps each client's id to its filter expression in canonical form, with the most recently active client last. */
   readonly #filters = new Map<string, string>();

@@ -20,12 +20,25 @@ export function isDraining({ pollMs, isDrain, isSelective }: ReceiveRequest): bo
   return pollMs <= 0 && (isDrain === true || isSelective === true);
 }
 
+/** Whether the request has a tag or SQL filter, which acts as a selector while its consumer group has several filters. */
+export function hasMemberFilter({ filter: { kind }, isSelective }: ReceiveRequest): boolean {
+  return isSelective !== true && (kind === 'tag' || kind === 'sql');
+}
+
+/** The filters of a consumer group that has several on one topic. */
+export interface MixedFilters {
+  /** Whether any of the filters matches the message. */
+  readonly isWanted: (record: Buffer) => boolean;
+  /** Called while the messages that wait for other filters keep a receive from searching further. */
+  readonly onBlocked: () => void;
+}
+
 /** A receive request that is waiting for its response (a long poll). */
 export class Poll {
   readonly request: ReceiveRequest;
   readonly filter: MessageFilter | undefined;
-  /** The filter, if the receive is selective. */
-  readonly selector: MessageFilter | undefined;
+  /** The filter, if the receive is selective or its consumer group has several filters. */
+  selector: MessageFilter | undefined;
   deadlineMs: number;
   /** For a retried receive, the queues that hold messages still leased to the original request. Empty for other receives. */
   retryQueues: readonly number[] = [];
@@ -93,7 +106,12 @@ export class PollQueue {
   hasSelectors = false;
   hasDrains = false;
   hasStickyConsumers = false;
-  /** Whether the log entry with a new consumer group's start offsets is in flight. No receive is served until it is applied. */
+  mixed: MixedFilters | undefined;
+  /** Whether requests may have arrived before the consumer group began, or before the data format could store their filters. */
+  hasUnrecordedFilters = true;
+  /** Whether a change of the consumer group's filters waits for the receives in progress, so that no new ones may start. */
+  hasOutdatedFilters = false;
+  /** Whether the log entry with a consumer group's start offsets or filters is in flight. No receive is served until it is applied. */
   beginning = false;
   /** The index of the queue to serve first. It rotates so that no queue starves. */
   rotation = 0;

@@ -20,6 +20,10 @@ export interface ConsumeResponse {
    * send it every few seconds.
    */
   'leader'?: (string);
+  /**
+   * A problem that the client should log, such as messages that the consumer group's other filters have skipped.
+   */
+  'warning'?: (string);
 }
 
 export interface ConsumeResponse__Output {
@@ -38,4 +42,8 @@ export interface ConsumeResponse__Output {
    * send it every few seconds.
    */
   'leader': (string);
+  /**
+   * A problem that the client should log, such as messages that the consumer group's other filters have skipped.
+   */
+  'warning': (string);
 }

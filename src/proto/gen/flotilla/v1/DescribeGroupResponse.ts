@@ -9,8 +9,7 @@ export interface DescribeGroupResponse {
   'group'?: (string);
   'queues'?: (_flotilla_v1_GroupQueue)[];
   /**
-   * The subscriptions of the group's live clients. Different filters on one topic are a mistake, because a message that one
-   * filter skips counts as consumed for the whole group.
+   * The subscriptions of the group's live clients.
    */
   'subscriptions'?: (_flotilla_v1_GroupSubscription)[];
   'settings'?: (_flotilla_v1_GroupSettings | null);
@@ -29,8 +28,7 @@ export interface DescribeGroupResponse__Output {
   'group': (string);
   'queues': (_flotilla_v1_GroupQueue__Output)[];
   /**
-   * The subscriptions of the group's live clients. Different filters on one topic are a mistake, because a message that one
-   * filter skips counts as consumed for the whole group.
+   * The subscriptions of the group's live clients.
    */
   'subscriptions': (_flotilla_v1_GroupSubscription__Output)[];
   'settings': (_flotilla_v1_GroupSettings__Output | null);

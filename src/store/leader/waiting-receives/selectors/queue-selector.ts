@@ -6,11 +6,13 @@ import { maxAttemptsOf } from '../../leases/attempt-limit.ts';
 import { Allowance } from '../../../queues/allowance.ts';
 import { tooManyLeases } from '../availability.ts';
 import type { Selected } from '../picked.ts';
-import type { PollQueue } from '../waiting-receives.ts';
+import type { MixedFilters, PollQueue } from '../waiting-receives.ts';
 import { SelectorIndex, type ScanHooks, type Search } from './selector-index.ts';
 import { SelectorWindow } from './selector-window.ts';
 import type { GroupPick } from '../message-groups/group-pick.ts';
 import type { MessageGroups } from '../message-groups/message-groups.ts';
+import { isOrdered } from '../../../../model/topics.ts';
+import { OrderedMatches } from './ordered-matches.ts';
 
 /** How long a full window may stand still before waiting receives are refused. Other consumers may free it in the meantime. */
 const stalledMaxMs = 5000;
@@ -33,6 +35,11 @@ export interface Wanted {
   readonly discards: boolean;
 }
 
+interface Parts extends ScanHooks {
+  readonly groups: MessageGroups;
+  readonly mixed: MixedFilters | undefined;
+}
+
 /** Selects the messages of one queue for a consumer group's selective receives. */
 export class QueueSelector {
   readonly #context: LeaderContext;
@@ -40,23 +47,23 @@ export class QueueSelector {
   readonly #window: SelectorWindow;
   readonly #index: SelectorIndex;
   readonly #groups: MessageGroups;
+  readonly #ordered: OrderedMatches | undefined;
   #stalled = { end: -1, sinceMs: 0 };
 
-  constructor(
-    context: LeaderContext,
-    queue: PollQueue,
-    queueId: number,
-    { groups, ...hooks }: ScanHooks & { readonly groups: MessageGroups },
-  ) {
+  constructor(context: LeaderContext, queue: PollQueue, queueId: number, { groups, mixed, ...hooks }: Parts) {
     this.#groups = groups;
     this.#context = context;
     this.#queue = queue;
-    this.#window = new SelectorWindow(context, queue, queueId);
+    this.#window = new SelectorWindow(context, queue, queueId, mixed);
     this.#index = new SelectorIndex(context, this.#window, hooks);
+    this.#ordered = isOrdered(queue.topic.config.type)
+      ? new OrderedMatches(this.#window, this.#index)
+      : undefined;
   }
 
   get isStale(): boolean {
-    return this.#window.isStale;
+    const { isStale, mixed } = this.#window;
+    return isStale || (mixed !== undefined && mixed !== this.#queue.mixed);
   }
 
   find({ request, selector, discards }: Wanted, nowMs: number): Finding {
@@ -65,7 +72,8 @@ export class QueueSelector {
     const search = this.#index.searchOf(selector, polls.size + peeks.size);
     const matches: number[] = [];
     const blocked = search.matches.length > 0 ? this.#collect(search, request, matches, nowMs) : undefined;
-    const expired = discards ? this.#expired(nowMs) : [];
+    const expired =
+      discards && this.#window.mixed === undefined ? this.#expired(nowMs) : this.#index.findUnwanted();
     if (matches.length + expired.length > 0)
       return this.#mayLease()
         ? { kind: 'selected', queueId, matches, expired, groupOf: this.#index.groupOf }
@@ -81,7 +89,8 @@ export class QueueSelector {
     const { leased, next } = progress ?? { leased: 0, next: 0 };
     const room = this.#context.limits.maxLeasesPerQueue - leased - ahead.of(queueId).messages;
     const groups = this.#groups.startPick(this.#queue, queueId, request);
-    for (const offset of search.matches) {
+    const inOrder = this.#ordered?.of(search, nowMs, (offset) => this.#isAvailable(offset, nowMs));
+    for (const offset of inOrder ?? search.matches) {
       if (offset >= end || matches.length === messages) break;
       if (!this.#isAvailable(offset, nowMs, groups)) continue;
       if (ahead.covers(queueId, offset)) return pending;
@@ -119,6 +128,8 @@ export class QueueSelector {
   #mayLease(): boolean {
     const [queue, { queueId }] = [this.#queue, this.#window];
     if (queue.isTaken(queueId)) return false;
+    // A command in flight may already pass the unwanted messages.
+    if (this.#window.mixed !== undefined) return queue.isFree(queueId);
     return (
       queue.isFree(queueId) ||
       ![...queue.polls].some(({ active, selector }) => !active && selector === undefined)
@@ -147,6 +158,10 @@ export class QueueSelector {
     if (matches.some((offset) => offset < end && this.#isAvailable(offset, nowMs))) return none;
     if (!this.#queue.isFree(queueId) || this.#index.nextExpiryMs <= nowMs) return pending;
     if (end !== this.#stalled.end) this.#stalled = { end, sinceMs: nowMs };
+    if (this.#window.mixed !== undefined) {
+      if (nowMs - this.#stalled.sinceMs >= stalledMaxMs) this.#window.mixed.onBlocked();
+      return none;
+    }
     if (pollMs > 0 && nowMs - this.#stalled.sinceMs < stalledMaxMs) return none;
     const text =
       `the selector matches none of the oldest ${this.#context.limits.selectorWindow} messages that wait for consumer group ` +

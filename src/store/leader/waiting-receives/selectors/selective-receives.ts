@@ -13,15 +13,15 @@ import { none, pending, QueueSelector, type Finding, type Wanted } from './queue
 import type { MessageGroups } from '../message-groups/message-groups.ts';
 
 /*
- * Selective receives. An ordinary filter consumes the messages that it does not match, whereas a selector leaves them for the
- * consumer group's other consumers.
+ * Selective receives. A group's only filter consumes the messages that it does not match, whereas a selector leaves them for the
+ * consumer group's other consumers. If a group has several tag or SQL filters, they act as selectors too (`../filters`).
  *
  * - Searching locks no queue and writes nothing to the log. Its results are only a cache, which a new leader rebuilds.
  * - The command that leases a match gives each earlier new message an expired lease with attempt 0. Any receive can then lease
  *   such a skipped message, and that is its first attempt.
  * - A receive never overtakes an available message that it matches. An ordinary receive takes all skipped messages first.
  * - A skipped message is finished without a delivery only if its `JMSExpiration` has passed, or if it was sent to the JMS topic
- *   with the same name (S66).
+ *   with the same name (S66), or if its filter has expired.
  */
 
 interface Parts {
@@ -57,6 +57,7 @@ export class SelectiveReceives {
   readonly #context: LeaderContext;
   readonly #parts: Parts;
   readonly #selectors = new WeakMap<PollQueue, Map<number, QueueSelector>>();
+  readonly #memberSelectors = new WeakMap<PollQueue, Map<number, QueueSelector>>();
 
   constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
@@ -102,7 +103,7 @@ export class SelectiveReceives {
     if (isWithheld(this.#context, topic, group)) return none;
     let result = none;
     for (let i = 0; i < topic.queueIds.length; i++) {
-      const finding = this.#selectorOf(queue, queueInTurn(queue, i)).find(wanted, nowMs);
+      const finding = this.#selectorOf(queue, queueInTurn(queue, i), wanted.request).find(wanted, nowMs);
       if (finding.kind === 'selected' || (finding === pending && topic.config.type === 'PRIORITY'))
         return finding;
       if (result === none || finding === pending) result = finding;
@@ -110,17 +111,20 @@ export class SelectiveReceives {
     return result;
   }
 
-  #selectorOf(queue: PollQueue, queueId: number): QueueSelector {
-    const byQueue = this.#selectors.get(queue) ?? new Map<number, QueueSelector>();
+  #selectorOf(queue: PollQueue, queueId: number, { isSelective }: ReceiveRequest): QueueSelector {
+    const mixed = isSelective === true ? undefined : queue.mixed;
+    const selectors = mixed === undefined ? this.#selectors : this.#memberSelectors;
+    const byQueue = selectors.get(queue) ?? new Map<number, QueueSelector>();
     const known = byQueue.get(queueId);
     if (known?.isStale === false) return known;
     const { soon, pump, groups } = this.#parts;
     const selector = new QueueSelector(this.#context, queue, queueId, {
       groups,
+      mixed,
       soon,
       onScanned: () => pump(queue),
     });
-    this.#selectors.set(queue, byQueue.set(queueId, selector));
+    selectors.set(queue, byQueue.set(queueId, selector));
     return selector;
   }
 }

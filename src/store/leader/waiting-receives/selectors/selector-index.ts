@@ -12,6 +12,8 @@ import type { SelectorWindow } from './selector-window.ts';
 import { noMessageGroup } from '../../../consumers/lease.ts';
 import { groupOfRecord } from '../message-groups/group-pick.ts';
 import { isVisibleTo } from '../../../../model/message/recipient.ts';
+import { messageGroupHash } from '../../../../model/message/record-fields.ts';
+import { isOrdered } from '../../../../model/topics.ts';
 
 /** A scan yields to the event loop after reading this many bytes. Each message counts as at least `messageBytesMin`. */
 const turnBytes = 4 * 1024 * 1024;
@@ -51,6 +53,8 @@ export interface ScanHooks {
  * a summary of each message that it has read, so a new selector for a correlation id reads only the messages with that id.
  */
 export class SelectorIndex {
+  /** The offsets of the new messages that none of the consumer group's tag or SQL filters matches. */
+  readonly unwanted = new Set<number>();
   readonly #context: LeaderContext;
   readonly #window: SelectorWindow;
   readonly #hooks: ScanHooks;
@@ -131,6 +135,14 @@ export class SelectorIndex {
     return expired;
   }
 
+  /** Returns the window's unwanted messages that the consumer group has yet to pass. */
+  findUnwanted(): number[] {
+    if (this.unwanted.size === 0) return [];
+    const { firstNew, end } = this.#window;
+    for (const offset of this.unwanted) if (offset < firstNew) this.unwanted.delete(offset);
+    return [...this.unwanted].filter((offset) => offset < end);
+  }
+
   /** Continues a search in the background, and calls `onScanned` when it has advanced or failed. */
   scan(search: Search): void {
     this.#pending.add(search);
@@ -172,14 +184,36 @@ export class SelectorIndex {
       offsets = offsets.filter((offset) => (this.#summaries.get(offset)?.correlationHash ?? hash) === hash);
     }
     const test = (offset: number, record: Buffer): boolean => {
-      if (!this.#summaries.has(offset)) this.#summarize(offset, record, selector);
-      if (selector.matches(record)) search.matches.push(offset);
+      if (this.#test(offset, record, selector)) search.matches.push(offset);
       search.next = offset + 1;
       this.#remainingBytes -= Math.max(messageBytesMin, record.length);
       return this.#remainingBytes > 0;
     };
     await this.#reader.each(this.#window, offsets, test, this.#context.unreadable);
     if (this.#remainingBytes > 0) search.next = Math.max(search.next, end);
+  }
+
+  /** Returns whether the selector takes a message, and remembers what other searches need to know about it. */
+  #test(offset: number, record: Buffer, selector: MessageFilter): boolean {
+    const { mixed, topic, group, progress } = this.#window;
+    if (mixed === undefined) {
+      if (!this.#summaries.has(offset)) this.#summarize(offset, record, selector);
+      return selector.matches(record);
+    }
+    if (isOrdered(topic.config.type))
+      this.#summaries.set(offset, {
+        correlationHash: 0,
+        expiresAtMs: Infinity,
+        messageGroup: messageGroupHash(record, 0) ?? 0,
+      });
+    if (isVisibleTo(record, group)) {
+      if (selector.matches(record)) return true;
+      if (mixed.isWanted(record)) return false;
+    }
+    // A lease from before the filters were recorded goes to any consumer, so that its message is not lost.
+    if (progress?.leases.has(offset) === true) return true;
+    this.unwanted.add(offset);
+    return false;
   }
 
   /** An omitted message counts as expired, so that it is discarded instead of filling the window. */

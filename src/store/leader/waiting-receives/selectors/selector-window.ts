@@ -3,7 +3,14 @@ import { minOffset } from '../../../sources.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { LeaderContext } from '../../context.ts';
 import type { UnreadableRange } from '../../unreadable-ranges.ts';
-import type { PollQueue } from '../waiting-receives.ts';
+import type { MixedFilters, PollQueue } from '../waiting-receives.ts';
+import { isOrdered } from '../../../../model/topics.ts';
+import { growthAhead } from '../growth-ahead.ts';
+
+/** Returns how many messages of a queue may wait for other filters. Each FIFO receive scans them all, so it allows fewer. */
+export function memberWindowOf({ limits }: LeaderContext, { config }: TopicState): number {
+  return isOrdered(config.type) ? limits.selectorWindow : limits.filterWindow;
+}
 
 /**
  * The part of a queue that a consumer group's selective receives search: all messages that have a lease, and as many new
@@ -14,11 +21,21 @@ export class SelectorWindow {
   readonly group: string;
   readonly queueId: number;
   readonly progress: QueueProgress | undefined;
+  /** The consumer group's tag and SQL filters, or undefined if the window serves JMS selectors. */
+  readonly mixed: MixedFilters | undefined;
+  readonly #size: number;
   readonly #context: LeaderContext;
   readonly #name: { readonly topic: string; readonly queueId: number };
   readonly #rewinds: number | undefined;
 
-  constructor(context: LeaderContext, { topic, group }: PollQueue, queueId: number) {
+  constructor(
+    context: LeaderContext,
+    { topic, group }: PollQueue,
+    queueId: number,
+    mixed: MixedFilters | undefined,
+  ) {
+    this.mixed = mixed;
+    this.#size = mixed === undefined ? context.limits.selectorWindow : memberWindowOf(context, topic);
     this.#context = context;
     this.#name = { topic: topic.config.name, queueId };
     this.group = group;
@@ -36,16 +53,16 @@ export class SelectorWindow {
 
   /** The offset of the first message after the window. An unreadable new message ends the window, because its group is unknown. */
   get end(): number {
-    const room = Math.max(0, this.#context.limits.selectorWindow - (this.progress?.waiting ?? 0));
-    const first = this.#firstNew;
+    const room = Math.max(0, this.#size - (this.progress?.waiting ?? 0));
+    const first = this.firstNew;
     const readableTo = this.#context.unreadable.firstFrom(this.#name, first);
-    return Math.min(this.topic.maxOffset(this.queueId), first + room, readableTo);
+    return Math.min(Math.max(first, this.#openEnd), first + room, readableTo);
   }
 
   /** Whether the queue has readable messages after the window. */
   get isFull(): boolean {
     const { end } = this;
-    return end < this.topic.maxOffset(this.queueId) && this.isReadable(end);
+    return end < this.#openEnd && this.isReadable(end);
   }
 
   get unreadable(): readonly UnreadableRange[] {
@@ -58,7 +75,7 @@ export class SelectorWindow {
 
   /** An upper bound for the number of messages in the window. */
   get capacity(): number {
-    return this.#context.limits.selectorWindow + (this.progress?.leases.size ?? 0);
+    return this.#size + (this.progress?.leases.size ?? 0);
   }
 
   /** Whether the message has a lease that has not expired. */
@@ -74,24 +91,32 @@ export class SelectorWindow {
   }
 
   /** Lists the window's unfinished messages from an offset on, in ascending order. */
-  unfinishedFrom(from: number): number[] {
+  unfinishedFrom(from: number, end: number = this.end): number[] {
     const offsets: number[] = [];
-    const { end, progress } = this;
+    const { progress } = this;
     let offset = Math.max(from, this.#firstStored);
     // Millions of finished messages can lie between two leases, so iterate over the leases if there are fewer of them.
     if (progress !== undefined && progress.next - offset > progress.leases.size) {
-      for (const leased of progress.leases.keys()) if (leased >= offset) offsets.push(leased);
+      for (const leased of progress.leases.keys()) if (leased >= offset && leased < end) offsets.push(leased);
       offset = progress.next;
     }
     for (; offset < end; offset++) if (progress?.isFinished(offset) !== true) offsets.push(offset);
     return offsets;
   }
 
+  /** The end of the messages that may be delivered, which in a FIFO topic can depend on other queues. */
+  get #openEnd(): number {
+    const { topic, group } = this;
+    return isOrdered(topic.config.type)
+      ? this.#context.barriers.openEnd({ topic, group }, this.queueId, growthAhead(topic, group))
+      : topic.maxOffset(this.queueId);
+  }
+
   get #firstStored(): number {
     return minOffset(this.topic, this.#context.queues, this.queueId);
   }
 
-  get #firstNew(): number {
+  get firstNew(): number {
     return Math.max(this.progress?.next ?? 0, this.#firstStored);
   }
 }

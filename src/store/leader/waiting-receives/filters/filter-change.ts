@@ -1,0 +1,190 @@
+import { FlotillaError } from '../../../../errors/flotilla-error.ts';
+import { groupFilterLimits } from '../../../../model/filter/group-filters.ts';
+import { messageGroupHash } from '../../../../model/message/record-fields.ts';
+import { isOrdered } from '../../../../model/topics.ts';
+import type { Command } from '../../../commands/commands.ts';
+import type { GroupFilters, Missed } from '../../../codecs/group-filters.ts';
+import { QueueProgress } from '../../../consumers/progress.ts';
+import { QueueReader } from '../../../queues/queue-reader.ts';
+import { minOffset } from '../../../sources.ts';
+import type { TopicState } from '../../../topics/topics.ts';
+import type { LeaderContext } from '../../context.ts';
+import { memberWindowOf } from '../selectors/selector-window.ts';
+import { matchesAny, without, type MemberFilter } from './members.ts';
+import { isVisibleTo } from '../../../../model/message/recipient.ts';
+
+/** A scan yields to the event loop after this many messages. */
+const turnMessages = 256;
+/** The consumer group's receives wait during a scan, so these limits apply to the skipped messages of all queues together. */
+const scanLimits = {
+  toRecover: { messages: 1_000_000, bytes: 1024 * 1024 * 1024 },
+  toReport: { messages: 20_000, bytes: 64 * 1024 * 1024 },
+} as const;
+/** The size of a change's log entry, and an upper bound for the share of one message. */
+const entryBytesMax = 4 * 1024 * 1024;
+const messageBytes = 16;
+
+/** Builds the log entry for one change of a consumer group's replicated filters. No receive may run until it is applied. */
+export class FilterChange {
+  readonly commands: Command[] = [];
+  /** The messages that this change found to be skipped. */
+  missed: Missed | undefined;
+  readonly #context: LeaderContext;
+  readonly #topic: TopicState;
+  readonly #group: string;
+  readonly #queues: readonly QueueProgress[];
+  readonly #soon: (run: () => void) => void;
+  /** How many more messages the log entry may name. */
+  #room: number;
+
+  constructor(context: LeaderContext, topic: TopicState, group: string, soon: (run: () => void) => void) {
+    this.#context = context;
+    this.#topic = topic;
+    this.#group = group;
+    this.#queues = topic.queueIds.map(
+      (queueId) =>
+        topic.progress(group, queueId) ??
+        new QueueProgress({ group, topic: topic.config.name, queueId }, topic.baseOffset(queueId)),
+    );
+    this.#soon = soon;
+    this.#room = Math.floor(Math.min(entryBytesMax, context.limits.maxEntryBytes / 2) / messageBytes);
+  }
+
+  /** Adds the new filters or, if there are none, removes the expired ones. */
+  async build(stored: readonly MemberFilter[], wanted: readonly MemberFilter[]): Promise<void> {
+    const old = this.#topic.filtersOf(this.#group);
+    const added = without(wanted, stored);
+    if (old === undefined) {
+      // A restored group has acknowledged messages ahead of its offsets, which would look like skipped ones.
+      const isRestored = this.#queues.some(({ finishedAhead }) => finishedAhead !== undefined);
+      const startupEndMs = isRestored ? 0 : this.#nowMs + groupFilterLimits.startupMs;
+      this.#set(wanted, { from: [], startupEndMs, missed: undefined });
+    } else if (added.length > 0) {
+      if (stored.every(({ matcher }) => matcher !== undefined))
+        for (const progress of this.#queues) await this.#findSkipped(progress, old, { stored, added });
+      this.#set([...stored, ...added], old);
+    } else {
+      for (const progress of this.#queues)
+        await this.#skipUnwanted(progress, wanted, without(stored, wanted));
+      // If the entry is full, the expired filters stay, so that another change continues the work.
+      this.#set(this.#room > 0 ? wanted : stored, { ...old, from: [], startupEndMs: 0 });
+    }
+  }
+
+  get #nowMs(): number {
+    return Math.floor(this.#context.clock());
+  }
+
+  #set(
+    filters: readonly MemberFilter[],
+    { from, startupEndMs, missed }: Omit<GroupFilters, 'filters'>,
+  ): void {
+    const value = {
+      filters: filters.map(({ source }) => source),
+      from,
+      startupEndMs,
+      missed: this.missed ?? missed,
+    };
+    this.commands.push({ kind: 'setFilters', group: this.#group, topic: this.#topic.config.name, value });
+  }
+
+  #miss(cause: Missed['cause'], filter: MemberFilter | undefined, count: number): void {
+    this.missed = {
+      cause,
+      filter: filter?.canonical ?? '',
+      count: (this.missed?.count ?? 0) + count,
+      atMs: this.#nowMs,
+    };
+  }
+
+  /** Finds the finished messages that only the added filters match. They are recovered during startup, and reported later. */
+  async #findSkipped(
+    progress: QueueProgress,
+    { from, startupEndMs }: GroupFilters,
+    { stored, added }: Record<'stored' | 'added', readonly MemberFilter[]>,
+  ): Promise<void> {
+    const [topic, { ref, next, leases }] = [this.#topic, progress];
+    if (progress.mode !== 'leases') return;
+    const recovers = this.#nowMs < startupEndMs;
+    const limits = recovers ? scanLimits.toRecover : scanLimits.toReport;
+    const first = Math.max(
+      from[ref.queueId - topic.firstQueue] ?? 0,
+      minOffset(topic, this.#context.queues, ref.queueId),
+    );
+    const start = Math.max(first, next - Math.ceil(limits.messages / this.#queues.length));
+    const passed = range(start, next).filter((offset) => !leases.has(offset));
+    const room = recovers ? Math.min(this.#room, memberWindowOf(this.#context, topic) - progress.waiting) : 0;
+    const offsets: number[] = [];
+    const messageGroups: number[] = [];
+    let bytes = limits.bytes / this.#queues.length;
+    const isComplete = await this.#scan(progress, passed, (offset, record) => {
+      const filter = matchesAny(stored, record) ? undefined : firstMatch(added, record);
+      if (filter !== undefined && offsets.length >= room) this.#miss('joined', filter, 1);
+      else if (filter !== undefined) {
+        offsets.push(offset);
+        if (isOrdered(topic.config.type)) messageGroups.push(messageGroupHash(record, 0) ?? 0);
+      }
+      return (bytes -= record.length) > 0;
+    });
+    if (recovers && (!isComplete || start > first)) this.#miss('joined', added[0], 0);
+    this.#room -= offsets.length;
+    if (offsets.length > 0) this.commands.push({ kind: 'recoverSkipped', ...ref, offsets, messageGroups });
+  }
+
+  /** Finishes the leased messages that only the expired filters match, and counts the new ones that receives will now skip. */
+  async #skipUnwanted(
+    progress: QueueProgress,
+    wanted: readonly MemberFilter[],
+    expired: readonly MemberFilter[],
+  ): Promise<void> {
+    if (this.#room <= 0 || wanted.some(({ matcher }) => matcher === undefined)) return;
+    const entries: number[] = [];
+    const { ref, next, leases } = progress;
+    const aheadMax = Math.ceil(scanLimits.toReport.messages / this.#queues.length);
+    const first = Math.max(next, minOffset(this.#topic, this.#context.queues, ref.queueId));
+    const ahead = range(first, Math.min(this.#topic.maxOffset(ref.queueId), first + aheadMax));
+    await this.#scan(progress, [...leases.keys(), ...ahead], (offset, record) => {
+      const lease = leases.get(offset);
+      const filter = matchesAny(wanted, record) ? undefined : firstMatch(expired, record);
+      if (filter === undefined || progress.isFinished(offset)) return true;
+      this.#miss('expired', filter, 1);
+      if (lease === undefined) return true;
+      entries.push(offset, lease.generation);
+      return --this.#room > 0;
+    });
+    if (entries.length > 0) this.commands.push({ kind: 'ack', ...ref, entries });
+  }
+
+  /** Reads messages until `visit` returns false. Returns whether it read them all. Unreadable ones must not stop the group. */
+  async #scan(
+    { ref: { queueId } }: QueueProgress,
+    offsets: readonly number[],
+    visit: (offset: number, record: Buffer) => boolean,
+  ): Promise<boolean> {
+    const reader = new QueueReader(this.#context);
+    const scan = { continues: true, isIntact: true };
+    for (let at = 0; at < offsets.length && scan.continues && !this.#context.closed; at += turnMessages) {
+      if (at > 0) await new Promise<void>(this.#soon);
+      try {
+        await reader.each(
+          { topic: this.#topic, queueId },
+          offsets.slice(at, at + turnMessages),
+          (offset, record) => (scan.continues = !isVisibleTo(record, this.#group) || visit(offset, record)),
+          this.#context.unreadable,
+        );
+      } catch (error) {
+        if (!FlotillaError.is(error) || error.code === 'INTERNAL') throw error;
+        scan.isIntact = false;
+      }
+    }
+    return scan.continues && scan.isIntact;
+  }
+}
+
+function firstMatch(filters: readonly MemberFilter[], record: Buffer): MemberFilter | undefined {
+  return filters.find(({ matcher }) => matcher?.matches(record) !== false);
+}
+
+function range(start: number, end: number): number[] {
+  return Array.from({ length: end - start }, (_, i) => start + i);
+}

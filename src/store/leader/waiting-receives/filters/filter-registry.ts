@@ -1,0 +1,211 @@
+import { refused, type Outcome } from '../../../../errors/outcome.ts';
+import { dataFormats } from '../../../../model/data-formats.ts';
+import { several } from '../../../../model/figures.ts';
+import type { CompiledFilter } from '../../../../model/filter/filter-cache.ts';
+import { groupFilterLimits, type FilterProblem } from '../../../../model/filter/group-filters.ts';
+import type { ReceiveRequest } from '../../../api.ts';
+import type { GroupFilters, Missed } from '../../../codecs/group-filters.ts';
+import type { TopicState } from '../../../topics/topics.ts';
+import { fixedWork } from '../../command-work.ts';
+import type { LeaderContext } from '../../context.ts';
+import { unreadable } from '../../refusals.ts';
+import { hasMemberFilter, type MixedFilters, type PollQueue } from '../waiting-receives.ts';
+import { FilterChange } from './filter-change.ts';
+import { matchesAny, memberFilter, Members, noFilter, without, type MemberFilter } from './members.ts';
+
+/*
+ * Different filters in one consumer group (S97).
+ *
+ * - A filter is replicated before any receive uses it, so every later leader knows it. A group that has never used a filter
+ *   stores nothing.
+ * - With one filter, receives take the ordinary path. With several, each filter acts as a selector (`../selectors`), except that
+ *   the messages that no filter matches are skipped.
+ * - The replicated filters change only while no receive is in progress. A filter is removed together with its waiting messages.
+ */
+
+const sweepMs = 1000;
+/** How long a full window is reported after it last blocked a receive. */
+const blockedReportMs = 10_000;
+
+interface Entry {
+  readonly topic: TopicState;
+  readonly group: string;
+  readonly members: Members;
+  blockedAtMs: number;
+}
+
+interface Compiled extends MixedFilters {
+  readonly filters: readonly MemberFilter[];
+}
+
+type Consumed = Pick<PollQueue, 'topic' | 'group'>;
+
+/** Tracks the filters of each consumer group's members, and keeps the replicated filters up to date. */
+export class FilterRegistry {
+  readonly #context: LeaderContext;
+  readonly #soon: (run: () => void) => void;
+  /** The key is the consumer group's progress on the topic, so a deletion also drops the entry. */
+  readonly #entries = new WeakMap<object, Entry>();
+  /** The entries that have several filters or a problem. */
+  readonly #watched = new Set<Entry>();
+  /** The progress of the consumer groups that have consumed without a filter under an earlier leader. */
+  readonly #unfiltered = new WeakSet<object>();
+  readonly #compiled = new WeakMap<GroupFilters, Compiled>();
+  #sweptMs: number;
+
+  constructor(context: LeaderContext, soon: (run: () => void) => void) {
+    this.#context = context;
+    this.#soon = soon;
+    this.#sweptMs = context.elapsedMs();
+    if (!this.isEnabled) return;
+    for (const topic of context.state.topics.all())
+      for (const [group, byQueue] of topic.groups) {
+        const stored = topic.filtersOf(group);
+        if (stored?.missed !== undefined) this.#watch(this.#entryOf({ topic, group }));
+        if (
+          stored === undefined &&
+          byQueue.some((progress) => progress?.mode === 'leases' && progress.next > 0)
+        )
+          this.#unfiltered.add(byQueue);
+      }
+  }
+
+  get isEnabled(): boolean {
+    return this.#context.limits.filterExpiryMs > 0 && this.#context.format() >= dataFormats.groupFilters;
+  }
+
+  /** Records a request's filter, unless the consumer group has yet to begin. Returns a refusal if the group has too many filters. */
+  record(queue: PollQueue, request: ReceiveRequest, filter: CompiledFilter): Outcome<never> | undefined {
+    const entry = this.isEnabled ? this.#entryOf(queue) : undefined;
+    if (entry === undefined) return undefined;
+    const { members } = entry;
+    // JMS and MQTT consumers count as members without a filter, so nothing is skipped on their behalf.
+    const isRecorded = hasMemberFilter(request)
+      ? members.record(request.clientId, request.filter, filter)
+      : members.record(request.clientId, noFilter.source, noFilter);
+    if (members.size > 1) this.#watch(entry);
+    if (isRecorded) return undefined;
+    const { filters, totalChars } = groupFilterLimits;
+    return refused(
+      'LIMIT_EXCEEDED',
+      `consumer group ${queue.group} may use ${filters} different filters with ${totalChars} characters in total on a topic; use another consumer group for this filter`,
+    );
+  }
+
+  /** Whether the consumer group has several filters, or will have once they are replicated. */
+  isMixed(queue: PollQueue): boolean {
+    return (this.#find(queue)?.members.size ?? 0) > 1;
+  }
+
+  /** Returns the replicated filters if there are several. */
+  mixedOf(queue: PollQueue): MixedFilters | undefined {
+    const entry = this.#find(queue);
+    return entry !== undefined && entry.members.size > 1 ? this.#storedOf(entry) : undefined;
+  }
+
+  /** Whether `change` must run before the consumer group's next receive. */
+  isOutdated(queue: PollQueue): boolean {
+    const entry = this.#find(queue);
+    if (entry?.members.hasChanged !== true) return false;
+    const [wanted, stored] = [entry.members.filters, this.#storedOf(entry)?.filters ?? [noFilter]];
+    return (entry.members.hasChanged = wanted.length !== stored.length || without(wanted, stored).length > 0);
+  }
+
+  /** Commits one change of the replicated filters, and then calls `end` with the failure, if any. */
+  async change(queue: PollQueue, end: (failure: Outcome<never> | undefined) => void): Promise<void> {
+    const { topic, group } = queue;
+    const { name } = topic.config;
+    const { deleting, workQueue, host, barriers } = this.#context;
+    const entry = this.#find(queue);
+    if (entry === undefined) return end(undefined);
+    const change = new FilterChange(this.#context, topic, group, this.#soon);
+    try {
+      await change.build(this.#storedOf(entry)?.filters ?? [], entry.members.filters);
+    } catch (error) {
+      return end(unreadable(name, error));
+    }
+    const work = fixedWork(change.commands, (outcome) => {
+      if (outcome.kind !== 'done') return end(outcome);
+      if (change.commands.some(({ kind }) => kind === 'recoverSkipped')) barriers.forget(topic, group);
+      if (change.missed !== undefined)
+        host.onSkipped({ topic: name, group, what: missedText(change.missed) });
+      this.#watch(entry);
+      return end(undefined);
+    });
+    const isDeleted = (): boolean =>
+      this.#find(queue) !== entry || deleting.topics.has(name) || deleting.hasOffsets(name, group);
+    workQueue.submit({ ...work, emit: (draft) => isDeleted() || work.emit(draft) });
+  }
+
+  tick(): void {
+    const elapsedMs = this.#context.elapsedMs() - this.#sweptMs;
+    if (elapsedMs < sweepMs) return;
+    this.#sweptMs += elapsedMs;
+    for (const entry of this.#watched) {
+      entry.members.age(elapsedMs, this.#context.limits.filterExpiryMs);
+      const isSettled = entry.members.size <= 1 && this.problemsOf(entry).length === 0;
+      if (isSettled || this.#find(entry) !== entry) this.#watched.delete(entry);
+    }
+  }
+
+  get problems(): FilterProblem[] {
+    return [...this.#watched].flatMap((entry) => (this.#find(entry) === entry ? this.problemsOf(entry) : []));
+  }
+
+  problemsOf({ topic, group }: Consumed): FilterProblem[] {
+    const nowMs = this.#context.clock();
+    const missed = topic.filtersOf(group)?.missed;
+    const texts =
+      missed !== undefined && nowMs < missed.atMs + groupFilterLimits.reportMs ? [missedText(missed)] : [];
+    if (nowMs < (this.#find({ topic, group })?.blockedAtMs ?? -Infinity) + blockedReportMs)
+      texts.push('a queue is blocked, because too many of its messages wait for a slow or stopped consumer');
+    return texts.map((what) => ({ topic: topic.config.name, group, what }));
+  }
+
+  #watch(entry: Entry | undefined): void {
+    if (entry !== undefined) this.#watched.add(entry);
+  }
+
+  #find({ topic, group }: Consumed): Entry | undefined {
+    const byQueue = topic.deleted ? undefined : topic.groups.get(group);
+    return byQueue && this.#entries.get(byQueue);
+  }
+
+  #entryOf(consumed: Consumed): Entry | undefined {
+    const { topic, group } = consumed;
+    const byQueue = topic.groups.get(group);
+    if (byQueue === undefined) return undefined;
+    const known = this.#entries.get(byQueue);
+    if (known !== undefined) return known;
+    const filters =
+      topic.filtersOf(group)?.filters.map(memberFilter) ?? (this.#unfiltered.has(byQueue) ? [noFilter] : []);
+    const entry = { topic, group, members: new Members(filters, this.#isAlive), blockedAtMs: -Infinity };
+    this.#entries.set(byQueue, entry);
+    return entry;
+  }
+
+  readonly #isAlive = (clientId: string): boolean =>
+    this.#context.clients.isAlive(clientId, this.#context.clock());
+
+  #storedOf(entry: Entry): Compiled | undefined {
+    const stored = entry.topic.filtersOf(entry.group);
+    if (stored === undefined) return undefined;
+    const known = this.#compiled.get(stored);
+    if (known !== undefined) return known;
+    const filters = stored.filters.map(memberFilter);
+    const compiled: Compiled = {
+      filters,
+      isWanted: (record) => matchesAny(filters, record),
+      onBlocked: () => void (entry.blockedAtMs = this.#context.clock()),
+    };
+    this.#compiled.set(stored, compiled);
+    return compiled;
+  }
+}
+
+function missedText({ cause, filter, count }: Missed): string {
+  const skipped = count === 0 ? 'may have skipped messages' : `skipped at least ${several(count, 'message')}`;
+  const why =
+    cause === 'joined' ? 'before its first consumer connected' : 'because it no longer has a consumer';
+  return `the group ${skipped} for the filter "${filter}" ${why}`;
+}

@@ -1,0 +1,39 @@
+import type { Search, SelectorIndex } from './selector-index.ts';
+import type { SelectorWindow } from './selector-window.ts';
+
+/** How long a search that found nothing is not repeated while the leases stay unchanged. They can still expire. */
+const recheckMs = 200;
+
+/** Keeps the order of a FIFO queue's message groups among consumers with different filters. */
+export class OrderedMatches {
+  readonly #window: SelectorWindow;
+  readonly #index: SelectorIndex;
+  readonly #fruitless = new WeakMap<Search, { readonly state: string; readonly untilMs: number }>();
+
+  constructor(window: SelectorWindow, index: SelectorIndex) {
+    this.#window = window;
+    this.#index = index;
+  }
+
+  /** Returns the available matches that overtake no message of their group, provided that the caller takes a prefix of them. */
+  of(search: Search, nowMs: number, isAvailable: (offset: number) => boolean): number[] {
+    const { progress, end } = this.#window;
+    const state = `${progress?.leases.changes} ${search.next} ${end}`;
+    const last = this.#fruitless.get(search);
+    if (last?.state === state && nowMs < last.untilMs) return [];
+    const blocked = new Set<number>();
+    progress?.leases.each((offset, { messageGroup, clientId }) => {
+      if (clientId !== '' && this.#window.isLeased(offset, nowMs)) blocked.add(messageGroup);
+    });
+    const matches = new Set(search.matches);
+    const found: number[] = [];
+    for (const offset of this.#window.unfinishedFrom(0, Math.min(end, search.next))) {
+      const messageGroup = progress?.leases.get(offset)?.messageGroup ?? this.#index.groupOf(offset);
+      if (blocked.has(messageGroup) || this.#index.unwanted.has(offset)) continue;
+      if (matches.has(offset) && isAvailable(offset)) found.push(offset);
+      else blocked.add(messageGroup);
+    }
+    if (found.length === 0) this.#fruitless.set(search, { state, untilMs: nowMs + recheckMs });
+    return found;
+  }
+}

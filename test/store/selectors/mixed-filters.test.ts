@@ -1,0 +1,250 @@
+import test from 'ava';
+import { defaultFilterExpiryMs, groupFilterLimits } from '../../../src/model/filter/group-filters.ts';
+import type { GroupStatus } from '../../../src/model/groups.ts';
+import { messageType } from '../../../src/model/message/fields.ts';
+import type { Delivery, PeekResult, ReceiveRequest } from '../../../src/store/api.ts';
+import { QueueProgress } from '../../../src/store/consumers/progress.ts';
+import { bodyOf, receiveRequest, sendGroup, type MessageSpec, type World } from '../support.ts';
+import { ack, keys, open, start, tick } from './support.ts';
+import { withRecipient } from '../../../src/model/message/recipient.ts';
+
+/** Each worker's client id is its filter, and each message's tag is the first letter of its id. */
+function request(expression: string, change: Partial<ReceiveRequest> = {}): ReceiveRequest {
+  const kind = expression.includes('=') ? 'sql' : 'tag';
+  return receiveRequest({ filter: { kind, expression }, clientId: expression, ...change });
+}
+
+async function send(world: World, ids: string, more?: (id: string) => Partial<MessageSpec>): Promise<void> {
+  const type =
+    messageType[world.store.state.topics.get(keys.topic)?.config.type === 'FIFO' ? 'FIFO' : 'NORMAL'];
+  for (const id of ids.split(' ')) {
+    const spec = {
+      id,
+      tag: id.charAt(0),
+      type,
+      ...(type === messageType.FIFO && { messageGroup: id }),
+      ...more?.(id),
+    };
+    await world.value((reply) => world.session.sends.send(sendGroup(spec), reply));
+  }
+}
+
+function receive(world: World, filter: string): Promise<readonly Delivery[]> {
+  return world.value((reply) => world.session.receives.receive(request(filter), reply));
+}
+
+/** Acknowledges all available messages, and returns their ids. */
+async function work(world: World, filter: string): Promise<string> {
+  const ids: string[] = [];
+  for (let got = await receive(world, filter); got.length > 0; got = await receive(world, filter))
+    for (const { handle, record } of got) {
+      ids.push(bodyOf(record));
+      await ack(world, handle);
+    }
+  return ids.join(' ');
+}
+
+/** Connects workers, and lets the group's startup period end. */
+async function join(world: World, ...filters: string[]): Promise<void> {
+  for (const filter of filters) await receive(world, filter);
+  await tick(world, groupFilterLimits.startupMs);
+}
+
+async function pass(world: World, ms: number, ...connected: string[]): Promise<void> {
+  for (let left = ms; left > 0; left -= 30_000) {
+    for (const clientId of connected) world.session.clientAlive(clientId);
+    await tick(world, Math.min(left, 30_000));
+  }
+}
+
+async function lag(world: World): Promise<number> {
+  const { queues } = await world.value<GroupStatus>((reply) =>
+    world.session.consumerGroups.describe(keys.group, reply),
+  );
+  return queues.reduce((sum, queue) => sum + queue.lag, 0);
+}
+
+const problems = (world: World): string =>
+  world.session.filterProblems
+    .all()
+    .map(({ what }) => what)
+    .join('\n');
+
+for (const type of ['NORMAL', 'FIFO'] as const) {
+  test(`${type}: messages wait for their filter across a restart, and unwanted ones are skipped`, async (t) => {
+    await using world = await open({}, { type });
+    await join(world, 'e', "TAGS = 's'");
+    await send(world, 's1 e1 x1 s2 e2 x2');
+    world.store = await world.reopened();
+    world.elect();
+    await pass(world, 2 * defaultFilterExpiryMs);
+    t.is(await work(world, 'e'), 'e1 e2');
+    t.is(await lag(world), 2);
+    const progress = world.store.state.topics.get(keys.topic)?.progress(keys.group, 0);
+    t.deepEqual(progress && QueueProgress.decode(progress.encode(true)).filters, progress?.filters);
+    t.is(await work(world, "TAGS = 's'"), 's1 s2');
+    t.deepEqual([await lag(world), problems(world)], [0, '']);
+  });
+
+  test(`${type}: a new leader keeps messages for the consumer without a filter`, async (t) => {
+    await using world = await open({}, { type });
+    await send(world, 'x0');
+    await work(world, '*');
+    world.elect();
+    await join(world, 'e');
+    await send(world, 'x1 e1');
+    t.is((await receive(world, 'e')).length, 1);
+    t.is(await work(world, '*'), 'x1');
+    await send(world, 'x2 e2');
+    t.is((await receive(world, 'e')).length, 1);
+    t.is(await work(world, '*'), 'x2');
+  });
+
+  test(`${type}: a failed message is retried only by a consumer that wants it`, async (t) => {
+    await using world = await open({}, { type });
+    await send(world, 'e1');
+    await receive(world, 'e');
+    await tick(world, 10_000);
+    t.is(await work(world, 's'), '');
+    t.like(await receive(world, 'e'), [{ attempt: 2 }]);
+  });
+
+  test(`${type}: workers that start one after another share an existing backlog`, async (t) => {
+    await using world = await open({}, { type });
+    await send(world, 's1 e1 x1 p1 s2 e2');
+    t.deepEqual([await work(world, 'e'), await lag(world)], ['e1 e2', 0]);
+    world.elect();
+    t.is(await work(world, 's || e'), 's1 s2');
+    t.like(await receive(world, 'p'), [{ attempt: 1 }]);
+    t.deepEqual([await lag(world), problems(world)], [1, '']);
+  });
+
+  test(`${type}: a departed filter blocks nobody, and its expiry is reported for an hour`, async (t) => {
+    await using world = await open({}, { type });
+    await join(world, 'o', 'n');
+    await send(world, 'o1 n1 o2 n2');
+    await pass(world, 2 * defaultFilterExpiryMs, 'o', 'n');
+    world.session.clientGone('o');
+    await pass(world, defaultFilterExpiryMs - 1000, 'n');
+    t.deepEqual([await work(world, 'n'), await lag(world), problems(world)], ['n1 n2', 2, '']);
+    await send(world, 'o3 n3');
+    await pass(world, 1000, 'n');
+    t.deepEqual([await work(world, 'n'), await lag(world)], ['n3', 0]);
+    world.elect();
+    t.regex(
+      problems(world),
+      /at least 3 messages for the filter "tag o" because it no longer has a consumer/,
+    );
+    await tick(world, groupFilterLimits.reportMs);
+    t.is(problems(world), '');
+  });
+
+  test(`${type}: a full window loses nothing, and is reported until it moves`, async (t) => {
+    await using world = await open({ selectorWindow: 2, filterWindow: 2 }, { type });
+    await join(world, 'e', 's');
+    await send(world, 'x1 x2 x3 s1 e1 s2 s3 e2');
+    t.is(await work(world, 'e'), 'e1');
+    await tick(world, 5000);
+    t.is(await work(world, 'e'), '');
+    t.regex(problems(world), /a queue is blocked/);
+    t.deepEqual([await work(world, 's'), await work(world, 'e')], ['s1 s2 s3', 'e2']);
+    await tick(world, 10_000);
+    t.is(problems(world), '');
+  });
+}
+
+test('a FIFO message group keeps its order across filters', async (t) => {
+  await using world = await open({}, { type: 'FIFO' });
+  await join(world, 'e', 's');
+  await send(world, 'eA1 sA2 xA3 eA4 xB1 eB2', (id) => ({ messageGroup: id.charAt(1) }));
+  t.is(await work(world, 's'), '');
+  t.is(await work(world, 'e'), 'eA1 eB2');
+  const [held] = await receive(world, 's');
+  t.is(await work(world, 'e'), '');
+  await ack(world, held?.handle ?? '');
+  t.deepEqual([await work(world, 'e'), await lag(world)], ['eA4', 0]);
+});
+
+test('each filter gets the messages of a PRIORITY topic from the highest priority down', async (t) => {
+  await using world = await open({}, { type: 'PRIORITY', queues: 3 });
+  await join(world, 'e', 's');
+  await send(world, 's0 e0 s2 x2 e1 e2 s1', (id) => ({
+    type: messageType.PRIORITY,
+    priority: Number(id[1]),
+  }));
+  t.deepEqual(
+    [await work(world, 'e'), await work(world, 's'), await lag(world)],
+    ['e2 e1 e0', 's2 s1 s0', 0],
+  );
+});
+
+test('the peeks of a spread topic record their filter, and report only its messages', async (t) => {
+  await using world = await open();
+  const peek = (filter: string) =>
+    world.value<PeekResult>((reply) => world.session.receives.peek(request(filter), reply));
+  await peek('s');
+  await join(world, 'e');
+  await send(world, 's1 e1');
+  t.is(await work(world, 'e'), 'e1');
+  t.like([await peek('e'), await peek('s')], [{ has: 'nothing' }, { has: 'messages' }]);
+});
+
+test('a waiting receive respects a filter that joins later, and keeps its own from expiring', async (t) => {
+  await using world = await open({ filterExpiryMs: 1000 });
+  await join(world, 'e');
+  const waiting = start(world, request('e', { clientId: 's', pollMs: 20_000 }));
+  world.session.clientGone('e');
+  await receive(world, 's');
+  await tick(world, 2000);
+  await send(world, 's1 e1');
+  t.like(waiting, [{ value: { length: 1 } }]);
+  t.is(await work(world, 's'), 's1');
+});
+
+test('messages that were skipped long before a filter joined are reported until a reset returns them', async (t) => {
+  await using world = await open();
+  const logged: string[] = [];
+  world.host.onSkipped = ({ what }) => logged.push(what);
+  await join(world, 'e');
+  await send(world, 's1 e1 x1 s2');
+  await work(world, 'e');
+  t.deepEqual([await work(world, 'p'), problems(world)], ['', '']);
+  t.is(await work(world, 's'), '');
+  t.regex(problems(world), /at least 2 messages for the filter "tag s" before its first consumer/);
+  t.deepEqual(logged, [problems(world)]);
+  const positions = [{ queueId: 0, queueOffset: 0 }];
+  await world.value((reply) => world.session.resets.reset({ ...keys, positions, dryRun: false }, reply));
+  t.deepEqual([await work(world, 'e'), await work(world, 's'), problems(world)], ['e1', 's1 s2', '']);
+});
+
+test('before data format 8, different filters are reported and nothing new is stored', async (t) => {
+  await using world = await open();
+  world.format = 7;
+  await join(world, 'e', 's');
+  t.is(world.store.state.topics.get(keys.topic)?.filtersOf(keys.group), undefined);
+  t.regex(problems(world), /the upgrade is not finalized/);
+});
+
+test('at the limit of filters, a departed one makes room, and otherwise the new one is refused', async (t) => {
+  await using world = await open();
+  const long = (clientId: string) =>
+    world.request((reply) =>
+      world.session.receives.receive(request(`a = '${clientId.repeat(60_000)}'`, { clientId }), reply),
+    );
+  for (const clientId of 'abcd') t.like(await long(clientId), { kind: 'done' });
+  t.like(await long('e'), { code: 'LIMIT_EXCEEDED' });
+  world.session.clientGone('a');
+  t.like(await long('e'), { kind: 'done' });
+  t.is(world.store.state.topics.get(keys.topic)?.filtersOf(keys.group)?.filters.length, 4);
+});
+
+test("another group's redriven messages are neither recovered nor kept for a filter", async (t) => {
+  await using world = await open();
+  for (const id of ['before the second filter', 'after it']) {
+    const sent = sendGroup({ id, tag: 's' });
+    await world.value((reply) =>
+      world.session.sends.send({ ...sent, records: withRecipient(sent.records, 'other') }, reply),
+    );
+    t.deepEqual([await work(world, 'e'), await lag(world), await work(world, 's')], ['', 0, '']);
+  }
+});
