@@ -25,10 +25,13 @@ function isAbout(ref: QueueRef, { topic, queueId }: QueuedMessage): boolean {
   return ref.topic === topic && ref.queueId === queueId;
 }
 
-type TracedCommand = Exclude<Extract<Command, { queueId: number }>, RestoreCommand>;
+type TracedCommand = Exclude<
+  Extract<Command, { queueId: number }>,
+  RestoreCommand | { kind: 'recoverSkipped' }
+>;
 
 function concerns(command: Command, message: QueuedMessage): command is TracedCommand {
-  return 'queueId' in command && !hasSubject(command, 'restores') && isAbout(command, message);
+  return 'queueId' in command && !hasSubject(command, 'restores', 'offsets') && isAbout(command, message);
 }
 
 /**
@@ -60,7 +63,6 @@ export class CommandSteps {
         return offsetStep(command, this.#message);
       case 'reopen':
       case 'recordCrash':
-      case 'recoverSkipped':
         return undefined;
       default:
         if (!names(command, this.#message)) return undefined;

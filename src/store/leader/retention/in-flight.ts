@@ -70,7 +70,6 @@ export function neededAfter(command: Command, topic: TopicState, queueId: number
     case 'addAddressUses':
       return 0;
     case 'recoverSkipped':
-      return command.queueId === queueId ? (command.offsets[0] ?? Infinity) : Infinity;
     case 'lease':
     case 'leaseFifo':
     case 'setOffset':
@@ -83,9 +82,10 @@ export function neededAfter(command: Command, topic: TopicState, queueId: number
 }
 
 function rewoundTo(
-  command: Extract<Command, { kind: 'lease' | 'leaseFifo' | 'setOffset' | 'reopen' }>,
+  command: Extract<Command, { kind: 'lease' | 'leaseFifo' | 'setOffset' | 'reopen' | 'recoverSkipped' }>,
   topic: TopicState,
 ): number {
+  if (command.kind === 'recoverSkipped') return command.offsets[0] ?? Infinity;
   const offset = 'next' in command ? command.next : command.offset;
   return offset < (topic.progress(command.group, command.queueId)?.committed ?? 0) ? offset : Infinity;
 }

@@ -125,13 +125,7 @@ export class Picker {
         picked,
       );
     const taken = [...numbersOf(picked.fresh), ...expired.filter((offset) => offset >= start)];
-    const skipped: number[] = [];
-    picked.next = start;
-    for (const offset of taken.toSorted((a, b) => a - b)) {
-      for (let passed = picked.next; passed < offset; passed++)
-        if (progress?.finishedAhead?.has(passed) !== true) addNumber(skipped, passed);
-      picked.next = offset + 1;
-    }
+    const skipped = advancePast(picked, start, taken);
     if (isOrdered(source.topic.config.type)) return inFifoFormat(picked, skipped, groupOf);
     if (skipped.length > 0) picked.skipped = skipped;
     for (const offset of numbersOf([...picked.fresh, ...skipped]))
@@ -265,6 +259,18 @@ export class Picker {
 /** Whether a pack's messages are redelivered together. Message groups need a separate pick for each message. */
 function takesRuns({ request }: Poll, { topic, groups }: Source): boolean {
   return request.runBytes !== undefined && groups === undefined && !isOrdered(topic.config.type);
+}
+
+/** Moves `picked.next` from `start` past the taken offsets, and returns the ranges of the unfinished messages between them. */
+function advancePast(picked: Picked, start: number, taken: readonly number[]): number[] {
+  const skipped: number[] = [];
+  picked.next = start;
+  for (const offset of taken.toSorted((a, b) => a - b)) {
+    for (let passed = picked.next; passed < offset; passed++)
+      if (picked.progress?.finishedAhead?.has(passed) !== true) addNumber(skipped, passed);
+    picked.next = offset + 1;
+  }
+  return skipped;
 }
 
 /** Converts the new messages of a selective pick for the `leaseFifo` command, in which skipped messages wait like blocked ones. */

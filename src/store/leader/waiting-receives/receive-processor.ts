@@ -189,10 +189,12 @@ export class ReceiveProcessor {
     this.#context.clients.recordActivity(request.clientId, nowMs);
     const queue = this.#table.get(topic, request.group);
     const refusal = this.groupFilters.record(queue, request, filter);
-    if (refusal !== undefined) {
-      reply(refusal);
-      return undefined;
-    }
+    if (refusal === undefined) return this.#accept(queue, request, filter, nowMs);
+    reply(refusal);
+    return undefined;
+  }
+
+  #accept(queue: PollQueue, request: ReceiveRequest, filter: CompiledFilter, nowMs: number): Admitted {
     // Selectors may differ within a consumer group, so they never conflict.
     if (request.isSelective === true) queue.hasSelectors = true;
     else this.#noteFilter(queue, { filter: filter.canonical, clientId: request.clientId });

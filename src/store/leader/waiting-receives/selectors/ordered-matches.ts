@@ -21,6 +21,13 @@ export class OrderedMatches {
     const state = `${progress?.leases.changes} ${search.next} ${end}`;
     const last = this.#fruitless.get(search);
     if (last?.state === state && nowMs < last.untilMs) return [];
+    const found = this.#find(search, nowMs, isAvailable);
+    if (found.length === 0) this.#fruitless.set(search, { state, untilMs: nowMs + recheckMs });
+    return found;
+  }
+
+  #find(search: Search, nowMs: number, isAvailable: (offset: number) => boolean): number[] {
+    const { progress, end } = this.#window;
     const blocked = new Set<number>();
     progress?.leases.each((offset, { messageGroup, clientId }) => {
       if (clientId !== '' && this.#window.isLeased(offset, nowMs)) blocked.add(messageGroup);
@@ -33,7 +40,6 @@ export class OrderedMatches {
       if (matches.has(offset) && isAvailable(offset)) found.push(offset);
       else blocked.add(messageGroup);
     }
-    if (found.length === 0) this.#fruitless.set(search, { state, untilMs: nowMs + recheckMs });
     return found;
   }
 }
