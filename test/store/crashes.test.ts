@@ -273,6 +273,13 @@ const progressOf = (world: World) =>
   (world.store.state.topics.get(ref.topic)?.groups.get(ref.group) ?? []).filter((one) => one !== undefined);
 const leasesOf = (all: readonly QueueProgress[]) => all.flatMap(({ leases }) => [...leases.values()]);
 
+test('messages that are redelivered together after a crash share one lease per queue', async (t) => {
+  await using world = await open({ maxAttempts: 17, jobs: 20 });
+  await kill(world, 'a');
+  t.is((await prefetch(world, { clientId: 'b' })).length, 20);
+  t.is(new Set(leasesOf(progressOf(world))).size, plain.queues);
+});
+
 test('checkpoints keep crash records, and data format 7 has none', async (t) => {
   for (const format of [dataFormats.crashes, dataFormats.crashes - 1]) {
     await using world = await open({ maxAttempts: 2, jobs: 6 });

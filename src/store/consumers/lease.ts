@@ -48,14 +48,15 @@ export function isHeld({ attemptId, operationId }: Lease): boolean {
   return attemptId !== '' && (operationId === '' || operationId.startsWith(extensionPrefix));
 }
 
-/** Returns the granted lease with the crash record of the lease that it replaces. */
-export function inheriting(granted: Lease, { crashes, attempt }: Lease): Lease {
+/** Returns the granted lease with the crash record of the lease that it replaces. Reuses `neighbor` if it is equal, to keep runs. */
+export function inheriting(granted: Lease, { crashes, attempt }: Lease, neighbor: Lease | undefined): Lease {
   if (crashes === undefined) return granted;
   // A give-back that refunds an excused attempt must not excuse it twice.
   const refunded = crashes.isCurrent && granted.attempt < attempt ? 1 : 0;
   const excused = Math.max(0, crashes.excused - refunded);
   const isCurrent = crashes.isCurrent && granted.attempt === attempt && !isHeld(granted);
-  return { ...granted, crashes: { level: crashes.level, excused, isCurrent } };
+  const lease = { crashes: { level: crashes.level, excused, isCurrent }, ...granted };
+  return neighbor !== undefined && isEqual(neighbor, lease) ? neighbor : lease;
 }
 
 export const noMessageGroup = -1;

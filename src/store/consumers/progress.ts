@@ -214,6 +214,7 @@ export class QueueProgress {
 
   #leaseAgain(again: readonly number[], { grant, granted, held }: Granting): void {
     const sharedGrant = sharing(grant);
+    let last: Lease | undefined;
     for (let i = 0; i + 2 < again.length; i += 3) {
       const [offset = 0, replaced, attempt = 1] = again.slice(i, i + 3);
       const lease = this.leases.get(offset);
@@ -226,7 +227,8 @@ export class QueueProgress {
       if (lease.attempt === 0) this.#countWaiting(lease, -1);
       if (attempt === 0) this.waiting += 1;
       if (attempt > 1) this.recentlyRedelivered += 1;
-      this.leases.set(offset, inheriting(sharedGrant(attempt, lease.messageGroup), lease));
+      last = inheriting(sharedGrant(attempt, lease.messageGroup), lease, last);
+      this.leases.set(offset, last);
       addNumber(granted, offset);
     }
   }
