@@ -5,6 +5,7 @@ import type { ReplicatedState } from '../../src/store/state.ts';
 import { bodyOf, receiveRequest, sendGroup, World } from './support.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
 import { defaultGroupSettings } from '../../src/model/groups.ts';
+import { messageView } from '../../src/model/message/message-record.ts';
 import { dumpState } from './state-dump.ts';
 import * as fc from '../support/fast-check.ts';
 import { seed } from '../support/seed.ts';
@@ -167,13 +168,23 @@ class Model {
       if (shown.has(id)) throw new Error(`${id} twice in one response`);
       const attempts = this.#attempts.get(id) ?? 0;
       if (this.#dead.has(id)) throw new Error(`the dead letter ${id} was redelivered`);
-      if (delivery.attempt < Math.max(1, attempts) || delivery.attempt > this.#maxAttempts)
+      if (
+        delivery.attempt < Math.max(1, attempts) ||
+        delivery.attempt > this.#maxAttempts + this.#excused(delivery)
+      )
         throw new Error(`attempt ${delivery.attempt} of ${id}`);
       this.#attempts.set(id, delivery.attempt);
       shown.add(id);
       this.delivered += 1;
     }
     this.#held.push(...deliveries);
+  }
+
+  /** A client that stays silent until its lease expires counts as crashed, which need not use up an attempt. */
+  #excused({ record }: Delivery): number {
+    const topic = this.world.store.state.topics.get(ordered.name);
+    const leases = topic?.progress('workers', messageView.queueId(record, 0))?.leases;
+    return leases?.get(messageView.queueOffset(record, 0))?.crashes?.excused ?? 0;
   }
 
   #maybeAcked(id: string): boolean {
