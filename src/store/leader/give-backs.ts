@@ -115,9 +115,10 @@ export class GiveBackProcessor {
     const lost: number[] = [];
     const work = commandWork({
       bytes: 256 + count * 16,
-      mayProceed: () => {
+      mayProceed: (draft) => {
         const isSeen = isAsSeen(this.#context, { ...progress.ref, topic, progress, fromNext: progress.next });
-        if (!isSeen) reply(deadHandle);
+        if (isSeen) this.#context.crashes.retryRefused(draft, progress, run.handle.offset, count);
+ else reply(deadHandle);
         return isSeen;
       },
       encode: (nowMs) => encodeAgain(run, { nowMs, ...terms }, lost),

@@ -62,11 +62,12 @@ export class ExhaustedLeases {
     const kind = isOrdered(topic.config.type) ? 'leaseFifo' : 'lease';
     const work = commandWork({
       bytes: 256,
-      mayProceed: () => {
+      mayProceed: (draft) => {
         const { ref, next } = progress;
-        if (isAsSeen(this.#context, { ...ref, topic, progress, fromNext: next })) return true;
-        end(true);
-        return false;
+        const isSeen = isAsSeen(this.#context, { ...ref, topic, progress, fromNext: next });
+        if (isSeen) this.#context.crashes.retryRefused(draft, progress, offset, 1);
+        else end(true);
+        return isSeen;
       },
       encode: (deadlineMs) => {
         const { ref, next } = progress;

@@ -1,11 +1,12 @@
 import { dataFormats } from '../../../model/data-formats.ts';
+import { encodeCommand } from '../../commands/commands.ts';
 import { isHeld, type CrashRecord, type Lease } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { ReplicatedState } from '../../state.ts';
-import { fixedWork } from '../command-work.ts';
+import { addRecord, fixedWork } from '../command-work.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
 import type { ClientLiveness } from './clients.ts';
-import type { WorkQueue } from '../work-queue.ts';
+import type { DraftBuilder, WorkQueue } from '../work-queue.ts';
 import { holdingsOf, messagesOf, processOf, type Holding } from './held-messages.ts';
 import { afterCrash, levelOf, suspicion, usedAttempts } from './suspicion.ts';
 
@@ -41,6 +42,7 @@ export class Crashes {
   readonly #parts: Parts;
   /** Maps a lease to its replacement while the command that records a crash is in flight. */
   readonly #pending = new WeakMap<Lease, Lease>();
+  #wasRefused = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -87,6 +89,19 @@ export class Crashes {
     }
   }
 
+  /** Must precede a command that replaces these leases. If the log has refused their crash records, it adds them to the same entry. */
+  retryRefused(draft: DraftBuilder, { ref, leases }: QueueProgress, first: number, count: number): void {
+    if (!this.#wasRefused) return;
+    for (let offset = first, end = first; offset < first + count; offset = end) {
+      end = leases.runEnd(offset, first + count);
+      const lease = leases.get(offset);
+      const pending = lease && this.#pending.get(lease);
+      if (pending?.crashes === undefined) continue;
+      const entries = [offset, end - offset, pending.generation, pending.crashes.level, pending.crashes.excused];
+      addRecord(draft, encodeCommand({ kind: 'recordCrash', ...ref, entries }));
+    }
+  }
+
   #mayRecord(lease: Lease): boolean {
     return (
       isHeld(lease) &&
@@ -104,7 +119,6 @@ export class Crashes {
         this.#pending.set(leases.get(at) ?? lease, replacement);
       return [offset, count, lease.generation, crashes.level, crashes.excused];
     });
-    // If the command is refused, `#pending` still protects the messages until their redelivery.
-    this.#parts.workQueue.submit(fixedWork([{ kind: 'recordCrash', ...ref, entries }], () => undefined));
+    this.#parts.workQueue.submit(fixedWork([{ kind: 'recordCrash', ...ref, entries }], ({ kind }) => { this.#wasRefused ||= kind !== 'done'; }));
   }
 }

@@ -88,6 +88,7 @@ export class LeaseWork implements Work {
     const { group } = request;
     if (found.every((picked) => ahead.has(picked) && isAsSeen(this.#context, { topic, group, ...picked }))) {
       for (const picked of found) {
+        this.#retryCrashRecords(draft, picked);
         if (picked.revoked !== undefined)
           addRecord(draft, encodeRevocation(this.#wanted, picked, draft.nowMs));
         addRecord(draft, encodeLease(this.#wanted, picked, draft.nowMs));
@@ -99,6 +100,12 @@ export class LeaseWork implements Work {
     }
     this.#end.stale();
     return false;
+  }
+
+  #retryCrashRecords(draft: DraftBuilder, { progress, again }: Picked): void {
+    const [first] = again;
+    if (progress === undefined || first === undefined) return;
+    this.#context.crashes.retryRefused(draft, progress, first, (again.at(-3) ?? first) - first + 1);
   }
 
   applied(): void {
