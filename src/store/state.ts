@@ -330,10 +330,10 @@ export class ReplicatedState {
     if (topic === undefined || progress === undefined) return;
     // Wake waiting consumers, because changing a lease may unblock later messages of the same message group.
     if (isOrdered(topic.config.type) || progress.owners !== undefined) this.touched.add(topic);
-    if (command.kind === 'ack' || command.kind === 'ackRanges') progress.applyAck(command);
+    if (command.kind === 'changeInvisible') progress.applyChangeInvisible(command, this.generation);
     else if (command.kind === 'doubtLeases') progress.applyDoubt(command);
     else if (command.kind === 'recordCrash') progress.applyCrash(command);
-    else progress.applyChangeInvisible(command, this.generation);
+    else progress.applyAck(command);
     this.dirtyProgress.add(progress);
   }
 

@@ -108,7 +108,7 @@ interface Scenario extends Setup {
 }
 
 const supervised = test.macro(async (t, scenario: Scenario) => {
-  const { protocol, poison, jobs = 60, batch = 1 } = scenario;
+  const { protocol, poison, jobs, batch } = { jobs: 60, batch: 1, ...scenario };
   await using world = await open(scenario);
   const start = () => ({ request: protocol.request(randomUUID()), held: [] as Delivery[] });
   const workers = Array.from({ length: scenario.workers ?? 1 }, start);

@@ -158,10 +158,13 @@ function isEqual(a: Lease, b: Lease): boolean {
       a.clientId === b.clientId &&
       a.attemptId === b.attemptId &&
       a.operationId === b.operationId &&
-      a.crashes?.level === b.crashes?.level &&
-      a.crashes?.excused === b.crashes?.excused &&
-      a.crashes?.isCurrent === b.crashes?.isCurrent)
+      isSameRecord(a.crashes, b.crashes))
   );
+}
+
+function isSameRecord(a: CrashRecord | undefined, b: CrashRecord | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return a.level === b.level && a.excused === b.excused && a.isCurrent === b.isCurrent;
 }
 
 function encodeLease(lease: Lease, count: number): Buffer {

@@ -74,23 +74,21 @@ export class GiveBackProcessor {
   }
 
   #take(run: Run, request: GiveBackRequest, reply: Reply<readonly number[]>): void {
-    const { state, clock, format, crashes } = this.#context;
+    const { state, clock, format } = this.#context;
     const { topic, progress, handle, count } = run;
-    const { group, isUntouched = false, isByPolicy = false, error = '' } = request;
+    const { group, isUntouched, isByPolicy, error = '' } = request;
     this.#stalls.recordError(progress, error);
     const { offset, generation } = handle;
-    const lease = progress.leases.get(offset);
-    const isValid = lease !== undefined && isLive(lease, handle, clock());
     const hasDied = request.hasDied === true && format() >= dataFormats.crashes;
-    if (hasDied && isValid) crashes.record(lease);
-    const attempts = isValid ? usedAttempts(crashes.latest(lease)) : 1;
+    const attempts = this.#usedAttempts(run, hasDied);
     // If this was the last attempt, dead-letter the message now. Waiting for the lease to expire would lose the consumer's error
     // text.
     const isLast = count === 1 && error !== '' && attempts >= maxAttemptsOf(state, topic, group);
-    const invisibleMs = isByPolicy
-      ? policyDelayMs(this.#context, run, Math.max(1, attempts), request)
-      : request.invisibleMs;
-    const refund = isUntouched && !hasDied && format() >= dataFormats.releases ? 1 : 0;
+    const invisibleMs =
+      isByPolicy === true
+        ? policyDelayMs(this.#context, run, Math.max(1, attempts), request)
+        : request.invisibleMs;
+    const refund = isUntouched === true && !hasDied && format() >= dataFormats.releases ? 1 : 0;
     if (!isLast) return this.#log(run, { invisibleMs, refund }, reply);
     const message = {
       topic,
@@ -110,6 +108,15 @@ export class GiveBackProcessor {
     );
   }
 
+  /** Returns how many attempts the run's first message has used, after recording the crash if its consumer has died. */
+  #usedAttempts({ progress, handle }: Run, hasDied: boolean): number {
+    const { clock, crashes } = this.#context;
+    const lease = progress.leases.get(handle.offset);
+    if (lease === undefined || !isLive(lease, handle, clock())) return 1;
+    if (hasDied) crashes.record(lease);
+    return usedAttempts(crashes.latest(lease));
+  }
+
   #log(run: Run, terms: Terms, reply: Reply<readonly number[]>): void {
     const { topic, progress, count } = run;
     const lost: number[] = [];
@@ -118,7 +125,7 @@ export class GiveBackProcessor {
       mayProceed: (draft) => {
         const isSeen = isAsSeen(this.#context, { ...progress.ref, topic, progress, fromNext: progress.next });
         if (isSeen) this.#context.crashes.retryRefused(draft, progress, run.handle.offset, count);
- else reply(deadHandle);
+        else reply(deadHandle);
         return isSeen;
       },
       encode: (nowMs) => encodeAgain(run, { nowMs, ...terms }, lost),

@@ -108,7 +108,6 @@ export class Leader implements BrokerGroupLeader {
   readonly audit: AuditProcessor;
   readonly settingsSync: SettingsSync;
   readonly quotas: LeaderContext['quotas'];
-  readonly crashes: LeaderContext['crashes'];
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
   readonly consumerGroups: ConsumerGroupProcessor;
@@ -147,7 +146,6 @@ export class Leader implements BrokerGroupLeader {
     this.time = this.#context.time;
     this.settingsSync = this.#context.settingsSync;
     this.quotas = this.#context.quotas;
-    this.crashes = this.#context.crashes;
     const deletedLeases = new LeasesBelowFloor(this.#context);
     this.trims = new TrimProcessor(this.#context, (topic) => deletedLeases.scan(topic));
     this.sends = new SendProcessor(this.#context);
@@ -242,6 +240,9 @@ export class Leader implements BrokerGroupLeader {
     this.#wakeable = this.processors.filter((processor) => processor.wake !== undefined);
   }
 
+  get crashes(): LeaderContext['crashes'] {
+    return this.#context.crashes;
+  }
   get hasWork(): boolean {
     return this.#context.workQueue.hasWork;
   }

@@ -97,7 +97,13 @@ export class Crashes {
       const lease = leases.get(offset);
       const pending = lease && this.#pending.get(lease);
       if (pending?.crashes === undefined) continue;
-      const entries = [offset, end - offset, pending.generation, pending.crashes.level, pending.crashes.excused];
+      const entries = [
+        offset,
+        end - offset,
+        pending.generation,
+        pending.crashes.level,
+        pending.crashes.excused,
+      ];
       addRecord(draft, encodeCommand({ kind: 'recordCrash', ...ref, entries }));
     }
   }
@@ -119,6 +125,10 @@ export class Crashes {
         this.#pending.set(leases.get(at) ?? lease, replacement);
       return [offset, count, lease.generation, crashes.level, crashes.excused];
     });
-    this.#parts.workQueue.submit(fixedWork([{ kind: 'recordCrash', ...ref, entries }], ({ kind }) => { this.#wasRefused ||= kind !== 'done'; }));
+    this.#parts.workQueue.submit(
+      fixedWork([{ kind: 'recordCrash', ...ref, entries }], ({ kind }) => {
+        this.#wasRefused ||= kind !== 'done';
+      }),
+    );
   }
 }

@@ -105,13 +105,9 @@ export class SuspectIsolation {
     const hasTimedOut = previous?.hasEnded === false;
     const ofGroup = queue.topic.groups.get(queue.group)?.filter((one) => one !== undefined) ?? [progress];
     const sources = [...new Set([...ofGroup, ...holdingsOf(state, process).map((held) => held.progress)])];
-    // A topic's leaders take turns, or the suspect of one would keep dying beside the culprit of another.
-    const isInTurns = !hasTimedOut && level >= suspicion.repeated;
-    const turn = isInTurns ? (queue.topic.config.placement?.groups.indexOf(groupName) ?? 0) : 0;
+    const turn = hasTimedOut ? 0 : turnOf(queue, groupName, level);
     const held = this.#heldBy(process, sources);
-    // Thousands of messages may be `limited`, so a consumer that needs larger batches must not wait for each of them.
-    const needed = hasTimedOut ? 2 * held : (previous?.heldMax ?? 0);
-    const heldMax = turn > 0 ? 0 : Math.max(heldMaxOf(level), level === suspicion.limited ? needed : 0);
+    const heldMax = turn > 0 ? 0 : adaptedHeldMax(level, held, previous);
     const untilMs = clock() + isolationTimeoutMs(level) * Math.max(1, turn);
     this.#restrictions.set(process, { queue, queueId, heldMax, untilMs, sources, hasEnded: false });
     if (hasTimedOut) return Math.max(1, heldMax - held);
@@ -150,6 +146,17 @@ export class SuspectIsolation {
         if (poll.active && poll !== except && processOf(poll.request.clientId) === process) return true;
     return false;
   }
+}
+
+/** A topic's leaders take turns, or the suspect of one would keep dying beside the culprit of another. */
+function turnOf({ topic }: PollQueue, brokerGroup: string, level: number): number {
+  return level < suspicion.repeated ? 0 : (topic.config.placement?.groups.indexOf(brokerGroup) ?? 0);
+}
+
+/** Thousands of messages may be `limited`, so a consumer that needs larger batches must not wait for each of them. */
+function adaptedHeldMax(level: number, held: number, previous: Restriction | undefined): number {
+  if (level !== suspicion.limited || previous === undefined) return heldMaxOf(level);
+  return Math.max(heldMaxOf(level), previous.hasEnded ? previous.heldMax : 2 * held);
 }
 
 function serveFirst(queue: PollQueue, queueId: number): void {
