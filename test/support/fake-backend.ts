@@ -394,6 +394,9 @@ export class FakeBackend implements ClusterBackend {
     this.disconnected.push(clientId);
     return Promise.resolve(done(null));
   }
+  filterWarnings(): Promise<Outcome<readonly string[]>> {
+    return Promise.resolve(done([]));
+  }
   clientCutOff(clientId: string): void {
     this.cutOff.push(clientId);
   }
