@@ -8,6 +8,7 @@ import { everyGroupHas } from '../../model/setting-checks.ts';
 import { isMissing } from '../../gateway/forward/topic-places.ts';
 import { redirectBarriers } from '../../gateway/operations/barriers.ts';
 import { describeTopic } from '../../gateway/operations/topics.ts';
+import { formatGap } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { aliasesOf } from '../../model/queue-aliases.ts';
 import { isOrdered } from '../../model/topics.ts';
@@ -92,6 +93,8 @@ class Attempt {
     if (plan.topics.length !== source.frozen.length) throw interrupted('it has declined a new topic');
     await this.#sendRecords(plan, source.messages());
     await this.#sendRecords(plan, source.pendingMessages());
+    // The source's upgrade may have been finalized since the offer.
+    this.#checkFormat();
     const snapshot = source.seal(plan);
     for (const state of chunks(snapshot.items, Math.min(plan.stepBytes, stateStepBytes)))
       await this.#step(plan, { state });
@@ -116,7 +119,14 @@ class Attempt {
     return this.#source.leave();
   }
 
+  /** The state is transferred in the source's encoding, which a replica with an older release cannot apply. */
+  #checkFormat(): void {
+    const gap = formatGap(this.#context.backend.view, [this.#target], this.#source.format);
+    if (gap !== undefined) throw interrupted(gap);
+  }
+
   async #offer(continues: boolean): Promise<RelocationPlan> {
+    this.#checkFormat();
     const offer = this.#source.offer(this.#target, continues);
     if (!this.#source.isPlain(offer))
       valueOf(everyGroupHas(dataFormats.inheritedQueues, this.#context.backend.view));

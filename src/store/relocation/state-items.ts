@@ -82,14 +82,13 @@ export function encodeItems(
   };
 }
 
-/** Replaces each crash record with a refund of its excused attempts, because the target may have data format 7. */
 function encodeProgress(progress: QueueProgress, shiftMs: number): Buffer {
+  if (shiftMs === 0) return progress.encode(true);
   const copy = QueueProgress.decode(progress.encode(true));
   const shift = (ms: number): number => (ms === 0 ? 0 : Math.max(1, ms + shiftMs));
-  for (const [offset, { crashes, ...lease }] of progress.leases)
+  for (const [offset, lease] of progress.leases)
     copy.leases.set(offset, {
       ...lease,
-      attempt: lease.attempt - (crashes?.excused ?? 0),
       deadlineMs: shift(lease.deadlineMs),
       leasedAtMs: shift(lease.leasedAtMs),
     });

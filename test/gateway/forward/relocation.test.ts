@@ -61,6 +61,33 @@ test('a redriven message keeps its recipient, and moves only to data format 8', 
   t.deepEqual((await scene.target.store.readQueue(topic, 0, 0, 9)).map(hasRecipient), [false, true]);
 });
 
+test("a will's grace period waits for a target with the source's data format", async (t) => {
+  const scene = await Scene.open(t);
+  const { name, epoch } = await scene.connect('device', { will: will('gone') });
+  await scene.call(step, stepOf({ changes: [{ name, epoch, close: 'publishWill', willGraceMs: 5000 }] }));
+  scene.target.format = 7;
+  scene.groups.show();
+  await scene.round();
+  t.deepEqual(scene.hosts(), ['g0']);
+  t.regex(scene.source.session.relocationSource.problem, /"g1" does not use data format 8/);
+  scene.target.format = dataFormats.newest;
+  scene.groups.show();
+  await scene.round();
+  t.is(scene.target.store.state.sessions.get(topic, name)?.willGraceMs, 5000);
+  await scene.pass(5000);
+  t.deepEqual(await scene.bodies(), ['a', 'gone']);
+});
+
+test('a lease keeps its attempt number and its crash record', async (t) => {
+  const scene = await Scene.open(t);
+  await scene.call(receive, receiveRequest({ attemptId: 'first' }));
+  const leaseIn = ({ store }: Scene['source']) =>
+    store.state.topics.get(topic)?.progress('workers', 0)?.leases.get(0);
+  scene.source.session.crashes.record(leaseIn(scene.source) ?? t.fail('the lease is missing'));
+  await scene.round();
+  t.like(leaseIn(scene.target), { attempt: 1, crashes: { level: 1, excused: 1 } });
+});
+
 test('sessions keep their epochs, fields, wills and trimmed positions, and retained messages move', async (t) => {
   const scene = await Scene.open(t);
   const device = await scene.connect('device', { will: will('gone') });

@@ -60,11 +60,15 @@ export class RelocationSource {
     return this.#whole().length > 0 ? this.#context.relocation.target : this.parts.list()[0]?.target;
   }
 
+  get format(): number {
+    return this.#context.format();
+  }
+
   get frozenParts(): readonly TopicState[] {
     return this.#topics(this.frozen.map(({ name }) => name)).filter(isPart);
   }
 
-  /** Whether the offer moves only bound topics, which a broker group with data format 7 can accept. */
+  /** Whether the offer moves only bound topics, which data format 7 can already relocate. */
   isPlain({ topics }: RelocationOffer): boolean {
     const { state, relocation } = this.#context;
     return topics.every(
