@@ -118,12 +118,17 @@ test.serial(
     const [plain, audit] = [await connected(t, broker), await connected(t, broker)];
     await subscribe(plain, 'jobs/#');
     await subscribe(audit, '$share/audit/jobs/#');
+    const offline = await connected(t, broker, persistent);
+    offline.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 'jobs/#', qos: 1 }] });
+    await offline.next('suback');
+    await disconnect(offline);
     const larger = await member(t, broker);
     await disconnect(client);
     await broker.flotilla.admin.redrive({ group: sharedGroupName('mqtt', filter) });
     t.deepEqual(await take(larger), ['x'.repeat(500)]);
     await publish(broker, 'next');
     t.deepEqual([await take(plain), await take(audit)], [['next'], ['next']]);
+    t.deepEqual(await take(await connected(t, broker, persistent)), ['next']);
   },
 );
 
