@@ -307,3 +307,24 @@ test('a multi-group topic needs a second crash in isolation, and the newest mess
   t.deepEqual([excused(suspicion.isolated, 1, true), excused(suspicion.repeated, 1, true)], [[1], [0]]);
   t.deepEqual([excused(suspicion.highest, 2, false), excused(suspicion.highest, 2, true)], [[1], [0]]);
 });
+
+test('the leader scans each queue once when many consumers die together', async (t) => {
+  await using world = await open({ maxAttempts: 1, jobs: 40 });
+  const clientIds = Array.from({ length: 40 }, (_, i) => `worker ${i}`);
+  for (const clientId of clientIds) {
+    const request = receiveRequest({ clientId, attemptId: clientId, batchSize: 1 });
+    await world.value((reply) => world.session.receives.receive(request, reply));
+  }
+  let scans = 0;
+  for (const { leases } of progressOf(world)) {
+    const each = leases.each.bind(leases);
+    leases.each = (visit) => {
+      scans += 1;
+      each(visit);
+    };
+  }
+  for (const lease of leasesOf(progressOf(world))) world.session.crashes.record(lease);
+  t.is(scans, plain.queues);
+  await world.settle();
+  t.is(leasesOf(progressOf(world)).filter(({ crashes }) => crashes?.excused === 1).length, 40);
+});

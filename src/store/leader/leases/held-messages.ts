@@ -1,4 +1,5 @@
 import { clientIdOf, clientKey, userOf } from '../../../model/client-key.ts';
+import { groupBy } from '../../../model/group-by.ts';
 import { isHosted } from '../../consumers/lease-limits.ts';
 import { isHeld, runsOf, type LeaseRun } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
@@ -22,13 +23,19 @@ export function processOf(key: string): string {
   return clientKey(userOf(key), shared);
 }
 
+/** Caches each queue's runs by process until its leases change, because thousands of consumers can die together. */
+const indexes = new WeakMap<QueueProgress, { changes: number; runs: Map<string, Holding['runs']> }>();
+
 /** Returns the leases of the messages that a process has received and not settled, including expired leases. */
-export function runsHeldBy(process: string, { leases }: QueueProgress): Holding['runs'] {
-  const prefix = clientIdOf(process);
-  return runsOf(leases).filter(
-    ({ lease }) =>
-      isHeld(lease) && lease.clientId.startsWith(prefix) && processOf(lease.clientId) === process,
-  );
+export function runsHeldBy(process: string, progress: QueueProgress): Holding['runs'] {
+  const { leases } = progress;
+  let index = indexes.get(progress);
+  if (index?.changes !== leases.changes) {
+    const held = runsOf(leases).filter(({ lease }) => isHeld(lease));
+    index = { changes: leases.changes, runs: groupBy(held, ({ lease }) => processOf(lease.clientId)) };
+    indexes.set(progress, index);
+  }
+  return index.runs.get(process) ?? [];
 }
 
 /** Finds a process's messages in all topics and consumer groups. */

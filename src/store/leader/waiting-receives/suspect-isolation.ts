@@ -89,7 +89,7 @@ export class SuspectIsolation {
     const { clock, atLeaseLimit } = this.#context;
     if (clock() >= untilMs + keptMs) this.#restrictions.delete(process);
     if (hasEnded) return;
-    if (!this.#isReceiving(process) && this.#heldBy(process, sources) < heldMax) {
+    if (this.#heldBy(process, sources) < heldMax && !this.#isReceiving(process)) {
       restriction.hasEnded = true;
       restriction.untilMs = clock();
       serveFirst(queue, queueId);
