@@ -41,3 +41,12 @@ test('leases can be deleted while the table is iterated', (t) => {
   }
   t.deepEqual([visited, table.size], [140, 0]);
 });
+
+test('adding many leases below an existing one takes linear time', (t) => {
+  const table = new LeaseTable<object>();
+  table.set(1_000_000, {});
+  const before = process.cpuUsage();
+  for (let offset = 0; offset < 1_000_000; offset += 125) table.set(offset, {});
+  t.is([...table.keys()].indexOf(1_000_000), 8000);
+  t.true(process.cpuUsage(before).user < 1_000_000);
+});

@@ -14,12 +14,13 @@ interface Page<T> {
  * resizing.
  */
 export class LeaseTable<T extends object> implements Iterable<[number, T]> {
-  /** The pages that hold at least one lease, keyed by their first offset and in ascending order. */
+  /** The pages that hold at least one lease, keyed by their first offset. */
   #pages = new Map<number, Page<T>>();
   /** The most recently used page, which usually holds the next offset too. */
   #recent: Page<T> | undefined;
   /** An upper bound for the first offset of any page. */
   #highest = 0;
+  #isSorted = true;
   #size = 0;
   /** Counts the modifications, so that the leader can cache what it derives from the leases. */
   changes = 0;
@@ -73,12 +74,12 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
   }
 
   [Symbol.iterator](): IterableIterator<[number, T]> {
-    return new Slots(this.#pages.values(), (offset, lease) => [offset, lease]);
+    return new Slots(this.#sortedPages(), (offset, lease) => [offset, lease]);
   }
 
   /** Unlike the iterators, this allocates nothing per lease. */
   each(visit: (offset: number, lease: T) => void): void {
-    for (const { first, slots } of this.#pages.values())
+    for (const { first, slots } of this.#sortedPages())
       for (let slot = 0; slot < pageSlots; slot++) {
         const lease = slots[slot];
         if (lease !== undefined) visit(first + slot, lease);
@@ -86,11 +87,11 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
   }
 
   keys(): IterableIterator<number> {
-    return new Slots(this.#pages.values(), (offset) => offset);
+    return new Slots(this.#sortedPages(), (offset) => offset);
   }
 
   values(): IterableIterator<T> {
-    return new Slots(this.#pages.values(), (_offset, lease) => lease);
+    return new Slots(this.#sortedPages(), (_offset, lease) => lease);
   }
 
   #pageOf(offset: number): Page<T> | undefined {
@@ -120,9 +121,20 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
   #addPage(first: number): Page<T> {
     const page: Page<T> = { first, slots: emptySlots.slice(), used: 0 };
     this.#pages.set(first, page);
-    if (first < this.#highest) this.#pages = new Map([...this.#pages].toSorted(([a], [b]) => a - b));
-    this.#highest = first < this.#highest ? ([...this.#pages.keys()].at(-1) ?? first) : first;
+    if (first < this.#highest) this.#isSorted = false;
+    else this.#highest = first;
     return (this.#recent = page);
+  }
+
+  /** Sorts on demand, because one command can add thousands of pages out of order. */
+  #sortedPages(): MapIterator<Page<T>> {
+    if (!this.#isSorted) {
+      const sorted = [...this.#pages].toSorted(([a], [b]) => a - b);
+      this.#pages = new Map(sorted);
+      this.#highest = sorted.at(-1)?.[0] ?? 0;
+      this.#isSorted = true;
+    }
+    return this.#pages.values();
   }
 }
 
