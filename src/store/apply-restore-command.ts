@@ -39,4 +39,9 @@ function finish(state: State, topic: TopicState, command: FinishOffsetsCommand):
     (progress.finishedAhead ??= new FinishedRanges()).add(ranges[at] ?? 0, ranges[at + 1] ?? 0);
   progress.skipFinished();
   state.dirtyProgress.add(progress);
+  // These acknowledged messages look like skipped ones, so a new filter must no longer recover any.
+  const first = topic.progress(group, topic.firstQueue);
+  if (first?.filters === undefined || first.filters.startupEndMs === 0) return;
+  first.filters = { ...first.filters, startupEndMs: 0 };
+  state.dirtyProgress.add(first);
 }

@@ -7,7 +7,7 @@ import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { AccessTable } from './settings/access.ts';
 import { DeviceTable } from './devices/device-table.ts';
-import { applyOffsetsCommand } from './topics/apply-offsets-command.ts';
+import { applyOffsetsCommand, excludeFromRecovery } from './topics/apply-offsets-command.ts';
 import { applyRetentionCommand } from './topics/apply-retention-command.ts';
 import { applyTopicCommand } from './topics/apply-topic-command.ts';
 import { ArchiveTable } from './archive/archive-table.ts';
@@ -316,6 +316,7 @@ export class ReplicatedState {
   #switchToLeases({ topic, group }: LeaseCommand | FifoLeaseCommand): void {
     for (const progress of this.topics.get(topic)?.groups.get(group) ?? []) {
       if (progress === undefined) continue;
+      if (progress.mode !== 'leases') excludeFromRecovery(this, progress);
       progress.mode = 'leases';
       this.dirtyProgress.add(progress);
     }

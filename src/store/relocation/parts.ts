@@ -4,6 +4,7 @@ import { Reader, Writer } from '../../bytes/bytes.ts';
 import type { QueueAlias } from '../../model/queue-aliases.ts';
 import type { InheritCommand } from '../commands/relocations.ts';
 import { QueueProgress } from '../consumers/progress.ts';
+import { excludeFromRecovery } from '../topics/apply-offsets-command.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
 
@@ -74,6 +75,7 @@ export function activatePart(state: State, topic: TopicState, position: number):
     const moved = movedProgress(progress, alias, topic.baseOffset(alias.to));
     state.topics.restoreProgress(moved);
     state.dirtyProgress.add(moved);
+    excludeFromRecovery(state, moved);
   }
   state.topics.restore(topic);
   state.dirtyTopics.add(topic);

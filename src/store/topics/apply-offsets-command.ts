@@ -40,6 +40,22 @@ function setFilters(
   dirtyProgress.add(progress);
 }
 
+/** Records that the group's filters did not skip the queue's finished messages, so that a new filter does not recover them. */
+export function excludeFromRecovery(
+  { topics, dirtyProgress }: Omit<State, 'generation'>,
+  { ref, next }: QueueProgress,
+): void {
+  const topic = topics.get(ref.topic);
+  const first = topic?.progress(ref.group, topic.firstQueue);
+  if (topic === undefined || first?.filters === undefined) return;
+  const { filters } = first;
+  const from = topic.queueIds.map((queueId, at) =>
+    queueId === ref.queueId ? next : (filters.from[at] ?? 0),
+  );
+  first.filters = { ...filters, from };
+  dirtyProgress.add(first);
+}
+
 function recoverSkipped(state: State, topic: TopicState, command: RecoverSkippedCommand): void {
   const progress = topic.progress(command.group, command.queueId);
   if (progress?.mode !== 'leases') return;

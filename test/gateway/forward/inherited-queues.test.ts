@@ -239,3 +239,11 @@ test('a dry run lists every topic whose retained messages cannot move', async (t
   const lines = leftLines({ remains: await scene.call(describeRemains, { brokerGroup: 'g0' }), atMs: 0 });
   t.is(lines.filter((line) => /retention still keeps 1 message.*finalize-upgrade/.test(line)).length, 12);
 });
+
+test('a new filter does not recover the acknowledged messages of an inherited queue', async (t) => {
+  const scene = await open(t);
+  const request = receiveRequest({ clientId: 'mail', filter: { kind: 'tag', expression: 'e' } });
+  await scene.target.value((reply) => scene.target.session.receives.receive(request, reply));
+  await scene.round();
+  await expectMoved(t, scene);
+});

@@ -4,6 +4,7 @@ import type { GroupStatus } from '../../../src/model/groups.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
 import type { Delivery, PeekResult, ReceiveRequest } from '../../../src/store/api.ts';
 import { QueueProgress } from '../../../src/store/consumers/progress.ts';
+import { fixedWork } from '../../../src/store/leader/command-work.ts';
 import { bodyOf, receiveRequest, sendGroup, type MessageSpec, type World } from '../support.ts';
 import { ack, keys, open, start, tick } from './support.ts';
 import { withRecipient } from '../../../src/model/message/recipient.ts';
@@ -248,3 +249,29 @@ test("another group's redriven messages are neither recovered nor kept for a fil
     t.deepEqual([await work(world, 'e'), await lag(world), await work(world, 's')], ['', 0, '']);
   }
 });
+
+test('a filter does not expire while its consumer works on a long job', async (t) => {
+  await using world = await open();
+  await join(world, 'e', 's');
+  await send(world, 's1 s2');
+  const long = request('s', { attemptId: 'a', batchSize: 1, invisibleMs: 1.5 * defaultFilterExpiryMs });
+  await world.value((reply) => world.session.receives.receive(long, reply));
+  world.elect();
+  await work(world, 'e');
+  await pass(world, defaultFilterExpiryMs, 'e', 's');
+  t.deepEqual([await work(world, 'e'), await lag(world), problems(world)], ['', 2, '']);
+  await pass(world, defaultFilterExpiryMs / 2, 'e', 's');
+  t.is(await work(world, 's'), 's1 s2');
+});
+
+for (const command of [
+  { ...keys, queueId: 0, kind: 'setOffset', reason: 'commit', before: 0, offset: 1 },
+  { ...keys, queueId: 0, kind: 'finishOffsets', isClassic: false, ranges: [0, 1] },
+] as const)
+  test(`a new filter does not recover the messages that ${command.kind} has acknowledged`, async (t) => {
+    await using world = await open();
+    await receive(world, 'e');
+    await send(world, 's1 e1');
+    await world.value((reply) => world.session.sends.context.workQueue.submit(fixedWork([command], reply)));
+    t.deepEqual([await work(world, 'e'), await work(world, 's')], ['e1', '']);
+  });

@@ -4,13 +4,14 @@ import { messageGroupHash } from '../../../../model/message/record-fields.ts';
 import { isOrdered } from '../../../../model/topics.ts';
 import type { Command } from '../../../commands/commands.ts';
 import type { GroupFilters, Missed } from '../../../codecs/group-filters.ts';
+import { isHeld } from '../../../consumers/lease.ts';
 import { QueueProgress } from '../../../consumers/progress.ts';
 import { QueueReader } from '../../../queues/queue-reader.ts';
 import { minOffset } from '../../../sources.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { LeaderContext } from '../../context.ts';
 import { memberWindowOf } from '../selectors/selector-window.ts';
-import { matchesAny, without, type MemberFilter } from './members.ts';
+import { matchesAny, without, type MemberFilter, type Members } from './members.ts';
 import { isVisibleTo } from '../../../../model/message/recipient.ts';
 
 /** A scan yields to the event loop after this many messages. */
@@ -51,7 +52,9 @@ export class FilterChange {
   }
 
   /** Adds the new filters or, if there are none, removes the expired ones. */
-  async build(stored: readonly MemberFilter[], wanted: readonly MemberFilter[]): Promise<void> {
+  async build(stored: readonly MemberFilter[], members: Members): Promise<void> {
+    await this.#renewBusy(stored, members);
+    const wanted = members.filters;
     const old = this.#topic.filtersOf(this.#group);
     const added = without(wanted, stored);
     if (old === undefined) {
@@ -63,7 +66,8 @@ export class FilterChange {
       if (stored.every(({ matcher }) => matcher !== undefined))
         for (const progress of this.#queues) await this.#findSkipped(progress, old, { stored, added });
       this.#set([...stored, ...added], old);
-    } else {
+    } else if (wanted.length === stored.length) this.#set(stored, old);
+    else {
       for (const progress of this.#queues)
         await this.#skipUnwanted(progress, wanted, without(stored, wanted));
       // If the entry is full, the expired filters stay, so that another change continues the work.
@@ -95,6 +99,25 @@ export class FilterChange {
       count: (this.missed?.count ?? 0) + count,
       atMs: this.#nowMs,
     };
+  }
+
+  /** Renews each expired filter whose consumer still holds a message. A consumer sends no receives during a long job. */
+  async #renewBusy(stored: readonly MemberFilter[], members: Members): Promise<void> {
+    const wanted = members.filters;
+    const expired = without(stored, wanted);
+    if (expired.length === 0) return;
+    const [{ clients }, nowMs] = [this.#context, this.#nowMs];
+    for (const progress of this.#queues) {
+      const held: number[] = [];
+      progress.leases.each((offset, lease) => {
+        if (isHeld(lease) && clients.leaseEnd(lease) > nowMs) held.push(offset);
+      });
+      await this.#scan(progress, held, (_offset, record) => {
+        const filter = matchesAny(wanted, record) ? undefined : firstMatch(expired, record);
+        if (filter !== undefined) members.renew(filter);
+        return true;
+      });
+    }
   }
 
   /** Finds the finished messages that only the added filters match. They are recovered during startup, and reported later. */

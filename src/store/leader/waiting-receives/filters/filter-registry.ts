@@ -120,7 +120,7 @@ export class FilterRegistry {
     if (entry === undefined) return end(undefined);
     const change = new FilterChange(this.#context, topic, group, this.#soon);
     try {
-      await change.build(this.#storedOf(entry)?.filters ?? [], entry.members.filters);
+      await change.build(this.#storedOf(entry)?.filters ?? [], entry.members);
     } catch (error) {
       return end(unreadable(name, error));
     }

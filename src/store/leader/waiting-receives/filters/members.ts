@@ -62,6 +62,11 @@ export class Members {
     for (const use of absent) if ((use.absentMs += elapsedMs) >= expiryMs) this.#remove(use);
   }
 
+  /** Gives an expired filter another period, if the group has room for it. */
+  renew(filter: MemberFilter): void {
+    if (!this.#uses.has(filter.canonical) && fits([...this.filters, filter])) this.#add(filter);
+  }
+
   #add(filter: MemberFilter): Use | undefined {
     while (!fits([...this.filters, filter])) {
       const [oldest] = this.#absent().toSorted((a, b) => b.absentMs - a.absentMs);
