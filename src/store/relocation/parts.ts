@@ -4,7 +4,7 @@ import { Reader, Writer } from '../../bytes/bytes.ts';
 import type { QueueAlias } from '../../model/queue-aliases.ts';
 import type { InheritCommand } from '../commands/relocations.ts';
 import { QueueProgress } from '../consumers/progress.ts';
-import { excludeFromRecovery } from '../topics/apply-offsets-command.ts';
+import { excludeFromRecovery, setFilters } from '../topics/apply-offsets-command.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
 
@@ -75,6 +75,9 @@ export function activatePart(state: State, topic: TopicState, position: number):
     const moved = movedProgress(progress, alias, topic.baseOffset(alias.to));
     state.topics.restoreProgress(moved);
     state.dirtyProgress.add(moved);
+    // A stopped consumer group has not told this broker group its filters.
+    if (progress.filters !== undefined && topic.filtersOf(moved.ref.group) === undefined)
+      setFilters(state, topic, moved.ref.group, { ...progress.filters, from: [], startupEndMs: 0 });
     excludeFromRecovery(state, moved);
   }
   state.topics.restore(topic);

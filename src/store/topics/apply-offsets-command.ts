@@ -24,8 +24,8 @@ export function applyOffsetsCommand(state: State, command: OffsetsCommand): void
   if (command.kind === 'deleteOffsets') topics.deleteOffsets(topic, command.group);
 }
 
-function setFilters(
-  { topics, dirtyProgress }: State,
+export function setFilters(
+  { topics, dirtyProgress }: Omit<State, 'generation'>,
   topic: TopicState,
   group: string,
   value: GroupFilters,

@@ -247,3 +247,22 @@ test('a new filter does not recover the acknowledged messages of an inherited qu
   await scene.round();
   await expectMoved(t, scene);
 });
+
+test('the filters of a stopped consumer group move with its waiting messages', async (t) => {
+  const scene = new Scene(await openJoinedGroups(t, retained, 'g0', 'g1'));
+  const take = async (expression: string, world = scene.source): Promise<string[]> => {
+    const request = receiveRequest({ clientId: expression, filter: { kind: 'tag', expression } });
+    const got = await world.value<readonly Delivery[]>((reply) =>
+      world.session.receives.receive(request, reply),
+    );
+    return got.map(({ record }) => bodyOf(record));
+  };
+  await take('s');
+  await scene.call(send, sendGroup({ id: 'sms', tag: 's' }, { id: 'email', tag: 'e' }));
+  await take('e');
+  await scene.pass(600_000);
+  await moveTo(scene, 'g1');
+  await setMode(scene.groups, 'g0', 'leaving');
+  await scene.round();
+  t.deepEqual([await take('e', scene.target), await take('s', scene.target)], [['email'], ['sms']]);
+});
