@@ -1,8 +1,8 @@
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { chooseGeneration } from '../../src/cli/backup/choose-generation.ts';
-import { verifyDirectory } from '../../src/cli/backup/verify-directory.ts';
+import { chooseGeneration as choose } from '../../src/cli/backup/choose-generation.ts';
+import { verifyDirectory as verify } from '../../src/cli/backup/verify-directory.ts';
 import { listGenerations } from '../../src/commitlog/backup/generations.ts';
 import { updateBackup, type RotationOptions } from '../../src/commitlog/backup/rotation.ts';
 import { BoundaryStates } from '../../src/commitlog/floor/boundary-states.ts';
@@ -17,6 +17,21 @@ import { toIndex, toTerm } from '../../src/raft/core/types.ts';
 import { systemDisk, type Disk } from '../../src/runtime/disk.ts';
 import { draft, initialConfig, LogDriver, logOptions, onDisk, segmentBytes, tempDir } from './helpers.ts';
 import { flipLastBit, openFiles } from './queue-transfer.ts';
+
+/** Keeps the CLI's notes out of the test run's output. */
+function quiet<Args extends unknown[], Result>(run: (...args: Args) => Result): (...args: Args) => Result {
+  return (...args) => {
+    const write = process.stderr.write.bind(process.stderr);
+    process.stderr.write = () => true;
+    try {
+      return run(...args);
+    } finally {
+      process.stderr.write = write;
+    }
+  };
+}
+const chooseGeneration = quiet(choose);
+const verifyDirectory = quiet(verify);
 
 /** A broker group that serves the entries above `floor` up to `end`. Entry N fills a segment, and has the time 1,000,000 + N. */
 async function brokerGroup(t: ExecutionContext, term = 1) {

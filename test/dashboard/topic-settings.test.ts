@@ -73,7 +73,7 @@ test('the page shows the retention and the backlog limit, and the preview warns 
   const plan = await textOf('/change?retention=default&maxBacklogMessages=500');
   t.regex(wordsOf(plan), /Retention forever default .*up to 7 messages will expire/);
   t.deepEqual(plan.match(/(?<=type="hidden" )[^>]*/g), ['name="retention" value="default"']);
-  t.regex(await textOf('/change?retention=soon'), /is not a duration/);
+  t.regex(await textOf('/change?retention=soon'), /retention: .* is not a duration/);
 });
 
 test('the form accepts the values that the flags accept, and refuses the others', async (t) => {

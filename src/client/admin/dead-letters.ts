@@ -214,6 +214,11 @@ function addressOf(
 }
 
 function explained(error: unknown): never {
+  if (FlotillaError.is(error, 'MESSAGE_NOT_FOUND'))
+    throw new FlotillaError(error.code, error.message, {
+      cause: error,
+      next: 'list the pending dead letters with `flotilla dlq show GROUP`',
+    });
   if (!FlotillaError.is(error, 'UNSUPPORTED')) throw error;
   const text = 'a broker runs an older release, which cannot list or redrive single dead letters; upgrade it';
   throw new FlotillaError('UNSUPPORTED', text, { cause: error });

@@ -25,9 +25,10 @@ export function settingsInForm<T>(settings: readonly Setting<T>[], form: URLSear
     const value = parseValue(setting, Number.isSafeInteger(Number(text)) ? String(Number(text)) : text);
     const problem =
       value === undefined
-        ? `"${text}" is not ${expectation(setting)}`
-        : valueProblem(setting, value, setting.kind === 'period' ? 'a duration' : setting.flag);
-    if (problem !== undefined) throw new FlotillaError('INVALID_ARGUMENT', problem);
+        ? `${setting.flag}: "${text}" is not ${expectation(setting)}`
+        : valueProblem(setting, value);
+    if (problem !== undefined)
+      throw new FlotillaError('INVALID_ARGUMENT', problem, { next: 'go back, and correct that field' });
     return value;
   });
 }

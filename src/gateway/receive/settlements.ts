@@ -218,10 +218,10 @@ export class Settlements {
         { handle, count, invisibleMs: 0, isUntouched: true, hasDied: true },
         limits,
       );
-    const cause =
-      settlement === 'released'
-        ? { isUntouched: true }
-        : { isByPolicy: true, error: this.#policy.failedText, ...(this.hasDied && { hasDied: true }) };
+    const failure = this.hasDied
+      ? { error: 'the consumer died or lost its connection', hasDied: true }
+      : { error: this.#policy.failedText };
+    const cause = settlement === 'released' ? { isUntouched: true } : { isByPolicy: true, ...failure };
     return this.#subscription.giveBack({ handle, count, invisibleMs: 0, ...cause }, limits);
   }
 }

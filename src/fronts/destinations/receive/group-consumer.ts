@@ -46,7 +46,7 @@ export class GroupConsumer implements Consumer {
         onPaused: (failure) => {
           if (!isUnavailable(failure.code)) this.#fail(failure);
         },
-        failedText: 'the consumer rolled back, reported a failure, timed out or lost its connection',
+        failedText: 'the consumer rolled back, reported a failure or timed out',
         run: context.retry,
         afterFailure: () => 'stop',
         onSettlementsStopped: (failure) => this.#fail(failure),
