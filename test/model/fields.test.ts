@@ -15,8 +15,10 @@ function tagsOf(name: string): Record<string, number> {
 }
 
 test('the field table of a stored message matches the .proto file', (t) => {
-  const { classic, mqtt, jms, jmsGroup, ...standard } = fields.messageTag;
-  const numbers = [classic, mqtt, jms, jmsGroup, ...Object.values(standard)].map((tag) => tag >> 3);
+  const { classic, mqtt, jms, jmsGroup, recipient, ...standard } = fields.messageTag;
+  const numbers = [classic, mqtt, jms, jmsGroup, recipient, ...Object.values(standard)].map(
+    (tag) => tag >> 3,
+  );
   t.is(new Set(numbers).size, numbers.length);
   const tables = {
     'apache.rocketmq.v2.Message': standard,
