@@ -2,7 +2,7 @@ import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { chooseGeneration as choose } from '../../src/cli/backup/choose-generation.ts';
-import { verifyDirectory as verify } from '../../src/cli/backup/verify-directory.ts';
+import { verifyDirectory as verifyFiles } from '../../src/cli/backup/verify-directory.ts';
 import { listGenerations } from '../../src/commitlog/backup/generations.ts';
 import { updateBackup, type RotationOptions } from '../../src/commitlog/backup/rotation.ts';
 import { BoundaryStates } from '../../src/commitlog/floor/boundary-states.ts';
@@ -31,7 +31,7 @@ function quiet<Args extends unknown[], Result>(run: (...args: Args) => Result): 
   };
 }
 const chooseGeneration = quiet(choose);
-const verifyDirectory = quiet(verify);
+const verifyDirectory = quiet(verifyFiles);
 
 /** A broker group that serves the entries above `floor` up to `end`. Entry N fills a segment, and has the time 1,000,000 + N. */
 async function brokerGroup(t: ExecutionContext, term = 1) {
@@ -49,7 +49,13 @@ async function brokerGroup(t: ExecutionContext, term = 1) {
     floor: 0,
     end: 2,
     isComplete: true,
-    facts: { cluster: 'c', group: 'g0', segmentBytes, format: Number(dataFormats.newest), hasArchive: false },
+    facts: {
+      cluster: 'c',
+      group: 'g0',
+      segmentBytes,
+      format: dataFormats.newest as number,
+      hasArchive: false,
+    },
     beforeRead: (_index: number): void => undefined,
     describe(): Promise<LogExtent> {
       const [last, end] = [entries[group.floor - 1], group.floor * segmentBytes];

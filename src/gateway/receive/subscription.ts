@@ -283,7 +283,7 @@ export class Subscription {
   async filterWarning(callLimits: CallLimits): Promise<string | undefined> {
     const outcome = await this.#call(filterWarnings, this.#keys(), callLimits);
     const [first] = outcome.kind === 'done' ? outcome.value : [];
-    return first && `${first}; ${filterAdvice}`;
+    return first === undefined ? undefined : `${first}; ${filterAdvice}`;
   }
 
   /** Whether the topic delivers its messages in order. */

@@ -86,7 +86,8 @@ async function checkOutage(t: ExecutionContext, cluster: LocalCluster): Promise<
   );
   const amqp = rhea.create_container().connect(splitAddress(amqpAddress));
   t.teardown(() => {
-    amqp['set_reconnect'](false);
+    const setReconnect: unknown = amqp['set_reconnect'];
+    if (typeof setReconnect === 'function') Reflect.apply(setReconnect, amqp, [false]);
     amqp.close();
   });
   amqp.open_receiver('jobs');

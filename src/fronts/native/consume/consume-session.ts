@@ -142,7 +142,8 @@ export class ConsumeSession {
     this.#ticks += 1;
     if (this.#ticks % policyTicks === 0) this.#refreshPolicy(group);
     // The first tick can precede the first receive.
-    if (this.#ticks <= 2 || this.#ticks % policyTicks === 0) void this.#reportFilters(subscription);
+    if (this.#ticks <= 2 || this.#ticks % policyTicks === 0)
+      this.#reportFilters(subscription).catch(this.#deps.onInternalError);
   }
 
   /** Ends the stream gracefully, so that the client continues on another server. */

@@ -349,7 +349,7 @@ test('only a refusal that a later CONNECT can overcome is transient', (t) => {
   const codes = [...transient, 'UNAUTHORIZED', 'LIMIT_EXCEEDED', 'TOPIC_TYPE_MISMATCH'] as const;
   for (const translate of [connectProblem, holderProblem])
     t.deepEqual(
-      codes.filter((code) => translate(refused(code, '')).isTransient),
+      codes.filter((code) => translate(refused(code, '')).isTransient === true),
       [...transient],
     );
 });
