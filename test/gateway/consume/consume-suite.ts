@@ -207,7 +207,8 @@ test.serial('an idle stream sends keepalives and keeps its client alive', async 
 });
 
 test('a stream still gets a delivery that races with its half-close', async (t) => {
-  await using gateway = await startGateway();
+  // The feed waits only 200 ms for its last receive, so time must stand still.
+  await using gateway = await startGateway({ clock: new FakeClock() });
   gateway.backend.addTopic('orders', { queues: 1 });
   using stream = TestStream.open(gateway.client);
   await eventually(() => gateway.backend.parked === 1);
