@@ -102,10 +102,11 @@ test('the official producer sends to a priority topic, and consumers see the pri
     await producer.startup();
     await consumer.startup();
     await producer.send({ topic: 'alerts', body: Buffer.from('fire'), priority: 7 });
-    await t.throwsAsync(producer.send({ topic: 'alerts', body: Buffer.from('nothing') }));
+    await t.throwsAsync(producer.send({ topic: 'alerts', body: Buffer.from('fifo'), messageGroup: 'g' }));
     const [got, ...others] = await consumer.receive(10, 15_000);
     t.is(others.length, 0);
     t.is(got?.priority, 7);
+    await t.notThrowsAsync(producer.send({ topic: 'alerts', body: Buffer.from('no priority') }));
   } finally {
     await Promise.allSettled([producer.shutdown(), consumer.shutdown()]);
   }
