@@ -75,6 +75,8 @@ async function resetsOfProgress(
     run('group', 'reset', 'tags', '--topic', 'goods', ...args);
   const left = async (): Promise<number> =>
     (await run('consume', 'goods', '-g', 'tags', '--json')).stdout.split('\n').length - 1;
+  // Otherwise, a consumer without a filter could still get the message that the group's first filter has skipped.
+  t.like(await reset('--to', 'latest', '--yes'), { code: 0 });
   t.is((await reset('--to', 'earliest', '--dry-run', '-o', 'csv')).stdout, 'queue,before,after\n0,2,0\n');
   t.is(await left(), 0, 'a dry run changes nothing');
   const hour = await reset('--to', '1h', '--yes', '--json');
