@@ -97,12 +97,13 @@ test('server/delay: a delivery time 20 s ago delivers at once', async (t) => {
   const producer = await official().producer(endpoints, [topic]);
   const deliveryTimestamp = new Date(Date.now() - 20_000);
   const bodies = numbered(10);
-  const began = Date.now();
   for (const body of bodies)
     await official().send(producer, { topic, body: Buffer.from(body), deliveryTimestamp });
+  const sentMs = Date.now();
   const seen = await official().untilConsumed(consumer, bodies.length);
   t.deepEqual(bodiesOf(seen).sort(), bodies);
-  t.true(Math.max(...seen.map(({ atMs }) => atMs)) - began < 10_000);
+  const waitedMs = Math.max(...seen.map(({ atMs }) => atMs)) - sentMs;
+  t.true(waitedMs < 10_000, `delivered ${waitedMs} ms after the last send`);
 });
 
 test('server/delay: a delivery time more than 24 h ahead is a bad request', async (t) => {
