@@ -18,7 +18,7 @@ const lateReportMs = 5000;
 const inFlightMs = 1500;
 /** A client that has been silent for this long, or for half of a lease, is presumed dead when that lease expires. */
 const silentMaxMs = 30_000;
-/** How long a disconnected client is remembered. A longer lease that nobody has taken by then lasts until its deadline. */
+/** How long a disconnected client is remembered. After that, its remaining leases last until their deadlines. */
 const disconnectedKeptMs = 15 * 60_000;
 
 interface Client {

@@ -17,7 +17,7 @@ import { afterCrash, levelOf, suspicion, usedAttempts } from './suspicion.ts';
  * - A crash uses up a message's attempts only if the process held no other message. Isolation is therefore only needed for progress:
  *   if a timeout or a leader change interrupts it, the consumer crashes once more, but no bystander is charged.
  * - Each lease carries its message's `CrashRecord`, so a new leader continues the search.
- * - Recording a crash ends no lease. A consumer that was presumed dead can still settle the messages that nobody else has received.
+ * - Recording a crash ends no lease. A consumer that was presumed dead can still settle the messages that have not been redelivered.
  */
 
 interface Parts {
