@@ -21,7 +21,7 @@ const limits: Readonly<Record<string, number>> = {
   // An expired consumer group keeps its settings.
   'GroupTable.#configured': defaultLimits.maxConfiguredGroups,
   'SyncedRecords.#parts': partCount,
-  'QueueProgress.attempts': 64,
+  'ActiveState.attempts': 64,
   'LeaseTable.#recent.slots': 64,
   'LeaseTable.#pages[].slots': 64,
   'TailCache.#batches': 4096,

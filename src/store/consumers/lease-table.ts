@@ -1,6 +1,9 @@
 /** The number of consecutive offsets that one page covers. */
 const pageSlots = 64;
 
+/** All tables share this counter, so a cache also notices that a new table has replaced the old one. */
+let lastChange = 0;
+
 interface Page<T> {
   /** The offset of the first slot, a multiple of `pageSlots`. */
   readonly first: number;
@@ -22,7 +25,7 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
   #highest = 0;
   #isSorted = true;
   #size = 0;
-  /** Counts the modifications, so that the leader can cache what it derives from the leases. */
+  /** Identifies the latest modification, so that the leader can cache what it derives from the leases. */
   changes = 0;
 
   get size(): number {
@@ -70,7 +73,7 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
     this.#pages.clear();
     this.#recent = undefined;
     this.#size = 0;
-    this.changes += 1;
+    this.changes = ++lastChange;
   }
 
   [Symbol.iterator](): IterableIterator<[number, T]> {
@@ -112,7 +115,7 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
     }
     page.used += added;
     this.#size += added;
-    this.changes += 1;
+    this.changes = ++lastChange;
     if (page.used > 0) return;
     this.#pages.delete(first);
     this.#recent = undefined;

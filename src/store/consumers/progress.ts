@@ -72,21 +72,24 @@ const rememberedAttempts = 64;
 /** Sizes the buffer of a checkpoint, so that encoding thousands of leases does not grow it repeatedly. */
 const typicalLeaseBytes = 128;
 
+/** The part of a queue's progress that exists only while the queue has leases. */
+class ActiveState {
+  readonly leases = new LeaseTable<Lease>();
+  readonly attempts = new Map<string, number[]>();
+  waiting = 0;
+  skipped = 0;
+  nextExpiryMs = 0;
+}
+
+/** All idle queues read this state, and none modifies it. */
+const idle = new ActiveState();
+
 /** One consumer group's progress on one queue. */
 export class QueueProgress {
   readonly ref: QueueRef;
   next: number;
-  /** The leases by offset, in ascending order. */
-  readonly leases = new LeaseTable<Lease>();
-  /**
-   * Maps the `attemptId` of each recent receive request to the offsets that the request leased, so that a retry of the request
-   * gets the same messages. The offsets are a flat array of (first offset, count) pairs. The map is derived from the leases.
-   */
-  readonly attempts = new Map<string, number[]>();
-  /** The number of leases with attempt number 0, such as those of FIFO messages that wait behind an earlier message. */
-  waiting = 0;
-  /** How many of the waiting leases belong to messages that selective receives have skipped. */
-  skipped = 0;
+  /** Undefined while the queue has no leases, because a broker may hold hundreds of thousands of idle queues. */
+  #active: ActiveState | undefined;
   /** The owners of JMS message groups. It is undefined unless a sticky consumer has reached a grouped message. */
   owners: GroupOwners | undefined;
   /** The finished offsets above `next`, if any. Deliveries stop before them, and `next` skips them. */
@@ -95,11 +98,6 @@ export class QueueProgress {
   filters: GroupFilters | undefined;
   /** Changes whenever finished messages may have become unfinished, which invalidates the leader's caches. It is not stored. */
   rewinds = 0;
-  /**
-   * The earliest time at which a leased message may need redelivery. The leader does not scan the leases before this time, and
-   * recalculates the time on each scan.
-   */
-  nextExpiryMs = 0;
   /**
    * How the consumer group consumes the queue. gRPC consumers hold `leases`, and classic consumers commit `offsets`. `fenced` is
    * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset. `restored` is the fence
@@ -115,6 +113,51 @@ export class QueueProgress {
   constructor(ref: QueueRef, next: number) {
     this.ref = ref;
     this.next = next;
+  }
+
+  /** The leases by offset, in ascending order. Do not keep the table, because an idle queue replaces it. */
+  get leases(): LeaseTable<Lease> {
+    return (this.#active ?? idle).leases;
+  }
+
+  /**
+   * Maps the `attemptId` of each recent receive request to the offsets that the request leased, so that a retry of the request
+   * gets the same messages. The offsets are a flat array of (first offset, count) pairs. The map is derived from the leases.
+   */
+  get attempts(): ReadonlyMap<string, readonly number[]> {
+    return (this.#active ?? idle).attempts;
+  }
+
+  /** The number of leases with attempt number 0, such as those of FIFO messages that wait behind an earlier message. */
+  get waiting(): number {
+    return this.#active?.waiting ?? 0;
+  }
+
+  /** How many of the waiting leases belong to messages that selective receives have skipped. */
+  get skipped(): number {
+    return this.#active?.skipped ?? 0;
+  }
+
+  /**
+   * The earliest time at which a leased message may need redelivery, or infinity without leases. The leader does not scan the
+   * leases before this time, and recalculates the time on each scan.
+   */
+  get nextExpiryMs(): number {
+    return this.#active?.nextExpiryMs ?? Infinity;
+  }
+
+  set nextExpiryMs(atMs: number) {
+    if (this.#active !== undefined) this.#active.nextExpiryMs = atMs;
+  }
+
+  get #writable(): ActiveState {
+    return (this.#active ??= new ActiveState());
+  }
+
+  /** Sets the lease of messages in a progress that is being decoded or copied. */
+  restoreLease(offset: number, lease: Lease, count = 1): void {
+    if (lease.attempt === 0 && !this.leases.has(offset)) this.#countWaiting(lease, count);
+    this.#writable.leases.set(offset, lease, count);
   }
 
   /** The committed offset. Every message below it is acknowledged. */
@@ -189,11 +232,11 @@ export class QueueProgress {
       const offset = members[i] ?? 0;
       const lease = this.leases.get(offset);
       assert(lease?.messageGroup === noMessageGroup, 'message group of a message that is not new');
-      if (lease.attempt === 0) this.skipped -= 1;
+      if (lease.attempt === 0) this.#writable.skipped -= 1;
       const messageGroup = members[i + 1] ?? 0;
       if (shared?.messageGroup !== messageGroup || shared.attempt !== lease.attempt)
         shared = withGroup(lease, messageGroup);
-      this.leases.set(offset, shared);
+      this.#writable.leases.set(offset, shared);
     }
   }
 
@@ -225,10 +268,10 @@ export class QueueProgress {
         continue;
       }
       if (lease.attempt === 0) this.#countWaiting(lease, -1);
-      if (attempt === 0) this.waiting += 1;
+      if (attempt === 0) this.#writable.waiting += 1;
       if (attempt > 1) this.recentlyRedelivered += 1;
       last = inheriting(sharedGrant(attempt, lease.messageGroup), lease, last);
-      this.leases.set(offset, last);
+      this.#writable.leases.set(offset, last);
       addNumber(granted, offset);
     }
   }
@@ -240,20 +283,21 @@ export class QueueProgress {
         const lease = this.leases.get(offset);
         end = this.leases.runEnd(offset, first + count);
         if (lease?.generation !== generation) continue;
-        this.leases.delete(offset, end - offset);
+        this.#writable.leases.delete(offset, end - offset);
         this.recentlyConsumed += end - offset;
         if (lease.attempt === 0) this.#countWaiting(lease, offset - end);
         // The ack may have unblocked later messages of the same message group.
         if (lease.messageGroup !== noMessageGroup) this.nextExpiryMs = 0;
       }
     });
+    if (this.leases.size === 0) this.#active = undefined;
   }
 
   applyChangeInvisible(command: ChangeInvisibleCommand, generation: number): void {
     const lease = this.leases.get(command.offset);
     if (lease === undefined || lease.generation !== command.generation) return;
     const { offset, deadlineMs, operationId } = command;
-    this.leases.set(offset, { ...lease, generation, deadlineMs, autoRenew: false, operationId });
+    this.#writable.leases.set(offset, { ...lease, generation, deadlineMs, autoRenew: false, operationId });
     this.nextExpiryMs = Math.min(this.nextExpiryMs, command.deadlineMs);
   }
 
@@ -262,7 +306,7 @@ export class QueueProgress {
       const offset = entries[i] ?? 0;
       const lease = this.leases.get(offset);
       if (lease === undefined || lease.generation !== entries[i + 1]) continue;
-      this.leases.set(offset, { ...lease, doubtful: true });
+      this.#writable.leases.set(offset, { ...lease, doubtful: true });
       this.nextExpiryMs = Math.min(this.nextExpiryMs, lease.deadlineMs);
     }
   }
@@ -274,7 +318,11 @@ export class QueueProgress {
         const lease = this.leases.get(offset);
         end = this.leases.runEnd(offset, first + count);
         if (lease !== undefined && lease.generation === generation)
-          this.leases.set(offset, { ...lease, crashes: { level, excused, isCurrent: true } }, end - offset);
+          this.#writable.leases.set(
+            offset,
+            { ...lease, crashes: { level, excused, isCurrent: true } },
+            end - offset,
+          );
       }
     }
   }
@@ -295,10 +343,7 @@ export class QueueProgress {
     this.next = offset;
     this.skipFinished();
     if (reason === 'commit') this.idleMs = 0;
-    this.leases.clear();
-    this.attempts.clear();
-    this.waiting = 0;
-    this.skipped = 0;
+    this.#active = undefined;
     this.rewinds += 1;
   }
 
@@ -311,7 +356,7 @@ export class QueueProgress {
       operationId: '',
       messageGroup,
     };
-    this.leases.set(offset, lease);
+    this.#writable.leases.set(offset, lease);
     this.rewinds += 1;
     this.nextExpiryMs = 0;
   }
@@ -327,7 +372,7 @@ export class QueueProgress {
     for (const [i, offset] of offsets.entries()) {
       if (offset < first || offset >= this.next || this.leases.has(offset)) continue;
       const lease = grant(0, messageGroups[i] ?? noMessageGroup);
-      this.leases.set(offset, lease);
+      this.#writable.leases.set(offset, lease);
       this.#countWaiting(lease, 1);
     }
     this.rewinds += 1;
@@ -337,14 +382,15 @@ export class QueueProgress {
   #keepSkipped(ranges: readonly number[], grant: Grant): void {
     const lease = { ...grant(0, noMessageGroup), ...neverDelivered };
     const offsets = numbersOf(ranges);
-    for (const offset of offsets) this.leases.set(offset, lease);
+    for (const offset of offsets) this.#writable.leases.set(offset, lease);
     this.#countWaiting(lease, offsets.length);
     this.nextExpiryMs = 0;
   }
 
   #countWaiting({ leasedAtMs, messageGroup }: Lease, change: number): void {
-    this.waiting += change;
-    if (leasedAtMs === neverDelivered.leasedAtMs && messageGroup === noMessageGroup) this.skipped += change;
+    this.#writable.waiting += change;
+    if (leasedAtMs === neverDelivered.leasedAtMs && messageGroup === noMessageGroup)
+      this.#writable.skipped += change;
   }
 
   #leaseFresh(command: LeaseCommand, grant: Grant, granted: number[]): void {
@@ -355,7 +401,7 @@ export class QueueProgress {
       const count = command.fresh[i + 1] ?? 0;
       assert(first >= lowest && first + count <= command.next, 'lease outside of the offsets it consumes');
       lowest = first + count;
-      this.leases.set(first, lease, count);
+      this.#writable.leases.set(first, lease, count);
       if (count > 0) addNumber(granted, first, count);
     }
   }
@@ -374,19 +420,19 @@ export class QueueProgress {
       if (isGranted) addNumber(granted, offset);
       else {
         held.add(messageGroup);
-        this.waiting += 1;
+        this.#writable.waiting += 1;
       }
-      this.leases.set(offset, isGranted ? lease : { ...lease, ...neverDelivered });
+      this.#writable.leases.set(offset, isGranted ? lease : { ...lease, ...neverDelivered });
     }
   }
 
   #rememberAttempt(attemptId: string, offsets: number[]): void {
-    this.attempts.delete(attemptId);
+    this.#active?.attempts.delete(attemptId);
     if (offsets.length === 0) return;
-    this.attempts.set(attemptId, offsets);
+    this.#writable.attempts.set(attemptId, offsets);
     if (this.attempts.size <= rememberedAttempts) return;
     for (const oldest of this.attempts.keys()) {
-      this.attempts.delete(oldest);
+      this.#writable.attempts.delete(oldest);
       break;
     }
   }
@@ -415,8 +461,7 @@ export class QueueProgress {
     const progress = new QueueProgress(ref, reader.varint());
     for (let runs = reader.varint(); runs > 0; runs--) {
       const { offset, lease, count } = readLeaseRun(reader);
-      progress.leases.set(offset, lease, count);
-      if (lease.attempt === 0) progress.#countWaiting(lease, count);
+      progress.restoreLease(offset, lease, count);
     }
     const mode = reader.remaining > 0 ? reader.u8() : 0;
     progress.mode = pick(modes, mode % filtersFlag);
@@ -440,6 +485,6 @@ export class QueueProgress {
     const newest = [...found]
       .toSorted((a, b) => a[1].generation - b[1].generation)
       .slice(-rememberedAttempts);
-    for (const [attemptId, { offsets }] of newest) this.attempts.set(attemptId, offsets);
+    for (const [attemptId, { offsets }] of newest) this.#writable.attempts.set(attemptId, offsets);
   }
 }

@@ -113,7 +113,7 @@ function movedProgress(
     // A deadline that a consumer has changed may be a retry delay.
     const deadlineMs = lease.operationId === '' ? 0 : lease.deadlineMs;
     if (offset + shift >= base)
-      moved.leases.set(offset + shift, { ...lease, deadlineMs, autoRenew: false, attemptId: '' });
+      moved.restoreLease(offset + shift, { ...lease, deadlineMs, autoRenew: false, attemptId: '' });
   }
   // Decoding derives the counters from the leases.
   return QueueProgress.decode(moved.encode(true));

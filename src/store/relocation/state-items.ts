@@ -87,7 +87,7 @@ function encodeProgress(progress: QueueProgress, shiftMs: number): Buffer {
   const copy = QueueProgress.decode(progress.encode(true));
   const shift = (ms: number): number => (ms === 0 ? 0 : Math.max(1, ms + shiftMs));
   for (const [offset, lease] of progress.leases)
-    copy.leases.set(offset, {
+    copy.restoreLease(offset, {
       ...lease,
       deadlineMs: shift(lease.deadlineMs),
       leasedAtMs: shift(lease.leasedAtMs),
