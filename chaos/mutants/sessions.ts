@@ -11,8 +11,8 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a quota ignores the entries in flight',
     rule: 'S53',
     file: 'src/store/leader/quotas.ts',
-    old: 'stored.rows + added.rows',
-    new: 'stored.rows',
+    old: 'stored.of(user)[unit] + added.of(user)[unit]',
+    new: 'stored.of(user)[unit]',
   },
   {
     bug: '-',

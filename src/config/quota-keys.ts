@@ -1,55 +1,43 @@
 import { z } from 'zod';
 import {
   defaultQuotas,
-  quotaNouns,
-  quotaTables,
+  holderNouns,
+  quotaNames,
+  quotaSpecs,
+  shareName,
   userShare,
   type QuotaLimits,
-  type QuotaTable,
+  type QuotaName,
+  type ShareName,
 } from './quotas.ts';
 import { key, type Key } from './key.ts';
 
-const rows = z.coerce.number().int().min(1).max(10_000_000);
+type QuotaKeys = Record<`limits.${QuotaName}`, Key<number>> &
+  Record<`limits.${ShareName}`, Key<number | undefined>>;
 
-/** A broker lists all its topics in one registration, which must stay within `registrationLimits`. */
-const topicsMax = 250_000;
+const rowsMax = 10_000_000;
 
-function total(table: QuotaTable): Key<number> {
-  const about = `The maximum number of ${quotaNouns[table]} in the broker group.`;
-  return key(table === 'topics' ? rows.max(topicsMax) : rows, {
-    type: 'integer',
-    about,
-    fallback: String(defaultQuotas[table]),
-    scope: 'group',
-  });
+function keysOf(name: QuotaName): [string, Key<number | undefined>][] {
+  const { max, ceiling = rowsMax, noun, per } = quotaSpecs[name];
+  const rows = z.coerce.number().int().min(1);
+  const text = { type: 'integer', scope: 'group' } as const;
+  const total = `The maximum number of ${noun} in the broker group.`;
+  const share = `The part of \`limits.${name}\` that one ${holderNouns[per]} may take. The default is ${100 * userShare} % of it.`;
+  return [
+    [`limits.${name}`, key(rows.max(ceiling), { about: total, fallback: String(max), ...text })],
+    [
+      `limits.${shareName(name)}`,
+      key(rows.max(Math.max(ceiling, rowsMax)).optional(), { about: share, ...text }),
+    ],
+  ];
 }
 
-function perUser(table: QuotaTable): Key<number | undefined> {
-  const about = `The part of \`limits.${table}\` that one user may take. The default is ${100 * userShare} % of it.`;
-  return key(rows.optional(), { type: 'integer', about, scope: 'group' });
-}
+export const quotaKeys = Object.fromEntries(quotaNames.flatMap(keysOf)) as QuotaKeys;
 
-export const quotaKeys = {
-  'limits.topics': total('topics'),
-  'limits.topicsPerUser': perUser('topics'),
-  'limits.consumerGroups': total('consumerGroups'),
-  'limits.consumerGroupsPerUser': perUser('consumerGroups'),
-  'limits.sessions': total('sessions'),
-  'limits.sessionsPerUser': perUser('sessions'),
-  'limits.claims': total('claims'),
-  'limits.claimsPerUser': perUser('claims'),
-  'limits.retained': total('retained'),
-  'limits.retainedPerUser': perUser('retained'),
-  'limits.locks': total('locks'),
-  'limits.locksPerUser': perUser('locks'),
-};
-
-export function readQuotas(
-  values: Readonly<Record<keyof typeof quotaKeys, number | undefined>>,
-): QuotaLimits {
+export function readQuotas(values: Readonly<Record<keyof QuotaKeys, number | undefined>>): QuotaLimits {
   const limits = { ...defaultQuotas };
-  for (const table of quotaTables)
-    for (const name of [table, `${table}PerUser`] as const) {
+  for (const quota of quotaNames)
+    for (const name of [quota, shareName(quota)]) {
       const value = values[`limits.${name}`];
       if (value !== undefined) limits[name] = value;
     }

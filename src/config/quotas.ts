@@ -1,39 +1,69 @@
-/** The tables of a broker group that clients can grow (docs/flow-control.md). */
-export const quotaTables = ['topics', 'consumerGroups', 'sessions', 'claims', 'retained', 'locks'] as const;
-export type QuotaTable = (typeof quotaTables)[number];
+/** Who can share a table. Each name ends the configuration key of a share, as in `limits.sessionsPerUser`. */
+export const holderNouns = { User: 'user', Topic: 'topic', Group: 'consumer group' } as const;
 
-/** The maximum number of rows in each table, and the part of it that one user may own. */
+export interface QuotaSpec {
+  /** The default of `limits.NAME`. */
+  readonly max: number;
+  /** The highest value that the keys accept. @default 10,000,000 */
+  readonly ceiling?: number;
+  readonly per: keyof typeof holderNouns;
+  /** What the quota counts, in the plural. */
+  readonly noun: string;
+  /** What to do at the limit, apart from raising it. */
+  readonly advice: string;
+  /** OVERLOADED is for tables that drain by themselves, because clients retry it. */
+  readonly code: 'LIMIT_EXCEEDED' | 'OVERLOADED';
+}
+
+const stored = { max: 125_000, per: 'User', advice: 'delete unused ones', code: 'LIMIT_EXCEEDED' } as const;
+
+const specs = {
+  // A broker lists all its topics in one registration, which must stay within `registrationLimits`.
+  topics: { ...stored, noun: 'topics', ceiling: 250_000 },
+  consumerGroups: { ...stored, noun: 'consumer groups', max: 50_000 },
+  sessions: { ...stored, noun: 'MQTT sessions' },
+  claims: { ...stored, noun: 'AMQP and STOMP client ids, subscriptions and temporary destinations' },
+  retained: { ...stored, noun: 'retained messages' },
+  locks: { ...stored, noun: 'queue locks' },
+} as const satisfies Record<string, QuotaSpec>;
+
+export type QuotaName = keyof typeof specs;
+export type ShareName = { [Name in QuotaName]: `${Name}Per${(typeof specs)[Name]['per']}` }[QuotaName];
+
+/** The tables that the clients of a broker group share. Keys, refusals, metrics, findings and the reference derive from this list. */
+export const quotaSpecs: Readonly<Record<QuotaName, QuotaSpec>> = specs;
+export const quotaNames = Object.keys(specs) as readonly QuotaName[];
+
+export function shareName(name: QuotaName): ShareName {
+  return `${name}Per${specs[name].per}` as ShareName;
+}
+
+/** The maximum number of rows in each table, and the part of it that one holder may take. */
 export type QuotaLimits = Readonly<
-  Record<QuotaTable, number> & { [Table in QuotaTable as `${Table}PerUser`]?: number | undefined }
+  Record<QuotaName, number> & Partial<Record<ShareName, number | undefined>>
 >;
 
-export const defaultQuotas: QuotaLimits = {
-  topics: 125_000,
-  consumerGroups: 50_000,
-  sessions: 125_000,
-  claims: 125_000,
-  retained: 125_000,
-  locks: 125_000,
-};
-/** The part of a table that one user may fill by default. It is large, because a whole fleet often shares one user. */
+export const defaultQuotas = Object.fromEntries(
+  quotaNames.map((name): [string, number] => [name, specs[name].max]),
+) as QuotaLimits;
+
+/** The part of a table that one holder may fill by default. It is large, because a whole fleet often shares one user. */
 export const userShare = 0.8;
 
-export const quotaNouns: Readonly<Record<QuotaTable, string>> = {
-  topics: 'topics',
-  consumerGroups: 'consumer groups',
-  sessions: 'MQTT sessions',
-  claims: 'AMQP and STOMP client ids, subscriptions and temporary destinations',
-  retained: 'retained messages',
-  locks: 'queue locks',
-};
+export function shareLimit(limits: QuotaLimits, name: QuotaName): number {
+  return limits[shareName(name)] ?? Math.ceil(limits[name] * userShare);
+}
 
-export function perTable<T>(create: () => T): Record<QuotaTable, T> {
+/** The replicated tables whose rows record the user that owns them. */
+export type QuotaTable = 'topics' | 'consumerGroups' | 'sessions' | 'claims' | 'retained' | 'locks';
+
+export function perTable<T>(create: (table: QuotaTable) => T): Record<QuotaTable, T> {
   return {
-    topics: create(),
-    consumerGroups: create(),
-    sessions: create(),
-    claims: create(),
-    retained: create(),
-    locks: create(),
+    topics: create('topics'),
+    consumerGroups: create('consumerGroups'),
+    sessions: create('sessions'),
+    claims: create('claims'),
+    retained: create('retained'),
+    locks: create('locks'),
   };
 }

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
+import { defaultQuotas } from '../../src/config/quotas.ts';
 
 test('each table has a key for the broker group and a key per user', (t) => {
   const members = [{ name: 'a', clientAddress: '127.0.0.1:10911', peerAddress: '127.0.0.1:10912' }];
@@ -19,6 +20,7 @@ test('each table has a key for the broker group and a key per user', (t) => {
     'limits.locksPerUser=15',
   ];
   t.deepEqual(resolveBrokerConfig({ env: {}, flags, sets }).quotas, {
+    ...defaultQuotas,
     topics: 20,
     topicsPerUser: 10,
     consumerGroups: 21,

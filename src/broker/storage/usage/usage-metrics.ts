@@ -7,7 +7,7 @@ import type { Leader } from '../../../store/leader/leader.ts';
 import type { Store } from '../../../store/store.ts';
 import { ExpiringDeadLetters } from './expiring-dead-letters.ts';
 import type { UsageMonitor } from './usage-monitor.ts';
-import { quotaTables } from '../../../config/quotas.ts';
+import { quotaNames } from '../../../config/quotas.ts';
 
 interface UsageParts {
   readonly replica: {
@@ -42,13 +42,13 @@ export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: Us
   );
   metrics.observe('flotilla_dead_letters_expiring', () => expiring);
   metrics.observe('flotilla_quota_used_ratio', () =>
-    quotaTables.flatMap(
+    quotaNames.flatMap(
       (table) =>
         replica.leader?.quotas.ratios(table).map(([user, ratio]): Sample => [{ table, user }, ratio]) ?? [],
     ),
   );
   metrics.observe('flotilla_quota_refusals_total', () =>
-    quotaTables.map((table): Sample => [{ table }, replica.leader?.quotas.refusals[table] ?? 0]),
+    quotaNames.map((table): Sample => [{ table }, replica.leader?.quotas.refusals(table) ?? 0]),
   );
 }
 

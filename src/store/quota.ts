@@ -1,0 +1,107 @@
+import {
+  holderNouns,
+  quotaSpecs,
+  shareLimit,
+  shareName,
+  userShare,
+  type QuotaLimits,
+  type QuotaName,
+} from '../config/quotas.ts';
+import { refused, type Refusal } from '../errors/outcome.ts';
+
+/** Reports how much of a table is in use. A holder is a user, a topic or a consumer group, and '' is nobody. */
+export interface Meter {
+  total(): number;
+  of(holder: string): number;
+  holders(): Iterable<string>;
+}
+
+/** A meter for a table that does not count its rows by holder itself. */
+export class Counts implements Meter {
+  readonly #counts = new Map<string, number>();
+  #total = 0;
+
+  add(holder: string, amount: number): void {
+    const count = this.of(holder) + amount;
+    this.#total += amount;
+    if (count === 0) this.#counts.delete(holder);
+    else this.#counts.set(holder, count);
+  }
+
+  total(): number {
+    return this.#total;
+  }
+
+  of(holder: string): number {
+    return this.#counts.get(holder) ?? 0;
+  }
+
+  holders(): Iterable<string> {
+    return this.#counts.keys();
+  }
+}
+
+/** The use of a whole table, if `holder` is '', or of one holder's share. */
+export interface QuotaUse {
+  readonly name: QuotaName;
+  readonly holder: string;
+  readonly ratio: number;
+}
+
+/** Limits a shared table, in total and for each holder, so that one holder cannot use it up (S53). */
+export class Quota {
+  readonly name: QuotaName;
+  readonly max: number;
+  readonly maxPerHolder: number;
+  refusals = 0;
+  readonly #meter: Meter;
+  readonly #noun: string;
+
+  /** @param bytes for a meter of bytes, their limit at the default number of rows. It grows with a higher limit on the rows. */
+  constructor(name: QuotaName, limits: QuotaLimits, meter: Meter, bytes?: number) {
+    const { max, noun } = quotaSpecs[name];
+    const scaled = (rows: number, least: number): number =>
+      bytes === undefined ? rows : Math.floor(bytes * Math.max(least, rows / max));
+    this.name = name;
+    this.max = scaled(limits[name], 1);
+    this.maxPerHolder = scaled(shareLimit(limits, name), userShare);
+    this.#meter = meter;
+    this.#noun = bytes === undefined ? noun : `bytes of ${noun}`;
+  }
+
+  /** Returns how much the holder may still add. */
+  room(holder: string): number {
+    return Math.max(0, Math.min(this.#shareRoom(holder), this.max - this.#meter.total()));
+  }
+
+  /** Returns and counts a refusal if the table or the holder's share has no room. What does not grow always fits. */
+  refusal(holder: string, growth = 1): Refusal | undefined {
+    if (growth <= this.room(holder)) return undefined;
+    this.refusals += 1;
+    const { per, advice, code } = quotaSpecs[this.name];
+    const [who, max, key] =
+      growth > this.#shareRoom(holder)
+        ? [`${holderNouns[per]} ${holder}`, this.maxPerHolder, shareName(this.name)]
+        : ['the broker group', this.max, this.name];
+    return refused(
+      code,
+      `${who} has reached its maximum of ${max} ${this.#noun}; ${advice}, or raise limits.${key}`,
+    );
+  }
+
+  /** Returns the use of the table, followed by that of its largest holder. */
+  uses(): QuotaUse[] {
+    const { name } = this;
+    let [holder, most] = ['', 0];
+    for (const one of this.#meter.holders()) {
+      const used = one === '' ? 0 : this.#meter.of(one);
+      if (used > most) [holder, most] = [one, used];
+    }
+    const whole = { name, holder: '', ratio: this.#meter.total() / this.max };
+    return holder === '' ? [whole] : [whole, { name, holder, ratio: most / this.maxPerHolder }];
+  }
+
+  #shareRoom(holder: string): number {
+    return holder === '' ? Infinity : this.maxPerHolder - this.#meter.of(holder);
+  }
+}
