@@ -229,7 +229,6 @@ export const generalSections = [
       [
         store,
         {
-          maxOpenTransactions: 'Open transactions per broker group',
           maxChecks: 'Checks before a transaction expires',
           maxTransactionAgeMs: 'Age at which a transaction expires, unless you change `transactions.maxAge`',
         },

@@ -25,6 +25,13 @@ const specs = {
   claims: { ...stored, noun: 'AMQP and STOMP client ids, subscriptions and temporary destinations' },
   retained: { ...stored, noun: 'retained messages' },
   locks: { ...stored, noun: 'queue locks' },
+  transactions: {
+    max: 327_680,
+    per: 'Topic',
+    noun: 'open transactions',
+    advice: 'make the producers end their transactions',
+    code: 'OVERLOADED',
+  },
 } as const satisfies Record<string, QuotaSpec>;
 
 export type QuotaName = keyof typeof specs;

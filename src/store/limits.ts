@@ -40,8 +40,6 @@ export interface StoreLimits {
   readonly maxWaitingReads: number;
   /** The maximum number of pending delayed messages. Each uses 64 bytes of memory. @default 1,048,576 */
   readonly maxPendingDelays: number;
-  /** The maximum number of open transactions. Each uses 76 bytes of memory. @default 262,144 */
-  readonly maxOpenTransactions: number;
   /**
    * The time from the start of a transaction until the broker first asks a producer for the outcome. A message can override this
    * time.
@@ -99,7 +97,6 @@ export const defaultLimits: StoreLimits = {
   maxParkedPolls: 10_000,
   maxWaitingReads: 10_000,
   maxPendingDelays: 1 << 20,
-  maxOpenTransactions: 1 << 18,
   firstCheckMs: 6000,
   checkIntervalMs: 30_000,
   maxChecks: 15,

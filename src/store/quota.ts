@@ -76,7 +76,17 @@ export class Quota {
 
   /** Returns and counts a refusal if the table or the holder's share has no room. What does not grow always fits. */
   refusal(holder: string, growth = 1): Refusal | undefined {
-    if (growth <= this.room(holder)) return undefined;
+    return growth <= this.room(holder) ? undefined : this.#refuse(holder, growth);
+  }
+
+  /** Like `refusal`, but for a request that the meter already includes. */
+  excess(holder: string): Refusal | undefined {
+    return this.#shareRoom(holder) < 0 || this.#meter.total() > this.max
+      ? this.#refuse(holder, 0)
+      : undefined;
+  }
+
+  #refuse(holder: string, growth: number): Refusal {
     this.refusals += 1;
     const { per, advice, code } = quotaSpecs[this.name];
     const [who, max, key] =

@@ -74,6 +74,9 @@ export class PendingMessages {
   bytesOf(topic: string): number {
     return this.#topicBytes[this.#nameNumbers.get(topic) ?? -1] ?? 0;
   }
+  topics(): Iterable<string> {
+    return this.#nameNumbers.keys();
+  }
   countOf(topic: string): number {
     return this.#counts[this.#nameNumbers.get(topic) ?? -1] ?? 0;
   }

@@ -24,6 +24,7 @@ import {
 import { messageView } from '../../../src/model/message/message-record.ts';
 import type { TopicStatus } from '../../../src/model/topics.ts';
 import { dumpState } from '../state-dump.ts';
+import { defaultQuotas } from '../../../src/config/quotas.ts';
 
 const receivePayments = receiveRequest({ topic: payments.name });
 
@@ -171,13 +172,16 @@ test('a retried send is one transaction: while it is open, and after commit or r
 });
 
 test('open transactions are bounded, whole requests only', async (t) => {
-  await using world = await transactionWorld({ maxOpenTransactions: 2 });
+  await using world = await transactionWorld({
+    quotas: { ...defaultQuotas, transactions: 2, transactionsPerTopic: 3 },
+  });
   await sendHalf(world, 'a');
   const two = sendGroup(...['b', 'c'].map((id) => ({ id, topic: payments.name, type: 4 })));
   t.like(await world.request((reply) => world.session.sends.send(two, reply)), {
     kind: 'refused',
     code: 'OVERLOADED',
-    message: 'the broker group has reached its maximum of 2 open transactions',
+    message:
+      'the broker group has reached its maximum of 2 open transactions; make the producers end their transactions, or raise limits.transactions',
   });
   await sendHalf(world, 'b');
   t.like(await world.request((reply) => world.session.sends.send(halfGroup('c'), reply)), {
@@ -186,6 +190,21 @@ test('open transactions are bounded, whole requests only', async (t) => {
   await end(world, 'a', 'rollback');
   await sendHalf(world, 'c');
   t.is(world.store.state.transactions.messages.size, 2);
+});
+
+test('one topic cannot take all open transactions, even with sends in flight', async (t) => {
+  await using world = await transactionWorld({ quotas: { ...defaultQuotas, transactions: 5 } });
+  await world.value((reply) => world.session.topics.create({ ...payments, name: 'refunds' }, reply));
+  const outcomes: string[] = [];
+  for (const id of 'abcde')
+    world.session.sends.send(halfGroup(id), (one) => outcomes.push(one.kind === 'done' ? '' : one.message));
+  const other = sendGroup({ id: 'f', topic: 'refunds', type: 4 });
+  await world.value((reply) => world.session.sends.send(other, reply));
+  t.regex(outcomes.join(''), /^topic payments .* 4 open transactions; .* limits.transactionsPerTopic$/);
+  t.deepEqual(world.session.quotas.ratios('transactions'), [
+    ['', 1],
+    ['payments', 1],
+  ]);
 });
 
 test('an open transaction is rewritten to the end of the log before its segment is deleted', async (t) => {

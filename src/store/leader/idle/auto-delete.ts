@@ -71,11 +71,11 @@ export class AutoDelete {
     this.#tableVersion = state.topics.version;
   }
 
-  /** A delayed message of an atomic commit is not attributed to its topic until it is applied, so any such message defers the deletion. */
+  /** A delayed message of an atomic commit does not count as a use of its topic until it is applied, so it defers the deletion. */
   #mayDelete(topic: TopicState, draft: DraftBuilder): boolean {
     return (
       this.#isDue(topic) &&
-      this.#parts.sends.pendingInFlight.DELAY === 0 &&
+      this.#parts.sends.pendingInFlight.DELAY.of(topic.config.name) === 0 &&
       commandsInFlight(this.#context, draft, topic).length === 0
     );
   }

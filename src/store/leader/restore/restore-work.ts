@@ -65,7 +65,7 @@ export class RestoreWork implements Work {
   emit(draft: DraftBuilder): boolean {
     const { target, after, commands } = this.#write;
     const topic = this.#sends.topic(target);
-    const refusal = this.#refusal();
+    const refusal = this.#refusal(target);
     if (refusal !== undefined || topic === undefined || topic.restore !== after) {
       this.#reply(
         refusal ?? refused('CHANGE_REFUSED', `topic ${target} was deleted or moved during its restore`),
@@ -81,7 +81,7 @@ export class RestoreWork implements Work {
     return true;
   }
 
-  #refusal(): Outcome<never> | undefined {
+  #refusal(target: string): Outcome<never> | undefined {
     const sends = this.#sends;
     const { state, groupName, limits } = sends.context;
     if (state.brokerGroups.isReadOnly) return readOnly(groupName);
@@ -89,8 +89,8 @@ export class RestoreWork implements Work {
     return (
       sends.refusal() ??
       tooLarge({ length: this.bytes }, limits.maxEntryBytes) ??
-      (kinds.has(recordKind.delayed) ? sends.tooMany('DELAY') : undefined) ??
-      (kinds.has(recordKind.half) ? sends.tooMany('TRANSACTION') : undefined)
+      (kinds.has(recordKind.delayed) ? sends.tooMany('DELAY', target) : undefined) ??
+      (kinds.has(recordKind.half) ? sends.tooMany('TRANSACTION', target) : undefined)
     );
   }
 

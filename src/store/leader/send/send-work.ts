@@ -23,11 +23,12 @@ import {
   type DedupState,
   type PendingType,
 } from './dedup.ts';
+import type { Counts } from '../../quota.ts';
 
 /** The part of the send processor that a `SendWork` uses. */
 export interface SendHost extends DedupState {
   /** How many delayed messages and how many transactional messages are in log entries that have not been applied yet. */
-  readonly pendingInFlight: Record<PendingType, number>;
+  readonly pendingInFlight: Record<PendingType, Counts>;
   readonly redirected: RedirectedSends;
   /** Returns the response for a producer's send that does not fit in the work queue. */
   readonly onFull: (request: SendRequest) => Outcome<never>;
@@ -48,10 +49,10 @@ export interface SendHost extends DedupState {
   topic(name: string): TopicState | undefined;
   tail(topic: TopicState): Tail;
   /**
-   * Returns a refusal if the broker group holds more delayed messages or open transactions (depending on `type`) than its limit
+   * Returns a refusal if the broker group or the topic holds more delayed messages or open transactions (depending on `type`) than its limit
    * allows.
    */
-  tooMany(type: PendingType): Outcome<never> | undefined;
+  tooMany(type: PendingType, topic: string): Outcome<never> | undefined;
 }
 
 /**
@@ -171,7 +172,8 @@ export class SendWork implements Work {
 
   #tooMany(): Outcome<never> | undefined {
     for (const type of pendingTypes) {
-      const tooMany = this.#pending[type] > 0 ? this.#processor.tooMany(type) : undefined;
+      const tooMany =
+        this.#pending[type] > 0 ? this.#processor.tooMany(type, this.#request.topic) : undefined;
       if (tooMany === undefined) continue;
       this.#processor.context.refusals.count(type === 'DELAY' ? 'delayed' : 'transactions');
       return tooMany;
@@ -255,7 +257,7 @@ export class SendWork implements Work {
     this.#queueIds.push(notInQueue);
     this.#queueOffsets.push(0);
     this.#pending[type] += 1;
-    this.#processor.pendingInFlight[type] += 1;
+    this.#processor.pendingInFlight[type].add(topic, 1);
     return true;
   }
 
@@ -291,7 +293,9 @@ export class SendWork implements Work {
   }
 
   #releasePending(): void {
-    for (const type of pendingTypes) this.#processor.pendingInFlight[type] -= this.#pending[type];
+    for (const type of pendingTypes)
+      if (this.#pending[type] > 0)
+        this.#processor.pendingInFlight[type].add(this.#request.topic, -this.#pending[type]);
   }
 
   undo(): void {

@@ -29,6 +29,7 @@ import { BacklogLimit } from '../backlogs/backlog-limit.ts';
 import { Isolation } from '../backlogs/isolation.ts';
 import { hasBacklogLimit } from '../backlogs/reader-backlogs.ts';
 import { PendingSends } from './pending-sends.ts';
+import { Counts, type Meter, type Quota } from '../../quota.ts';
 
 const maxIdsInFlight = 1 << 22;
 
@@ -45,17 +46,19 @@ export class SendProcessor implements SendHost {
   readonly pending = new PendingSends();
   /** The topics with a deletion in flight. None of their messages may follow the deletion in the log. */
   readonly deleting: Set<string>;
-  readonly pendingInFlight = { DELAY: 0, TRANSACTION: 0 };
+  readonly pendingInFlight = { DELAY: new Counts(), TRANSACTION: new Counts() };
   onFull: (request: SendRequest) => Outcome<never> = ({ topic }) => writeQueueFull(topic);
   onTopicDeleted: (name: string) => void = () => undefined;
   readonly #tails = new Map<string, Tail>();
   readonly #slowed: SlowedSends;
+  readonly #transactions: Quota;
 
   constructor(context: LeaderContext) {
     this.context = context;
     this.redirected = new RedirectedSends(context.clock);
     this.isolation = new Isolation(context);
     this.deleting = context.deleting.topics;
+    this.#transactions = context.quotas.track('transactions', this.#meter('TRANSACTION'));
     this.#slowed = new SlowedSends({
       clock: context.clock,
       take: ({ request, reply, redirectedBefore }) => this.#take(request, reply, redirectedBefore, true),
@@ -206,11 +209,20 @@ export class SendProcessor implements SendHost {
     return this.deleting.has(name) || relocations.isFenced(name) ? undefined : topics.get(name);
   }
 
-  tooMany(type: PendingType): Outcome<never> | undefined {
-    const { limits } = this.context;
-    const most = type === 'DELAY' ? limits.maxPendingDelays : limits.maxOpenTransactions;
-    const pending = this.pendingOf(type).size + this.pendingInFlight[type];
+  tooMany(type: PendingType, topic: string): Outcome<never> | undefined {
+    if (type === 'TRANSACTION') return this.#transactions.excess(topic);
+    const most = this.context.limits.maxPendingDelays;
+    const pending = this.pendingOf(type).size + this.pendingInFlight[type].total();
     return pending > most ? tooManyPending(type, most) : undefined;
+  }
+
+  #meter(type: PendingType): Meter {
+    const [stored, inFlight] = [this.pendingOf(type), this.pendingInFlight[type]];
+    return {
+      total: () => stored.size + inFlight.total(),
+      of: (topic) => stored.countOf(topic) + inFlight.of(topic),
+      holders: () => stored.topics(),
+    };
   }
 
   pendingOf(type: PendingType): PendingMessages {
