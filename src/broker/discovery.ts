@@ -73,7 +73,10 @@ export function startDiscovery(
         ...node.soft,
         member: replica.membership === 'voter' || replica.membership === 'learner',
         members: node.config.members.map(({ id }) => id),
-        topics: store.topics,
+        // During a relocation, `store.topics` copies all topics.
+        get topics() {
+          return store.topics;
+        },
         topicsVersion: store.topicsVersion,
         format: node.format,
         brokerGroups: store.state.brokerGroups.names,
@@ -85,6 +88,7 @@ export function startDiscovery(
     }),
   );
   const changes = node.soft$.subscribe(() => registrar.changed());
+  changes.add(store.topicChanges$.subscribe((delta) => registrar.changeTopics(delta)));
   changes.add(
     config$.subscribe(({ namesrv }) => {
       registrar.setAddresses(namesrv);

@@ -204,7 +204,7 @@ export class Store implements AsyncDisposable {
   #trackTopics(): void {
     this.#changedTopics.clear();
     this.#publishedVersion = this.topicsVersion;
-    this.#state.topics.onChanged = (name) => void this.#changedTopics.add(name);
+    this.#state.topics.changeListeners.add((name) => void this.#changedTopics.add(name));
   }
 
   /** Applies the next committed log entry synchronously. */

@@ -9,6 +9,7 @@ import { repairFrontTopic } from '../front-topics.ts';
 import { callLimits, type ReconcilerContext } from './context.ts';
 import { inParallel } from '../../lifecycle/in-parallel.ts';
 import type { PlacedTopic } from '../../store/leader/host.ts';
+import { UnsettledTopics } from './unsettled-topics.ts';
 
 /** How long a new broker group must have had a leader without interruption before it is assigned slices of existing topics. */
 export const steadyMs = 60_000;
@@ -50,10 +51,12 @@ export class PlacementReconciler {
    * group has no leader, so the map shows how long each broker group has been continuously available.
    */
   readonly #ledSinceMs = new Map<string, number>();
+  readonly #unsettled: UnsettledTopics;
 
   constructor(context: ReconcilerContext) {
     this.#context = context;
     this.#leader = context.leader;
+    this.#unsettled = new UnsettledTopics(context);
   }
 
   start(): void {
@@ -71,13 +74,25 @@ export class PlacementReconciler {
     await inParallel(this.#leader.placements.spreadFrontTopics(), topicsAtOnce, (config) =>
       repairFrontTopic(this.#context, config),
     );
-    await this.#fetch();
-    await this.#deliverMissed();
+    const names = await this.#findUnsettled();
+    await this.#fetch(names);
+    await this.#deliverMissed(names);
     const situation = this.#situation();
-    await inParallel(this.#leader.placements.due(situation), topicsAtOnce, (config) =>
+    await inParallel(this.#leader.placements.due(situation, names), topicsAtOnce, (config) =>
       this.#redistribute(config, situation),
     );
     return everyMs;
+  }
+
+  #findUnsettled(): Promise<readonly string[]> {
+    const { placements } = this.#leader;
+    const [situation, shown] = [this.#situation(), this.#shown()];
+    return this.#unsettled.find(
+      situation,
+      (name) =>
+        placements.isMisplaced(name, situation) ||
+        [...placements.missed(shown, [name]), ...this.#lacking(name)].length > 0,
+    );
   }
 
   /**
@@ -86,27 +101,36 @@ export class PlacementReconciler {
    * `consumers` list is safe, because consumer groups start at the first message of a topic's new queues, and retention keeps
    * those queues until the move is complete.
    */
-  async #fetch(): Promise<void> {
+  async #fetch(names: readonly string[]): Promise<void> {
+    for (const name of names)
+      for (const config of this.#lacking(name))
+        await new Promise<void>((resolve) =>
+          this.#leader.placements.take({ config, consumers: [] }, () => resolve()),
+        );
+  }
+
+  *#lacking(name: string): Iterable<TopicConfig> {
     const { groups } = this.#context.backend.view;
-    const led = new Set(groups.filter(hasLeader).map(({ name }) => name));
-    for (const { topics } of groups)
-      for (const config of topics.values()) {
-        const { placement } = config;
-        if (placement === undefined || led.has(homeOf(placement))) continue;
-        if (this.#leader.placements.lacks(config.name, placement))
-          await new Promise<void>((resolve) =>
-            this.#leader.placements.take({ config, consumers: [] }, () => resolve()),
-          );
-      }
+    for (const { topics } of groups) {
+      const config = topics.get(name);
+      if (config?.placement === undefined) continue;
+      const home = homeOf(config.placement);
+      if (groups.some((group) => group.name === home && hasLeader(group))) continue;
+      if (this.#leader.placements.lacks(name, config.placement)) yield config;
+    }
+  }
+
+  /** Returns the topics that each broker group reports. */
+  #shown(): ReadonlyMap<string, ReadonlyMap<string, TopicConfig>> {
+    return new Map(this.#context.backend.view.groups.map(({ name, topics }) => [name, topics]));
   }
 
   /**
    * Sends the final placement of each completed slice move to the broker groups that missed it. A broker group misses a placement
    * if it has no leader when the move ends, or if it is created later under the name of a lost broker group.
    */
-  async #deliverMissed(): Promise<void> {
-    const shown = new Map(this.#context.backend.view.groups.map(({ name, topics }) => [name, topics]));
-    for (const { brokerGroup, topic } of this.#leader.placements.missed(shown))
+  async #deliverMissed(names: readonly string[]): Promise<void> {
+    for (const { brokerGroup, topic } of this.#leader.placements.missed(this.#shown(), names))
       await this.#deliverTo(brokerGroup, topic);
   }
 

@@ -1,13 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 
-import { copyTopics, type Topics } from '../../gateway/view/topic-table.ts';
+import { TopicMirror, type Topics } from '../../gateway/view/topic-table.ts';
 import type { BrokerGroupMode } from '../../model/cluster.ts';
 import { plainDialer, type Dialer } from '../../net/dialer.ts';
 import type { BrokerIdentityMessage, ReplicaStateMessage } from '../../proto/namesrv.ts';
 import type { Role } from '../../raft/core/types.ts';
 import { RegistrarLink, type BrokerReport } from './registrar-link.ts';
 import { systemClock, type Scheduled } from '../../runtime/clock.ts';
+import type { TopicsDelta } from '../../model/topics.ts';
 
 const tickMs = 100;
 /** The minimum interval between two reports of topic changes to the NameServers. Leadership changes are reported without delay. */
@@ -68,7 +69,7 @@ export class Registrar implements AsyncDisposable {
   readonly #links = new Map<string, RegistrarLink>();
   readonly #timer: Scheduled;
   #report: BrokerReport;
-  #topicsVersion: number;
+  readonly #topics = new TopicMirror();
   #publishedAtMs = 0;
   #tickedAtMs = performance.now();
 
@@ -79,9 +80,8 @@ export class Registrar implements AsyncDisposable {
     this.#report = {
       version: 1,
       state: replicaState(undefined, first, first.format),
-      topics: copyTopics(first.topics),
+      topics: this.#topics.snapshotOf(first),
     };
-    this.#topicsVersion = first.topicsVersion;
     const events = {
       registered: (address: string): void => {
         logger?.info({ namesrv: address }, 'registered with the NameServer');
@@ -117,11 +117,16 @@ export class Registrar implements AsyncDisposable {
     const before = this.#report;
     const state = replicaState(before.state, current, this.#sharedFormat(current.format));
     if (state === before.state && now - this.#publishedAtMs < topicsPauseMs) return;
-    const topics = this.#copyTopics(current);
+    const topics = this.#topics.snapshotOf(current);
     if (state === before.state && topics === before.topics) return;
     this.#publishedAtMs = now;
     this.#report = { version: before.version + 1, state, topics };
     for (const link of this.#links.values()) link.offer(this.#report);
+  }
+
+  /** Records changed topics for the next report, which then need not compare all topics. */
+  changeTopics(delta: TopicsDelta): void {
+    this.#topics.apply(delta);
   }
 
   /** Deregisters from all NameServers, waiting at most half a second. */
@@ -150,14 +155,6 @@ export class Registrar implements AsyncDisposable {
    */
   #sharedFormat(format: number): number {
     return Math.min(format, ...Array.from(this.#links.values(), ({ knownFormat = format }) => knownFormat));
-  }
-
-  /** Returns a copy of the broker's topic map. If the topics have not changed since the last report, returns that report's copy. */
-  #copyTopics({ topics, topicsVersion }: RegistrarState): Topics {
-    const before = this.#report.topics;
-    if (topicsVersion === this.#topicsVersion) return before;
-    this.#topicsVersion = topicsVersion;
-    return copyTopics(topics, before);
   }
 
   #tick(): void {

@@ -10,7 +10,7 @@ import {
   silentGroup,
   withKnownTopics,
 } from './routes.ts';
-import { applyTopicChanges, copyTopics } from './topic-table.ts';
+import { TopicMirror } from './topic-table.ts';
 import type { WatchState } from './watch-client.ts';
 import type { TopicConfig, TopicsDelta } from '../../model/topics.ts';
 import type { BrokerGroupInfo, BrokerGroupMode, BrokerInfo, ClusterView } from '../../model/cluster.ts';
@@ -55,7 +55,7 @@ export class ClusterDirectory implements Disposable {
   #view: ClusterView;
   #remote: WatchState;
   #local: BrokerGroupInfo | undefined;
-  #localTopicsVersion: number | undefined;
+  #localTopics = new TopicMirror();
   /**
    * The names of the cluster's broker groups, as recorded in this broker's log. A broker group in this list appears in the
    * cluster view even if no NameServer reports it, but without any brokers.
@@ -112,6 +112,7 @@ export class ClusterDirectory implements Disposable {
     if (hasOthers) this.#brokerGroups = local.brokerGroups;
     if (local === undefined) {
       this.#local = undefined;
+      this.#localTopics = new TopicMirror();
       if (previous !== undefined) this.#refresh();
       return;
     }
@@ -121,7 +122,7 @@ export class ClusterDirectory implements Disposable {
       leader: local.leader,
       brokers: [...local.brokers].sort(byName),
       ...membersOf(local),
-      topics: this.#copyTopics(local),
+      topics: this.#localTopics.snapshotOf(local),
       format: local.format,
       mode: local.mode,
     });
@@ -134,9 +135,9 @@ export class ClusterDirectory implements Disposable {
    */
   changeLocalTopics(delta: TopicsDelta): boolean {
     const previous = this.#local;
-    if (previous === undefined || delta.fromVersion !== this.#localTopicsVersion) return false;
-    this.#localTopicsVersion = delta.version;
-    this.#local = settleGroup(previous, { ...previous, topics: applyTopicChanges(previous.topics, delta) });
+    const topics = this.#localTopics.apply(delta);
+    if (previous === undefined || topics === undefined) return false;
+    this.#local = settleGroup(previous, { ...previous, topics });
     if (this.#local !== previous) this.#refresh();
     return true;
   }
@@ -144,13 +145,6 @@ export class ClusterDirectory implements Disposable {
   [Symbol.dispose](): void {
     for (const follow of this.#follows) follow.unsubscribe();
     this.#view$.complete();
-  }
-
-  #copyTopics({ topics, topicsVersion }: LocalKnowledge): ReadonlyMap<string, TopicConfig> {
-    const before = this.#local?.topics;
-    if (before !== undefined && topicsVersion === this.#localTopicsVersion) return before;
-    this.#localTopicsVersion = topicsVersion;
-    return copyTopics(topics, before);
   }
 
   #refresh(): void {

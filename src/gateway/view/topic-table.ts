@@ -1,4 +1,4 @@
-import type { TopicConfig } from '../../model/topics.ts';
+import type { TopicConfig, TopicsDelta } from '../../model/topics.ts';
 
 export type Topics = ReadonlyMap<string, TopicConfig>;
 export const noTopics: Topics = new Map();
@@ -140,9 +140,29 @@ export function applyTopicChanges(before: Topics, { topics, removedTopics }: Top
   return joined(pages.map((page, at) => changed.get(at) ?? page));
 }
 
-/** Returns an immutable snapshot of a mutable topic map. Returns the previous snapshot, `before`, if nothing changed. */
+/** Returns an immutable snapshot of a topic map. A mutable map is compared with the previous snapshot, `before`. */
 export function copyTopics(topics: Topics, before: Topics = noTopics): Topics {
-  return applyTopicChanges(before, diffTopics(before, topics));
+  return topics instanceof TopicView ? topics : applyTopicChanges(before, diffTopics(before, topics));
+}
+
+/** Keeps an immutable snapshot of a store's topics. It compares all topics only if it has missed a delta. */
+export class TopicMirror {
+  #topics = noTopics;
+  #version: number | undefined;
+
+  /** Returns the new snapshot, or undefined if the delta does not start at the snapshot's version. */
+  apply(delta: TopicsDelta): Topics | undefined {
+    if (delta.fromVersion !== this.#version) return undefined;
+    this.#version = delta.version;
+    this.#topics = applyTopicChanges(this.#topics, delta);
+    return this.#topics;
+  }
+
+  snapshotOf(source: { readonly topics: Topics; readonly topicsVersion: number }): Topics {
+    if (source.topicsVersion !== this.#version) this.#topics = copyTopics(source.topics, this.#topics);
+    this.#version = source.topicsVersion;
+    return this.#topics;
+  }
 }
 
 /**

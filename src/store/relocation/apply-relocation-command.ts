@@ -71,9 +71,10 @@ function applyAtSource(state: State, command: SourceCommand, nowMs: number): voi
   if (topics.get(topic) === undefined) return;
   if (command.kind === 'freezeTopic')
     relocations.update(topic, { phase: 'frozen', target: command.target, attempt: command.attempt });
-  else if (command.kind === 'bindTopic' || command.kind === 'unbindTopic')
+  else if (command.kind === 'bindTopic' || command.kind === 'unbindTopic') {
     relocations.update(topic, { isBound: command.kind === 'bindTopic' });
-  else if (row?.phase === 'frozen') {
+    state.topics.onChanged(topic);
+  } else if (row?.phase === 'frozen') {
     const hasMoved = command.kind === 'leaveTopic';
     if (hasMoved) state.deleteTopic(topic);
     relocations.set(hasMoved ? { ...row, phase: 'moved', movedMs: nowMs } : { ...row, phase: 'bound' });

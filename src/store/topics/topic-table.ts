@@ -16,6 +16,8 @@ interface HistoryStart {
   readonly beganMs: number;
 }
 
+type TopicTest = (config: TopicConfig) => boolean;
+
 /** The flag bits of the table's own fields. */
 const tableFlag = { keepsBelowFloor: 1, history: 2, leaseRuns: 4 } as const;
 
@@ -29,9 +31,10 @@ export class TopicTable {
   groupRows = 0;
   /** Called when a consumer group has lost its progress on a topic, or with the group '' when the topic was deleted. */
   onRemoved: (topic: string, group: string) => void = () => undefined;
-  /** Called when a topic is created, changed or deleted, and when a relocated topic becomes visible. */
-  onChanged: (topic: string) => void = () => undefined;
-  #indexes = { version: -1, settings: new Map<string, TopicIndex>() };
+  /** Each listener is called when a topic is created, changed or deleted, and when a relocated topic becomes visible. */
+  readonly changeListeners = new Set<(topic: string) => void>();
+  readonly #subsets = new Map<TopicTest, Map<string, TopicState>>();
+  readonly #indexSettings = new Map<string, TopicIndex>();
   /** Increases whenever a topic is created, changed or deleted. */
   version = 0;
   /** The history to which the topics' offsets belong. Undefined until the first `beginHistory`. */
@@ -57,13 +60,36 @@ export class TopicTable {
   }
   /** The index settings other than `on`, by topic. */
   get indexSettings(): ReadonlyMap<string, TopicIndex> {
-    if (this.#indexes.version !== this.version) {
-      this.#indexes = { version: this.version, settings: new Map() };
-      for (const { name, index = 'on' } of this.#live.values())
-        if (index !== 'on') this.#indexes.settings.set(name, index);
-    }
-    return this.#indexes.settings;
+    return this.#indexSettings;
   }
+
+  /**
+   * Returns the live topics whose configuration passes `test`. Only the first call visits all topics, because the table keeps the
+   * result up to date. `test` identifies that result, so it must be a pure function that is declared at module level.
+   */
+  where(test: TopicTest): IterableIterator<TopicState> {
+    let subset = this.#subsets.get(test);
+    if (subset === undefined) {
+      subset = new Map();
+      for (const [name, topic] of this.#all)
+        if (!topic.deleted && test(topic.config)) subset.set(name, topic);
+      this.#subsets.set(test, subset);
+    }
+    return subset.values();
+  }
+
+  /** Updates what is derived from the topic's configuration, and notifies the listeners. */
+  onChanged(name: string): void {
+    const topic = this.get(name);
+    for (const [test, subset] of this.#subsets)
+      if (topic !== undefined && test(topic.config)) subset.set(name, topic);
+      else subset.delete(name);
+    const index = topic?.config.index ?? 'on';
+    if (index === 'on') this.#indexSettings.delete(name);
+    else this.#indexSettings.set(name, index);
+    for (const listener of this.changeListeners) listener(name);
+  }
+
   /** Returns all topics, including deleted ones, which are kept as tombstones. */
   all(): IterableIterator<TopicState> {
     return this.#all.values();

@@ -187,7 +187,7 @@ export class BarrierProcessor {
    */
   openGone(): void {
     const { topics, brokerGroups } = this.#context.state;
-    for (const { barriers, queueIds, config } of topics.all()) {
+    for (const { barriers, queueIds, config } of topics.where(isPlaced)) {
       const { name, placement } = config;
       if (barriers.isEmpty || placement === undefined) continue;
       const all = highestEnds(queueIds.flatMap((queueId) => barriers.of(queueId)));
@@ -222,4 +222,8 @@ export class BarrierProcessor {
       );
     this.#receives.wake(topic);
   }
+}
+
+function isPlaced({ placement }: TopicState['config']): boolean {
+  return placement !== undefined;
 }

@@ -140,13 +140,42 @@ export class PlacementProcessor {
     return this.#problem(config) ?? (format() < needed ? noFormat(groupName, needed) : undefined);
   }
 
+  /** Calls the listener with the name of each topic that changes, until the signal aborts. */
+  watch(listener: (topic: string) => void, signal: AbortSignal): void {
+    if (signal.aborted) return;
+    const { changeListeners } = this.#context.state.topics;
+    changeListeners.add(listener);
+    signal.addEventListener('abort', () => changeListeners.delete(listener));
+  }
+
+  topicNames(): Iterable<string> {
+    return this.#context.state.topics.live.keys();
+  }
+
+  /** Whether the topic's placement should change, even if something prevents that for now. */
+  isMisplaced(name: string, situation: Situation): boolean {
+    const { state, groupName, time } = this.#context;
+    const config = state.topics.live.get(name);
+    return (
+      config !== undefined &&
+      nextPlacement(confined(this.#context, config), groupName, situation, time.storeMs()) !== undefined
+    );
+  }
+
+  *#configsOf(names: Iterable<string>): Iterable<TopicConfig> {
+    for (const name of names) {
+      const config = this.#context.state.topics.live.get(name);
+      if (config !== undefined) yield config;
+    }
+  }
+
   /** Yields the topics for which this broker group should now commit a new placement, because their slices or their home must move. */
-  *due(situation: Situation): Iterable<TopicConfig> {
-    const { state, groupName, time, format, relocation } = this.#context;
+  *due(situation: Situation, names: Iterable<string> = this.topicNames()): Iterable<TopicConfig> {
+    const { state, format, relocation } = this.#context;
     if (format() < dataFormats.moves) return;
-    for (const config of state.topics.live.values())
+    for (const config of this.#configsOf(names))
       if (
-        nextPlacement(confined(this.#context, config), groupName, situation, time.storeMs()) !== undefined &&
+        this.isMisplaced(config.name, situation) &&
         !relocation.isPinned(config.name) &&
         !state.relocations.isFenced(config.name) &&
         !(relocation.isLeaving && relocation.relocates(config.name))
@@ -277,8 +306,7 @@ export class PlacementProcessor {
 
   /** Yields a `PlacedTopic` update for each topic that is in the cooldown after a slice move. */
   *moving(): Iterable<PlacedTopic> {
-    for (const config of this.#context.state.topics.live.values())
-      if ((config.placement?.formerOwners.length ?? 0) > 0) yield this.#asPlaced(config);
+    for (const { routed } of this.#context.state.topics.where(isInCooldown)) yield this.#asPlaced(routed);
   }
 
   /** Returns the other broker groups that must receive the topic's placement. */
@@ -296,8 +324,9 @@ export class PlacementProcessor {
    */
   *missed(
     shown: ReadonlyMap<string, ReadonlyMap<string, TopicConfig>>,
+    names: Iterable<string> = this.topicNames(),
   ): Iterable<{ readonly brokerGroup: string; readonly topic: PlacedTopic }> {
-    for (const config of this.#context.state.topics.live.values()) {
+    for (const config of this.#configsOf(names)) {
       const { placement } = config;
       if (placement === undefined || placement.formerOwners.length > 0) continue;
       if (homeOf(placement) !== this.#context.groupName) continue;
@@ -346,15 +375,9 @@ export class PlacementProcessor {
   /** Returns the front topics whose home is this broker group, but that an older release has spread or moved. */
   spreadFrontTopics(): readonly TopicConfig[] {
     const { state, groupName } = this.#context;
-    return [...state.topics.live.values()].filter((config) => {
-      const { placement } = config;
-      return (
-        placement !== undefined &&
-        placement.groups.length > 1 &&
-        homeOf(placement) === groupName &&
-        isFrontTopic(config)
-      );
-    });
+    return Array.from(state.topics.where(isSpreadFrontTopic), ({ routed }) => routed).filter(
+      ({ placement }) => placement !== undefined && homeOf(placement) === groupName,
+    );
   }
 
   /** Replaces the placement of `config` without waiting for a cooldown. The caller must ensure that no retry depends on it. */
@@ -372,3 +395,11 @@ const arriving = refused(
   'CHANGE_PENDING',
   'some queues of the topic are still moving from another broker group',
 );
+
+function isInCooldown({ placement }: TopicConfig): boolean {
+  return (placement?.formerOwners.length ?? 0) > 0;
+}
+
+function isSpreadFrontTopic(config: TopicConfig): boolean {
+  return (config.placement?.groups.length ?? 0) > 1 && isFrontTopic(config);
+}
