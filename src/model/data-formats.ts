@@ -63,6 +63,7 @@ export const dataFormats = {
   identity: 7,
   inheritedQueues: 8,
   unbinding: 8,
+  progressRows: 8,
   standaloneBackups: 8,
   sessionSkips: 8,
   willGrace: 8,

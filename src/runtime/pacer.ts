@@ -6,10 +6,10 @@ const sliceMs = 2;
 /** Divides a background task into slices of 2 ms, so that it does not delay requests. */
 export class Pacer {
   readonly #clock: Clock;
-  readonly #signal: AbortSignal;
+  readonly #signal: Pick<AbortSignal, 'aborted'>;
   #sliceEndMs: number;
 
-  constructor(clock: Clock, signal: AbortSignal) {
+  constructor(clock: Clock, signal: Pick<AbortSignal, 'aborted'> = { aborted: false }) {
     this.#clock = clock;
     this.#signal = signal;
     this.#sliceEndMs = clock.monotonicMs() + sliceMs;

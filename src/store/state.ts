@@ -101,12 +101,20 @@ export class ReplicatedState {
   apply(batch: BatchInfo): void {
     assert(batch.index === this.appliedIndex + 1, `apply of ${batch.index} after ${this.appliedIndex}`);
     const { history } = this.topics;
-    if (batch.kind === 'data') this.applyRecords(batch);
+    if (batch.kind === 'data') this.#applyGuarded(batch);
     // A term's or history's first entry precedes the leader's correction, so it must not close the gap that reveals a reversal.
     const gapMs = batch.storeTimestampMs - this.lastTimestampMs;
     const isFromSession = batch.kind === 'data' && history === this.topics.history;
     if (gapMs > 0 && (isFromSession || !this.timeline.isReversal(gapMs))) this.lastTimestampMs += gapMs;
     this.appliedIndex = batch.index;
+  }
+
+  #applyGuarded(batch: BatchInfo): void {
+    // A snapshot may have begun since the previous entry, so the guard must see the topic again.
+    this.#lastTopic = undefined;
+    this.topics.guard.isApplying = true;
+    this.applyRecords(batch);
+    this.topics.guard.isApplying = false;
   }
 
   protected applyRecords(batch: BatchInfo): void {
@@ -252,7 +260,7 @@ export class ReplicatedState {
     this.floor = { index: toIndex(index), position };
     if (kind === 'moveFloor') this.topics.keepBelowFloor();
     else this.#queues.advanceFloor(position);
-    for (const topic of this.topics.all()) if (topic.forgetGrowths(position)) this.dirtyTopics.add(topic);
+    for (const topic of this.topics.filter(({ growths }) => growths.length > 0)) if (topic.forgetGrowths(position)) this.dirtyTopics.add(topic);
   }
 
   #applyCommand(command: Command, batch: BatchInfo, at: number): void {

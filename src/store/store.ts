@@ -14,10 +14,14 @@ import { QueueReader } from './queues/queue-reader.ts';
 import { Discards } from './retention/discards.ts';
 import { type EntryReader, minOffset, type QueueIndex, type RecordReader } from './sources.ts';
 import type { OpenStateDb } from './checkpoint/state-db.ts';
-import { decodeImage, encodeImage } from './checkpoint/state-image.ts';
+import { captureImage, decodeImage, loadImage } from './checkpoint/state-image.ts';
 import { ReplicatedState } from './state.ts';
 import type { TopicConfig, TopicsDelta } from '../model/topics.ts';
 import type { SkippedRecords } from './replay/skipped-records.ts';
+import { dataFormats } from '../model/data-formats.ts';
+import { systemClock } from '../runtime/clock.ts';
+import { Pacer } from '../runtime/pacer.ts';
+import { runAtOnce, runPaced, type Pace, type Steps } from '../runtime/steps.ts';
 
 export interface StoreOptions extends Partial<StoreLimits> {
   /** The directory of the stored state, which is created if it does not exist. */
@@ -37,6 +41,10 @@ export interface StoreOptions extends Partial<StoreLimits> {
   readonly floor: { readonly index: Index; readonly position: number };
   /** Counts the requests that leader sessions refuse. @default a new counter */
   readonly refusals?: Refusals;
+  /** Returns the data format that the local files may use. @default the newest format */
+  readonly format?: () => number;
+  /** Divides the encoding of one snapshot or checkpoint into slices. @default a `Pacer` on the system clock */
+  readonly createPace?: (() => Pace) | undefined;
 }
 
 /**
@@ -44,6 +52,8 @@ export interface StoreOptions extends Partial<StoreLimits> {
  * log. The store saves a copy of its whole state at the start of each segment, and one copy can be tens of MiB.
  */
 const boundaryBytesMax = 256 * 1024 * 1024;
+/** The store also pauses if more copies than this are still being encoded, because their size is not known yet. */
+const encodingMax = 2;
 
 /** `readQueue` stops after this many bytes, so that its result fits in a gRPC message regardless of the message sizes. */
 const readBytesMax = 16 * 1024 * 1024;
@@ -66,6 +76,8 @@ export class Store implements AsyncDisposable {
   readonly #openFile: () => Promise<StateFile>;
   readonly #boundaries: BoundaryStates;
   readonly #segmentBytes: number;
+  readonly #format: () => number;
+  readonly #createPace: () => Pace;
   /** The number of message ids that had been stored when this process last applied the first entry of a segment. */
   #idsAtBoundary = 0;
   #state: ReplicatedState;
@@ -98,6 +110,8 @@ export class Store implements AsyncDisposable {
     this.#state = state;
     this.#boundaries = options.boundaries;
     this.#segmentBytes = options.segmentBytes;
+    this.#format = options.format ?? (() => dataFormats.newest);
+    this.#createPace = options.createPace ?? (() => new Pacer(systemClock));
     this.#file = file;
     this.#openFile = () => StateFile.open(options.dir, options.openDb);
     this.#persisted = state.appliedIndex;
@@ -211,7 +225,7 @@ export class Store implements AsyncDisposable {
   apply(batch: BatchInfo): void {
     const { offset } = batch;
     if (offset > 0 && offset % this.#segmentBytes === 0) {
-      this.#boundaries.save(offset, encodeImage(this.#state));
+      this.#boundaries.save(offset, runPaced(captureImage(this.#state), this.#createPace()));
       this.#idsAtBoundary = this.#state.ids.end;
     }
     this.#state.apply(this.skipped?.skip(batch) ?? batch);
@@ -223,13 +237,18 @@ export class Store implements AsyncDisposable {
    * and undefined otherwise. The caller must await the promise before it applies more log entries.
    */
   blocked(): Promise<void> | undefined {
-    return this.#boundaries.pendingBytes > boundaryBytesMax ? this.#boundaries.settled() : undefined;
+    const { pendingBytes, encoding } = this.#boundaries;
+    return pendingBytes > boundaryBytesMax || encoding > encodingMax ? this.#boundaries.settled() : undefined;
   }
 
   /** Decodes a serialized state as of the log index `index`, for example from a seed. `install` then makes it the current state. */
   prepare(image: Buffer, index: Index): void {
+    runAtOnce(this.prepareInSteps(image, index));
+  }
+
+  *prepareInSteps(image: Buffer, index: Index): Steps {
     const prepared = new ReplicatedState(this.queues, this.limits.dedupWindow);
-    decodeImage(image, prepared);
+    yield* loadImage(image, prepared);
     assert(
       prepared.appliedIndex === index,
       `received the state as of index ${prepared.appliedIndex}, expected ${index}`,
@@ -309,7 +328,8 @@ export class Store implements AsyncDisposable {
 
   #encode(): StateSnapshot {
     this.#unsavedBytes = 0;
-    return this.#replaced ? this.#file.encodeWhole(this.#state) : this.#file.encode(this.#state);
+    const sharesRows = this.#format() >= dataFormats.progressRows;
+    return this.#file.capture(this.#state, { whole: this.#replaced, sharesRows, pace: this.#createPace() });
   }
 
   /**
@@ -343,6 +363,8 @@ export class Store implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#running?.catch(() => undefined);
+    // A snapshot must not be written after the data directory has been released.
+    if (this.#boundaries.encoding > 0) await this.#boundaries.settled().catch(() => undefined);
     await this.#file[Symbol.asyncDispose]();
   }
 }

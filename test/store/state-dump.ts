@@ -2,12 +2,13 @@ import { createHash } from 'node:crypto';
 import { encodeGroup } from '../../src/store/settings/groups.ts';
 import { encodeBrokerGroup } from '../../src/store/settings/broker-groups.ts';
 import { encodeUserRecord } from '../../src/store/settings/user-record.ts';
-import { encodeSessionImage } from '../../src/store/sessions/session-state.ts';
+import { rowTables } from '../../src/store/sessions/session-state.ts';
 import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
 import type { TopicState } from '../../src/store/topics/topics.ts';
 import { FakeQueues } from './fake-queues.ts';
 import type { World } from './support.ts';
+import { encodeLock } from '../../src/store/consumers/queue-locks.ts';
 
 /** Returns the whole state as text, for comparing replicas. Replicas that applied the same log return the same text. */
 export function dumpState(state: ReplicatedState): string {
@@ -30,9 +31,10 @@ export function dumpState(state: ReplicatedState): string {
   for (const group of state.brokerGroups.records.sorted())
     lines.push(`broker group ${encodeBrokerGroup(group).toString('hex')}`);
   if (!state.timeline.isEmpty) lines.push(`timeline ${state.timeline.encode().toString('hex')}`);
-  for (const lock of state.locks.encoded()) lines.push(`lock ${lock.toString('hex')}`);
+  lines.push(...[...state.locks.all.values()].map((lock) => `lock ${encodeLock(lock).toString('hex')}`).toSorted());
   for (const record of state.audit.all.values()) lines.push(`audit ${record.toString('hex')}`);
-  lines.push(`sessions ${Buffer.concat(encodeSessionImage(state)).toString('hex')}`);
+  const rows = rowTables(state).flatMap(([prefix, { encoded }]) => [prefix, ...encoded.flatMap((row) => row?.toString('hex') ?? [])]);
+  lines.push(`sessions ${state.sessions.lastEpoch} ${rows.join(' ')}`);
   const ids = createHash('sha256').update(state.ids.encode(state.ids.first, state.ids.end)).digest('hex');
   lines.push(`ids ${state.ids.first}..${state.ids.end} ${ids}`);
   const delays = createHash('sha256').update(state.delays.encode(0, state.delays.end)).digest('hex');

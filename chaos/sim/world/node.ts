@@ -22,6 +22,7 @@ import { dataDir, noLock, replicaConfig, type NodeOptions } from './node-config.
 import type { SimServer } from './rpc.ts';
 import { createReconcilers } from '../../../src/broker/reconcilers/reconcilers.ts';
 import { noReconcilers } from './no-reconcilers.ts';
+import { Pacer } from '../../../src/runtime/pacer.ts';
 
 interface NodeEvents {
   started(node: SimNode): void;
@@ -257,6 +258,7 @@ export class SimNode implements SimServer {
           clock,
           raftClock: (steady) => withoutSkips(steady, this.hardware),
           random: this.#random,
+          createPace: () => new Pacer(clock),
           lock: noLock,
           ...(archive && {
             openObjectStore: () => archive.connect(incarnation, () => replica.node.soft.term),

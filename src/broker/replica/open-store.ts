@@ -18,14 +18,14 @@ import type { IndexSettings } from '../../store/search/listing.ts';
 import { MessageIndex } from '../../store/search/message-index.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
-import { Store } from '../../store/store.ts';
+import { Store, type StoreOptions } from '../../store/store.ts';
 import { SkippedRecords } from '../../store/replay/skipped-records.ts';
 import { toIndex } from '../../raft/core/types.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import { fetchFloorSnapshot } from '../storage/scrub/peer-snapshot.ts';
 import { evictedRuns, readerBelowFloor, type ArchivedRead } from '../storage/queue-files/below-floor.ts';
 
-export interface OpenStoreOptions {
+export interface OpenStoreOptions extends Pick<StoreOptions, 'createPace'> {
   readonly disk: Disk;
   readonly random: Random;
   readonly openDb: OpenStateDb;
@@ -124,6 +124,8 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
       boundaries,
       floor,
       segmentBytes,
+      format: () => log.identity.format,
+      createPace: options.createPace,
       ...options.limits,
       maxEntryBytes: log.recordBytesMax,
     }),

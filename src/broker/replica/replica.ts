@@ -47,6 +47,7 @@ import { SuccessorCheck } from '../members/successor-check.ts';
 import type { MessageIndex } from '../../store/search/message-index.ts';
 import type { Reconcilers } from '../reconcilers/reconcilers.ts';
 import type { LeaderHost } from '../../store/leader/host.ts';
+import type { Pace } from '../../runtime/steps.ts';
 
 const handOverMs = 2000;
 
@@ -56,6 +57,8 @@ export interface ReplicaPlatform<T extends Transport> {
   readonly clock: Clock;
   /** Derives the Raft node's clock, so that a simulation can skip days without an election. @default the replica's clock */
   readonly raftClock?: (clock: Clock) => Clock;
+  /** Lets a simulation choose the slices in which the store encodes its state. */
+  readonly createPace?: () => Pace;
   readonly random: Random;
   readonly lock: CommitLogOptions['lock'];
   readonly writer: CommitLogOptions['writer'];
@@ -397,6 +400,7 @@ async function openStorage(
     log,
     logger,
     openTransport: () => platform.openTransport(log.identity),
+    createPace: platform.createPace,
     skipRecords: config.commitLog.skipRecords,
     skipQueueFileSync: config.sabotage.includes('drop-before-sync'),
     readArchived: (...read) => archiveReader.read(...read),

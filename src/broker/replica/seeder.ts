@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { loadState, type StateDescriptor } from '../../commitlog/floor/boundary-states.ts';
+import { loadStateFile, stateHeaderBytes, type StateDescriptor } from '../../commitlog/floor/boundary-states.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
 import { decodeSeedOffer } from '../../commitlog/floor/seed-payload.ts';
@@ -11,6 +11,8 @@ import { delay, type Clock } from '../../runtime/clock.ts';
 import { withAsyncFile } from '../../runtime/disk.ts';
 import { isDiskError } from '../../runtime/disk-error.ts';
 import type { Store } from '../../store/store.ts';
+import { Pacer } from '../../runtime/pacer.ts';
+import { runPaced } from '../../runtime/steps.ts';
 
 /** The pause between fetching two chunks of a snapshot, which leaves most of the leader's disk and network bandwidth to clients. */
 const pauseMs = 15;
@@ -131,10 +133,13 @@ export class Seeder implements AsyncDisposable {
     });
     signal.throwIfAborted();
     try {
-      store.prepare(loadState(this.#deps, path, floor.end), floor.index);
+      const pacer = new Pacer(this.#deps.clock, signal);
+      const file = await loadStateFile(this.#deps, path, floor.end, pacer);
+      await runPaced(store.prepareInSteps(file.subarray(stateHeaderBytes), floor.index), pacer);
+      signal.throwIfAborted();
     } catch (error) {
-      // Delete the invalid download. Keep it if loading failed with a disk error, because the bytes may still be valid.
-      if (!isDiskError(error)) disk.remove(path);
+      // Delete the invalid download. Keep it if loading was aborted or hit a disk error, because the bytes may be valid.
+      if (!isDiskError(error) && !signal.aborted) disk.remove(path);
       throw error;
     }
     disk.rename(path, paths.boundaryState(dir, floor.end));

@@ -37,6 +37,7 @@ export class BoundaryStates {
   readonly #home: DataDir;
   #writing: Promise<void> = Promise.resolve();
   #pendingBytes = 0;
+  #encoding = 0;
   /** The start positions of the segments whose state snapshots are not durable yet. */
   readonly #pending = new Set<number>();
   /** A cache of snapshot file sizes, keyed by the start position of the segment. */
@@ -52,6 +53,11 @@ export class BoundaryStates {
     return this.#pendingBytes;
   }
 
+  /** The number of snapshots that are still being encoded, which `pendingBytes` does not include. */
+  get encoding(): number {
+    return this.#encoding;
+  }
+
   /** Resolves when all snapshots passed to `save` so far are durable. Rejects if a snapshot could not be written. */
   async settled(): Promise<void> {
     await this.#writing;
@@ -59,20 +65,27 @@ export class BoundaryStates {
   }
 
   /** Queues the state snapshot for the segment that starts at `base`. The caller must not modify `parts`, which are not copied. */
-  save(base: number, parts: readonly Buffer[]): void {
-    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-    this.#pendingBytes += bytes;
+  save(base: number, parts: readonly Buffer[] | Promise<readonly Buffer[]>): void {
     this.#pending.add(base);
-    this.#rememberSize(base, layout.header + bytes);
-    this.#writing = this.#writing
-      .then(() => this.#write(base, parts, bytes))
-      .catch((error: unknown) => {
-        this.#failure = toError(error);
-      })
-      .then(() => {
-        this.#pendingBytes -= bytes;
-        this.#pending.delete(base);
-      });
+    this.#writing = this.#save(base, parts, this.#writing);
+  }
+
+  async #save(base: number, encoding: readonly Buffer[] | Promise<readonly Buffer[]>, previous: Promise<void>): Promise<void> {
+    let bytes = 0;
+    this.#encoding += 1;
+    try {
+      const parts = await Promise.resolve(encoding).finally(() => (this.#encoding -= 1));
+      bytes = parts.reduce((sum, part) => sum + part.length, 0);
+      this.#pendingBytes += bytes;
+      this.#rememberSize(base, layout.header + bytes);
+      await previous;
+      await this.#write(base, parts, bytes);
+    } catch (error) {
+      this.#failure = toError(error);
+      await previous;
+    }
+    this.#pendingBytes -= bytes;
+    this.#pending.delete(base);
   }
 
   /** Atomically replaces a damaged snapshot. Unlike in `save`, a failure affects only the caller. */
@@ -140,24 +153,11 @@ export class BoundaryStates {
   /** Like `loadPaced`, but includes the file's header. */
   async loadFile(base: number, pacer: Pacer): Promise<Buffer> {
     try {
-      return await this.#loadFile(base, pacer);
+      return await loadStateFile(this.#home, paths.boundaryState(this.#home.dir, base), base, pacer);
     } catch (error) {
       this.onSuspect(base);
       throw error;
     }
-  }
-
-  async #loadFile(base: number, pacer: Pacer): Promise<Buffer> {
-    const { disk, dir } = this.#home;
-    const path = paths.boundaryState(dir, base);
-    const file = await withAsyncFile(disk, path, 'read', (opened) => opened.read(0, disk.size(path)));
-    let crc = 0;
-    for (const chunk of chunksOf([file.subarray(layout.header)])) {
-      crc = crc32(chunk, crc);
-      await pacer.pause();
-    }
-    checkedState(file, { path, base, crc });
-    return file;
   }
 
   async #write(base: number, parts: readonly Buffer[], bytes: number): Promise<void> {
@@ -231,6 +231,18 @@ export function loadState({ disk }: DataDir, path: string, base: number): Buffer
   const file = withFile(disk, path, 'read', (opened) => opened.read(0, opened.size));
   return verifiedState(file, path, base);
 }
+
+/** Like `loadState`, but does not block the event loop, and includes the file's header. */
+export async function loadStateFile({ disk }: DataDir, path: string, base: number, pacer: Pacer): Promise<Buffer> {
+    const file = await withAsyncFile(disk, path, 'read', (opened) => opened.read(0, disk.size(path)));
+    let crc = 0;
+    for (const chunk of chunksOf([file.subarray(layout.header)])) {
+      crc = crc32(chunk, crc);
+      await pacer.pause();
+    }
+    checkedState(file, { path, base, crc });
+    return file;
+  }
 
 /** Returns the state in the content of a snapshot file. @throws FlotillaError DATA_CORRUPT */
 export function verifiedState(file: Buffer, path: string, base: number): Buffer {

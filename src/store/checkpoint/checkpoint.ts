@@ -5,39 +5,53 @@ import { decodeBrokerGroup, encodeBrokerGroup } from '../settings/broker-groups.
 import { decodeUserRecord, encodeUserRecord } from '../settings/user-record.ts';
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { decodeGroup, encodeGroup } from '../settings/groups.ts';
-import type { DedupWindow } from '../messages/dedup-window.ts';
+import { blockIds, type DedupWindow } from '../messages/dedup-window.ts';
 import { blockSlots } from '../delays-and-transactions/pending-messages.ts';
-import { QueueProgress } from '../consumers/progress.ts';
+import type { QueueProgress } from '../consumers/progress.ts';
 import type { EncodedRows } from '../row-table.ts';
-import { markAllRowsDirty, rowTables } from '../sessions/session-state.ts';
+import { rowTables } from '../sessions/session-state.ts';
 import type { OpenStateDb, StateDb, StateWrite } from './state-db.ts';
 import type { ReplicatedState } from '../state.ts';
 import { TopicState } from '../topics/topics.ts';
 import { Timeline } from '../timeline.ts';
+import { runPaced, type Pace, type Steps } from '../../runtime/steps.ts';
+import { Capture } from '../copy-on-write.ts';
+import type { SyncedRecord, SyncedRecords } from '../settings/synced-records.ts';
+import { readProgress } from './topic-image.ts';
+import { progressLayouts, restoreSharedRow, topicWrites, writeOf, type CapturedWrites, type ProgressLayout } from './topic-rows.ts';
 
 const formatVersion = 5;
 const metaKey = 'meta';
 const timelineKey = 'clock';
 /** The key of the newest session epoch. It is absent until a session has been opened. */
 const epochKey = 'epoch';
-const blockIds = 4096;
 const blockKey = (block: number): string => `d/${String(block).padStart(13, '0')}`;
 /** The database key prefixes for the checkpointed blocks of delayed messages and open transactions. */
 const slotPrefixes = { delays: 'w', transactions: 'x' } as const;
 const slotsKey = (prefix: string, block: number): string => `${prefix}/${String(block).padStart(13, '0')}`;
 const idNumberBytes = 8;
-const topicKey = (topic: TopicState): string => `t/${topic.config.name}`;
-const userKey = (name: string): string => `u/${name}`;
-const groupKey = (name: string): string => `g/${name}`;
-const brokerGroupKey = (name: string): string => `b/${name}`;
-const progressKey = ({ ref }: QueueProgress): string => `p/${ref.topic}/${ref.group}/${ref.queueId}`;
+const allKeys = { gte: '', lt: '~' };
+
+export interface SnapshotOptions {
+  /** Whether to replace everything that is stored, because the state in memory was replaced, for example by a seed. */
+  readonly whole: boolean;
+  /** Whether the data format lets several queues' progress share a row. */
+  readonly sharesRows: boolean;
+  readonly pace: Pace;
+}
+
+interface Capturing {
+  readonly capture: Capture;
+  readonly whole: boolean;
+}
 
 /** The database writes that bring the checkpoint up to date with the replicated state at the log index `index`. */
 export interface StateSnapshot {
   readonly index: Index;
-  /** Whether the writes contain the whole state and replace everything that was stored before. */
-  readonly whole: boolean;
-  readonly writes: Iterable<StateWrite>;
+  /** The range of keys whose stored rows are all replaced, if any. */
+  readonly replaces: { readonly gte: string; readonly lt: string } | undefined;
+  /** Resolves when the last slice has been encoded. */
+  readonly writes: Promise<readonly StateWrite[]>;
   /** The topics deleted since the previous snapshot. */
   readonly deletedTopics: readonly string[];
 }
@@ -54,6 +68,8 @@ export class StateFile implements AsyncDisposable {
    */
   #storedIds = 0;
   #firstBlock = 0;
+  /** The layout of the stored progress. It is undefined if none was loaded or captured. */
+  #layout: ProgressLayout | undefined;
 
   private constructor(db: StateDb) {
     this.#db = db;
@@ -89,7 +105,7 @@ export class StateFile implements AsyncDisposable {
     state.floor = { index: toIndex(reader.varint()), position: reader.varint() };
     if (reader.remaining > 0) state.topics.readRetention(reader);
     for await (const value of this.#values('t/')) state.topics.restore(TopicState.decode(value));
-    for await (const value of this.#values('p/')) state.topics.restoreProgress(QueueProgress.decode(value));
+    await this.#loadProgress(state);
     for await (const value of this.#values('u/')) state.access.restore(decodeUserRecord(value));
     for await (const value of this.#values('g/')) state.groups.restore(decodeGroup(value));
     for await (const value of this.#values('b/')) state.brokerGroups.restore(decodeBrokerGroup(value));
@@ -100,6 +116,20 @@ export class StateFile implements AsyncDisposable {
     await this.#loadPending(state);
     await this.#loadIds(state, idsEnd);
     assert(state.ids.end === idsEnd, `stored ids end at ${state.ids.end}, not at ${idsEnd}`);
+  }
+
+  async #loadProgress({ topics }: ReplicatedState): Promise<void> {
+    const { single, shared } = progressLayouts;
+    let previous: QueueProgress | undefined;
+    for await (const [, value] of this.#db.entries(rangeOf(single.prefix))) {
+      previous = readProgress(new Reader(value), previous);
+      topics.restoreProgress(previous);
+      this.#layout = single;
+    }
+    for await (const [, value] of this.#db.entries(rangeOf(shared.prefix))) {
+      restoreSharedRow(topics, value);
+      this.#layout = shared;
+    }
   }
 
   async #loadTimeline(state: ReplicatedState): Promise<void> {
@@ -137,7 +167,7 @@ export class StateFile implements AsyncDisposable {
   /** Reads all stored values, and returns whether their checksums are correct. */
   async verify(pace: (bytes: number) => Promise<void>): Promise<boolean> {
     try {
-      for await (const [key, value] of this.#db.entries({ gte: '', lt: '~' }))
+      for await (const [key, value] of this.#db.entries(allKeys))
         await pace(key.length + value.length);
       return true;
     } catch (error) {
@@ -146,98 +176,54 @@ export class StateFile implements AsyncDisposable {
     }
   }
 
-  /** Encodes the changes since the last snapshot. The method is synchronous, so that the snapshot reflects exactly one log index. */
-  encode(state: ReplicatedState): StateSnapshot {
-    const writes: StateWrite[] = [];
-    const deletedTopics: string[] = [];
-    for (const topic of state.dirtyTopics) {
-      writes.push(topicWrite(state, topic));
-      if (topic.deleted) deletedTopics.push(topic.config.name);
-    }
-    for (const progress of state.dirtyProgress) {
-      const { ref } = progress;
-      const alive = state.topics.get(ref.topic)?.progress(ref.group, ref.queueId);
-      // If a topic was deleted and recreated, its old and new progress share one database key. Write the current progress, so
-      // that removing the old progress does not delete the new progress.
-      if (alive === undefined) writes.push({ type: 'del', key: progressKey(progress) });
-      else
-        writes.push({ type: 'put', key: progressKey(alive), value: alive.encode(state.topics.hasLeaseRuns) });
-    }
-    const { access, groups, brokerGroups } = state;
-    writes.push(...recordWrites(state.dirtyUsers, access.records, [userKey, encodeUserRecord]));
-    writes.push(...recordWrites(state.dirtyGroups, groups.records, [groupKey, encodeGroup]));
-    writes.push(
-      ...recordWrites(state.dirtyBrokerGroups, brokerGroups.records, [brokerGroupKey, encodeBrokerGroup]),
-    );
-    for (const write of recordWrites(state.locks.dirty, state.locks.all, [(key) => `l/${key}`, encodeLock]))
-      writes.push(write);
-    for (const write of recordWrites(state.audit.dirty, state.audit.all, [
-      (key) => `a/${key}`,
-      (data) => data,
-    ]))
-      writes.push(write);
-    const { lastEpoch } = state.sessions;
-    if (lastEpoch > 0)
-      writes.push({ type: 'put', key: epochKey, value: new Writer().varint(lastEpoch).finish() });
-    state.dirtyTopics.clear();
-    state.dirtyProgress.clear();
-    for (const part of ['delays', 'transactions'] as const)
-      encodeSlots(slotPrefixes[part], state[part], writes);
-    this.#encodeIds(state, writes);
-    if (!state.timeline.isEmpty)
-      writes.push({ type: 'put', key: timelineKey, value: state.timeline.encode() });
-    writes.push({ type: 'put', key: metaKey, value: encodeMeta(state) });
-    const rows = rowTables(state).map(([prefix, table]) => rowWrites(prefix, table));
-    return { index: state.appliedIndex, whole: false, writes: concat(writes, ...rows), deletedTopics };
-  }
-
-  /** Encodes the whole state. Use this method when the state in memory was replaced, for example by a seed. */
-  encodeWhole(state: ReplicatedState): StateSnapshot {
-    for (const topic of state.topics.all()) {
-      state.dirtyTopics.add(topic);
-      for (const byQueue of topic.groups.values())
-        for (const progress of byQueue) if (progress !== undefined) state.dirtyProgress.add(progress);
-    }
-    for (const { name } of state.access.records.sorted()) state.dirtyUsers.add(name);
-    for (const { name } of state.groups.records.sorted()) state.dirtyGroups.add(name);
-    for (const { name } of state.brokerGroups.records.sorted()) state.dirtyBrokerGroups.add(name);
-    for (const key of state.locks.all.keys()) state.locks.dirty.add(key);
-    for (const key of state.audit.all.keys()) state.audit.dirty.add(key);
-    markAllRowsDirty(state);
-    for (const { end, dirtyBlocks } of [state.delays, state.transactions])
-      for (let slot = 0; slot < end; slot += blockSlots) dirtyBlocks.add(slot / blockSlots);
-    this.#storedIds = 0;
-    this.#firstBlock = Math.floor(state.ids.first / blockIds);
-    return { ...this.encode(state), whole: true };
+  /**
+   * Captures the changes since the last snapshot, and starts to encode them in slices. Entries that are applied after the call
+   * do not affect the snapshot.
+   */
+  capture(state: ReplicatedState, { whole, sharesRows, pace }: SnapshotOptions): StateSnapshot {
+    const layout = sharesRows ? progressLayouts.shared : progressLayouts.single;
+    const outdated = this.#layout === layout ? undefined : this.#layout;
+    this.#layout = layout;
+    const deletedTopics = [...state.dirtyTopics].filter(({ deleted }) => deleted).map(({ config }) => config.name);
+    const capture = new Capture();
+    const capturing = { capture, whole };
+    const tables = [
+      topicWrites(state, capture, { layout, whole: whole || outdated !== undefined }),
+      recordWrites(capturing, state.access.records, state.dirtyUsers, ['u', encodeUserRecord]),
+      recordWrites(capturing, state.groups.records, state.dirtyGroups, ['g', encodeGroup]),
+      recordWrites(capturing, state.brokerGroups.records, state.dirtyBrokerGroups, ['b', encodeBrokerGroup]),
+      lockWrites(capturing, state),
+      auditWrites(whole, state),
+      ...rowTables(state).map(([prefix, table]) => rowWrites(whole, prefix, table)),
+      slotWrites(whole, slotPrefixes.delays, state.delays),
+      slotWrites(whole, slotPrefixes.transactions, state.transactions),
+      this.#idWrites(capturing, state),
+      counterWrites(state),
+    ];
+    const writes = runPaced(capture.closeAfter(collect(tables)), pace);
+    // Prevent an unhandled rejection. `write` throws the error.
+    writes.catch(() => undefined);
+    const replaces = whole ? allKeys : outdated && rangeOf(outdated.prefix);
+    return { index: state.appliedIndex, replaces, writes, deletedTopics };
   }
 
   /** Writes a snapshot. Once the promise resolves, the snapshot survives a power loss. */
-  async write(snapshot: StateSnapshot): Promise<void> {
-    const { writes } = snapshot;
-    if (!snapshot.whole) return this.#db.write(writes);
+  async write({ replaces, writes }: StateSnapshot): Promise<void> {
     const old: StateWrite[] = [];
-    for await (const [key] of this.#db.entries({ gte: '', lt: '~' })) old.push({ type: 'del', key });
-    await this.#db.write(concat(old, writes));
+    if (replaces !== undefined) for await (const [key] of this.#db.entries(replaces)) old.push({ type: 'del', key });
+    await this.#db.write(concat(old, await writes));
   }
 
-  #encodeIds({ ids }: ReplicatedState, writes: StateWrite[]): void {
-    for (
-      let from = Math.max(this.#storedIds, this.#blockStart(ids.first));
-      from < ids.end;
-      from += blockIds
-    ) {
-      const start = Math.max(from, ids.first);
-      const value = encodeBlock(ids, start, Math.min(from + blockIds, ids.end));
-      writes.push({ type: 'put', key: blockKey(from / blockIds), value });
-    }
-    this.#storedIds = this.#blockStart(ids.end);
-    for (; (this.#firstBlock + 1) * blockIds <= ids.first; this.#firstBlock++) {
-      writes.push({ type: 'del', key: blockKey(this.#firstBlock) });
-    }
-  }
-
-  #blockStart(id: number): number {
-    return Math.floor(id / blockIds) * blockIds;
+  #idWrites({ capture, whole }: Capturing, { ids }: ReplicatedState): CapturedWrites {
+    const added = ids.captureBlocks(capture, whole ? 0 : this.#storedIds, (from, to) =>
+      writeOf(blockKey(Math.floor(from / blockIds)), encodeBlock(ids, from, to)),
+    );
+    const firstBlock = Math.floor(ids.first / blockIds);
+    const evicted: StateWrite[] = [];
+    if (!whole) for (let block = this.#firstBlock; block < firstBlock; block++) evicted.push({ type: 'del', key: blockKey(block) });
+    this.#firstBlock = firstBlock;
+    this.#storedIds = Math.floor(ids.end / blockIds) * blockIds;
+    return concat(added, evicted);
   }
 
   async *#values(prefix: string): AsyncGenerator<Buffer> {
@@ -250,44 +236,65 @@ export class StateFile implements AsyncDisposable {
   }
 }
 
-/** The topic's tombstone may have been removed, and a new topic may have taken its name since. */
-function topicWrite({ topics }: ReplicatedState, topic: TopicState): StateWrite {
-  const [key, stored] = [topicKey(topic), topics.stored(topic.config.name)];
-  return stored === undefined ? { type: 'del', key } : { type: 'put', key, value: stored.encode() };
+function* collect(tables: readonly CapturedWrites[]): Steps<readonly StateWrite[]> {
+  const writes: StateWrite[] = [];
+  for (const table of tables)
+    for (const write of table) {
+      if (write !== undefined) writes.push(write);
+      yield;
+    }
+  return writes;
 }
 
-/** Returns a database write for each record that is named in `dirty`, and clears `dirty`. */
-function recordWrites<R>(
-  dirty: Set<string>,
-  records: { get(name: string): R | undefined },
-  [keyOf, encode]: readonly [(name: string) => string, (record: R) => Buffer],
-): readonly StateWrite[] {
-  const names = [...dirty];
+/** Clears `dirty`, and returns `all` if it is given, and otherwise the keys that were dirty. */
+function take<Key>(dirty: Set<Key>, all?: Iterable<Key>): readonly Key[] {
+  const keys = [...(all ?? dirty)];
   dirty.clear();
-  return names.map((name) => {
-    const record = records.get(name);
-    return record === undefined
-      ? { type: 'del', key: keyOf(name) }
-      : { type: 'put', key: keyOf(name), value: encode(record) };
+  return keys;
+}
+
+function* onDemand<T>(items: readonly T[], write: (item: T, at: number) => StateWrite): CapturedWrites {
+  for (const [at, item] of items.entries()) yield write(item, at);
+}
+
+function recordWrites<R extends SyncedRecord>(
+  { capture, whole }: Capturing,
+  records: SyncedRecords<R>,
+  dirty: Set<string>,
+  [prefix, encode]: readonly [string, (record: R) => Buffer],
+): CapturedWrites {
+  const view = capture.view(records.copyOnWrite, (name) => records.get(name));
+  return onDemand(take(dirty, whole ? records.all().map(({ name }) => name) : undefined), (name) => {
+    const record = view.get(name);
+    return writeOf(`${prefix}/${name}`, record && encode(record));
   });
 }
 
-/**
- * Returns a database write for each row that has changed, and clears `dirty`. Rows are immutable, so the function only copies
- * references. The writes are created on demand, because creating them for a full table at once would block the event loop.
- */
-function rowWrites(prefix: string, { encoded, dirty }: EncodedRows): Iterable<StateWrite> {
-  const slots = [...dirty];
-  const values = slots.map((slot) => encoded[slot]);
-  dirty.clear();
-  return {
-    *[Symbol.iterator]() {
-      for (const [at, slot] of slots.entries()) {
-        const [key, value] = [slotsKey(prefix, slot), values[at]];
-        yield value === undefined ? { type: 'del', key } : { type: 'put', key, value };
-      }
-    },
-  };
+function lockWrites({ capture, whole }: Capturing, { locks }: ReplicatedState): CapturedWrites {
+  const view = capture.view(locks.copyOnWrite, (key) => locks.all.get(key));
+  return onDemand(take(locks.dirty, whole ? locks.all.keys() : undefined), (key) => {
+    const lock = view.get(key);
+    return writeOf(`l/${key}`, lock && encodeLock(lock));
+  });
+}
+
+function auditWrites(whole: boolean, { audit }: ReplicatedState): CapturedWrites {
+  return take(audit.dirty, whole ? audit.all.keys() : undefined).map((key) => writeOf(`a/${key}`, audit.all.get(key)));
+}
+
+/** Rows are immutable and already encoded, so capturing them only copies references. */
+function rowWrites(whole: boolean, prefix: string, { encoded, dirty }: EncodedRows): CapturedWrites {
+  const slots = take(dirty);
+  const values = whole ? encoded.slice() : slots.map((slot) => encoded[slot]);
+  return onDemand(values, (value, at) => writeOf(slotsKey(prefix, whole ? at : (slots[at] ?? 0)), value));
+}
+
+function counterWrites(state: ReplicatedState): CapturedWrites {
+  const { sessions, timeline } = state;
+  const writes = [writeOf(metaKey, encodeMeta(state))];
+  if (sessions.lastEpoch > 0) writes.push(writeOf(epochKey, new Writer().varint(sessions.lastEpoch).finish()));
+  if (!timeline.isEmpty) writes.push(writeOf(timelineKey, timeline.encode()));
+  return writes;
 }
 
 function concat(...lists: readonly Iterable<StateWrite>[]): Iterable<StateWrite> {
@@ -307,18 +314,16 @@ interface SlotTable {
 }
 
 /**
- * Adds a database write for each block of table slots that has changed. Storing a whole block under one key means that a million
+ * Returns a database write for each block of table slots that has changed. Storing a whole block under one key means that a million
  * messages need only a few thousand keys.
  */
-function encodeSlots(prefix: string, table: SlotTable, writes: StateWrite[]): void {
+function slotWrites(whole: boolean, prefix: string, table: SlotTable): CapturedWrites {
   const { end, dirtyBlocks } = table;
-  for (const block of dirtyBlocks) {
+  if (whole) for (let slot = 0; slot < end; slot += blockSlots) dirtyBlocks.add(slot / blockSlots);
+  return take(dirtyBlocks).map((block) => {
     const from = block * blockSlots;
-    const key = slotsKey(prefix, block);
-    if (from >= end) writes.push({ type: 'del', key });
-    else writes.push({ type: 'put', key, value: table.encode(from, Math.min(from + blockSlots, end)) });
-  }
-  dirtyBlocks.clear();
+    return writeOf(slotsKey(prefix, block), from < end ? table.encode(from, Math.min(from + blockSlots, end)) : undefined);
+  });
 }
 
 function rangeOf(prefix: string): { gte: string; lt: string } {

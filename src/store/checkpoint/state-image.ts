@@ -4,12 +4,16 @@ import { decodeBrokerGroup, encodeBrokerGroup } from '../settings/broker-groups.
 import { decodeUserRecord, encodeUserRecord } from '../settings/user-record.ts';
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { decodeGroup, encodeGroup } from '../settings/groups.ts';
-import { QueueProgress } from '../consumers/progress.ts';
-import { decodeSessionImage, encodeSessionImage, hasSweeps } from '../sessions/session-state.ts';
+import { encodeLock } from '../consumers/queue-locks.ts';
+import { hasSessionRows, hasSweeps, rowTables } from '../sessions/session-state.ts';
 import type { ReplicatedState } from '../state.ts';
 import { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
 import { Timeline } from '../timeline.ts';
+import { runAtOnce, sortInSteps, type Steps } from '../../runtime/steps.ts';
+import { Capture } from '../copy-on-write.ts';
+import { ImageWriter, type ImageSection } from './image-writer.ts';
+import { readTopicSection, topicSection } from './topic-image.ts';
 
 const firstVersion = 4;
 /** The encoding version of a state image that includes the table of broker groups. Data format 3 introduced that table. */
@@ -28,55 +32,98 @@ const retentionFlag = 0x80;
 const timelineFlag = 0x20;
 
 /**
- * Serializes the whole replicated state into an image. Replicas that applied the same log produce equal bytes (S11). The image
- * starts with the topics and their progress, the users, the consumer group settings and the broker groups, each sorted by name.
- * Next come the delayed messages, the open transactions and the dedup window. These three large tables keep their in-memory
- * layout, so that copying them blocks the event loop only briefly.
+ * Captures the whole replicated state, and returns the steps that serialize it into an image. Entries that are applied between
+ * the steps do not affect the image, so replicas that applied the same log produce equal bytes (S11). The caller must run all steps.
  */
-export function encodeImage(state: ReplicatedState): readonly Buffer[] {
-  const writer = new Writer({ capacity: 64 * 1024 });
+export function captureImage(state: ReplicatedState): Steps<readonly Buffer[]> {
   const { ids, floor, delays, transactions } = state;
-  const brokerGroups = state.brokerGroups.records.sorted();
-  const locks = state.locks.encoded();
-  const audit = [...state.audit.all.values()];
-  const sessions = encodeSessionImage(state);
-  // Use the oldest version that can hold the state, so that older releases can read the image until a newer data format is in use.
-  const version = Math.max(
-    brokerGroups.length > 0 ? brokerGroupsVersion : firstVersion,
-    locks.length > 0 ? locksVersion : firstVersion,
-    audit.length > 0 ? auditVersion : firstVersion,
-    sessions.length > 0 ? sessionsVersion : firstVersion,
-    sweepsVersionOf(state),
-  );
-  writeHeader(writer, version, state);
-  writer.varint(state.appliedIndex).varint(state.lastTimestampMs).varint(state.generation);
-  writer.varint(floor.index).varint(floor.position).varint(ids.first).varint(ids.end);
-  const topics = [...state.topics.all()].toSorted((a, b) => order(a.config.name, b.config.name));
-  writer.varint(topics.length);
-  for (const topic of topics) {
-    writer.bytes(topic.encode());
-    const progress = progressOf(topic);
-    writer.varint(progress.length);
-    for (const one of progress) writer.bytes(one.encode(state.topics.hasLeaseRuns));
-  }
-  const users = state.access.records.sorted();
-  writer.varint(users.length);
-  for (const user of users) writer.bytes(encodeUserRecord(user));
-  const groups = state.groups.records.sorted();
-  writer.varint(groups.length);
-  for (const group of groups) writer.bytes(encodeGroup(group));
-  if (version >= brokerGroupsVersion) writeList(writer, brokerGroups.map(encodeBrokerGroup));
-  if (version >= locksVersion) writeList(writer, locks);
-  if (version >= auditVersion) writeList(writer, audit);
-  const waiting = delays.encode(0, delays.end);
-  const waitingHead = new Writer().varint(waiting.length).finish();
-  const open = transactions.encode(0, transactions.end);
-  const openHead = new Writer().varint(open.length).finish();
-  return [writer.finish()].concat(sessions, [waitingHead, waiting, openHead, open, ids.image()]);
+  const version = versionOf(state);
+  const head = new Writer();
+  writeHeader(head, version, state);
+  head.varint(state.appliedIndex).varint(state.lastTimestampMs).varint(state.generation);
+  head.varint(floor.index).varint(floor.position).varint(ids.first).varint(ids.end);
+  const capture = new Capture();
+  const sections = [
+    rawSection([head.finish()]),
+    topicSection(state.topics, capture),
+    recordSection(state.access.records.all(), encodeUserRecord),
+    recordSection(state.groups.records.all(), encodeGroup),
+    version >= brokerGroupsVersion && recordSection(state.brokerGroups.records.all(), encodeBrokerGroup),
+    version >= locksVersion && mapSection(state.locks.all, encodeLock),
+    version >= auditVersion && mapSection(state.audit.all, (data) => data),
+    version >= sessionsVersion && rowSection(state, version),
+    rawSection(prefixed(delays.encode(0, delays.end))),
+    rawSection(prefixed(transactions.encode(0, transactions.end))),
+    rawSection(ids.captureImage(capture)),
+  ];
+  return capture.closeAfter(writeSections(sections.filter((section) => section !== false)));
 }
 
-function sweepsVersionOf(state: ReplicatedState): number {
-  return hasSweeps(state) ? sweepsVersion : firstVersion;
+/** Like `captureImage`, but blocks the event loop. */
+export function encodeImage(state: ReplicatedState): readonly Buffer[] {
+  return runAtOnce(captureImage(state));
+}
+
+/** Returns the oldest version that can hold the state, so that older releases can read the image until a newer data format is in use. */
+function versionOf(state: ReplicatedState): number {
+  if (hasSweeps(state)) return sweepsVersion;
+  if (hasSessionRows(state)) return sessionsVersion;
+  if (state.audit.all.size > 0) return auditVersion;
+  if (state.locks.all.size > 0) return locksVersion;
+  return state.brokerGroups.records.all().length > 0 ? brokerGroupsVersion : firstVersion;
+}
+
+function* writeSections(sections: readonly ImageSection[]): Steps<readonly Buffer[]> {
+  const image = new ImageWriter();
+  for (const section of sections) yield* section(image);
+  return image.finish();
+}
+
+function prefixed(data: Buffer): readonly Buffer[] {
+  return [new Writer().varint(data.length).finish(), data];
+}
+
+function rawSection(parts: Iterable<Buffer>): ImageSection {
+  return function* (image) {
+    for (const part of parts) yield image.raw(part);
+  };
+}
+
+/** Captures immutable records, which the image lists by name. */
+function recordSection<R extends { readonly name: string }>(records: readonly R[], encode: (record: R) => Buffer): ImageSection {
+  return function* (image) {
+    image.row().varint(records.length);
+    for (const record of yield* sortInSteps(records, ({ name }) => name)) yield image.bytes(encode(record));
+  };
+}
+
+/** Captures immutable values, which the image lists by key. */
+function mapSection<V>(map: ReadonlyMap<string, V>, encode: (value: V) => Buffer): ImageSection {
+  const [keys, values] = [[...map.keys()], [...map.values()]];
+  return function* (image) {
+    const records: { name: string; value: V }[] = [];
+    for (const value of values) yield void records.push({ name: keys[records.length] ?? '', value });
+    yield* recordSection(records, ({ value }) => encode(value))(image);
+  };
+}
+
+/** Captures the row tables, whose rows are immutable and already encoded. */
+function rowSection(state: ReplicatedState, version: number): ImageSection {
+  const { lastEpoch } = state.sessions;
+  const tables = rowTables(state, version >= sweepsVersion).map(([, { encoded }]) => encoded.slice());
+  return function* (image) {
+    image.row().varint(lastEpoch);
+    for (const rows of tables) {
+      for (const row of rows) if (row !== undefined) yield image.bytes(row);
+      image.row().varint(0);
+    }
+  };
+}
+
+function* readRowSection(reader: Reader, state: ReplicatedState, version: number): Steps {
+  state.sessions.lastEpoch = reader.varint();
+  for (const [, table] of rowTables(state, version >= sweepsVersion))
+    for (let row = reader.bytes(); row.length > 0; row = reader.bytes()) yield table.restore(row);
 }
 
 function writeHeader(writer: Writer, version: number, { topics, timeline }: ReplicatedState): void {
@@ -97,23 +144,8 @@ function readHeader(reader: Reader, state: Pick<ReplicatedState, 'topics' | 'tim
   return version;
 }
 
-function writeList(writer: Writer, items: readonly Buffer[]): void {
-  writer.varint(items.length);
-  for (const item of items) writer.bytes(item);
-}
-
-function restoreList(reader: Reader, table: { restore(encoded: Buffer): unknown }): void {
-  for (let count = reader.varint(); count > 0; count--) table.restore(reader.bytes());
-}
-
-function progressOf(topic: TopicState): QueueProgress[] {
-  const groups = [...topic.groups].toSorted(([a], [b]) => order(a, b));
-  return groups.flatMap(([, byQueue]) => byQueue.filter((progress) => progress !== undefined));
-}
-
-/** Compares by UTF-16 code units, because a locale's order could differ between machines. */
-function order(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b);
+function* readList(reader: Reader, restore: (encoded: Buffer) => void): Steps {
+  for (let count = reader.varint(); count > 0; count--) yield restore(reader.bytes());
 }
 
 type Counters = Pick<ReplicatedState, 'appliedIndex' | 'lastTimestampMs' | 'generation' | 'floor'>;
@@ -137,31 +169,29 @@ export function* topicsOfImage(image: Buffer): Generator<TopicState> {
   readCounters(reader);
   for (let topics = reader.varint(); topics > 0; topics--) {
     yield TopicState.decode(reader.bytes());
-    for (let count = reader.varint(); count > 0; count--) reader.bytes();
+    for (let count = reader.varint(); count > 0; count--) reader.skip(reader.varint());
   }
 }
 
-/** Loads the output of `encodeImage` into `state`, which must be empty. */
-export function decodeImage(image: Buffer, state: ReplicatedState): void {
+/** Loads an image into `state`, which must be empty and must not be used before the last step. */
+export function* loadImage(image: Buffer, state: ReplicatedState): Steps {
   const reader = new Reader(image);
   const version = readHeader(reader, state);
   const { first, end, ...counters } = readCounters(reader);
   Object.assign(state, counters);
-  for (let topics = reader.varint(); topics > 0; topics--) {
-    state.topics.restore(TopicState.decode(reader.bytes()));
-    for (let count = reader.varint(); count > 0; count--)
-      state.topics.restoreProgress(QueueProgress.decode(reader.bytes()));
-  }
-  for (let users = reader.varint(); users > 0; users--)
-    state.access.restore(decodeUserRecord(reader.bytes()));
-  for (let groups = reader.varint(); groups > 0; groups--) state.groups.restore(decodeGroup(reader.bytes()));
-  if (version >= brokerGroupsVersion)
-    for (let groups = reader.varint(); groups > 0; groups--)
-      state.brokerGroups.restore(decodeBrokerGroup(reader.bytes()));
-  if (version >= locksVersion) restoreList(reader, state.locks);
-  if (version >= auditVersion) restoreList(reader, state.audit);
-  if (version >= sessionsVersion) decodeSessionImage(reader, state, version >= sweepsVersion);
+  yield* readTopicSection(reader, state.topics);
+  yield* readList(reader, (data) => state.access.restore(decodeUserRecord(data)));
+  yield* readList(reader, (data) => state.groups.restore(decodeGroup(data)));
+  if (version >= brokerGroupsVersion) yield* readList(reader, (data) => state.brokerGroups.restore(decodeBrokerGroup(data)));
+  if (version >= locksVersion) yield* readList(reader, (data) => state.locks.restore(data));
+  if (version >= auditVersion) yield* readList(reader, (data) => void state.audit.restore(data));
+  if (version >= sessionsVersion) yield* readRowSection(reader, state, version);
   state.delays.load(0, reader.bytes());
   state.transactions.load(0, reader.bytes());
-  state.ids.loadImage(first, end, reader.raw(reader.remaining));
+  yield* state.ids.loadImage(first, end, reader.raw(reader.remaining));
+}
+
+/** Like `loadImage`, but blocks the event loop. */
+export function decodeImage(image: Buffer, state: ReplicatedState): void {
+  runAtOnce(loadImage(image, state));
 }

@@ -440,7 +440,13 @@ export class QueueProgress {
   /** @param hasRuns whether to store equal leases as runs, which requires data format 7 */
   encode(hasRuns = false): Buffer {
     const writer = new Writer({ capacity: ((hasRuns ? 0 : this.leases.size) + 2) * typicalLeaseBytes });
-    writer.string(this.ref.group).string(this.ref.topic).varint(this.ref.queueId).varint(this.next);
+    this.write(writer.string(this.ref.group).string(this.ref.topic), hasRuns);
+    return writer.finish();
+  }
+
+  /** Writes what follows the names of the consumer group and the topic. */
+  write(writer: Writer, hasRuns: boolean): void {
+    writer.varint(this.ref.queueId).varint(this.next);
     writeLeases(writer, this.leases, hasRuns);
     const hasIdleTime = this.idleMs > 0 || this.owners !== undefined;
     const mode =
@@ -452,12 +458,16 @@ export class QueueProgress {
     if (this.filters !== undefined) writeGroupFilters(writer, this.filters);
     if (hasIdleTime) writer.varint(this.idleMs);
     this.owners?.write(writer);
-    return writer.finish();
   }
 
   static decode(data: Buffer): QueueProgress {
     const reader = new Reader(data);
-    const ref = { group: reader.string(), topic: reader.string(), queueId: reader.varint() };
+    return QueueProgress.read(reader, { group: reader.string(), topic: reader.string() });
+  }
+
+  /** Reads the output of `write`, which must extend to the reader's end. */
+  static read(reader: Reader, { group, topic }: Omit<QueueRef, 'queueId'>): QueueProgress {
+    const ref = { group, topic, queueId: reader.varint() };
     const progress = new QueueProgress(ref, reader.varint());
     for (let runs = reader.varint(); runs > 0; runs--) {
       const { offset, lease, count } = readLeaseRun(reader);
@@ -469,7 +479,7 @@ export class QueueProgress {
     if ((mode & filtersFlag) !== 0) progress.filters = readGroupFilters(reader);
     if (reader.remaining > 0) progress.idleMs = reader.varint();
     if (reader.remaining > 0) progress.owners = GroupOwners.read(reader);
-    progress.#restoreAttempts();
+    if (progress.leases.size > 0) progress.#restoreAttempts();
     return progress;
   }
 

@@ -3,6 +3,7 @@ import type { GroupQueue } from '../../model/classic/queues.ts';
 import type { LockCommand } from '../commands/classic.ts';
 import { Usage } from '../../model/quotas.ts';
 import { userOf } from '../../model/client-key.ts';
+import { CopyOnWrite } from '../copy-on-write.ts';
 
 export interface QueueLock extends GroupQueue {
   readonly clientId: string;
@@ -19,6 +20,7 @@ export function lockKey({ topic, group, queue }: GroupQueue): string {
 export class QueueLocks {
   /** The keys of the locks that have changed since the last checkpoint. */
   readonly dirty = new Set<string>();
+  readonly copyOnWrite = new CopyOnWrite<string>();
   readonly usage = new Usage();
   readonly #locks = new Map<string, QueueLock>();
 
@@ -36,6 +38,7 @@ export class QueueLocks {
     const { group, topic, queue, from, to } = command;
     if (this.ownerOf(command) !== from) return;
     const key = lockKey(command);
+    this.copyOnWrite.beforeChange(key);
     if (from !== '') this.usage.add(userOf(from), -1);
     if (to !== '') this.usage.add(userOf(to), 1);
     if (to === '') this.#locks.delete(key);
@@ -54,11 +57,6 @@ export class QueueLocks {
     };
     this.#locks.set(lockKey(lock), lock);
     this.usage.add(userOf(lock.clientId), 1);
-  }
-
-  /** Encodes all locks, in an order that is the same on all replicas. */
-  encoded(): Buffer[] {
-    return [...this.#locks].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, lock]) => encodeLock(lock));
   }
 }
 

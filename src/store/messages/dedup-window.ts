@@ -1,8 +1,12 @@
 import { assert } from '../../errors/flotilla-error.ts';
+import type { Steps } from '../../runtime/steps.ts';
+import { CopyOnWrite, type Capture } from '../copy-on-write.ts';
 
 const entryBytes = 32;
 const initialCapacity = 1024;
 const imageBytes = 28;
+/** Snapshots and checkpoints encode the ids in blocks of this many consecutive sequence numbers. */
+export const blockIds = 4096;
 
 /**
  * Remembers the most recent message ids, so that the leader can detect duplicate sends. The window maps each 16-byte id hash to
@@ -10,6 +14,7 @@ const imageBytes = 28;
  * allocating an object per id, the class uses typed arrays that grow by doubling. Lookups use a hash table with linear probing.
  */
 export class DedupWindow {
+  readonly #blocks = new CopyOnWrite<number>();
   readonly #max: number;
   #capacity: number;
   #words: Uint32Array;
@@ -81,7 +86,7 @@ export class DedupWindow {
 
   dropOldest(count: number): void {
     assert(count <= this.#end - this.#first, 'dedup ring drops more than it holds');
-    for (let i = 0; i < count; i++) this.#unlink(this.#first++ & (this.#capacity - 1));
+    for (let i = 0; i < count; i++) this.#drop(this.#first++);
   }
 
   /**
@@ -90,7 +95,27 @@ export class DedupWindow {
    */
   dropNewest(count: number): void {
     assert(count <= this.#end - this.#first, 'dedup ring drops more than it holds');
-    for (let i = 0; i < count; i++) this.#unlink(--this.#end & (this.#capacity - 1));
+    for (let i = 0; i < count; i++) this.#drop(--this.#end);
+  }
+
+  #drop(number: number): void {
+    this.#blocks.beforeChange(Math.floor(number / blockIds));
+    this.#unlink(number & (this.#capacity - 1));
+  }
+
+  /**
+   * Captures the ids from the sequence number `from` on, and returns one value for each block that has some of them.
+   * @param read encodes the ids with the sequence numbers [from, to)
+   */
+  captureBlocks<T>(capture: Capture, from: number, read: (from: number, to: number) => T): Iterable<T> {
+    const [first, end] = [Math.max(from, this.#first), this.#end];
+    const view = capture.view(this.#blocks, (block) => {
+      const [low, high] = [Math.max(first, block * blockIds), Math.min(end, (block + 1) * blockIds)];
+      return low < high ? [read(low, high)] : [];
+    });
+    return (function* () {
+      for (let block = Math.floor(first / blockIds); block * blockIds < end; block++) yield* view.get(block);
+    })();
   }
 
   /**
@@ -142,25 +167,26 @@ export class DedupWindow {
     }
   }
 
-  /**
-   * Encodes all ids, oldest first: the hashes, then the queue ids as u32, then the queue offsets as f64. The method copies whole
-   * arrays, so a million ids take only milliseconds.
-   */
-  image(): Buffer {
-    const count = this.#end - this.#first;
-    const from = this.#first & (this.#capacity - 1);
-    const head = Math.min(count, this.#capacity - from);
-    const image = Buffer.allocUnsafe(count * imageBytes);
-    let at = 0;
-    for (const { column, width } of this.#columns()) {
-      at += column.copy(image, at, from * width, (from + head) * width);
-      at += column.copy(image, at, 0, (count - head) * width);
-    }
-    return image;
+  /** Captures all ids, oldest first: the hashes, then the queue ids as u32, then the queue offsets as f64. */
+  captureImage(capture: Capture): Iterable<Buffer> {
+    const columns = this.#columns().map((_column, at) =>
+      this.captureBlocks(capture, 0, (from, to) => this.#copyColumn(at, from, to)),
+    );
+    return (function* () {
+      for (const blocks of columns) yield* blocks;
+    })();
   }
 
-  /** Fills an empty window from the output of `image()`. The ids get the sequence numbers [first, end). */
-  loadImage(first: number, end: number, image: Buffer): void {
+  #copyColumn(at: number, from: number, to: number): Buffer {
+    const found = this.#columns()[at];
+    assert(found !== undefined, `the dedup window has no column ${at}`);
+    const { column, width } = found;
+    // The ring may wrap around, in which case the rest comes from its start.
+    return Buffer.concat([column.subarray((from & (this.#capacity - 1)) * width), column], (to - from) * width);
+  }
+
+  /** Fills an empty window from the output of `captureImage`. The ids get the sequence numbers [first, end). */
+  *loadImage(first: number, end: number, image: Buffer): Steps {
     const count = end - first;
     assert(
       this.#end === 0 && image.length === count * imageBytes,
@@ -172,6 +198,7 @@ export class DedupWindow {
     const [queueIds, offsets] = [count * 16, count * 20];
     for (let i = 0; i < count; i++) {
       this.push(image, i * 16, image.readUInt32LE(queueIds + i * 4), image.readDoubleLE(offsets + i * 8));
+      if (i % 1024 === 0) yield;
     }
   }
 

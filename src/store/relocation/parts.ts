@@ -24,7 +24,7 @@ export function isPart({ config }: TopicState): boolean {
 
 /** Returns the topics that have a hidden copy of the source's part. */
 export function inheritingFrom(topics: TopicTable, source: string): readonly TopicState[] {
-  return [...topics.all()].filter(
+  return topics.filter(
     ({ deleted, inheritance }) => !deleted && inheritance.copy?.source === source,
   );
 }

@@ -1,4 +1,3 @@
-import { Writer, type Reader } from '../../bytes/bytes.ts';
 import { notInQueue } from '../api.ts';
 import type { ArchiveTable } from '../archive/archive-table.ts';
 import type { DedupWindow } from '../messages/dedup-window.ts';
@@ -66,34 +65,7 @@ export function hasSweeps({
   );
 }
 
-/** Makes the next checkpoint write every row. */
-export function markAllRowsDirty(state: SessionState): void {
-  for (const [, { encoded, dirty }] of rowTables(state)) for (const slot of encoded.keys()) dirty.add(slot);
-}
-
-/**
- * Returns the section of a state image that holds the tables, or no parts if they have nothing to store. The encoded rows are
- * immutable, so the parts refer to them. Copying full tables would block the event loop for longer than a heartbeat.
- */
-export function encodeSessionImage(state: SessionState): readonly Buffer[] {
-  const { sessions } = state;
-  if (sessions.lastEpoch === 0 && sessions.pinned.size === 0 && !hasSweeps(state)) return [];
-  const prefixes: Buffer[] = [];
-  const parts = [varint(sessions.lastEpoch)];
-  for (const [, { encoded }] of rowTables(state, hasSweeps(state))) {
-    for (const row of encoded)
-      if (row !== undefined) parts.push((prefixes[row.length] ??= varint(row.length)), row);
-    parts.push(varint(0));
-  }
-  return parts;
-}
-
-function varint(value: number): Buffer {
-  return new Writer({ capacity: 8 }).varint(value).finish();
-}
-
-export function decodeSessionImage(reader: Reader, state: SessionState, withSweeps: boolean): void {
-  state.sessions.lastEpoch = reader.varint();
-  for (const [, table] of rowTables(state, withSweeps))
-    for (let row = reader.bytes(); row.length > 0; row = reader.bytes()) table.restore(row);
+/** Whether the state has ever had a session or a retained message. */
+export function hasSessionRows({ sessions }: SessionState): boolean {
+  return sessions.lastEpoch > 0 || sessions.pinned.size > 0;
 }

@@ -1,6 +1,7 @@
 import { assert } from '../../errors/flotilla-error.ts';
 import { partCount, partOf, RecordSums } from './record-sums.ts';
 import { compareVersions, type RecordVersion } from './version.ts';
+import { CopyOnWrite } from '../copy-on-write.ts';
 
 /**
  * A record that is synced between all broker groups. A deleted record is kept as a tombstone, because an older copy from another
@@ -32,6 +33,7 @@ const deletedMax = 10_000;
 
 /** A table of named records that is synced between broker groups. Two tables are equal if they have merged the same records. */
 export class SyncedRecords<R extends SyncedRecord> {
+  readonly copyOnWrite = new CopyOnWrite<string>();
   readonly #form: RecordForm<R>;
   readonly #deletedMax: number;
   readonly #parts: readonly Map<string, R>[] = Array.from({ length: partCount }, () => new Map());
@@ -53,7 +55,7 @@ export class SyncedRecords<R extends SyncedRecord> {
 
   /** Returns the records sorted by the UTF-16 code units of their names, so that every replica has the same order. */
   sorted(): readonly R[] {
-    return this.#all().toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    return this.all().toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /**
@@ -87,6 +89,7 @@ export class SyncedRecords<R extends SyncedRecord> {
 
   /** Removes the record without leaving a tombstone. */
   remove(name: string): void {
+    this.copyOnWrite.beforeChange(name);
     const known = this.get(name);
     if (known === undefined) return;
     this.#part(partOf(name)).delete(name);
@@ -94,8 +97,9 @@ export class SyncedRecords<R extends SyncedRecord> {
     if (known.deleted) this.#deleted -= 1;
   }
 
-  #all(): readonly R[] {
-    return this.#parts.flatMap((part) => [...part.values()]);
+  /** The order differs between replicas. */
+  all(): readonly R[] {
+    return new Array<R>().concat(...this.#parts.map((part) => [...part.values()]));
   }
 
   #part(number: number): Map<string, R> {
@@ -114,7 +118,7 @@ export class SyncedRecords<R extends SyncedRecord> {
   #forgetOldest(): readonly string[] {
     if (this.#deleted <= this.#deletedMax) return [];
     let oldest: R | undefined;
-    for (const record of this.#all())
+    for (const record of this.all())
       if (record.deleted && (oldest === undefined || isOlder(record, oldest))) oldest = record;
     if (oldest === undefined) return [];
     this.remove(oldest.name);

@@ -9,6 +9,7 @@ import { QueueProgress } from '../consumers/progress.ts';
 import { StartOffsets } from './start-offsets.ts';
 import { TopicState } from './topics.ts';
 import { groupRows } from '../../model/quotas.ts';
+import { TopicGuard } from './topic-groups.ts';
 
 /** Identifies the log's history since its latest restore or forced recovery. */
 interface HistoryStart {
@@ -23,6 +24,7 @@ const tableFlag = { keepsBelowFloor: 1, history: 2, leaseRuns: 4 } as const;
 
 /** All topics, and the consumer groups' progress on them. */
 export class TopicTable {
+  readonly guard = new TopicGuard();
   readonly #all = new Map<string, TopicState>();
   readonly #live = new Map<string, TopicConfig>();
   /** Maps each consumer group to the topics that it consumes, and each of those to its part of `groupRows`. */
@@ -92,11 +94,26 @@ export class TopicTable {
 
   /** Returns all topics, including deleted ones, which are kept as tombstones. */
   all(): IterableIterator<TopicState> {
-    return this.#all.values();
+    return (this.guard.isApplying ? this.filter(() => true) : this.#all).values();
+  }
+
+  /** Returns the topics and tombstones that match. Commands prefer it to `all`, which makes a running snapshot copy every topic. */
+  filter(matches: (topic: TopicState) => boolean): readonly TopicState[] {
+    return this.#guarded([...this.#all.values()].filter(matches));
+  }
+
+  /** The topics and tombstones by name. The caller must not change them. */
+  get unguarded(): ReadonlyMap<string, TopicState> {
+    return this.#all;
+  }
+
+  #guarded(topics: readonly TopicState[]): readonly TopicState[] {
+    if (this.guard.isApplying) for (const { config } of topics) this.guard.topics.beforeChange(config.name);
+    return topics;
   }
 
   get(name: string): TopicState | undefined {
-    const topic = this.#all.get(name);
+    const topic = this.stored(name);
     return topic?.deleted === false ? topic : undefined;
   }
 
@@ -107,7 +124,7 @@ export class TopicTable {
 
   /** Returns the configuration that a deleted topic had when it was deleted. */
   deletedConfig(name: string): TopicConfig | undefined {
-    const topic = this.#all.get(name);
+    const topic = this.stored(name);
     return topic?.deleted === true ? topic.config : undefined;
   }
 
@@ -117,7 +134,7 @@ export class TopicTable {
   }
 
   topicsOf(group: string): readonly TopicState[] {
-    return [...(this.#groups.get(group)?.keys() ?? [])];
+    return this.#guarded([...(this.#groups.get(group)?.keys() ?? [])]);
   }
 
   /**
@@ -125,7 +142,7 @@ export class TopicTable {
    * @param part this broker group's index in the placement, if the topic spans several broker groups
    */
   create(config: TopicConfig, part = 0): TopicState {
-    const known = this.#all.get(config.name);
+    const known = this.stored(config.name);
     if (known?.deleted === false) return known;
     if (known !== undefined) known.recreate(config, part);
     const topic = known ?? new TopicState(config, { part, start: this.#starts.of(config.name) });
@@ -251,8 +268,9 @@ export class TopicTable {
     }
     const known = topic.progress(ref.group, ref.queueId);
     if (known !== undefined) return known;
-    const { group, topic: name, queueId } = ref;
-    const progress = new QueueProgress({ group, topic: name, queueId }, next);
+    // Share the names, because each command has its own copies of them.
+    const { group } = topic.groups.unguarded.get(ref.group)?.at(-1)?.ref ?? ref;
+    const progress = new QueueProgress({ group, topic: topic.config.name, queueId: ref.queueId }, next);
     this.#addProgress(topic, progress);
     return progress;
   }
@@ -270,19 +288,20 @@ export class TopicTable {
 
   /** Returns a topic or its tombstone. */
   stored(name: string): TopicState | undefined {
+    if (this.guard.isApplying) this.guard.topics.beforeChange(name);
     return this.#all.get(name);
   }
 
   /** Returns an offset from which no topic of this name has used the queue with this id, which must be below 1024. */
   unusedFrom(name: string, queueId: number): number {
-    const topic = this.#all.get(name);
+    const topic = this.stored(name);
     if (topic === undefined) return this.#starts.of(name);
     return topic.firstQueue === 0 ? (topic.ends[queueId] ?? topic.startOffset) : topic.highestEnd;
   }
 
   /** Removes and returns the tombstone of a deleted topic. */
   forget(name: string): TopicState | undefined {
-    const topic = this.#all.get(name);
+    const topic = this.stored(name);
     if (topic?.deleted !== true) return undefined;
     this.#starts.raise(name, topic.highestEnd);
     this.#all.delete(name);
@@ -312,6 +331,7 @@ export class TopicTable {
 
   restore(topic: TopicState): void {
     topic.keepsBelowFloor = this.#keepsBelowFloor;
+    topic.groups.guard = this.guard;
     this.#all.set(topic.config.name, topic);
     if (!topic.deleted) this.#setLive(topic);
   }
@@ -329,9 +349,7 @@ export class TopicTable {
 
   #addProgress(topic: TopicState, progress: QueueProgress): void {
     const { group, queueId } = progress.ref;
-    const byQueue = topic.groups.get(group) ?? [];
-    byQueue[queueId - topic.firstQueue] = progress;
-    topic.groups.set(group, byQueue);
+    topic.groups.put(group, queueId - topic.firstQueue, progress);
     const topics = this.#groups.get(group) ?? new Map<TopicState, number>();
     const rows = groupRows(topic.config, group);
     this.groupRows += rows - (topics.get(topic) ?? 0);

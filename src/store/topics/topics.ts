@@ -30,6 +30,7 @@ import {
   writeRestoreProgress,
   type RestoreProgress,
 } from '../../model/topic-restore.ts';
+import { TopicGroups } from './topic-groups.ts';
 
 /** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
 export class TopicState {
@@ -79,8 +80,7 @@ export class TopicState {
   /** The longest poll timeout of the reads and pulls since `AutoDelete` reset it. It is not part of the stored state. */
   recentPollMs = -Infinity;
   readonly bytes = new TopicBytes();
-  /** Maps each consumer group to its progress on each queue, in queue id order. */
-  readonly groups = new Map<string, (QueueProgress | undefined)[]>();
+  readonly groups: TopicGroups;
 
   constructor(
     config: TopicConfig,
@@ -88,6 +88,7 @@ export class TopicState {
   ) {
     this.config = config;
     this.nameBytes = Buffer.from(config.name);
+    this.groups = new TopicGroups(config.name);
     this.#part = part;
     this.startOffset = start;
     this.#base = base;
@@ -323,7 +324,7 @@ export class TopicState {
     return base === undefined || offset < base;
   }
   progress(group: string, queueId: number): QueueProgress | undefined {
-    return this.groups.get(group)?.[queueId - this.firstQueue];
+    return this.groups.at(group, queueId - this.firstQueue);
   }
 
   filtersOf(group: string): QueueProgress['filters'] {

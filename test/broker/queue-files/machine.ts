@@ -22,6 +22,7 @@ import { encodeCommand, type Command } from '../../../src/store/commands/command
 import type { TopicState } from '../../../src/store/topics/topics.ts';
 import { LogDriver, logOptions } from '../../commitlog/helpers.ts';
 import { bodyOf, message, plain } from '../../store/support.ts';
+import { Pacer } from '../../../src/runtime/pacer.ts';
 
 export const dir = '/data';
 
@@ -205,6 +206,7 @@ export class Machine {
       ...base,
       log,
       groupName: 'g0',
+      createPace: () => new Pacer(clock),
       limits: { dedupWindow: 1024 },
       openDb: async (path) => {
         disk.makeDirectory(path);

@@ -8,9 +8,10 @@ import type { ArchivedHistory, ArchivedRange } from '../../../model/archive.ts';
 import type { RestoreSource } from '../../../model/topic-restore.ts';
 import type { BatchInfo } from '../../../raft/driver/raft-log.ts';
 import { Pacer } from '../../../runtime/pacer.ts';
-import { decodeImage } from '../../../store/checkpoint/state-image.ts';
+import { loadImage } from '../../../store/checkpoint/state-image.ts';
 import type { ArchiveContext } from '../context.ts';
 import { ReplayedState, type TopicSnapshot } from './topic-snapshot.ts';
+import { runPaced } from '../../../runtime/steps.ts';
 
 export interface RestoreContext extends Pick<ArchiveContext, 'clock' | 'store' | 'leader' | 'signal'> {
   readonly folderOf: (history: ArchivedHistory) => ArchiveFolder;
@@ -71,7 +72,7 @@ class Replay {
   readonly #request: ReplayRequest;
   readonly #base: Base;
   readonly #state: ReplayedState;
-  readonly #endsAtFloor: readonly number[];
+  #endsAtFloor: readonly number[] = [];
   #deletedMs = 0;
   /** Set once the replay has reached the requested time. */
   #cut: { readonly index: number; readonly snapshot: TopicSnapshot | undefined } | undefined;
@@ -81,14 +82,15 @@ class Replay {
     this.#request = request;
     this.#base = base;
     this.#state = new ReplayedState(request.topic, context.store.limits.dedupWindow);
-    if (base.state.length > 0) decodeImage(base.state.subarray(stateHeaderBytes), this.#state);
-    this.#endsAtFloor = [...(this.#state.topics.get(request.topic)?.ends ?? [])];
   }
 
   /** Returns the index of the last entry by the requested time, or undefined if the log ends before it. */
   async run(base: BaseObject, endIndex: number): Promise<number | undefined> {
     const { clock, signal, folderOf } = this.#context;
     const pacer = new Pacer(clock, signal);
+    const image = this.#base.state.subarray(stateHeaderBytes);
+    if (image.length > 0) await runPaced(loadImage(image, this.#state), pacer);
+    this.#endsAtFloor = [...(this.#state.topics.get(this.#request.topic)?.ends ?? [])];
     const storeBehindMs = Math.max(0, base.timeMs - base.modifiedMs);
     const chain = new LogChain(folderOf(this.#request.history), this.#base.floor, signal);
     for await (const { object, batches } of chain.entries()) {

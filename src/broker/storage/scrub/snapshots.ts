@@ -5,11 +5,12 @@ import { toIndex, type NodeId } from '../../../raft/core/types.ts';
 import type { Transport } from '../../../raft/driver/transport/transport.ts';
 import { isLostSector, isMissingFile } from '../../../runtime/disk-error.ts';
 import { Pacer } from '../../../runtime/pacer.ts';
-import { decodeImage, encodeImage } from '../../../store/checkpoint/state-image.ts';
+import { captureImage, loadImage } from '../../../store/checkpoint/state-image.ts';
 import { noQueues } from '../../../store/replay/no-queues.ts';
 import { ReplicatedState } from '../../../store/state.ts';
 import type { ScrubContext } from './context.ts';
 import { fetchSnapshot } from './peer-snapshot.ts';
+import { runPaced } from '../../../runtime/steps.ts';
 
 const replayStepBytes = 1024 * 1024;
 
@@ -96,19 +97,19 @@ export class SnapshotScrub {
     if (last === undefined) return undefined;
     const state = new ReplicatedState(noQueues, store.limits.dedupWindow);
     const previous = base - log.identity.segmentBytes;
+    const pacer = new Pacer(clock, signal);
     if (previous > 0) {
       const image = await this.#load(previous);
       if (image === undefined) return undefined;
-      decodeImage(image, state);
+      await runPaced(loadImage(image, state), pacer);
     }
-    const pacer = new Pacer(clock, signal);
     while (state.appliedIndex < last) {
       const entries = await store.log.read(toIndex(state.appliedIndex + 1), last, replayStepBytes);
       if (entries.length === 0) return undefined;
       for (const entry of entries) state.apply(entry);
       await pacer.pause();
     }
-    return encodeImage(state);
+    return runPaced(captureImage(state), pacer);
   }
 
   /** Returns undefined if the snapshot is damaged or missing. */
