@@ -47,13 +47,7 @@ export class DiskImage {
 
   /** @throws HostError if another mount keeps the file system active */
   async unmount(): Promise<void> {
-    const deadline = performance.now() + busyMs;
-    for (;;) {
-      const errorOutput = await errorOutputOf('umount', [this.mountPoint]);
-      if (errorOutput === undefined) break;
-      if (performance.now() > deadline) throw new HostError(errorOutput);
-      await sleep(busyPollMs);
-    }
+    await unmount(this.mountPoint);
     await this.#gone();
   }
 
@@ -91,10 +85,20 @@ export class DiskImage {
 
 /** Unmounts everything below a folder and frees the loop devices of these images. */
 export async function releaseDisks(folder: string, images: readonly string[]): Promise<void> {
-  for (const point of (await mountPointsBelow(folder)).toReversed()) await run('umount', [point]);
+  for (const point of (await mountPointsBelow(folder)).toReversed()) await unmount(point);
   for (const image of images) {
     const device = await new DiskImage(image, '').device();
     if (device !== undefined) await run('losetup', ['-d', device]);
+  }
+}
+
+async function unmount(point: string): Promise<void> {
+  const deadline = performance.now() + busyMs;
+  for (;;) {
+    const errorOutput = await errorOutputOf('umount', [point]);
+    if (errorOutput === undefined) return;
+    if (performance.now() > deadline) throw new HostError(errorOutput);
+    await sleep(busyPollMs);
   }
 }
 

@@ -5,6 +5,7 @@ interface ProcessState {
   readonly state: string;
   /** Start time in ticks since boot. Together with the id, it identifies a process uniquely. */
   readonly startedAt: string;
+  readonly threads: number;
 }
 
 /** Returns the state of a process or of one of its threads, or undefined if it does not exist. */
@@ -13,13 +14,16 @@ export function processState(pid: number, thread?: string): ProcessState | undef
   if (stat === undefined) return undefined;
   // The program name in parentheses may contain any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return { state: fields[0] ?? '', startedAt: fields[19] ?? '' };
+  return { state: fields[0] ?? '', startedAt: fields[19] ?? '', threads: Number(fields[17]) };
 }
 
-/** Returns whether the process is gone, or is a zombie that its parent has not reaped yet. */
+/**
+ * Returns whether the process is gone, or is a zombie that its parent has not reaped yet. The main thread can become a zombie while
+ * other threads still hold the process's files.
+ */
 export function hasEnded(pid: number): boolean {
-  const state = processState(pid)?.state;
-  return state === undefined || state === 'Z' || state === 'X';
+  const { state = 'X', threads = 0 } = processState(pid) ?? {};
+  return state === 'X' || (state === 'Z' && threads <= 1);
 }
 
 function readOrNothing(file: string): string | undefined {
