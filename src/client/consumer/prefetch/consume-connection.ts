@@ -44,6 +44,11 @@ interface ConnectionListener {
 const openMaxMs = 20_000;
 /** If a consume stream has lasted longer than this before it fails, the reconnect backoff starts again from its initial value. */
 const stableMs = 3000;
+/**
+ * A new token replaces a stream only after this multiple of the time that the stream took to open. Otherwise, frequent renewals on a
+ * slow connection would end every stream before its first delivery.
+ */
+const lifetimePerOpenTime = 20;
 /** The initial and maximum backoff between attempts to reconnect. */
 const pauseMs = { first: 20, last: 500 } as const;
 
@@ -131,6 +136,7 @@ export class ConsumeConnection {
       this.#listener.onResponse(response);
     };
     const replaced = this.#options.identity.source?.replaced;
+    const startMs = performance.now();
     const opened = await this.#open(limits, { onResponse, onEnd });
     if (opened.kind !== 'done') return opened;
     const transport = opened.value;
@@ -141,7 +147,12 @@ export class ConsumeConnection {
     this.#transport = transport;
     transport.send({ open, credit: this.#listener.onOpen(), settlements: [] });
     // The server ends a stream when its token expires, so a new token needs a new stream.
-    const restart = (): void => this.restart();
+    const openedMs = performance.now();
+    const keepUntilMs = openedMs + Math.min(openMaxMs, lifetimePerOpenTime * (openedMs - startMs));
+    const restart = (): void =>
+      void setTimeout(Math.max(0, keepUntilMs - performance.now()), undefined, { ref: false }).then(() =>
+        transport.finish?.(),
+      );
     if (replaced?.aborted === true) restart();
     onAbort(replaced, restart);
     const failure = await unlessAborted(ended, this.#closed.signal);
