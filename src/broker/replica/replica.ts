@@ -314,11 +314,14 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         transport.fetch(peer, { kind: 'log', position, bytes: Math.min(bytes, fetchBytesMax) }, signal),
       // Give up leadership, so that another broker serves the unreadable entries until they are repaired (S17).
       onUnreadable: () => void this.#makeRoom(),
+      onRepaired: () => node.notify({ kind: 'repaired' }),
     };
   }
 
   async #makeRoom(): Promise<void> {
-    if (!(await this.handOver())) this.node.notify({ kind: 'damaged' });
+    if (await this.handOver()) return;
+    const { damaged, unreadable } = this.log.repair.stats;
+    if (damaged + unreadable > 0) this.node.notify({ kind: 'damaged' });
   }
 
   /** The progress of the snapshot download (seed) from the leader, or undefined if no download is running. */

@@ -37,6 +37,8 @@ export interface RepairSource {
   ) => Promise<Buffer>;
   /** Called when entries are found to be damaged or unreadable, so that this broker can hand leadership to another replica. */
   readonly onUnreadable: () => void;
+  /** Called when no damaged or unreadable entries remain. */
+  readonly onRepaired?: () => void;
 }
 
 interface LogRepairDeps extends DataDir {
@@ -163,7 +165,7 @@ export class LogRepair {
         if (this.#abort.signal.aborted) return;
         await this.#process(position, source);
       }
-      if (this.#suspects.size === 0) return;
+      if (this.#suspects.size === 0) return source.onRepaired?.();
       pauseMs = this.#suspects.size === before ? Math.min(2 * pauseMs, longestPauseMs) : firstPauseMs;
       this.#wake = new AbortController();
       await delay(this.#deps.clock, pauseMs, this.#wake.signal);

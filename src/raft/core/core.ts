@@ -52,7 +52,17 @@ import type {
 /** The Raft core's inputs that report progress or a change in this node's storage. */
 type StorageInput = Extract<
   Input,
-  { kind: 'written' | 'applied' | 'floorAdvanced' | 'seedFetched' | 'damaged' | 'incomplete' | 'diskFull' }
+  {
+    kind:
+      | 'written'
+      | 'applied'
+      | 'floorAdvanced'
+      | 'seedFetched'
+      | 'damaged'
+      | 'repaired'
+      | 'incomplete'
+      | 'diskFull';
+  }
 >;
 /** The responses that followers send to their leader. */
 type FollowerResponse = AppendResponse | HeartbeatResponse | InstallFloorResponse;
@@ -224,6 +234,8 @@ export class RaftCore {
         return followerSeed.onSeedFetched(s, input);
       case 'damaged':
         return this.#onDamaged();
+      case 'repaired':
+        return this.#onRepaired();
       case 'incomplete':
         s.incomplete = input.incomplete;
         return;
@@ -297,14 +309,19 @@ export class RaftCore {
 
   /**
    * Handles damage to the local log. A leader steps down, because it cannot replicate entries that it cannot read. The node does
-   * not campaign again until every entry that its log currently holds is committed (S17). If this node is the only voter, the
-   * method does nothing, because no other node could take over.
+   * not campaign again until its log is repaired, or every entry that it currently holds is committed (S17). If this node is the
+   * only voter, the method does nothing, because no other node could take over.
    */
   #onDamaged(): void {
     const s = this.#s;
     if (s.faulty !== undefined || s.configs.voterSets.every((set) => set.length === 1)) return;
-    s.faulty = { claimedLast: s.log.last, claimedTerm: s.log.lastTerm };
+    s.faulty = { claimedLast: s.log.last, claimedTerm: s.log.lastTerm, isComplete: true };
     if (s.role !== 'follower') becomeFollower(s, undefined);
+  }
+
+  /** The node must not wait for a commit, because it may be the only one whose log is long enough to win an election. */
+  #onRepaired(): void {
+    if (this.#s.faulty?.isComplete === true) this.#s.faulty = undefined;
   }
 
   #onStorageFailed(): void {

@@ -138,7 +138,8 @@ export class CoreState {
   readIdSeen = 0;
 
   poisoned = false;
-  faulty: RestoredState['faulty'];
+  /** `isComplete` means that the log has lost no entry, but cannot read some of them (S17). */
+  faulty: (RestoredState['faulty'] & { readonly isComplete?: true }) | undefined;
   /** The entries that this node acknowledged and then lost, as revealed by a heartbeat. Kept until the process exits (S14). */
   forgotten: Forgotten | undefined;
   diskFull: DiskFullLevel = 'none';

@@ -231,6 +231,8 @@ export type Input =
   | { readonly kind: 'paused' }
   /** Entries in this node's log are damaged, and no other broker could take over leadership (S17). */
   | { readonly kind: 'damaged' }
+  /** All entries that were damaged or unreadable can be read again. */
+  | { readonly kind: 'repaired' }
   /** A later history has taken over the broker group's archive (S79). */
   | { readonly kind: 'superseded' }
   | { readonly kind: 'incomplete'; readonly incomplete: boolean }

@@ -11,6 +11,7 @@ export type BrokerEvent = Extract<
   {
     kind:
       | 'damaged'
+      | 'repaired'
       | 'superseded'
       | 'diskFull'
       | 'diskSucceeded'

@@ -193,6 +193,28 @@ test('S17 a leader that cannot read its log steps aside, and can lead again once
   world.elect('a');
 });
 
+test('S17 a repaired leader campaigns again if no other voter can win', (t) => {
+  const world = new World({ nodes: 2 });
+  const a = world.elect('a');
+  world.isolate('b');
+  a.propose('x');
+  world.run(50);
+  a.step({ kind: 'damaged' });
+  world.heal();
+  world.run(10_000);
+  t.is(world.leader, undefined);
+  a.step({ kind: 'repaired' });
+  world.run(10_000);
+  t.is(a.status.role, 'leader');
+});
+
+test('S14 a repair does not make up for lost entries', (t) => {
+  const c = new World({ nodes: 3, faulty: { c: [3, 1] } }).node('c');
+  c.step({ kind: 'damaged' });
+  c.step({ kind: 'repaired' });
+  t.true(c.status.faulty);
+});
+
 test('S17 a sole leader keeps leading although its log is damaged', (t) => {
   const world = new World({ nodes: 1 });
   const a = world.elect('a');
