@@ -3,8 +3,7 @@ import { Metadata, status, type sendUnaryData, type ServerUnaryCall } from '@grp
 import { pin, unpin } from '../bytes/slabs.ts';
 import { sizeOf } from '../bytes/shared-bytes.ts';
 import { outboxOf, prefixOf, streamBelow } from './joined-messages.ts';
-import type { Outbox } from './memory/outbox.ts';
-import { LaneStream } from './streams.ts';
+import { LaneStream, type CallOutbox } from './streams.ts';
 
 /** Below this size, copying the parts of a message into one buffer is cheaper than writing them separately. */
 const copyBytesMax = 4096;
@@ -47,7 +46,7 @@ export function respondWithParts<Req>(
 }
 
 /** Returns an outbox for a server's call, or undefined if grpc-js does not expose the call's HTTP/2 stream. */
-export function outboxOfCall(call: object): Outbox | undefined {
+export function outboxOfCall(call: object): CallOutbox | undefined {
   if (call instanceof LaneStream) return call.output.outbox;
   const stream = streamBelow(call);
   return stream && outboxOf(stream);

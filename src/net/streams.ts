@@ -29,9 +29,11 @@ export interface ServerStream extends Stream {
   resume(): unknown;
 }
 
+export type CallOutbox = Pick<Outbox, 'add' | 'flush' | 'finish' | 'bytes'>;
+
 /** Either end of a call on a lane. */
 export abstract class LaneStream extends EventEmitter {
-  abstract readonly output: { readonly outbox: Outbox };
+  abstract readonly output: { readonly outbox: CallOutbox };
 
   /** Writes one message without copying its parts. */
   abstract writeParts(parts: readonly Buffer[], onWritten?: () => void): boolean;

@@ -12,7 +12,7 @@ import { prefixOf } from '../../src/net/joined-messages.ts';
 import { ClientLane, type ClientLaneCall } from '../../src/net/lane/client-lane.ts';
 import { readDirectly } from '../../src/net/lane/direct-reads.ts';
 import { encodeCall, preface } from '../../src/net/lane/frames.ts';
-import { idleSecondsMax, ServerLane } from '../../src/net/lane/server-lane.ts';
+import { idleSecondsMax, ServerLane, type LaneMethod } from '../../src/net/lane/server-lane.ts';
 import { Listener } from '../../src/net/listener.ts';
 import { memoryBudget } from '../../src/net/memory/budget.ts';
 import { receiveInSlabs } from '../../src/net/slab-decoder.ts';
@@ -152,13 +152,13 @@ test('a client gives up on a silent server, but heartbeats keep an idle call ope
 
 test('a server closes a lane that starts no call, and one whose client is silent', async (t) => {
   const limits = { messageBytesMax: MiB, silentSecondsMax: 30, isBudgeted: false };
-  const methods = new Map([[method.path, { isUnary: false, serve: () => undefined }]]);
+  const methodOf = (): LaneMethod => ({ isUnary: false, serve: () => undefined });
   for (const [bytes, seconds] of [
     [preface, idleSecondsMax],
     [callStart, limits.silentSecondsMax],
   ] as const) {
     const { client, server } = await socketPair(t);
-    const lane = new ServerLane(server, methods, limits);
+    const lane = new ServerLane(server, methodOf, limits);
     lane.start();
     client.write(bytes);
     await eventually(() => server.bytesRead === bytes.length);

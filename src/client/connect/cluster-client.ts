@@ -18,6 +18,7 @@ import type { Telemetry } from '../telemetry/telemetry.ts';
 import { nameOf, topicOrName, topicOrTopics, type Of } from '../messages/topic.ts';
 import { Identity } from '../wire/identity.ts';
 import { ClusterConnection } from '../wire/cluster-connection.ts';
+import { ChannelPool } from '../wire/server-channel.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
 import { closeOptions } from '../arguments/rules.ts';
 import { consumerOptions } from '../consumer/rules.ts';
@@ -31,6 +32,7 @@ export class ClusterClient implements Flotilla {
   readonly #producer: SendingProducer;
   readonly #telemetry: Telemetry | undefined;
   readonly #consumers = new Set<Consumer<unknown>>();
+  readonly #consumerChannels = new ChannelPool();
   #isClosed = false;
   readonly admin: SdkAdmin;
   readonly send: Producer['send'];
@@ -64,7 +66,11 @@ export class ClusterClient implements Flotilla {
     expect('options', options, consumerOptions);
     const session = this.#session;
     const topics = [from].flat();
-    const connectionOptions = { ...session, identity: session.identity.ofConsumer() };
+    const connectionOptions = {
+      pool: this.#consumerChannels,
+      ...session,
+      identity: session.identity.ofConsumer(),
+    };
     const subscriptions = topics.map(
       (topic) =>
         new TopicSubscription<Out>(

@@ -8,7 +8,7 @@ import { leaseTerms } from './prefetch/leases.ts';
 import { Prefetcher, type PrefetcherOptions, type PrefetcherListener } from './prefetch/prefetcher.ts';
 
 /**
- * A consumer's subscription to one topic. Each subscription has its own connection, so that it can connect directly to the
+ * A consumer's subscription to one topic. Each subscription chooses its own server, so that it can connect directly to the
  * topic's leader.
  */
 export class TopicSubscription<Out> implements Disposable {

@@ -7,22 +7,23 @@ import { assert } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { addressProblem } from '../../net/address.ts';
 import { brokersInHeaders } from '../../proto/broker-addresses.ts';
-import { connectionProblem } from '../../net/connected.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Hooks } from '../arguments/options.ts';
-import { offAbort, onAbort } from '../../net/aborts.ts';
+import { offAbort, onAbort, unlessAborted } from '../../net/aborts.ts';
 import { ConnectTime } from './connect-time.ts';
-import { Connection, heartbeatSeconds, type CallInFlight } from './connection.ts';
-import { openStream, type StreamListener, type StreamRequest } from '../../net/lane/open-stream.ts';
+import { Connection, type CallInFlight, type OpenListener, type StreamOptions } from './connection.ts';
+import { ChannelPool } from './server-channel.ts';
 import { SpareBrokers, type NamedBrokers } from './spare-brokers.ts';
-import { mayUseLanes } from './transport.ts';
+import { within } from './within.ts';
 
 export interface ClusterConnectionOptions {
   /** The client addresses of brokers or NameServers. Any of these addresses can serve any request. */
   readonly addresses: readonly string[];
   readonly identity: Dialer;
   readonly hooks: Hooks;
+  /** @default sockets are not shared */
+  readonly pool?: ChannelPool;
 }
 
 /** The time limits and abort signal for one attempt to send a request. */
@@ -48,11 +49,15 @@ const stayMs = 30_000;
 /** The maximum extra time that a request gets beyond its `idleMs` timeout while response data is still arriving. */
 const transferMaxMs = 60_000;
 const transferCheckMs = 1000;
+/** How many streams of a pool get a socket of their own from the start, and how many if their traffic justifies it. */
+const dedicatedMax = { initial: 4, busy: 32 } as const;
+const closedText = 'the connection is closed';
 
 /** A client's connection to the cluster. It uses one address until that address fails, and then fails over to the next address. */
 export class ClusterConnection implements Disposable {
   readonly brokers: NamedBrokers;
   readonly #options: ClusterConnectionOptions;
+  readonly #pool: ChannelPool;
   readonly #spare: SpareBrokers;
   readonly #connectTime = new ConnectTime();
   /** The number of calls in flight on each connection. Connections without calls in flight have no entry. */
@@ -70,6 +75,7 @@ export class ClusterConnection implements Disposable {
   constructor(options: ClusterConnectionOptions, brokers: NamedBrokers = { addresses: [] }) {
     assert(options.addresses.length > 0, 'a cluster connection needs an address');
     this.#options = options;
+    this.#pool = options.pool ?? new ChannelPool();
     this.brokers = brokers;
     this.#spare = new SpareBrokers(options.addresses, brokers);
   }
@@ -83,6 +89,11 @@ export class ClusterConnection implements Disposable {
     const found = await this.connect(limits);
     if (found.kind !== 'done') return found;
     const connection = found.value;
+    if (connection.needsSharedLane(path)) {
+      const opened = unlessAborted(connection.channel.openSharedLane(), limits.signal);
+      await within(Math.max(0, deadlineOf(limits) - Date.now()), opened);
+    }
+    if (connection.isClosed) return refused('UNREACHABLE', `${connection.address}: ${closedText}`);
     return new Promise((resolve) => {
       const call = connection.call({ path, request, deadline: deadlineOf(limits) }, (error, response) => {
         unwatch();
@@ -103,7 +114,8 @@ export class ClusterConnection implements Disposable {
     if (found.kind !== 'done') return found;
     const connection = found.value;
     return new Promise((resolve) => {
-      const stream = connection.client.makeServerStreamRequest(
+      const link = connection.channel.link();
+      const stream = link.client.makeServerStreamRequest(
         path,
         requestSerialize,
         responseDeserialize,
@@ -111,7 +123,7 @@ export class ClusterConnection implements Disposable {
         this.#options.identity.metadata(),
         { deadline: deadlineOf(limits) },
       );
-      const unwatch = this.#track({ call: stream, watch: connection.watch }, connection, limits);
+      const unwatch = this.#track({ call: link.count(stream), watch: link.watch }, connection, limits);
       const end = (outcome: Outcome<readonly Buffer[]>): void => {
         unwatch();
         resolve(outcome);
@@ -137,39 +149,42 @@ export class ClusterConnection implements Disposable {
     if (found.kind !== 'done') return found;
     const connection = found.value;
     const metadata = this.#options.identity.metadata();
-    const stream = connection.client.makeBidiStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      metadata,
-    );
-    stream.once('status', this.#hold(connection));
+    const link = connection.channel.link();
+    const stream = link.client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
+    link.count(stream).once('status', this.#hold(connection));
     return done({ connection, stream });
   }
 
   /** Like `stream`, but uses a lane if possible, and reports the stream only once the server has accepted it. */
-  negotiate(
-    connection: Connection,
-    request: Pick<StreamRequest, 'path' | 'timeoutMs'>,
-    listener: StreamListener,
-  ): void {
-    const { address, client } = connection;
+  negotiate(connection: Connection, options: StreamOptions, listener: OpenListener): void {
     const release = this.#hold(connection);
-    const dialer = this.#options.identity;
-    openStream(
-      { address, client, dialer, wantsLane: mayUseLanes(address, dialer), heartbeatSeconds, ...request },
-      {
-        opened: (stream, headers, lane) => {
-          this.#spare.learn(brokersInHeaders(headers));
-          stream.once('status', release);
-          listener.opened(stream, headers, lane);
-        },
-        failed: (error) => {
-          release();
-          listener.failed(error);
-        },
+    const holding: OpenListener = {
+      opened: (stream, headers, watch) => {
+        this.#spare.learn(brokersInHeaders(headers));
+        stream.once('status', release);
+        listener.opened(stream, headers, watch);
       },
-    );
+      failed: (error) => {
+        release();
+        listener.failed(error);
+      },
+    };
+    this.dedicate(dedicatedMax.initial);
+    if (this.#pool.dedicated.has(this)) connection.openDedicated(options, holding);
+    else void connection.openShared(options, holding);
+  }
+
+  /** Gives later streams a socket of their own, unless the pool has too many. Returns whether that is a change. */
+  dedicate(max: number = dedicatedMax.busy): boolean {
+    const { dedicated } = this.#pool;
+    if (this.#isClosed || dedicated.has(this) || dedicated.size >= max) return false;
+    dedicated.add(this);
+    return true;
+  }
+
+  /** Lets later streams share a socket, unless the pool has only a few. Returns whether that is a change. */
+  share(): boolean {
+    return this.#pool.dedicated.size > dedicatedMax.initial && this.#pool.dedicated.delete(this);
   }
 
   get isClosed(): boolean {
@@ -187,7 +202,8 @@ export class ClusterConnection implements Disposable {
     const connection = (this.#connection ??= this.#dial(this.#spare.next() ?? this.#turnOf));
     const startMs = Date.now();
     const deadlineMs = Math.min(untilMs, startMs + this.#connectTime.ms);
-    const fault = await connectionProblem(connection.client, deadlineMs);
+    const fault =
+      (await connection.channel.problem(deadlineMs)) ?? (connection.isClosed ? closedText : undefined);
     if (signal?.aborted === true) return refused('UNREACHABLE', 'the call was aborted');
     if (fault !== undefined) {
       if (this.#connection === connection) {
@@ -216,7 +232,7 @@ export class ClusterConnection implements Disposable {
     if (addressProblem(address) !== undefined) return false;
     this.#moveMs = nowMs + stayMs;
     const connection = this.#dial(address);
-    const fault = await connectionProblem(connection.client, Date.now() + moveMaxMs);
+    const fault = await connection.channel.problem(Date.now() + moveMaxMs);
     if (fault !== undefined || this.#connection !== left) {
       connection.close();
       return false;
@@ -257,7 +273,7 @@ export class ClusterConnection implements Disposable {
   }
 
   #dial(address: string): Connection {
-    return new Connection(address, this.#options.identity, this.#isPinging);
+    return new Connection(this.#pool, address, this.#options.identity, this.#isPinging);
   }
 
   get #turnOf(): string {
@@ -272,6 +288,7 @@ export class ClusterConnection implements Disposable {
     // The failed address may have come from a server instead of from the configured list. In that case, do not advance in the
     // list, because the list's current address may still work.
     if (connection.address === this.#turnOf) this.#at += 1;
+    connection.channel.isRetired = true;
     connection.close();
     this.#options.hooks.disconnected?.({ address: connection.address, reason });
   }
@@ -313,6 +330,7 @@ export class ClusterConnection implements Disposable {
 
   [Symbol.dispose](): void {
     this.#isClosed = true;
+    this.#pool.dedicated.delete(this);
     for (const connection of this.#inFlight.keys()) connection.close();
     this.#connection?.close();
     this.#connection = undefined;

@@ -1,12 +1,16 @@
-import type { Client, ServiceError } from '@grpc/grpc-js';
-import { openClient } from '../../net/channel.ts';
+import type { Metadata, ServiceError } from '@grpc/grpc-js';
 import type { Dialer } from '../../net/dialer.ts';
 import type { ClientLane } from '../../net/lane/client-lane.ts';
 import { hasLaneHeader, withLaneHeader } from '../../net/lane/frames.ts';
+import { openStream, type StreamRequest } from '../../net/lane/open-stream.ts';
+import type { SharedClientLane } from '../../net/lane/shared-client-lane.ts';
+import type { ClientStream } from '../../net/streams.ts';
 import { identity } from '../../proto/frame.ts';
 import { readMethod } from '../../proto/read-wire.ts';
-import { LanePool } from './lane-pool.ts';
-import { LinkWatch } from './link-watch.ts';
+import type { LinkWatch } from './link-watch.ts';
+import { messagingMethod } from './messaging-calls.ts';
+import { heartbeatSeconds, type ChannelPool, type Link, type ServerChannel } from './server-channel.ts';
+import { mayUseLanes } from './transport.ts';
 
 export interface CallInFlight {
   readonly call: { cancel(): void };
@@ -23,69 +27,122 @@ interface UnaryRequest {
 
 type OnResponse = (error: ServiceError | null, response?: Buffer) => void;
 
-/** A ping or heartbeat every second makes a live server send bytes regularly, so that a silent connection can be treated as dead. */
-export const heartbeatSeconds = 1;
-const keepalive = { 'grpc.keepalive_time_ms': heartbeatSeconds * 1000, 'grpc.keepalive_timeout_ms': 120_000 };
+export type StreamOptions = Pick<StreamRequest, 'path' | 'timeoutMs'>;
 
-/** A gRPC connection to one server, and the lanes on which readers call that server. */
+export interface OpenListener {
+  /** Must attach the stream's listeners before it returns. A stream on a shared lane has no `watch`, because the lane detects failures. */
+  opened(stream: ClientStream, headers: Metadata, watch?: CallInFlight['watch']): void;
+  failed(error: ServiceError): void;
+}
+
+/** The unary methods that a client calls once for each of its readers or consumers. */
+const sharedPaths = new Set([readMethod.path, messagingMethod.goodbye.path]);
+/** With this many gRPC calls in flight, further reads use a shared lane. */
+const grpcCallsMax = 32;
+
+/** Calls one server under one client id. The sockets belong to a channel, which other connections may share. */
 export class Connection {
   readonly address: string;
-  readonly client: Client;
-  readonly watch: CallInFlight['watch'];
+  readonly channel: ServerChannel;
+  isClosed = false;
   readonly #dialer: Dialer;
-  readonly #lanes: LanePool;
+  readonly #pool: ChannelPool;
 
-  constructor(address: string, dialer: Dialer, isPinging: boolean) {
+  constructor(pool: ChannelPool, address: string, dialer: Dialer, isPinging: boolean) {
     this.address = address;
     this.#dialer = dialer;
-    this.#lanes = new LanePool(address, dialer);
-    this.client = openClient(address, dialer.credentials, isPinging ? keepalive : {});
-    this.watch = new LinkWatch(this.client, isPinging);
+    this.#pool = pool;
+    this.channel = pool.acquire(address, dialer, isPinging);
+  }
+
+  /** Whether a call should first wait for the channel to open a shared lane. */
+  needsSharedLane(path: string): boolean {
+    return path === readMethod.path && this.channel.grpcCalls >= grpcCallsMax && this.channel.lacksSharedLane;
   }
 
   call(unary: UnaryRequest, onResponse: OnResponse): CallInFlight {
     const { path, request, deadline } = unary;
-    const lanes = path === readMethod.path ? this.#lanes : undefined;
+    const { channel } = this;
+    const lanes = path === readMethod.path ? channel.readLanes : undefined;
     const lane = lanes?.idleLane();
     if (lane !== undefined) return this.#callOnLane(lane, unary, onResponse);
-    const metadata =
-      lanes?.mayGrow === true ? withLaneHeader(this.#dialer.metadata()) : this.#dialer.metadata();
-    let isOffered = false;
+    const shared = sharedPaths.has(path) ? channel.sharedLane : undefined;
+    let isOffered = shared !== undefined;
     const respond: OnResponse = (error, response) => {
       if (isOffered) lanes?.onOffer(response?.length ?? 0);
       onResponse(error, response);
     };
-    const call = this.client.makeUnaryRequest(
-      path,
-      identity,
-      identity,
-      request,
-      metadata,
-      { deadline },
-      respond,
+    if (shared !== undefined) return this.#callOnLane(shared, unary, respond);
+    const metadata =
+      lanes?.mayGrow === true ? withLaneHeader(this.#dialer.metadata()) : this.#dialer.metadata();
+    const link = channel.link();
+    const call = link.count(
+      link.client.makeUnaryRequest(path, identity, identity, request, metadata, { deadline }, respond),
     );
     call.once('metadata', (headers) => (isOffered = hasLaneHeader(headers)));
-    return { call, watch: this.watch };
+    return { call, watch: link.watch };
+  }
+
+  /** Opens a stream on its own lane, or on its own gRPC connection if lanes are turned off. */
+  openDedicated(options: StreamOptions, listener: OpenListener): void {
+    const wantsLane = mayUseLanes(this.address, this.#dialer);
+    this.#open(this.channel.link(wantsLane ? undefined : 1), { wantsLane, ...options }, listener);
+  }
+
+  /** Opens a stream on a shared lane, or on a shared gRPC connection if the server offers none. */
+  async openShared(options: StreamOptions, listener: OpenListener): Promise<void> {
+    const { channel } = this;
+    while (channel.lacksSharedLane) {
+      const error = await channel.openSharedLane();
+      if (error !== undefined) return listener.failed(error);
+    }
+    const stream = channel.sharedLane?.call(options.path, this.#dialer.metadata());
+    if (stream === undefined) return this.#open(channel.link(), { wantsLane: false, ...options }, listener);
+    // The call needs no timeout, because it fails with the lane. A timeout would only repeat the work of a busy server.
+    const fail = (error: ServiceError): void => listener.failed(error);
+    stream.on('error', fail);
+    stream.once('metadata', (headers: Metadata) => {
+      stream.off('error', fail);
+      listener.opened(stream, headers);
+    });
   }
 
   /** Calls in flight continue. */
   close(): void {
-    this.client.close();
-    this.#lanes.close();
+    if (!this.isClosed) this.#pool.release(this.channel);
+    this.isClosed = true;
+  }
+
+  #open(link: Link, options: StreamOptions & Pick<StreamRequest, 'wantsLane'>, listener: OpenListener): void {
+    link.calls += 1;
+    openStream(
+      { address: this.address, client: link.client, dialer: this.#dialer, heartbeatSeconds, ...options },
+      {
+        opened(stream, headers, lane) {
+          link.calls -= 1;
+          listener.opened(lane === undefined ? link.count(stream) : stream, headers, lane ?? link.watch);
+        },
+        failed(error) {
+          link.calls -= 1;
+          listener.failed(error);
+        },
+      },
+    );
   }
 
   #callOnLane(
-    lane: ClientLane,
+    lane: ClientLane | SharedClientLane,
     { path, request, deadline }: UnaryRequest,
     onResponse: OnResponse,
   ): CallInFlight {
-    const call = lane.call(path, this.#dialer.metadata(), {
+    const call: ClientStream = lane.call(path, this.#dialer.metadata(), {
       timeoutMs: deadline - Date.now(),
       heartbeatSeconds,
     });
     let response: Buffer | undefined;
     call.on('data', (message: Buffer) => (response = message));
-    call.on('end', () => onResponse(null, response)).on('error', onResponse);
+    call.on('end', () => onResponse(null, response));
+    call.on('error', onResponse);
     call.write(request);
     return { call, watch: lane };
   }

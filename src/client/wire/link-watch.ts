@@ -12,6 +12,7 @@ const silentTicksMax = 3;
  * HTTP/2 control frames alone stay below this number.
  */
 const dataBytesMin = 1024;
+const callsPerConnectionMax = 4096;
 
 /**
  * Detects a dead server by watching the bytes that arrive on a gRPC client's connection. A ping timeout could not do this
@@ -21,6 +22,8 @@ const dataBytesMin = 1024;
 export class LinkWatch {
   /** Whether response data, as opposed to only pings, arrived on the connection during the last one-second timer tick. */
   isReceiving = false;
+  readonly #client: Client;
+  #callsMax: number | undefined;
   #bytes = 0;
   #silentTicks = 0;
 
@@ -29,12 +32,23 @@ export class LinkWatch {
    * connection that stays silent, which fails the calls on that connection.
    */
   constructor(client: Client, isPinging: boolean) {
+    this.#client = client;
     const timer = setInterval(() => {
       this.isReceiving = false;
       if (client.getChannel().getConnectivityState(false) === connectivityState.SHUTDOWN)
         clearInterval(timer);
       else this.#tick(transportOf(client), isPinging);
     }, tickMs).unref();
+  }
+
+  /** How many concurrent calls the connection should carry. A proxy often allows only 100. */
+  get callsMax(): number {
+    if (this.#callsMax !== undefined) return this.#callsMax;
+    const allowed = Number(
+      member(transportOf(this.#client), 'session', 'remoteSettings', 'maxConcurrentStreams'),
+    );
+    if (allowed > 0) this.#callsMax = Math.min(allowed, callsPerConnectionMax);
+    return this.#callsMax ?? callsPerConnectionMax;
   }
 
   #tick(transport: unknown, isPinging: boolean): void {

@@ -91,6 +91,7 @@ export function createMessagingService(
     implementation: { ...unaryMethods, ...streams },
     unary: unaryMethods,
     streaming: { ReceiveMessage: receive },
+    lanes: ['NotifyClientTermination'],
     codeOf: codeInBody,
     untimed: ['SendMessage'],
     sendMethod,

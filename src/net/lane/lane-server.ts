@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import {
   Metadata,
+  status,
   type MethodDefinition,
   type ServiceDefinition,
   type StatusObject,
@@ -12,6 +13,8 @@ import type { ServerStream } from '../streams.ts';
 import { hasLaneHeader, preface, withLaneHeader } from './frames.ts';
 import type { LaneCall } from './server-call.ts';
 import { idleSecondsMax, ServerLane, type LaneLimits, type LaneMethod } from './server-lane.ts';
+import { sharedLanePath } from './shared-frames.ts';
+import { SharedServerLane } from './shared-server-lane.ts';
 
 export interface LaneService {
   readonly definition: ServiceDefinition;
@@ -22,6 +25,13 @@ export interface LaneService {
    */
   readonly lanes?: readonly string[];
 }
+
+const failing = (code: status, details: string): LaneMethod => ({
+  isUnary: false,
+  serve: (call) => call.finish({ code, details }),
+});
+const unimplemented = failing(status.UNIMPLEMENTED, 'this port does not serve the method on lanes');
+const stopping = failing(status.UNAVAILABLE, 'the server is stopping');
 
 /** Serves the lanes of one port with the handlers of its gRPC services. */
 export class LaneServer {
@@ -95,8 +105,18 @@ export class LaneServer {
     for (const lane of this.#lanes) lane.destroy();
   }
 
+  readonly #methodOf = (path: string): LaneMethod =>
+    this.#isClosed ? stopping : (this.#methods.get(path) ?? unimplemented);
+
+  readonly #share: LaneMethod = {
+    isUnary: false,
+    serve: (call) => new SharedServerLane(call, this.#methodOf).start(),
+  };
+
   #serve(socket: Socket): void {
-    const lane = new ServerLane(socket, this.#methods, this.#limits);
+    const methodOf = (path: string): LaneMethod =>
+      path === sharedLanePath ? this.#share : this.#methodOf(path);
+    const lane = new ServerLane(socket, methodOf, this.#limits);
     if (this.#lanes.size === 0) this.#timer = setInterval(() => this.#tick(), 1000).unref();
     this.#lanes.add(lane);
     socket.once('close', () => {

@@ -6,6 +6,8 @@ import type { Dialer } from '../dialer.ts';
 import type { ClientStream } from '../streams.ts';
 import { ClientLane } from './client-lane.ts';
 import { hasLaneHeader, withLaneHeader } from './frames.ts';
+import { SharedClientLane } from './shared-client-lane.ts';
+import { sharedLanePath } from './shared-frames.ts';
 
 export interface StreamRequest {
   readonly address: string;
@@ -49,6 +51,30 @@ export function openStream(request: StreamRequest, listener: StreamListener): vo
       stream.cancel();
       openLane(request, listener);
     },
+  });
+}
+
+/**
+ * Opens a shared lane, if the server offers a lane for `request.path`. Resolves to undefined if the server or the network does not
+ * support shared lanes, and to an error if the server does not respond over gRPC either.
+ */
+export function openSharedLane(request: StreamRequest): Promise<SharedClientLane | ServiceError | undefined> {
+  const { address, dialer, heartbeatSeconds } = request;
+  return new Promise((resolve) => {
+    if (performance.now() < (retryTimes.get(address) ?? 0)) return resolve(undefined);
+    openGrpc(request, withLaneHeader(dialer.metadata()), {
+      opened(offer, headers) {
+        offer.cancel();
+        if (!hasLaneHeader(headers)) return resolve(undefined);
+        const lane = new ClientLane(address, dialer.credentials);
+        const carrier = lane.call(sharedLanePath, new Metadata(), { heartbeatSeconds });
+        awaitHeaders(carrier, request, {
+          opened: () => resolve(new SharedClientLane(carrier)),
+          failed: () => resolve(undefined),
+        });
+      },
+      failed: (error) => resolve(error.code === status.UNIMPLEMENTED ? undefined : error),
+    });
   });
 }
 

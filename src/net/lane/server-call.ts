@@ -1,12 +1,15 @@
 import type { Socket } from 'node:net';
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
+import { DecodeError } from '../../bytes/bytes.ts';
 import { withPrefix } from '../message-parts.ts';
-import { LaneStream, type ServerStream } from '../streams.ts';
-import { encodeHeaders, encodeStatus, type CallStart } from './frames.ts';
+import { LaneStream, type CallOutbox, type ServerStream } from '../streams.ts';
+import { encodeHeaders, encodeStatus, frameTypes, type CallStart } from './frames.ts';
+import type { Frame } from './lane-input.ts';
 import type { LaneOutput } from './lane-output.ts';
 
 interface CallHost {
-  readonly output: LaneOutput;
+  readonly output: Pick<LaneOutput, 'write'> & { readonly outbox: CallOutbox };
+  readonly isShared?: boolean;
   readonly socket: Socket;
   readonly peer: string;
   /** Starts or stops reading, after the call's `isPaused` has changed. */
@@ -17,7 +20,7 @@ interface CallHost {
 /** The server's end of a call on a lane. It has the members of a grpc-js call that the handlers use. */
 export class LaneCall extends LaneStream implements ServerStream {
   readonly metadata: Metadata;
-  readonly output: LaneOutput;
+  readonly output: CallHost['output'];
   /** The decoded request of a unary call. */
   request: unknown;
   /** Whether large messages arrive in slabs, which the `data` listener must unpin (S71). */
@@ -49,8 +52,18 @@ export class LaneCall extends LaneStream implements ServerStream {
     return this.#host.socket;
   }
 
+  /** Whether the call is on a shared lane, whose heartbeats replace those of its calls. */
+  get isShared(): boolean {
+    return this.#host.isShared === true;
+  }
+
   getPeer(): string {
     return this.#host.peer;
+  }
+
+  /** A lane does not carry the host that the client dialed. */
+  getHost(): undefined {
+    return undefined;
   }
 
   getDeadline(): number {
@@ -85,6 +98,21 @@ export class LaneCall extends LaneStream implements ServerStream {
     if (this.hasStatus) return;
     this.hasStatus = true;
     this.output.write([encodeStatus({ code, details, metadata })], () => this.#host.onStatusWritten());
+  }
+
+  /**
+   * Passes a frame from the client to the handler.
+   * @throws DecodeError if the frame is not allowed at this point
+   */
+  deliver({ type, payload }: Frame, isUnary: boolean): void {
+    if (this.hasAllRequests) throw new DecodeError('a frame follows the last request of the call');
+    if (type === frameTypes.data) {
+      this.hasAllRequests = isUnary;
+      this.emit('data', payload);
+    } else if (type === frameTypes.end && !isUnary) {
+      this.hasAllRequests = true;
+      this.emit('end');
+    } else throw new DecodeError('expected a data frame');
   }
 
   /** Called by the lane when the call is over. */

@@ -32,7 +32,7 @@ export class ServerLane {
   readonly output: LaneOutput;
   readonly peer: string;
   readonly socket: Socket;
-  readonly #methods: ReadonlyMap<string, LaneMethod>;
+  readonly #methodOf: (path: string) => LaneMethod;
   readonly #silentSecondsMax: number;
   readonly #input: LaneInput;
   readonly #upload: LaneUpload | undefined;
@@ -45,9 +45,9 @@ export class ServerLane {
   #idleTicks = 0;
   #bytesWritten = 0;
 
-  constructor(socket: Socket, methods: ReadonlyMap<string, LaneMethod>, limits: LaneLimits) {
+  constructor(socket: Socket, methodOf: (path: string) => LaneMethod, limits: LaneLimits) {
     this.socket = socket;
-    this.#methods = methods;
+    this.#methodOf = methodOf;
     this.#silentSecondsMax = limits.silentSecondsMax;
     this.peer = `${socket.remoteAddress}:${socket.remotePort}`;
     this.output = new LaneOutput(socket);
@@ -156,7 +156,7 @@ export class ServerLane {
       const call = this.#call;
       if (frame.type === frameTypes.heartbeat) continue;
       if (call === undefined) this.#startCall(frame);
-      else if (!call.hasStatus) this.#deliver(call, frame);
+      else if (!call.hasStatus) call.deliver(frame, this.#isUnary);
     }
   }
 
@@ -164,24 +164,12 @@ export class ServerLane {
     if (!this.#acceptsCalls) return;
     if (type !== frameTypes.call) throw new DecodeError('expected a call frame');
     const start = decodeCall(payload);
-    const method = this.#methods.get(start.path);
+    const method = this.#methodOf(start.path);
     const call = (this.#call = new LaneCall(this, start));
-    this.#acceptsCalls = this.#isUnary = method?.isUnary === true;
+    this.#acceptsCalls = this.#isUnary = method.isUnary;
     this.#heartbeatSeconds = start.heartbeatSeconds;
     this.#idleTicks = 0;
-    if (method !== undefined) method.serve(call);
-    else call.finish({ code: status.UNIMPLEMENTED, details: 'this port does not serve the method on lanes' });
-  }
-
-  #deliver(call: LaneCall, { type, payload }: Frame): void {
-    if (call.hasAllRequests) throw new DecodeError('a frame follows the last request of the call');
-    if (type === frameTypes.data) {
-      call.hasAllRequests = this.#isUnary;
-      call.emit('data', payload);
-    } else if (type === frameTypes.end && !this.#isUnary) {
-      call.hasAllRequests = true;
-      call.emit('end');
-    } else throw new DecodeError('expected a data frame');
+    method.serve(call);
   }
 
   #reject(details: string): void {

@@ -8,6 +8,10 @@ export class HeldList {
   #first: HeldMessage | undefined;
   #last: HeldMessage | undefined;
 
+  get isEmpty(): boolean {
+    return this.#first === undefined;
+  }
+
   add(message: HeldMessage): void {
     message.previous = this.#last;
     if (this.#last === undefined) this.#first = message;

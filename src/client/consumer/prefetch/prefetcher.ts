@@ -38,6 +38,8 @@ export interface PrefetcherListener {
 }
 
 const tickMs = 250;
+/** Without messages or settlements, the timer only keeps the process alive. */
+const idleTickMs = 60_000;
 /**
  * The maximum number of messages whose ack, nack or other lease request is still waiting for the server's response. At this
  * limit, `take` stops passing messages to handlers.
@@ -66,7 +68,9 @@ export class Prefetcher<Out> {
   readonly #leases: Leases;
   readonly #checks: LeaseChecks;
   readonly #connection: ConsumeConnection;
-  readonly #timer: NodeJS.Timeout;
+  /** Undefined once the prefetcher is closed. */
+  #timer: NodeJS.Timeout | undefined;
+  #isIdle = false;
   /**
    * The messages that were taken from the prefetch buffer and are still in progress: not yet acknowledged, given back, rejected
    * or lost.
@@ -138,6 +142,7 @@ export class Prefetcher<Out> {
    * `HeldMessage` for each message.
    */
   takeAll(runs: readonly DeliveredRun[]): readonly HeldMessage<Out>[] {
+    this.#setIdle(false);
     const deliveryBatches = runs.map((run) => new DeliveryBatch(run, this.#options.terms.leaseMs, {}));
     return deliveryBatches.flatMap((deliveryBatch) =>
       Array.from({ length: deliveryBatch.count }, (_, index) => this.#hold(deliveryBatch, index)),
@@ -218,6 +223,7 @@ export class Prefetcher<Out> {
     this.#flush();
     await within(settleMs, this.#settler.idle());
     clearInterval(this.#timer);
+    this.#timer = undefined;
     this.#connection.close();
     for (const message of this.#held.all()) {
       message.lose(reason);
@@ -335,6 +341,22 @@ export class Prefetcher<Out> {
     this.#checks.run(this.#held.all(), this.#inbox.deliveryBatches(), nowMs);
     this.#listener.onReady();
     this.#flush();
+    this.#setIdle(
+      oldest === undefined && this.#held.isEmpty && this.#settler.open === 0 && !this.#needsCredit,
+    );
+  }
+
+  get #needsCredit(): boolean {
+    return (
+      this.#window !== undefined && this.#window.credit <= 0 && !this.#isPaused && this.#connection.isOpen
+    );
+  }
+
+  #setIdle(isIdle: boolean): void {
+    if (isIdle === this.#isIdle || this.#timer === undefined) return;
+    this.#isIdle = isIdle;
+    clearInterval(this.#timer);
+    this.#timer = setInterval(() => this.#tick(), isIdle ? idleTickMs : tickMs);
   }
 
   #timeOut(message: HeldMessage): void {
@@ -353,6 +375,7 @@ export class Prefetcher<Out> {
    * together.
    */
   #scheduleFlush(): void {
+    this.#setIdle(false);
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;
     setImmediate(() => {

@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import { status, type ServiceError } from '@grpc/grpc-js';
 import { done, type Failure, type Outcome } from '../../../errors/outcome.ts';
@@ -9,7 +10,7 @@ import { decodeConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { ConsumeTransport, TransportListener } from './consume-transport.ts';
 import type { ConnectTime } from '../connect-time.ts';
 import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
-import type { Connection } from '../connection.ts';
+import type { CallInFlight, Connection } from '../connection.ts';
 import { warnOnce } from '../../arguments/warnings.ts';
 
 const tickMs = 1000;
@@ -20,6 +21,12 @@ const tickMs = 1000;
 const silentTicksMax = 8;
 /** How long to wait for the remaining responses when the client ends a consume stream in order to open a new one. */
 const finishMaxMs = 400;
+/** Replaces `finishMaxMs` on a shared lane, where thousands of streams may end together. */
+const sharedFinishMaxMs = 5000;
+/** A stream that receives this many bytes in a second moves to its own socket, so that it does not delay other streams. */
+const busyBytes = 1 << 20;
+/** It moves back once it has not been that busy for this long. */
+const quietMs = 60_000;
 
 /**
  * Opens a `flotilla.v1.Consume` stream. Returns UNSUPPORTED if the server does not implement that call.
@@ -39,9 +46,8 @@ export async function openConsumeStream(
       connection,
       { path: consumeMethod.path, timeoutMs: time.ms },
       {
-        opened(stream, _headers, lane) {
+        opened(stream, _headers, watch) {
           time.succeeded();
-          const watch = lane ?? connection.watch;
           resolve(done(new ConsumeStream({ cluster, connection, stream, watch, listener })));
         },
         failed(error) {
@@ -57,13 +63,16 @@ interface StreamParts {
   readonly cluster: ClusterConnection;
   readonly connection: Connection;
   readonly stream: ClientStream;
-  readonly watch: Connection['watch'];
+  readonly watch: CallInFlight['watch'] | undefined;
   readonly listener: TransportListener;
 }
 
 class ConsumeStream implements ConsumeTransport {
   readonly #parts: StreamParts;
-  readonly #watchdog: NodeJS.Timeout;
+  readonly #watchdog: NodeJS.Timeout | undefined;
+  /** The start of the latest second in which messages arrived, and the bytes in that second. */
+  #traffic = { sinceMs: performance.now(), bytes: 0 };
+  #busyAtMs = performance.now();
   /**
    * The number of consecutive timer ticks without incoming data. Ticks are counted instead of elapsed time, because a handler
    * that blocks this process would otherwise make the server appear dead.
@@ -79,11 +88,13 @@ class ConsumeStream implements ConsumeTransport {
     stream.on('data', (frame: Buffer) => this.#onFrame(frame));
     stream.on('error', (error: ServiceError) => this.#end(() => cluster.failure(connection, error)));
     stream.on('end', () => this.#end(() => this.#failOver('the server ended the stream')));
+    if (watch === undefined) return;
     this.#watchdog = setInterval(() => {
       // A large response may take many ticks on a slow link, so any incoming data resets the count.
       this.#silentTicks = watch.isReceiving ? 0 : this.#silentTicks + 1;
       if (this.#silentTicks > silentTicksMax)
         this.#end(() => this.#failOver('the server stopped responding'));
+      else if (performance.now() - this.#busyAtMs > quietMs && cluster.share()) this.finish();
     }, tickMs);
   }
 
@@ -110,10 +121,20 @@ class ConsumeStream implements ConsumeTransport {
       if (warning !== undefined) warnOnce(warning, () => warning);
       if (leader !== '') void this.#move(leader);
       this.#parts.listener.onResponse(response);
+      if (response.deliveries.length > 0) this.#measure(frame.length);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#end(() => this.#failOver(`malformed response: ${error.message}`));
     }
+  }
+
+  #measure(bytes: number): void {
+    const nowMs = performance.now();
+    if (nowMs - this.#traffic.sinceMs > tickMs) this.#traffic = { sinceMs: nowMs, bytes: 0 };
+    this.#traffic.bytes += bytes;
+    if (this.#traffic.bytes < busyBytes) return;
+    this.#busyAtMs = nowMs;
+    if (this.#parts.cluster.dedicate()) this.finish();
   }
 
   async #move(leader: string): Promise<void> {
@@ -128,7 +149,7 @@ class ConsumeStream implements ConsumeTransport {
     if (this.#isOver || this.#finishing !== undefined) return;
     this.#finishing = setTimeout(
       () => this.#end(() => this.#failOver('timed out waiting for the stream to end')),
-      finishMaxMs,
+      this.#parts.watch === undefined ? sharedFinishMaxMs : finishMaxMs,
     );
     this.#parts.stream.end();
   }

@@ -80,6 +80,7 @@ export class ConsumeSession {
   readonly #call: ServerStream;
   readonly #deps: SessionDeps;
   readonly #responses: ResponseQueue;
+  readonly #isShared: boolean;
   #opened: Opened | undefined;
   #groupSettings = defaultGroupSettings;
   #ticks = 0;
@@ -101,6 +102,7 @@ export class ConsumeSession {
   constructor(call: ServerStream, deps: SessionDeps) {
     this.#call = call;
     this.#deps = deps;
+    this.#isShared = call instanceof LaneCall && call.isShared;
     this.#responses = new ResponseQueue(call, deps.caller.clients.unread, () => this.#onDrain());
   }
 
@@ -127,7 +129,7 @@ export class ConsumeSession {
    * method every few seconds.
    */
   tick(): void {
-    this.#responses.sendKeepalive();
+    if (!this.#isShared) this.#responses.sendKeepalive();
     if (this.#opened === undefined) return;
     const { clientId, subscription, leaseMs } = this.#opened;
     const { group, topic } = subscription;

@@ -1,7 +1,6 @@
 import { unpin } from '../../../bytes/slabs.ts';
 import type { Refusal } from '../../../errors/outcome.ts';
-import type { Outbox } from '../../../net/memory/outbox.ts';
-import type { ServerStream } from '../../../net/streams.ts';
+import type { CallOutbox, ServerStream } from '../../../net/streams.ts';
 import { encodeConsumeResponse, type ConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { UnreadBytes } from '../../../gateway/api.ts';
 import { outboxOfCall, withPrefix } from '../../../net/message-parts.ts';
@@ -27,7 +26,7 @@ interface Waiting {
 export class ResponseQueue {
   readonly #call: ServerStream;
   /** Undefined if grpc-js does not expose the call's HTTP/2 stream. */
-  readonly #outbox: Outbox | undefined;
+  readonly #outbox: CallOutbox | undefined;
   readonly #onDrain: () => void;
   readonly #unread: UnreadBytes;
   /** The responses that are still buffered in this process. */
