@@ -1,51 +1,72 @@
+/** Records where each slot is stored in its heap. Heaps that never hold the same slot can share one instance. */
+export class HeapPlaces {
+  /** Each place plus 1, so that 0 means none. */
+  #places = new Int32Array(32);
+
+  /** Returns -1 if the slot is in no heap. */
+  of(slot: number): number {
+    return (this.#places[slot] ?? 0) - 1;
+  }
+
+  set(slot: number, place: number): void {
+    if (slot >= this.#places.length) {
+      const wide = new Int32Array(2 * slot);
+      wide.set(this.#places);
+      this.#places = wide;
+    }
+    this.#places[slot] = place + 1;
+  }
+}
+
 /**
  * A binary min-heap of slots (indexes into a table of messages), ordered by a comparison that the caller supplies. The heap
  * tracks where each slot is stored, so that any slot can be removed.
  */
 export class DueHeap {
   readonly #before: (a: number, b: number) => boolean;
-  #slots: Int32Array;
-  /** Maps each slot to `position + 1`, where `position` is the slot's index in the heap. 0 means that the slot is not in the heap. */
-  #places: Int32Array;
-  #size = 0;
+  readonly #slots: number[] = [];
+  readonly #places: HeapPlaces;
 
-  /** @param before returns whether slot `a` sorts before slot `b`; the result must not change while both slots are in the heap */
-  constructor(capacity: number, before: (a: number, b: number) => boolean) {
+  /** @param before returns whether slot `a` sorts before slot `b`; call `update` when the result changes for a slot */
+  constructor(places: HeapPlaces, before: (a: number, b: number) => boolean) {
     this.#before = before;
-    this.#slots = new Int32Array(capacity);
-    this.#places = new Int32Array(capacity);
-  }
-
-  grow(capacity: number): void {
-    this.#slots = widened(this.#slots, capacity);
-    this.#places = widened(this.#places, capacity);
-  }
-
-  has(slot: number): boolean {
-    return (this.#places[slot] ?? 0) > 0;
+    this.#places = places;
   }
 
   /** Returns the slot that sorts first, without removing it. Returns -1 if the heap is empty. */
   peek(): number {
-    return this.#size === 0 ? -1 : this.#at(0);
+    return this.#slots[0] ?? -1;
+  }
+
+  /** Returns the slots that pass a test, which must also hold for every slot that sorts before one of them. */
+  top(passes: (slot: number) => boolean): number[] {
+    const found: number[] = [];
+    const places = [0];
+    for (const place of places) {
+      if (place >= this.#slots.length || !passes(this.#at(place))) continue;
+      found.push(this.#at(place));
+      places.push(2 * place + 1, 2 * place + 2);
+    }
+    return found;
   }
 
   add(slot: number): void {
-    this.#put(this.#size, slot);
-    this.#size += 1;
-    this.#up(this.#size - 1);
+    this.#up(this.#slots.push(slot) - 1);
   }
 
   /** Removes a slot. The caller must ensure that the slot is in the heap. */
   remove(slot: number): void {
-    const place = (this.#places[slot] ?? 0) - 1;
-    this.#places[slot] = 0;
-    this.#size -= 1;
-    if (place === this.#size) return;
-    const moved = this.#at(this.#size);
+    const place = this.#places.of(slot);
+    const moved = this.#slots.pop() ?? slot;
+    this.#places.set(slot, -1);
+    if (moved === slot) return;
     this.#put(place, moved);
-    this.#up(place);
-    this.#down((this.#places[moved] ?? 0) - 1);
+    this.update(moved);
+  }
+
+  update(slot: number): void {
+    this.#up(this.#places.of(slot));
+    this.#down(this.#places.of(slot));
   }
 
   #at(place: number): number {
@@ -54,7 +75,7 @@ export class DueHeap {
 
   #put(place: number, slot: number): void {
     this.#slots[place] = slot;
-    this.#places[slot] = place + 1;
+    this.#places.set(slot, place);
   }
 
   #up(from: number): void {
@@ -72,18 +93,12 @@ export class DueHeap {
   #down(from: number): void {
     const slot = this.#at(from);
     let place = from;
-    for (let child = 2 * place + 1; child < this.#size; child = 2 * place + 1) {
-      if (child + 1 < this.#size && this.#before(this.#at(child + 1), this.#at(child))) child += 1;
+    for (let child = 2 * place + 1; child < this.#slots.length; child = 2 * place + 1) {
+      if (child + 1 < this.#slots.length && this.#before(this.#at(child + 1), this.#at(child))) child += 1;
       if (!this.#before(this.#at(child), slot)) break;
       this.#put(place, this.#at(child));
       place = child;
     }
     this.#put(place, slot);
   }
-}
-
-function widened(old: Int32Array, capacity: number): Int32Array {
-  const wide = new Int32Array(capacity);
-  wide.set(old);
-  return wide;
 }

@@ -1,27 +1,55 @@
+const shardBits = 8;
+
+/** The id hashes, as four 32-bit words per slot. */
+interface Hashes {
+  words: Uint32Array;
+}
+
 /**
- * A hash table with linear probing that maps 16-byte message id hashes to slots (indexes into the caller's arrays). The caller
- * stores the hashes in a typed array, so the table allocates no object per id.
+ * Maps 16-byte message id hashes to slots (indexes into the caller's arrays). The caller stores the hashes in a typed array, so
+ * the table allocates no object per id. Its shards grow separately, so that growth never rehashes many ids at once.
  */
 export class IdTable {
-  /**
-   * The hash table. An entry is `slot + 1`, or 0 if the entry is free. There are twice as many entries as slots, so the table is
-   * at most half full.
-   */
-  #entries: Int32Array;
-  #words: Uint32Array;
+  readonly #hashes: Hashes;
+  readonly #shards = Array.from<Shard | undefined>({ length: 1 << shardBits });
 
-  /** @param words the id hashes, as four 32-bit words per slot; the number of slots must be a power of two */
   constructor(words: Uint32Array) {
-    this.#words = words;
-    this.#entries = new Int32Array(words.length / 2);
+    this.#hashes = { words };
   }
 
   /** Switches to a larger array of hashes. The caller must have copied the old array to the start of the new array. */
   grow(words: Uint32Array): void {
-    const old = this.#entries;
-    this.#words = words;
-    this.#entries = new Int32Array(words.length / 2);
-    for (const entry of old) if (entry > 0) this.link(entry - 1);
+    this.#hashes.words = words;
+  }
+
+  find(data: Buffer, at: number): number {
+    return this.#shards[data.readUInt32LE(at) >>> (32 - shardBits)]?.find(data, at) ?? -1;
+  }
+
+  link(slot: number): void {
+    this.#shardOf(slot).link(slot);
+  }
+
+  unlink(slot: number): void {
+    this.#shardOf(slot).unlink(slot);
+  }
+
+  #shardOf(slot: number): Shard {
+    return (this.#shards[(this.#hashes.words[slot * 4] ?? 0) >>> (32 - shardBits)] ??= new Shard(
+      this.#hashes,
+    ));
+  }
+}
+
+/** A hash table with linear probing that is at most half full. */
+class Shard {
+  /** An entry is `slot + 1`, or 0 if the entry is free. */
+  #entries = new Int32Array(8);
+  #size = 0;
+  readonly #hashes: Hashes;
+
+  constructor(hashes: Hashes) {
+    this.#hashes = hashes;
   }
 
   /** Looks up the 16-byte id hash that starts at `data[at]`. Returns its slot number, or -1 if the table does not contain it. */
@@ -35,6 +63,16 @@ export class IdTable {
   }
 
   link(slot: number): void {
+    const old = this.#entries;
+    this.#size += 1;
+    if (2 * this.#size > old.length) {
+      this.#entries = new Int32Array(2 * old.length);
+      for (const entry of old) if (entry > 0) this.#insert(entry - 1);
+    }
+    this.#insert(slot);
+  }
+
+  #insert(slot: number): void {
     const mask = this.#entries.length - 1;
     let probe = this.#home(slot);
     while (this.#entry(probe) !== 0) probe = (probe + 1) & mask;
@@ -57,6 +95,7 @@ export class IdTable {
       hole = probe;
     }
     this.#entries[hole] = 0;
+    this.#size -= 1;
   }
 
   #entry(probe: number): number {
@@ -64,11 +103,12 @@ export class IdTable {
   }
 
   #matches(slot: number, data: Buffer, at: number): boolean {
-    for (let i = 0; i < 4; i++) if (this.#words[slot * 4 + i] !== data.readUInt32LE(at + i * 4)) return false;
+    for (let i = 0; i < 4; i++)
+      if (this.#hashes.words[slot * 4 + i] !== data.readUInt32LE(at + i * 4)) return false;
     return true;
   }
 
   #home(slot: number): number {
-    return (this.#words[slot * 4] ?? 0) & (this.#entries.length - 1);
+    return (this.#hashes.words[slot * 4] ?? 0) & (this.#entries.length - 1);
   }
 }

@@ -1,6 +1,6 @@
 import { assert } from '../../errors/flotilla-error.ts';
 import { Reader, Writer } from '../../bytes/bytes.ts';
-import { DueHeap } from './due-heap.ts';
+import { DueOrder } from './due-order.ts';
 import { IdTable } from './id-table.ts';
 import { Slots } from './slots.ts';
 
@@ -40,7 +40,7 @@ export class PendingMessages {
   #words = new Uint32Array(initialCapacity * 4);
   readonly #slots = new Slots(initialCapacity);
   readonly #ids = new IdTable(this.#words);
-  readonly #heap = new DueHeap(initialCapacity, (a, b) => this.#isBefore(a, b));
+  readonly #order = new DueOrder((a, b) => this.isBefore(a, b));
   readonly #names: string[] = [];
   readonly #nameNumbers = new Map<string, number>();
   /** The indexes in `#names` that no message uses. Reusing them keeps short-lived topics from growing the table. */
@@ -141,9 +141,9 @@ export class PendingMessages {
 
   /** Changes the message's due time. The message becomes due at the new time even if `take` has already returned it. */
   reschedule(slot: number, dueMs: number): void {
-    if (this.#heap.has(slot)) this.#heap.remove(slot);
+    this.takeAt(slot);
     this.#due[slot] = dueMs;
-    this.#heap.add(slot);
+    this.#order.add(this.#topics[slot] ?? 0, slot);
     this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
@@ -152,7 +152,7 @@ export class PendingMessages {
    * in the topic's placement.
    */
   migrate(slot: number, part: number): void {
-    if (this.#heap.has(slot)) this.#heap.remove(slot);
+    this.takeAt(slot);
     this.#due[slot] = -1 - part;
     this.#migrating.add(slot);
     this.dirtyBlocks.add(Math.floor(slot / blockSlots));
@@ -169,7 +169,7 @@ export class PendingMessages {
   remove(slot: number): void {
     assert(this.#slots.has(slot), 'a pending message was removed twice');
     this.#ids.unlink(slot);
-    if (this.#heap.has(slot)) this.#heap.remove(slot);
+    this.takeAt(slot);
     this.#migrating.delete(slot);
     const topic = this.#topics[slot] ?? 0;
     this.#counts[topic] = (this.#counts[topic] ?? 0) - 1;
@@ -200,7 +200,7 @@ export class PendingMessages {
    * already returned.
    */
   get nextDueMs(): number {
-    const slot = this.#heap.peek();
+    const slot = this.#order.first;
     return slot < 0 ? Infinity : this.dueAt(slot);
   }
 
@@ -210,18 +210,33 @@ export class PendingMessages {
    * because the call changes nothing that is stored or replicated.
    */
   take(nowMs: number): number {
-    const slot = this.#heap.peek();
+    const slot = this.#order.first;
     if (slot < 0 || this.dueAt(slot) > nowMs) return -1;
-    this.#heap.remove(slot);
+    this.takeAt(slot);
     return slot;
   }
 
+  /** Like `take`, but for a given message. */
+  takeAt(slot: number): void {
+    this.#order.remove(this.#topics[slot] ?? 0, slot);
+  }
+
+  /** Returns the slot of the topic's earliest message that is neither taken nor migrating, or -1. */
+  firstOf(topic: string): number {
+    return this.#order.firstOf(this.#nameNumbers.get(topic) ?? -1);
+  }
+
+  /** Returns the topics whose `firstOf` is due. */
+  dueTopics(nowMs: number): string[] {
+    return this.#order.firsts((slot) => this.dueAt(slot) <= nowMs).map((slot) => this.topicAt(slot));
+  }
+
   isTaken(slot: number): boolean {
-    return !this.#heap.has(slot) && !this.#migrating.has(slot);
+    return !this.#order.has(slot) && !this.#migrating.has(slot);
   }
 
   putBack(slot: number): void {
-    if (this.isTaken(slot)) this.#heap.add(slot);
+    if (this.isTaken(slot)) this.#order.add(this.#topics[slot] ?? 0, slot);
   }
 
   /** Returns the table slots of up to `countMax` messages whose newest record lies below a CommitLog position. */
@@ -286,7 +301,7 @@ export class PendingMessages {
     this.#slots.use(slot);
     this.#ids.link(slot);
     if (dueMs < 0) this.#migrating.add(slot);
-    else this.#heap.add(slot);
+    else this.#order.add(this.#topics[slot] ?? 0, slot);
     this.#topicBytes[name] = (this.#topicBytes[name] ?? 0) + bytes;
     this.#totalBytes += bytes;
     this.#size += 1;
@@ -301,7 +316,8 @@ export class PendingMessages {
     return number;
   }
 
-  #isBefore(a: number, b: number): boolean {
+  /** Whether the message in slot `a` is delivered before the one in slot `b`. */
+  isBefore(a: number, b: number): boolean {
     const difference = this.dueAt(a) - this.dueAt(b);
     return difference < 0 || (difference === 0 && this.numberAt(a) < this.numberAt(b));
   }
@@ -319,7 +335,6 @@ export class PendingMessages {
     this.#words = copied(this.#words, new Uint32Array(capacity * 4));
     this.#slots.grow(capacity);
     this.#ids.grow(this.#words);
-    this.#heap.grow(capacity);
     return this.#words;
   }
 }

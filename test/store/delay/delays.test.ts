@@ -394,3 +394,19 @@ test('a logged recall of a message that is gone changes nothing', async (t) => {
   world.store.apply(world.log.append(draft));
   t.is(world.store.state.ids.end, ids);
 });
+
+test('a burst needs one tick, keeps its order and lets another topic pass (S100)', async (t) => {
+  await using world = await delayWorld();
+  await world.value((reply) => world.session.topics.create({ ...later, name: 'other' }, reply));
+  const deliveryMs = world.nowMs + 100;
+  const ids = Array.from({ length: 9000 }, (_, i) => `m${i}`);
+  const burst = sendGroup(...ids.map((id) => ({ id, topic: later.name, type: 3, deliveryMs })));
+  const bystander = sendGroup({ id: 'bystander', topic: 'other', type: 3, deliveryMs: deliveryMs + 1 });
+  for (const request of [burst, bystander])
+    await world.value((reply) => world.session.sends.send(request, reply));
+  await passTime(world, 101);
+  t.deepEqual(
+    delivered(world).map(({ id }) => id),
+    ids.toSpliced(2048, 0, 'bystander'),
+  );
+});

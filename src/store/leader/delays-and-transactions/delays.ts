@@ -4,24 +4,40 @@ import type { DraftBuilder, Work } from '../work-queue.ts';
 import { PendingRecords, Placement, type Waiting } from './pending-records.ts';
 import type { SendProcessor } from '../send/sends.ts';
 
-/** Limits the number and total size of the delayed messages that the leader is moving into their queues at any one time. */
-const inFlightMax = 1000;
-const inFlightBytesMax = 8 * 1024 * 1024;
-/** How long the leader pauses the delivery of delayed messages if it cannot read a record or if its work queue is full. */
+/** Limits the delayed messages that the leader is moving into their queues at any one time. */
+const inFlightMax = { count: 8192, bytes: 8 * 1024 * 1024 } as const;
+/** Limits the messages of one topic's turn. */
+const turnMax = { count: 2048, bytes: 1024 * 1024 } as const;
+/** How long a message waits for its next attempt if its record is unreadable or the work queue is full. */
 const pauseMs = 1000;
+
+/** Consecutive due messages of one topic, which enter their queues with one log entry. */
+interface Turn {
+  readonly topic: string;
+  readonly messages: readonly Waiting[];
+  readonly bytes: number;
+}
 
 /**
  * Moves delayed messages into their queues when they are due, by writing one log record per message. The leader writes the record
  * only if the applied state shows the message as pending and no log entry in flight already delivers or cancels the message. Each
  * message therefore enters its queue exactly once, however often the leader changes.
+ *
+ * Topics take turns, so that a burst does not delay the others. Each topic has one turn in flight, which keeps its order (S100).
  */
 export class DelayProcessor {
   readonly context: LeaderContext;
   readonly pending: PendingRecords;
-  /** The delayed messages that this leader is moving into their queues, keyed by `Waiting.number`. */
-  readonly #taken = new Map<number, Waiting>();
-  #takenBytes = 0;
+  readonly #turns = new Map<string, Turn>();
+  readonly #inFlight = { count: 0, bytes: 0 };
+  /** The due topics that have not had their turn in this round, with the next one last. */
+  #round: string[] = [];
+  /** The part of `inFlightMax` that each topic of the round may use. Half stays free for the topics that become due later. */
+  #share = 0;
+  /** The messages that wait for a repair, and when each is read again. They do not block their topics. */
+  readonly #unreadable = new Map<Waiting, number>();
   #pausedUntilMs = 0;
+  #hasProgressed = false;
 
   constructor(context: LeaderContext, sends: SendProcessor) {
     this.context = context;
@@ -29,99 +45,153 @@ export class DelayProcessor {
     this.pending = new PendingRecords(context, sends, { messages, kind: recordKind.delayed });
   }
 
-  /** Starts to move the delayed messages that are due into their queues, up to the limits on messages in flight. */
   tick(): void {
-    const { messages, sends } = this.pending;
-    if (sends.copyRefusal() !== undefined || messages.size === 0) return;
-    const nowMs = this.context.clock();
-    const wallMs = this.context.time.wallMs();
-    while (this.#taken.size < inFlightMax && this.#takenBytes < inFlightBytesMax) {
-      // `#start` may pause and put its message back, which this loop would otherwise take again forever.
-      if (nowMs < this.#pausedUntilMs) return;
-      const slot = messages.take(wallMs);
-      if (slot < 0) return;
-      this.#start(slot);
+    for (const [waiting, retryMs] of this.#unreadable) {
+      if (retryMs > this.context.clock()) break;
+      this.#unreadable.delete(waiting);
+      this.#putBack(waiting);
     }
+    this.#advance();
   }
 
-  #start(slot: number): void {
-    const waiting = this.pending.at(slot);
-    this.#taken.set(waiting.number, waiting);
-    this.#takenBytes += waiting.bytes;
-    this.pending.read(waiting, (record) => {
-      if (record === undefined) this.pause(waiting);
-      else this.context.workQueue.submit(new DeliverWork(this, waiting, record));
-    });
-  }
-
-  /** Ends an attempt that could not start, and suspends all deliveries for `pauseMs`. */
-  pause(waiting: Waiting): void {
-    this.#pausedUntilMs = this.context.clock() + pauseMs;
-    this.release(waiting);
-  }
-
-  /**
-   * Ends an attempt to move a delayed message into its queue. If the message is still pending, it is scheduled for another
-   * attempt.
-   */
-  release(waiting: Waiting): void {
-    if (!this.#taken.delete(waiting.number)) return;
-    this.#takenBytes -= waiting.bytes;
-    if (this.pending.waits(waiting)) this.pending.messages.putBack(waiting.slot);
+  /** Continues a burst as soon as a log entry has been applied, so that the tick does not limit its rate. */
+  applied(): void {
+    if (this.#hasProgressed) this.#advance();
   }
 
   resign(): void {
-    for (const waiting of this.#taken.values()) this.release(waiting);
+    for (const turn of this.#turns.values()) this.end(turn, 'failed');
+    for (const waiting of this.#unreadable.keys()) this.#putBack(waiting);
+  }
+
+  /** Ends a turn, and schedules its messages that are still pending for another attempt. */
+  end(turn: Turn, how: 'applied' | 'failed' | 'overloaded'): void {
+    if (!this.#turns.delete(turn.topic)) return;
+    this.#inFlight.count -= turn.messages.length;
+    this.#inFlight.bytes -= turn.bytes;
+    for (const waiting of turn.messages) if (!this.#unreadable.has(waiting)) this.#putBack(waiting);
+    if (how === 'applied') this.#hasProgressed = true;
+    if (how === 'overloaded') this.#pausedUntilMs = this.context.clock() + pauseMs;
+  }
+
+  #advance(): void {
+    const { messages, sends } = this.pending;
+    this.#hasProgressed = false;
+    if (messages.size === 0 || sends.copyRefusal() !== undefined) return;
+    const wallMs = this.context.time.wallMs();
+    this.#continueRound(wallMs);
+    if (this.#round.length > 0) return;
+    this.#round = messages.dueTopics(wallMs).reverse();
+    this.#share = 1 / (2 * this.#round.length);
+    this.#continueRound(wallMs);
+  }
+
+  #continueRound(wallMs: number): void {
+    const [inFlight, nowMs] = [this.#inFlight, this.context.clock()];
+    while (inFlight.count < inFlightMax.count && inFlight.bytes < inFlightMax.bytes) {
+      const topic = nowMs < this.#pausedUntilMs ? undefined : this.#round.pop();
+      if (topic === undefined) return;
+      if (this.#turns.has(topic) || this.pending.sends.topic(topic) === undefined) continue;
+      const turn = this.#take(topic, wallMs);
+      if (turn.messages.length > 0) this.#start(turn);
+    }
+  }
+
+  #take(topic: string, wallMs: number): Turn {
+    const { messages: table, ending } = this.pending;
+    const countMax = Math.min(turnMax.count, inFlightMax.count * this.#share);
+    const bytesMax = Math.min(
+      turnMax.bytes,
+      inFlightMax.bytes * this.#share,
+      this.context.limits.maxEntryBytes / 2,
+    );
+    const messages: Waiting[] = [];
+    let bytes = 0;
+    for (
+      let slot = table.firstOf(topic);
+      slot >= 0 && messages.length < countMax;
+      slot = table.firstOf(topic)
+    ) {
+      const waiting = this.pending.at(slot);
+      if (table.dueAt(slot) > wallMs || ending.has(waiting.number)) break;
+      if (bytes > 0 && bytes + waiting.bytes > bytesMax) break;
+      table.takeAt(slot);
+      messages.push(waiting);
+      bytes += waiting.bytes;
+    }
+    return { topic, messages, bytes };
+  }
+
+  #start(turn: Turn): void {
+    this.#turns.set(turn.topic, turn);
+    this.#inFlight.count += turn.messages.length;
+    this.#inFlight.bytes += turn.bytes;
+    const records = new Map<Waiting, Buffer>();
+    const keep = (waiting: Waiting, record: Buffer | undefined): void => {
+      if (record === undefined) this.#unreadable.set(waiting, this.context.clock() + pauseMs);
+      else records.set(waiting, Buffer.from(record));
+    };
+    this.pending.readAll(turn.messages, keep, () =>
+      this.context.workQueue.submit(new DeliverWork(this, turn, records)),
+    );
+  }
+
+  #putBack(waiting: Waiting): void {
+    if (this.pending.waits(waiting)) this.pending.messages.putBack(waiting.slot);
   }
 }
 
 /**
- * Writes a due delayed message to the log again, as an ordinary message in a queue. Applying the new record removes the message
+ * Writes due delayed messages to the log again, as ordinary messages in queues. Applying the new records removes the messages
  * from the table of delayed messages.
  */
 class DeliverWork implements Work {
   readonly bytes: number;
   readonly #processor: DelayProcessor;
-  readonly #waiting: Waiting;
-  readonly #placement: Placement;
+  readonly #turn: Turn;
+  readonly #records: ReadonlyMap<Waiting, Buffer>;
+  readonly #placements: Placement[] = [];
 
-  constructor(processor: DelayProcessor, waiting: Waiting, record: Buffer) {
+  constructor(processor: DelayProcessor, turn: Turn, records: ReadonlyMap<Waiting, Buffer>) {
     this.#processor = processor;
-    this.#waiting = waiting;
-    this.#placement = new Placement(processor.pending, waiting, record);
-    this.bytes = record.length;
+    this.#turn = turn;
+    this.#records = records;
+    this.bytes = turn.bytes;
   }
 
   emit(draft: DraftBuilder): boolean {
     const { pending } = this.#processor;
-    const topic = pending.topicOf(this.#waiting);
-    if (topic === undefined || pending.sends.copyRefusal() !== undefined || !pending.mayEnd(this.#waiting)) {
-      this.#processor.release(this.#waiting);
-      return false;
-    }
-    this.#placement.add(draft, topic);
-    return true;
+    const topic = pending.sends.topic(this.#turn.topic);
+    if (topic !== undefined && pending.sends.copyRefusal() === undefined)
+      for (const waiting of this.#turn.messages) {
+        const record = this.#records.get(waiting);
+        if (record === undefined || !pending.mayEnd(waiting)) continue;
+        const placement = new Placement(pending, waiting, record);
+        placement.add(draft, topic);
+        this.#placements.push(placement);
+      }
+    if (this.#placements.length === 0) this.failed();
+    return this.#placements.length > 0;
   }
 
   undo(): void {
-    this.#placement.undo();
+    for (const placement of this.#placements) placement.undo();
   }
 
   applied(): void {
-    this.#end();
+    this.#end('applied');
   }
 
   failed(): void {
-    this.#end();
+    this.#end('failed');
   }
 
-  /** Leaves the message's in-flight mark alone, because a recall may have set it. */
   notQueued(): void {
-    this.#processor.pause(this.#waiting);
+    this.#end('overloaded');
   }
 
-  #end(): void {
-    this.#placement.end();
-    this.#processor.release(this.#waiting);
+  #end(how: 'applied' | 'failed' | 'overloaded'): void {
+    for (const placement of this.#placements) placement.end();
+    this.#processor.end(this.#turn, how);
   }
 }

@@ -12,6 +12,7 @@ import { messageRecord, messageView } from '../../../model/message/message-recor
 /** Limits the number and total size of the delayed or uncommitted messages in one batch of `storeAgain`. */
 const inFlightMax = 1000;
 const inFlightBytesMax = 8 * 1024 * 1024;
+const readsMax = 16;
 
 /**
  * A reference to a delayed or uncommitted message. `slot` is the message's index in the table of pending messages. Slots are
@@ -95,6 +96,38 @@ export class PendingRecords {
     }
     if (record !== undefined) return checked(record);
     log.loadRecord(position, waiting.bytes).then(checked, () => use(undefined));
+  }
+
+  /**
+   * Calls `read` for each message, and then `onEnd`. It reads in log order, so that the messages of one log entry share a disk
+   * read, and only a few at a time, so that other readers do not queue behind it.
+   */
+  readAll(
+    messages: readonly Waiting[],
+    use: (waiting: Waiting, record: Buffer | undefined) => void,
+    onEnd: () => void,
+  ): void {
+    const left = messages.toSorted(
+      (a, b) => this.messages.positionAt(b.slot) - this.messages.positionAt(a.slot),
+    );
+    const reads = { open: 0, isStarting: false };
+    const startReads = (): void => {
+      reads.isStarting = true;
+      while (reads.open < readsMax) {
+        const waiting = left.pop();
+        if (waiting === undefined) break;
+        if (this.context.closed || !this.waits(waiting)) continue;
+        reads.open += 1;
+        this.read(waiting, (record) => {
+          use(waiting, record);
+          reads.open -= 1;
+          if (!reads.isStarting) startReads();
+        });
+      }
+      reads.isStarting = false;
+      if (reads.open === 0) onEnd();
+    };
+    startReads();
   }
 
   #isRecordOf({ slot }: Waiting, record: Buffer): boolean {
