@@ -57,5 +57,12 @@ export type { PreparedMessages } from './validate/prepare.ts';
 export { checkClientId } from './validate/receive-options.ts';
 export { Rejected, validated, type RejectReason } from './validate/rejected.ts';
 export { WireReader } from './validate/wire-reader.ts';
-export { advertisedBrokers, isReadable, mainLeaderOf, storeHostOf, topicInView } from './view/topics.ts';
+export {
+  advertisedBrokers,
+  isReadable,
+  mainLeaderOf,
+  queueCountOf,
+  storeHostOf,
+  topicInView,
+} from './view/topics.ts';
 export type { Unwatch } from './access/rights-watcher.ts';

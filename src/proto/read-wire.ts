@@ -51,6 +51,8 @@ export interface ReadResponse {
   readonly histories: readonly number[];
   /** The client address of the leader that stores most of the topic's messages, or '' if there is none or it is this server. */
   readonly leader: string;
+  /** Whether the request covered all queues of the topic. @default false */
+  readonly hasAllQueues?: boolean;
 }
 
 const requestTag = {
@@ -62,7 +64,14 @@ const requestTag = {
   maxBytes: 0x30,
   waitMs: 0x38,
 } as const;
-const responseTag = { delivery: 0x0a, position: 0x12, queues: 0x18, histories: 0x22, leader: 0x2a } as const;
+const responseTag = {
+  delivery: 0x0a,
+  position: 0x12,
+  queues: 0x18,
+  histories: 0x22,
+  leader: 0x2a,
+  hasAllQueues: 0x30,
+} as const;
 const positionTag = { queueId: 0x08, queueOffset: 0x10 } as const;
 
 export function encodeReadRequest(request: ReadRequest): Buffer {
@@ -101,12 +110,14 @@ export function encodeReadResponse({
   queues,
   histories,
   leader,
+  hasAllQueues,
 }: ReadResponse): MessageParts {
   return encodeDeliveries(runs, 16 + positions.length * 24 + leader.length, (writer) => {
     for (const position of positions) writePosition(writer.varint(responseTag.position), position);
     if (histories.length > 0) writePacked(writer.varint(responseTag.histories), histories);
     writer.varint(responseTag.queues).varint(queues);
     if (leader !== '') writer.varint(responseTag.leader).string(leader);
+    if (hasAllQueues === true) writer.varint(responseTag.hasAllQueues).varint(1);
   });
 }
 
@@ -118,6 +129,7 @@ export function decodeReadResponse(bytes: Buffer): ReadResponse {
   const histories: number[] = [];
   let queues = 0;
   let leader = '';
+  let hasAllQueues = false;
   while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === responseTag.delivery) runs.push(readRun(reader.sub(reader.varint())));
@@ -125,9 +137,10 @@ export function decodeReadResponse(bytes: Buffer): ReadResponse {
     else if (tag === responseTag.queues) queues = reader.varint();
     else if (tag === responseTag.histories) readPacked(reader, histories);
     else if (tag === responseTag.leader) leader = reader.string();
+    else if (tag === responseTag.hasAllQueues) hasAllQueues = reader.varint() !== 0;
     else skipField(reader, tag);
   }
-  return { runs, positions, queues, histories, leader };
+  return { runs, positions, queues, histories, leader, ...(hasAllQueues && { hasAllQueues }) };
 }
 
 function writePosition(writer: Writer, { queueId, queueOffset }: QueuePosition): void {

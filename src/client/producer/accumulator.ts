@@ -28,6 +28,9 @@ export class Accumulator implements Disposable {
   readonly #session: Session;
   readonly #connection: ProduceConnection;
   readonly #batchQueues = new Map<string, BatchQueue>();
+  /** The queues that have changed since they were last flushed. */
+  #changed = new Set<BatchQueue>();
+  #lastChanged: BatchQueue | undefined;
   readonly #stopped = new AbortController();
   #timer: NodeJS.Timeout | undefined;
   #isAwake = false;
@@ -111,7 +114,7 @@ export class Accumulator implements Disposable {
       count: leaders,
       waitingAt: (slice) => this.#connection.waitingAt(topic, slice),
     });
-    return new BatchQueue({
+    const batchQueue: BatchQueue = new BatchQueue({
       isOrdered: type === 'FIFO',
       room: this.room,
       open: (isWhole) =>
@@ -121,9 +124,13 @@ export class Accumulator implements Disposable {
       leaders,
       owners: () => this.#connection.ownersOf(topic),
       send: (frame) => this.#send(frame, type),
-      wake: () => this.#wake(),
+      wake: () => {
+        if (this.#lastChanged !== batchQueue) this.#changed.add((this.#lastChanged = batchQueue));
+        this.#wake();
+      },
       nowMs: () => performance.now(),
     });
+    return batchQueue;
   }
 
   #wake(): void {
@@ -138,8 +145,12 @@ export class Accumulator implements Disposable {
   }
 
   #flush(): void {
-    if (this.#connection.isOpen) for (const batchQueue of this.#batchQueues.values()) batchQueue.flush();
-    else void this.#connect();
+    if (this.#connection.isOpen) {
+      const changed = this.#changed;
+      this.#changed = new Set();
+      this.#lastChanged = undefined;
+      for (const batchQueue of changed) batchQueue.flush();
+    } else void this.#connect();
     if (this.room.isIdle) this.#notifyIdle();
   }
 
@@ -157,8 +168,9 @@ export class Accumulator implements Disposable {
     const attempt = async (): Promise<Outcome<unknown>> => {
       if (this.room.isIdle) return done(null);
       // Divide the timeout among the addresses, so that one hung server does not use up the time for the other addresses.
-      const timeoutMs = Math.min(
-        ...[...this.#batchQueues.values()].map((batchQueue) => batchQueue.timeoutMs),
+      const timeoutMs = [...this.#batchQueues.values()].reduce(
+        (least, batchQueue) => Math.min(least, batchQueue.timeoutMs),
+        Infinity,
       );
       const outcome = await this.#connection.open(timeoutMs / this.#session.addresses.length);
       if (outcome.kind === 'refused')
@@ -202,11 +214,18 @@ export class Accumulator implements Disposable {
           'timed out waiting for earlier sends to the topic to complete; send more slowly or raise the timeout',
         )
       : (this.#fault ?? new FlotillaError('UNREACHABLE', 'timed out waiting for a connection'));
-    for (const batchQueue of this.#batchQueues.values()) batchQueue.expire(nowMs, reason);
+    for (const [key, batchQueue] of this.#batchQueues) {
+      batchQueue.expire(nowMs, reason);
+      if (batchQueue.isUnused) {
+        this.#batchQueues.delete(key);
+        this.#changed.delete(batchQueue);
+      }
+    }
     this.room.expire(nowMs);
     if (!this.room.isIdle) return;
     clearInterval(this.#timer);
     this.#timer = undefined;
     this.#batchQueues.clear();
+    this.#changed.clear();
   }
 }

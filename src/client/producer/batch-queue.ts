@@ -54,6 +54,7 @@ const inFlightMax = { open: 2, full: 16, slow: 4, splitting: 2, rare: 8 } as con
  */
 const backlogMs = 500;
 const rareMs = 1;
+const unusedMs = 1000;
 /**
  * The maximum number of blocked produce requests that a FIFO topic's queue skips in search of a request that it can send.
  * Skipping preserves the order, because the skipped requests go to other broker groups.
@@ -73,6 +74,13 @@ export class BatchQueue {
 
   constructor(options: BatchQueueOptions) {
     this.#options = options;
+  }
+
+  /** Whether the queue has no frames, and its measurement of the connection's speed is outdated. */
+  get isUnused(): boolean {
+    return (
+      this.#queue.length + this.#inFlight.size === 0 && this.#options.nowMs() - this.#lastSentMs > unusedMs
+    );
   }
 
   /** The send timeout of the first queued produce request, or Infinity if the queue is empty. */
@@ -133,6 +141,7 @@ export class BatchQueue {
   expire(nowMs: number, reason: FlotillaError): void {
     const late = this.#queue.filter(({ untilMs }) => untilMs <= nowMs);
     for (const frame of late) this.#drop(frame, reason);
+    if (late.length > 0) this.#options.wake();
   }
 
   refuseAll(reason: FlotillaError): void {

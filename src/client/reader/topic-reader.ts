@@ -33,6 +33,8 @@ const pullBytes = 1024 * 1024;
 const pullMessages = 256;
 /** How long one read request waits at the server for new messages (a long poll). */
 const waitMs = 5000;
+/** Replaces `waitMs` once a request for all queues has timed out. The leader responds early if the topic's queues change. */
+const idleWaitMs = 20_000;
 /**
  * How long a read request waits for new messages if the topic has too many queues for one request. The wait is short, because the
  * remaining queues are not read in the meantime.
@@ -40,7 +42,7 @@ const waitMs = 5000;
 const shortWaitMs = 250;
 /**
  * How often a reader with the `follow` option refreshes the topic's list of queues. The refresh finds the queues of broker groups
- * that were added or that have regained a leader.
+ * that were added or that have regained a leader. It is skipped while the server confirms that the reader has all queues.
  */
 const checkIntervalMs = 5000;
 /** The pause before retrying a read that failed, or that returned nothing although the queue should have more messages. */
@@ -68,6 +70,7 @@ export class TopicReader<Out> implements Reader<Out> {
   #turn = 0;
   #refreshedMs = 0;
   #isInLoop = false;
+  #isIdle = false;
 
   constructor(source: MessageSource, topic: Of<Out>, options: ReaderOptions) {
     this.#source = source;
@@ -265,7 +268,8 @@ export class TopicReader<Out> implements Reader<Out> {
     if (open.length === 0) return undefined;
     // One request can cover at most `topicQueuesMax` queues.
     const calls = Math.ceil(open.length / topicQueuesMax);
-    const maximumMs = calls === 1 ? waitMs : shortWaitMs;
+    const longWaitMs = this.#isIdle ? idleWaitMs : waitMs;
+    const maximumMs = calls === 1 ? longWaitMs : shortWaitMs;
     const wanted = {
       positions: this.#inTurn(open, calls),
       waitMs: follow && empty >= calls - 1 ? maximumMs : 0,
@@ -276,12 +280,18 @@ export class TopicReader<Out> implements Reader<Out> {
   async #request(wanted: Pick<Wanted, 'positions' | 'waitMs'>, options: CallOptions): Promise<ReadPage> {
     const startedMs = performance.now();
     let bytes = 0;
+    this.#isIdle = false;
     try {
       const page = await this.#source.read(
         { ...expressionOf(this.#options.filter), ...this.#pageSize.limits, ...wanted },
         options,
       );
       for (const { run } of page.runs) bytes += creditBytes(run);
+      if (page.hasAllQueues === true) {
+        this.#refreshedMs = Date.now();
+        this.#isIdle =
+          bytes === 0 && performance.now() - startedMs >= Math.max(waitMs, wanted.waitMs) - pauseMs;
+      }
       return page;
     } finally {
       this.#pageSize.record(bytes, performance.now() - startedMs);

@@ -6,6 +6,7 @@ import { detachedLimits, type Gateway, type GatewayLogger } from '../../gateway/
 import { defaultImmediateRedeliveries } from '../../model/jms.ts';
 import { sessionTimes } from '../../model/sessions/session.ts';
 import { delay } from '../../runtime/clock.ts';
+import { tickEach } from '../../runtime/tick-each.ts';
 import { watchDrain } from '../drain.ts';
 import { retry } from '../retry.ts';
 import { Claims, cleanUpMs } from './claims.ts';
@@ -52,10 +53,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
   const subscribers = new SubscriberReports();
   context.tickers.add(subscribers);
   const clients = new Set<ConnectedClient>();
-  const timers = [
-    watchDrain(gateway.clock, () => clients),
-    gateway.clock.every(tickMs, () => context.tickers.forEach((ticker) => ticker.tick())),
-  ];
+  const timers = [watchDrain(gateway.clock, () => clients), tickEach(gateway.clock, tickMs, context.tickers)];
   let current: Claims | undefined;
   let isStopping = false;
   sweep(context).catch(gateway.onInternalError);

@@ -3,6 +3,7 @@ import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { mapDone, refused, type Outcome } from '../../errors/outcome.ts';
 import {
   afterKeyFetch,
+  CancelSignal,
   type Caller,
   type CallLimits,
   type ClusterQueries,
@@ -35,13 +36,13 @@ export function unaryMethod<Req, Res>(
       callback(serverError({ code: 'INVALID_ARGUMENT', message: 'the request cannot be decoded' }));
       return;
     }
-    const cancelled = new AbortController();
+    const cancelled = new CancelSignal();
     call.on('cancelled', () => cancelled.abort());
     const run = async (): Promise<void> => {
       try {
         const login = afterKeyFetch(() => authenticateNative(gateway, call));
         const caller = login instanceof Promise ? await login : login;
-        const limits = limitsOf(gateway.clock, call, cancelled.signal);
+        const limits = limitsOf(gateway.clock, call, cancelled);
         const outcome = caller.kind === 'done' ? await handle(caller.value, call.request, limits) : caller;
         if (outcome.kind === 'done') callback(null, outcome.value);
         else if (outcome.kind === 'refused') callback(serverError(outcome));
@@ -70,7 +71,7 @@ export async function empty(change: Promise<Outcome<unknown>>): Promise<Outcome<
   return mapDone(await change, () => ({}));
 }
 
-function limitsOf(clock: Clock, call: ServerUnaryCall<unknown, unknown>, signal: AbortSignal): CallLimits {
+function limitsOf(clock: Clock, call: ServerUnaryCall<unknown, unknown>, signal: CancelSignal): CallLimits {
   const leftMs = remainingMs(call);
   const usedMs = Number.isFinite(leftMs) ? Math.max(0, leftMs - deadlineMarginMs) : defaultDeadlineMs;
   const failsFast = call.metadata.get(failFastHeader)[0] === '1';

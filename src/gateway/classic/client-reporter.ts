@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { refused, type Refusal } from '../../errors/outcome.ts';
 import {
   clientLimits,
-  consumerIn,
   type ClassicClient,
   type ClientCall,
   type ClientReport,
@@ -12,6 +11,7 @@ import type { LocatedRecord } from '../../model/classic/queues.ts';
 import { clientIdOf, withClientId } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { messageView } from '../../model/message/message-record.ts';
+import { MultiMap } from '../../model/multi-map.ts';
 import { delay } from '../../runtime/clock.ts';
 import type { Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
@@ -60,6 +60,9 @@ export class ClientReporter {
   readonly #onFailed: (error: unknown) => void;
   readonly #id = randomUUID();
   readonly #registered = new Map<ClientPeer, Registration>();
+  readonly #byClientId = new MultiMap<string, ClientPeer>();
+  readonly #byConsumerGroup = new MultiMap<string, ClientPeer>();
+  readonly #byProducerGroup = new MultiMap<string, ClientPeer>();
   /** The unreported changes by connection. The value is undefined if the connection has closed. */
   readonly #changed = new Map<number, Registration | undefined>();
   readonly #flusher = new Flusher(() => this.#report());
@@ -98,7 +101,11 @@ export class ClientReporter {
       rights,
     };
     this.#registered.set(peer, registration);
-    if (old?.text !== text) this.#changed.set(registration.connection, registration);
+    if (old?.text !== text) {
+      if (old !== undefined) this.#index('delete', old);
+      this.#index('add', registration);
+      this.#changed.set(registration.connection, registration);
+    }
     if (!this.#isPolling) this.#poll().catch(this.#onFailed);
     await this.#flusher.flush();
     return undefined;
@@ -131,6 +138,7 @@ export class ClientReporter {
     const registration = this.#registered.get(peer);
     if (registration === undefined) return;
     this.#registered.delete(peer);
+    this.#index('delete', registration);
     this.#chars.add(registration.rights.user, -1, -registration.text.length);
     this.#changed.set(registration.connection, undefined);
     void this.#flusher.flush();
@@ -143,11 +151,21 @@ export class ClientReporter {
 
   /** Returns the newest connection of a client, or undefined if the client is not connected to this gateway. */
   peerOf(key: string): ClientPeer | undefined {
-    return this.#where(({ client }) => client.clientId === key).at(-1)?.peer;
+    return this.#find(this.#byClientId, clientIdOf(key)).findLast(({ client }) => client.clientId === key)
+      ?.peer;
   }
 
-  #where(isWanted: (registration: Registration) => boolean): Registration[] {
-    return [...this.#registered.values()].filter(isWanted);
+  #index(change: 'add' | 'delete', { peer, client }: Registration): void {
+    this.#byClientId[change](clientIdOf(client.clientId), peer);
+    for (const { group } of client.consumers) this.#byConsumerGroup[change](group, peer);
+    for (const group of client.producerGroups) this.#byProducerGroup[change](group, peer);
+  }
+
+  /** Returns the registrations under a key, oldest connection first. */
+  #find(index: MultiMap<string, ClientPeer>, key: string): Registration[] {
+    return [...index.get(key)]
+      .flatMap((peer) => this.#registered.get(peer) ?? [])
+      .sort((a, b) => a.connection - b.connection);
   }
 
   async #report(): Promise<void> {
@@ -223,13 +241,12 @@ export class ClientReporter {
 
   #dispatch({ kind, to, id, payload }: Notice): void {
     if (kind === 'rebalance') {
-      for (const { peer } of this.#where(({ client }) => consumerIn(client, to) !== undefined))
-        peer.rebalance(to);
+      for (const peer of this.#byConsumerGroup.get(to)) peer.rebalance(to);
     } else if (kind === 'check') {
       // Any client can name any producer group, so the message goes only to a producer that may publish to its topic.
       const topic = messageView.topic(payload, 0);
-      const producers = this.#where(
-        ({ client, rights }) => client.producerGroups.includes(to) && rights.may('pub', 'topic', topic),
+      const producers = this.#find(this.#byProducerGroup, to).filter(({ rights }) =>
+        rights.may('pub', 'topic', topic),
       );
       producers[(this.#checks += 1) % producers.length]?.peer.check({ record: payload, physicalOffset: id });
     } else this.#relay(id, { kind, to, payload }).catch(this.#onFailed);
@@ -237,8 +254,8 @@ export class ClientReporter {
 
   async #relay(id: number, call: ClientCall): Promise<void> {
     const isLegacyEntry = ({ client }: Registration): boolean =>
-      this.#isLegacy && client.consumers.length > 0 && clientIdOf(client.clientId) === call.to;
-    const peer = this.peerOf(call.to) ?? this.#where(isLegacyEntry).at(-1)?.peer;
+      this.#isLegacy && client.consumers.length > 0;
+    const peer = this.peerOf(call.to) ?? this.#find(this.#byClientId, call.to).findLast(isLegacyEntry)?.peer;
     const payload = (await peer?.call(call)) ?? null;
     await this.#backend.call(
       respondToCall,

@@ -20,6 +20,7 @@ export class BusyClientTable {
   /** When each client was last active, in monotonic ms, oldest first. */
   readonly #notedMs = new Map<string, number>();
   readonly #clock: Clock;
+  #forgottenMs = -Infinity;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -30,8 +31,9 @@ export class BusyClientTable {
     const before = this.#notedMs.get(clientId);
     if (before !== undefined && now - before < updateIntervalMs) return;
     this.#notedMs.delete(clientId);
-    this.#forget(now);
-    this.#notedMs.set(clientId, now);
+    // Finding the oldest entry of a map is slow after many deletions.
+    if (now - this.#forgottenMs >= updateIntervalMs) this.#forget(now);
+    if (this.#notedMs.size < clientsMax) this.#notedMs.set(clientId, now);
   }
 
   /** Removes a client that has shut down. */
@@ -46,8 +48,9 @@ export class BusyClientTable {
   }
 
   #forget(now: number): void {
+    this.#forgottenMs = now;
     for (const [clientId, notedMs] of this.#notedMs) {
-      if (now - notedMs <= busyMs && this.#notedMs.size < clientsMax) return;
+      if (now - notedMs <= busyMs) return;
       this.#notedMs.delete(clientId);
     }
   }

@@ -10,9 +10,9 @@ import { TransactionCheckDispatcher } from './transaction-checks.ts';
 import { UnreadBytes } from './unread-bytes.ts';
 
 export interface ClientLimits {
-  /** The maximum number of waiting long polls. @default 20,000 */
+  /** The maximum number of waiting long polls. @default 250,000 */
   readonly pollsMax?: number;
-  /** The maximum number of waiting long polls per client. @default 1,000 */
+  /** The maximum number of waiting long polls per client. @default 10,000 */
   readonly pollsPerClientMax?: number;
   /** The maximum size of the unread messages that are buffered for one connection. @default 64 MiB */
   readonly unreadBytesPerConnectionMax?: number;
@@ -50,8 +50,8 @@ export class Clients {
     this.sessions = new SessionTable(backend.clock);
     this.#backend = backend;
     this.polls = new PollLimits({
-      max: options.pollsMax ?? 20_000,
-      maxPerClient: options.pollsPerClientMax ?? 1000,
+      max: options.pollsMax ?? 250_000,
+      maxPerClient: options.pollsPerClientMax ?? 10_000,
     });
     this.unread = new UnreadBytes(options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024);
     this.#busy = options.busyClients ?? new BusyClientTable(backend.clock);

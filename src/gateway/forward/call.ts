@@ -132,6 +132,11 @@ export class Call {
     return this.#limits.failsFast === true;
   }
 
+  /** Whether the call listens for its cancellation, and needs no attention before its deadline while a leader has it. */
+  get isLongPoll(): boolean {
+    return this.#onAbort !== undefined && !this.failsFast;
+  }
+
   /** Whether the call has passed its deadline, or has no leader to serve it after `CallLimits.leaderWaitMs`. */
   isOverdue(nowMs: number): boolean {
     const { leaderWaitMs = Infinity } = this.#limits;

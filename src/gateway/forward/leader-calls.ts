@@ -20,7 +20,9 @@ import { Leaders } from './leaders.ts';
 import type { Refusals } from '../../metrics/refusals.ts';
 import type { SendTimes } from '../../metrics/send-times.ts';
 import type { MemoryBudget } from '../../net/memory/budget.ts';
-import { maySpend, type Share } from '../../store/share.ts';
+import { leaseLimits } from '../../store/consumers/lease-limits.ts';
+import { PendingCalls } from './pending-calls.ts';
+import { RequestBudget, type RequestLimits } from './request-budget.ts';
 import { defaultForwardLimits, type ForwardLimits, type RouterPlatform } from './service-deps.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import { differsOnlyInTopics } from '../view/routes.ts';
@@ -39,7 +41,7 @@ export interface RouterDeps {
    * The maximum number and total size of this gateway's calls in flight, including calls that wait for a leader. A call is also
    * refused if its topic or broker group would then hold more capacity than is still free, so that one topic cannot starve the
    * others.
-   * @default 65536 calls, 128 MiB
+   * @default as in `defaultForwardLimits`
    */
   readonly callLimits?: { readonly calls: number; readonly bytes: number };
   /** Counts the calls that are refused because a limit is reached. */
@@ -57,13 +59,10 @@ const waitingSweepMs = 10;
 const deadlineSweepMs = 40;
 const probeEveryMs = 50;
 const aliveFlushMs = 200;
-const aliveMax = 16_384;
-
-/** The number and total size of the calls in flight for one topic, or for one broker group if the calls have no topic. */
-interface CallShare {
-  readonly calls: Share;
-  readonly bytes: Share;
-}
+/** At most this many long polls are retried in one turn, so that they cannot stall a new leader. */
+const pollsPerTurn = 256;
+/** With more calls than that, a long poll that finds no leader waits for up to this long, or until a leader is announced. */
+const crowdedRetryMs = 500;
 
 /**
  * Sends each call to the leader of the call's broker group. After a transient refusal, a broken stream or a leader change, this
@@ -72,16 +71,16 @@ interface CallShare {
 export class LeaderCalls implements Disposable {
   readonly #deps: RouterDeps;
   readonly #leaders: Leaders;
-  readonly #calls = new Set<Call>();
+  readonly #calls = new PendingCalls();
   readonly #unsubscribe: () => void;
-  readonly #bounds: { readonly calls: number; readonly bytes: number };
+  readonly #bounds: RequestLimits;
+  readonly #budget: RequestBudget;
   readonly #alive = new Set<string>();
   readonly #probedAtMs = new Map<string, number>();
   readonly #host: CallHost;
   #aliveTimer: Scheduled | undefined;
   /** The number and total size of the calls in flight for each topic or broker group, keyed by `Call.owner`. */
-  readonly #shares = new Map<string, CallShare>();
-  #bytes = 0;
+  readonly #shares = new Map<string, RequestBudget>();
   #sweepTimer: Scheduled | undefined;
   #sweepAtMs = Infinity;
   #view: ClusterView | undefined;
@@ -89,7 +88,12 @@ export class LeaderCalls implements Disposable {
 
   constructor(deps: RouterDeps, giveBack: ClusterBackend['giveBack']) {
     this.#deps = deps;
-    this.#bounds = deps.callLimits ?? { calls: 65_536, bytes: 128 * 1024 * 1024 };
+    const { callLimits } = deps;
+    this.#bounds =
+      callLimits === undefined
+        ? defaultForwardLimits
+        : { requests: callLimits.calls, bytes: callLimits.bytes };
+    this.#budget = new RequestBudget(this.#bounds);
     this.#leaders = new Leaders({
       platform: deps.platform,
       view: deps.view,
@@ -117,8 +121,8 @@ export class LeaderCalls implements Disposable {
     if (limits.signal.aborted) return Promise.resolve(refused('CLOSED', 'the caller cancelled the request'));
     const bytes = heldBytes(what.operation, what.request);
     const owner = ownerOf(what);
-    const share = this.#shares.get(owner) ?? { calls: { held: 0 }, bytes: { held: 0 } };
-    if (!this.#hasRoom(share, bytes)) {
+    const share = this.#shares.get(owner) ?? new RequestBudget(this.#bounds);
+    if (!this.#budget.hasRoom({ operation: what.operation, bytes }, share)) {
       this.#deps.refusals?.count('gateway-calls');
       const text = `too many requests for ${owner} are pending in this gateway; retry later`;
       return Promise.resolve(refused('OVERLOADED', text));
@@ -128,10 +132,9 @@ export class LeaderCalls implements Disposable {
       const settle: Settle<Res> = resolve;
       const call = new Call(what, limits, this.#host, settle);
       this.#calls.add(call);
-      this.#bytes += call.bytes;
+      this.#budget.add(call, 1);
       this.#deps.memory?.addRequest(call.bytes);
-      share.calls.held += 1;
-      share.bytes.held += call.bytes;
+      share.add(call, 1);
       // Do not send a request after its deadline, because the caller may already have sent it to another broker group.
       if (call.startedMs >= call.deadlineMs) {
         call.expire();
@@ -148,7 +151,7 @@ export class LeaderCalls implements Disposable {
   }
 
   clientAlive(clientId: string): void {
-    if (this.#closed || this.#alive.size >= aliveMax) return;
+    if (this.#closed || this.#alive.size >= leaseLimits.clients) return;
     this.#alive.add(clientId);
     this.#aliveTimer ??= this.#deps.platform.clock.after(aliveFlushMs, () => this.#flushAlive());
   }
@@ -164,19 +167,20 @@ export class LeaderCalls implements Disposable {
     this.#unsubscribe();
     this.#sweepTimer?.[Symbol.dispose]();
     this.#aliveTimer?.[Symbol.dispose]();
-    for (const call of this.#calls) call.close();
+    for (const call of this.#calls.all()) call.close();
     this.#leaders.close();
-  }
-
-  #hasRoom({ calls, bytes }: CallShare, more: number): boolean {
-    const { calls: callsMax, bytes: bytesMax } = this.#bounds;
-    return maySpend(calls, 1, callsMax - this.#calls.size) && maySpend(bytes, more, bytesMax - this.#bytes);
   }
 
   #advance(call: Call): void {
     const target = this.#leaders.target(call.group);
-    if (target !== undefined) call.attempt(target);
-    else this.#probe(call.group);
+    if (target !== undefined) return call.attempt(target);
+    this.#backOff(call);
+    this.#probe(call.group);
+  }
+
+  #backOff(call: Call): void {
+    if (call.isLongPoll && this.#calls.size > pollsPerTurn)
+      this.#calls.suspend(call, Math.min(call.deadlineMs, this.#host.nowMs() + crowdedRetryMs));
   }
 
   #onWaiting(call: Call, hint: LeaderHint | undefined): void {
@@ -184,6 +188,8 @@ export class LeaderCalls implements Disposable {
       call.close();
       return;
     }
+    this.#calls.resume(call);
+    this.#backOff(call);
     this.#arm(waitingSweepMs);
     if (hint?.leader === undefined) this.#probe(call.group);
     else this.#leaders.learn(call.group, hint);
@@ -195,13 +201,12 @@ export class LeaderCalls implements Disposable {
     const continues = wasMoved(outcome) || wasRedirected(outcome);
     if ((call.operation.name === send.name || call.operation.name === sendToQueue.name) && !continues)
       this.#deps.sendTimes?.add(outcome.kind, this.#host.nowMs() - call.startedMs);
-    this.#bytes -= call.bytes;
+    this.#budget.add(call, -1);
     this.#deps.memory?.addRequest(-call.bytes);
     const share = this.#shares.get(call.owner);
     if (share === undefined) return;
-    share.calls.held -= 1;
-    share.bytes.held -= call.bytes;
-    if (share.calls.held === 0) this.#shares.delete(call.owner);
+    share.add(call, -1);
+    if (share.isEmpty) this.#shares.delete(call.owner);
   }
 
   #onView(): void {
@@ -218,10 +223,12 @@ export class LeaderCalls implements Disposable {
   #redirect(group: string): void {
     const target = this.#leaders.target(group);
     if (target === undefined) return;
-    for (const call of this.#calls) {
+    let polls = 0;
+    for (const call of this.#calls.all()) {
       if (call.group !== group || call.target === target) continue;
       call.abandon();
-      call.attempt(target);
+      this.#calls.resume(call);
+      if (!call.isLongPoll || (polls += 1) <= pollsPerTurn) call.attempt(target);
     }
   }
 
@@ -245,14 +252,22 @@ export class LeaderCalls implements Disposable {
     this.#sweepAtMs = Infinity;
     const now = this.#host.nowMs();
     let waiting = false;
-    for (const call of this.#calls) {
-      if (call.isOverdue(now) || (call.failsFast && !this.hasLeader(call.group))) call.expire();
-      else if (call.aborted) call.cancel();
-      else if (call.hasFallback) call.passOn();
-      else if (call.due(now)) this.#advance(call);
-      waiting ||= call.target === undefined;
+    let polls = 0;
+    for (const call of this.#calls.active(now)) {
+      if (this.#endIfOver(call, now)) continue;
+      if (call.due(now) && (!call.isLongPoll || (polls += 1) <= pollsPerTurn)) this.#advance(call);
+      if (call.target === undefined) waiting = true;
+      else if (call.isLongPoll) this.#calls.suspend(call, call.deadlineMs);
     }
     if (this.#calls.size > 0) this.#arm(waiting ? waitingSweepMs : deadlineSweepMs);
+  }
+
+  #endIfOver(call: Call, nowMs: number): boolean {
+    if (call.isOverdue(nowMs) || (call.failsFast && !this.hasLeader(call.group))) call.expire();
+    else if (call.aborted) call.cancel();
+    else if (call.hasFallback) call.passOn();
+    else return false;
+    return true;
   }
 
   #flushAlive(): void {

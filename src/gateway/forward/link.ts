@@ -2,6 +2,7 @@ import { refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
+import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { heldBytes, requiredFormat, type AnyOperation } from '../operations/operation.ts';
 import {
   formatQueryId,
@@ -14,6 +15,7 @@ import {
   type Entry,
   type LeaderHint,
 } from './frames.ts';
+import { RequestBudget } from './request-budget.ts';
 import type { ForwardLimits } from './service-deps.ts';
 import type { Channel, OpenedStream } from './streams.ts';
 
@@ -39,7 +41,7 @@ interface Notice {
 }
 
 const idsEnd = 0xffff_ffff;
-const noticesMax = 16_384;
+const noticesMax = leaseLimits.clients;
 const pingIntervalMs = 1000;
 /**
  * The link treats its stream as broken after this many seconds with pending requests but no incoming data. A large frame does not
@@ -55,12 +57,11 @@ const silentSecondsMax = 10;
 export class ForwardLink {
   readonly #channel: Channel;
   readonly #clock: Clock;
-  readonly #limits: ForwardLimits;
+  readonly #budget: RequestBudget;
   readonly #packer: FramePacker;
   readonly #requests = new Map<number, Request>();
   /** The requests and notices that have not been sent yet, oldest first. */
   #queue: (Request | Notice)[] = [];
-  #bytes = 0;
   #notices = 0;
   #lastId = 0;
   #stream: OpenedStream | undefined;
@@ -82,7 +83,7 @@ export class ForwardLink {
   constructor(channel: Channel, options: { group: string; limits: ForwardLimits; clock: Clock }) {
     this.#channel = channel;
     this.#clock = options.clock;
-    this.#limits = options.limits;
+    this.#budget = new RequestBudget(options.limits);
     this.#packer = new FramePacker(options.group);
   }
 
@@ -94,13 +95,13 @@ export class ForwardLink {
   request(operation: AnyOperation | undefined, request: unknown, reply: LinkReply): number {
     const bytes = operation === undefined ? 0 : heldBytes(operation, request);
     const id = this.#nextId();
+    const filed: Request = { id, operation, request, reply, bytes, sent: false };
     if (this.#closed) reply(refused('UNREACHABLE', 'the stream to the leader is closed'), undefined);
-    else if (this.#requests.size >= this.#limits.requests || this.#bytes + bytes > this.#limits.bytes)
+    else if (!this.#budget.hasRoom(filed))
       reply(refused('OVERLOADED', 'too many requests are waiting for the leader; retry later'), undefined);
     else {
-      const filed: Request = { id, operation, request, reply, bytes, sent: false };
       this.#requests.set(id, filed);
-      this.#bytes += bytes;
+      this.#budget.add(filed, 1);
       this.#enqueue(filed);
     }
     return id;
@@ -283,7 +284,7 @@ export class ForwardLink {
 
   #forget(request: Request): void {
     this.#requests.delete(request.id);
-    this.#bytes -= request.bytes;
+    this.#budget.add(request, -1);
   }
 
   #break(reason: string): void {
@@ -295,8 +296,7 @@ export class ForwardLink {
     this.#notices = 0;
     this.#packer.take();
     const requests = [...this.#requests.values()];
-    this.#requests.clear();
-    this.#bytes = 0;
+    for (const request of requests) this.#forget(request);
     for (const { sent, reply } of requests) {
       reply(sent ? unknown(reason) : refused('UNREACHABLE', reason), undefined);
     }

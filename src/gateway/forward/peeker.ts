@@ -34,7 +34,7 @@ const turnMs = 100;
  * group, and when the gateway peeks at all broker groups without long-polling.
  */
 const responseMs = 1000;
-const begunMax = 4096;
+const begunMax = 65_536;
 /**
  * How long a receive call waits at a broker group that has just reported available messages. If another consumer leased those
  * messages first, the gateway asks all broker groups again after this time.

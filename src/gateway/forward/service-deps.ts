@@ -4,6 +4,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import type { BrokerGroupLeader } from '../../store/leader/leader.ts';
 import type { LeaderHint } from './frames.ts';
 import type { Dial } from './streams.ts';
+import type { RequestLimits } from './request-budget.ts';
 
 /** The clock and network that a router uses. Simulations substitute their own. */
 export interface RouterPlatform {
@@ -16,7 +17,7 @@ export interface RouterPlatform {
  * requests with OVERLOADED. The defaults must not be lower than the gateway's total limits (`RouterDeps.callLimits`). Otherwise
  * one topic could fill a stream, because only the total limits are shared fairly among topics.
  */
-export interface ForwardLimits {
+export interface ForwardLimits extends RequestLimits {
   /** The maximum number of requests that await a response. @default 65536 */
   readonly requests: number;
   /** The maximum total size of the requests that await a response. @default 128 MiB */
@@ -29,6 +30,7 @@ export interface ForwardLimits {
 }
 export const defaultForwardLimits: ForwardLimits = {
   requests: 65_536,
+  polls: 1_048_576,
   bytes: 128 * 1024 * 1024,
   unsentBytes: 64 * 1024 * 1024,
 };

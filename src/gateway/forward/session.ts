@@ -19,6 +19,7 @@ import {
 } from './frames.ts';
 import { RecentResponses } from './recent-responses.ts';
 import { ReplyFrames } from './reply-frames.ts';
+import { RequestBudget } from './request-budget.ts';
 import type { ForwardLimits, ForwardServiceDeps } from './service-deps.ts';
 import type { AcceptedStream, StreamEvents } from './streams.ts';
 
@@ -49,7 +50,7 @@ export class ForwardSession implements StreamEvents {
   readonly #deps: SessionDeps;
   /** Requests that await a response, keyed by id. */
   readonly #held = new Map<number, Held>();
-  #heldBytes = 0;
+  readonly #budget: RequestBudget;
   readonly #recent = new RecentResponses();
   readonly #frames: ReplyFrames;
   #flushScheduled = false;
@@ -59,6 +60,7 @@ export class ForwardSession implements StreamEvents {
   constructor(stream: AcceptedStream, deps: SessionDeps) {
     this.#stream = stream;
     this.#deps = deps;
+    this.#budget = new RequestBudget(deps.limits);
     this.#frames = new ReplyFrames(
       deps.groupName,
       (stream.format ?? dataFormats.first) >= dataFormats.sharedReplies,
@@ -142,12 +144,12 @@ export class ForwardSession implements StreamEvents {
     what: { operation: AnyOperation; request: unknown; id: number; bytes: number },
   ): void {
     const { operation, id, bytes } = what;
-    const { limits, stats } = this.#deps;
+    const { stats } = this.#deps;
     if (leader === undefined) {
       this.#respond(id, operation, refused('NOT_LEADER', 'this broker is not the leader of the group'));
       return;
     }
-    if (this.#held.size >= limits.requests || this.#heldBytes + bytes > limits.bytes) {
+    if (!this.#budget.hasRoom(what)) {
       stats.overloaded += 1;
       this.#deps.refusals?.count('forward');
       this.#respond(
@@ -159,11 +161,11 @@ export class ForwardSession implements StreamEvents {
     }
     const held: Held = { bytes, cancel: undefined };
     this.#held.set(id, held);
-    this.#heldBytes += bytes;
+    this.#budget.add(what, 1);
     this.#deps.memory?.addRequest(bytes);
     held.cancel = leader.run(operation, what.request, (outcome) => {
       if (!this.#held.delete(id)) return;
-      this.#heldBytes -= bytes;
+      this.#budget.add(what, -1);
       this.#deps.memory?.addRequest(-bytes);
       const isUnwanted =
         outcome.kind === 'done' && this.#isFull && this.#isDroppable(operation, outcome.value);

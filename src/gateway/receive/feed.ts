@@ -9,6 +9,7 @@ import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import { messagesIn } from '../../store/messages/runs.ts';
 import { maxRunBatch } from '../../store/queues/allowance.ts';
 import type { ClusterBackend } from '../backend.ts';
+import { CancelSignal } from '../cancel-signal.ts';
 import { receivedRecords } from '../operations/records.ts';
 import { BatchNumbers } from './batch-numbers.ts';
 import { WaitingCalls } from './waiting-calls.ts';
@@ -84,6 +85,8 @@ const receivesMax = 4;
 /** How long a receive call waits for the leader's response, in addition to the duration of the long poll. */
 const responseMs = 2500;
 const pauseMs = 100;
+/** A single message that arrives after this long does not start concurrent receive calls, because they would only wait. */
+const sparseMs = 1000;
 /**
  * How long a consume stream's receive calls may fail to reach a leader before the stream fails. Elections are shorter than this,
  * so a longer outage probably means a network partition between this process and the leader.
@@ -108,7 +111,7 @@ export class Feed {
   readonly #backend: ClusterBackend;
   #subscription: FeedRequest;
   readonly #host: AuthorizingHost;
-  readonly #closed = new AbortController();
+  readonly #closed = new CancelSignal();
   readonly #admission = new Admission(() => this.pump());
   /**
    * The client's remaining flow control credit, in messages and bytes. Credit that is reserved for receive calls in flight has
@@ -127,6 +130,7 @@ export class Feed {
   #leaderlessSinceMs: number | undefined;
   #receiving = 0;
   #flows = false;
+  #receivedAtMs: number;
   #lastBatchBytes = 0;
   #isFinishing = false;
   #onIdle: (() => void) | undefined;
@@ -135,7 +139,8 @@ export class Feed {
     this.#backend = backend;
     this.#subscription = subscription;
     this.#host = host;
-    this.#waiting = new WaitingCalls(backend, subscription, this.#closed.signal);
+    this.#receivedAtMs = backend.clock.monotonicMs();
+    this.#waiting = new WaitingCalls(backend, subscription, this.#closed);
     this.#batches = new BatchNumbers(subscription.resume);
     this.#resumedAtMs = this.#batches.isResumed ? backend.clock.monotonicMs() : -Infinity;
   }
@@ -289,14 +294,21 @@ export class Feed {
     if (outcome.kind !== 'done') return this.#fail(outcome, number);
     this.#leaderlessSinceMs = undefined;
     const deliveries = receivedRecords.replace(outcome.value, admitted ?? records);
-    this.#flows = deliveries.length > 0;
+    this.#flows = this.#isFlowing(deliveries);
     if (deliveries.length > 0) return this.#offer(request, { number, deliveries }, admitted !== undefined);
     this.#batches.unused(number);
     if (drain === this.#drain) this.#endDrain();
   }
 
+  #isFlowing([first, second]: readonly Delivery[]): boolean {
+    if (first === undefined) return false;
+    const previousMs = this.#receivedAtMs;
+    this.#receivedAtMs = this.#backend.clock.monotonicMs();
+    return this.#receivedAtMs - previousMs < sparseMs || second !== undefined || messagesIn(first.record) > 1;
+  }
+
   async #fail(failure: Failure, number: number): Promise<void> {
-    const { signal } = this.#closed;
+    const signal = this.#closed;
     this.#flows = false;
     this.#batches.unused(number);
     if (signal.aborted) return;
@@ -307,7 +319,7 @@ export class Feed {
   /** Delivers a batch or gives it back. Nothing awaits here, so the records of a refused batch are freed at once. */
   #offer(request: ReceiveRequest, batch: Batch, isAdmitted: boolean): Promise<void> | void {
     const { number, deliveries } = batch;
-    if (this.#closed.signal.aborted || this.#host.authorize() !== undefined)
+    if (this.#closed.aborted || this.#host.authorize() !== undefined)
       return this.#backend.giveBack(receive, request, deliveries);
     if (isAdmitted && this.#deliver(request, batch)) return undefined;
     this.#flows &&= isAdmitted;
@@ -320,7 +332,7 @@ export class Feed {
     const deadlineMs = this.#backend.clock.monotonicMs() + limits.pollMs + responseMs;
     const callLimits = {
       deadlineMs,
-      signal: this.#closed.signal,
+      signal: this.#closed,
       recoverUntilMs: this.#resumedAtMs + recoveryMs,
     };
     if (request.pollMs > 0) this.#waiting.add(request.attemptId);

@@ -113,7 +113,7 @@ export class Subscription {
 
   /**
    * Ends the client's leases if its user loses the right to settle them, even after the client has disconnected. `poll` calls this
-   * method. A front that uses `feed` calls it every few seconds.
+   * method. A front that uses `feed` calls it at least once a minute.
    */
   watchLeases(clientId: string, leaseMs: number): void {
     const owner = this.#keyOf(clientId);

@@ -1,6 +1,7 @@
 import type { Scheduled } from '../../runtime/clock.ts';
 import type { EndReceivesRequest } from '../../store/api.ts';
 import type { ClusterBackend } from '../backend.ts';
+import type { Cancellation } from '../call-limits.ts';
 import { endReceives } from '../operations/receive.ts';
 
 /** The interval at which the request to end the calls is resent. It can overtake a call, or reach only a former leader. */
@@ -10,14 +11,14 @@ const resendMs = 200;
 export class WaitingCalls {
   readonly #backend: ClusterBackend;
   readonly #keys: Omit<EndReceivesRequest, 'attemptIds'>;
-  readonly #signal: AbortSignal;
+  readonly #signal: Cancellation;
   readonly #attemptIds = new Set<string>();
   #timer: Scheduled | undefined;
 
   constructor(
     backend: ClusterBackend,
     { topic, group }: Omit<EndReceivesRequest, 'attemptIds'>,
-    signal: AbortSignal,
+    signal: Cancellation,
   ) {
     this.#backend = backend;
     this.#keys = { topic, group };

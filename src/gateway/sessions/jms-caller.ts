@@ -42,8 +42,9 @@ export class JmsCaller {
   /** Returns a consumer whose receives and settlements are authorized by its subscription. */
   hostConsumer({ name, subscription, ...selection }: ConsumerOptions, host: ConsumerHost): HostedConsumer {
     const clientId = `${hostedPrefix}${name.slice(0, 64)}/${randomUUID().slice(-12)}`;
+    const key = clientKey(this.#rights.user, clientId);
     const notify = (notice: 'clientAlive' | 'clientGone') => () => {
-      this.#backend[notice](clientKey(this.#rights.user, clientId));
+      this.#backend[notice](key);
       return Promise.resolve(done(null));
     };
     const feed = { clientId, isOrdered: true, ...selection };

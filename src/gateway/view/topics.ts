@@ -29,6 +29,12 @@ export function groupsWith(topic: string, groups: readonly BrokerGroupInfo[]): r
   );
 }
 
+/** Returns the number of a topic's queues in all broker groups, or undefined if the view cannot tell. */
+export function queueCountOf(view: ClusterView, topic: string): number | undefined {
+  const config = isPerBrokerGroup(topic) ? undefined : topicInView(view, topic);
+  return config && config.queues * (config.placement?.groups.length ?? 1);
+}
+
 export const isReadable = (topic: TopicConfig): boolean =>
   topic.permission === 'READ' || topic.permission === 'READ_WRITE';
 

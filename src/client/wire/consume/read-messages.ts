@@ -27,6 +27,7 @@ export interface ReadPage {
    * the broker does not support `flotilla.v1.Read`.
    */
   readonly histories?: readonly number[];
+  readonly hasAllQueues?: boolean;
 }
 
 /** Sends one `flotilla.v1.Read` request, which has no side effects. Returns UNSUPPORTED if the server does not implement that call. */

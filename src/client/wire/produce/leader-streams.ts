@@ -35,7 +35,7 @@ const retryMs = 30_000;
  * The maximum number of topics whose leaders are cached. Sends to further topics go to any server, which forwards them to the
  * leader.
  */
-export const topicsMax = 10_000;
+export const topicsMax = 125_000;
 
 /**
  * Maintains a producer's direct streams to broker group leaders, to avoid a forwarding hop. Each response names the leader that
@@ -51,6 +51,8 @@ export class LeaderStreams implements Disposable {
   readonly #topics = new Map<string, TopicLeaders>();
   /** The stream for each leader address. The value is undefined while the stream is opening, or after it failed to open. */
   readonly #streams = new Map<string, BrokerStream | undefined>();
+  /** How often each address occurs in `#topics`. */
+  readonly #uses = new Map<string, number>();
 
   constructor(dialer: Dialer) {
     this.#dialer = dialer;
@@ -93,13 +95,15 @@ export class LeaderStreams implements Disposable {
     const before = addresses.get(part);
     if (before === address) return;
     addresses.set(part, address);
-    if (before !== undefined) this.#leaveUnused(before);
+    this.#countUse(address, 1);
+    if (before !== undefined) this.#countUse(before, -1);
   }
 
   /** Stops using the direct stream to an address. The stream is closed after the requests in flight on it have their responses. */
   leave(address: string): void {
     void this.#streams.get(address)?.stream?.close();
     this.#streams.delete(address);
+    if (!this.#uses.delete(address)) return;
     for (const [topic, { addresses }] of this.#topics) {
       for (const [part, known] of addresses) if (known === address) addresses.delete(part);
       if (addresses.size === 0) this.#topics.delete(topic);
@@ -122,9 +126,10 @@ export class LeaderStreams implements Disposable {
     return leaders;
   }
 
-  #leaveUnused(address: string): void {
-    const addresses = [...this.#topics.values()].flatMap((leaders) => [...leaders.addresses.values()]);
-    if (!addresses.includes(address)) this.leave(address);
+  #countUse(address: string, change: number): void {
+    const uses = (this.#uses.get(address) ?? 0) + change;
+    this.#uses.set(address, uses);
+    if (uses === 0) this.leave(address);
   }
 
   [Symbol.dispose](): void {

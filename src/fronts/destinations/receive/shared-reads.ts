@@ -1,4 +1,5 @@
 import { mapDone, type Outcome } from '../../../errors/outcome.ts';
+import { CancelSignal, operationLimits, type DestinationStore } from '../../../gateway/api.ts';
 import { deliveryMemory } from '../../../net/memory/delivery-memory.ts';
 import type { QueuePosition } from '../../../proto/read-wire.ts';
 import type { BrokerContext } from '../context.ts';
@@ -7,6 +8,9 @@ import { readStored, type StoredMessage } from '../stored/decode.ts';
 export const pageLimits = { maxMessages: 1024, maxBytes: 256 * 1024 } as const;
 const allMessages = { kind: 'tag', expression: '*' } as const;
 const pollMs = 1500;
+/** With many idle topics, each poll waits longer, so that the rate of polls stays the same. */
+const pollMsPerRead = 4;
+const pollMsMax = 20_000;
 
 export type Histories = ReadonlyMap<number, number>;
 
@@ -27,9 +31,11 @@ export interface Page {
 export class SharedReads {
   readonly #context: BrokerContext;
   readonly #reads = new Map<string, Promise<Outcome<Page>>>();
+  readonly #stopped = new CancelSignal();
 
   constructor(context: BrokerContext) {
     this.#context = context;
+    context.signal.addEventListener('abort', () => this.#stopped.abort());
   }
 
   read(topic: string, positions: readonly QueuePosition[]): Promise<Outcome<Page>> {
@@ -51,11 +57,29 @@ export class SharedReads {
     );
   }
 
+  async #poll(request: Parameters<DestinationStore['read']>[0]): ReturnType<DestinationStore['read']> {
+    const { store, retry, clock } = this.#context;
+    const longMs = Math.min(pollMsMax, this.#reads.size * pollMsPerRead);
+    if (longMs > pollMs) {
+      const { deadlineMs, signal } = operationLimits(
+        clock,
+        { deadlineMs: Infinity, cancellation: this.#stopped },
+        pageLimits.maxBytes,
+      );
+      const outcome = await store.read(
+        { ...request, pollMs: longMs },
+        { deadlineMs: deadlineMs + longMs, signal },
+      );
+      if (outcome.kind === 'done') return outcome;
+    }
+    return retry((limits) => store.read(request, limits), pageLimits.maxBytes);
+  }
+
   async #read(topic: string, positions: readonly QueuePosition[]): Promise<Outcome<Page>> {
-    const { store, retry, logger } = this.#context;
+    const { logger } = this.#context;
     const maxBytes = deliveryMemory.batchBytes(pageLimits.maxBytes);
     const request = { topic, positions, filter: allMessages, pollMs, ...pageLimits, maxBytes };
-    const outcome = await retry((limits) => store.read(request, limits), pageLimits.maxBytes);
+    const outcome = await this.#poll(request);
     return mapDone(outcome, ({ records, positions: next, histories }) => {
       const shared = records.map((record) => deliveryMemory.buffers.deduplicate(record));
       const messages = shared.flatMap(readStored);

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import type { ClientContext } from '../context.ts';
 
@@ -23,8 +24,10 @@ export class SubscriberReports {
   }
 
   tick(): void {
-    if (++this.#ticks % refreshTicks !== 0) return;
-    for (const [topic, [oldest]] of this.#byTopic) if (oldest !== undefined) report(topic, oldest);
+    this.#ticks += 1;
+    // The hash spreads the topics' reports over the interval.
+    for (const [topic, [oldest]] of this.#byTopic)
+      if (oldest !== undefined && (crc32(topic) + this.#ticks) % refreshTicks === 0) report(topic, oldest);
   }
 }
 

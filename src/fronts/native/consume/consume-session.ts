@@ -66,6 +66,10 @@ const settlingMax = 256;
 const responseBytes = 1024 * 1024;
 /** A session reloads its consumer group's retry policy after every `policyTicks` calls of `tick`. */
 const policyTicks = 12;
+/** Without deliveries, the interval between checks for filter warnings doubles up to this number of ticks. */
+const filterTicksMax = 240;
+/** A session on a shared lane marks its client as busy and repeats the leader's address only at this interval. */
+const sharedTicks = 4;
 /** After this many ticks without a request, the server's own keepalive timeout may have closed an HTTP/2 connection. */
 const silentTicksMax = 7;
 const resumeIdCharsMax = 64;
@@ -84,6 +88,8 @@ export class ConsumeSession {
   #opened: Opened | undefined;
   #groupSettings = defaultGroupSettings;
   #ticks = 0;
+  #filterTick = 0;
+  #filterInterval = policyTicks;
   /** The tick of the last request, and that of the first delivery after it. A consumer that holds messages keeps sending requests. */
   #requestTick = 0;
   #deliveryTick: number | undefined;
@@ -133,19 +139,21 @@ export class ConsumeSession {
     if (this.#opened === undefined) return;
     const { clientId, subscription, leaseMs } = this.#opened;
     const { group, topic } = subscription;
-    if (!this.#isEnded) subscription.watchLeases(clientId, leaseMs);
-    this.#keepAlive(clientId);
+    const isDue = !this.#isShared || this.#ticks % sharedTicks === 0;
+    this.#keepAlive(clientId, isDue);
     const drained = this.#deps.caller.clients.streamRefusal(clientId);
     if (drained !== undefined) this.#leave(drained);
-    this.#reportLeader(topic);
+    if (isDue) this.#reportLeader(topic);
     // Try to resume deliveries. They pause while the process buffers too many unread responses, and other clients may have read
     // theirs since the last tick.
     this.#opened.feed.pump();
     this.#ticks += 1;
-    if (this.#ticks % policyTicks === 0) this.#refreshPolicy(group);
     // The first tick can precede the first receive.
-    if (this.#ticks <= 2 || this.#ticks % policyTicks === 0)
+    if (this.#ticks <= 2 || this.#ticks >= this.#filterTick + this.#filterInterval)
       this.#reportFilters(subscription).catch(this.#deps.onInternalError);
+    if (this.#ticks % policyTicks !== 0) return;
+    this.#refreshPolicy(group);
+    if (!this.#isEnded) subscription.watchLeases(clientId, leaseMs);
   }
 
   /** Ends the stream gracefully, so that the client continues on another server. */
@@ -240,11 +248,11 @@ export class ConsumeSession {
     };
   }
 
-  #keepAlive(clientId: string): void {
+  #keepAlive(clientId: string, marksBusy = true): void {
     const { clients } = this.#deps.caller;
     // Every tick is reported, because another server may report the client's previous stream as broken at any time.
     clients.keepAlive(clientId, 0);
-    clients.markBusy(clientId);
+    if (marksBusy) clients.markBusy(clientId);
   }
 
   #reportLeader(topic: string): void {
@@ -254,6 +262,10 @@ export class ConsumeSession {
   }
 
   async #reportFilters(subscription: Subscription): Promise<void> {
+    if (this.#ticks > 2) {
+      this.#filterTick = this.#ticks;
+      this.#filterInterval = Math.min(filterTicksMax, 2 * this.#filterInterval);
+    }
     const warning = await subscription.filterWarning(detachedLimits(subscription.clock, operationMs));
     if (warning !== undefined && !this.#isEnded) this.#responses.send({ ...nothing, warning });
   }
@@ -278,6 +290,7 @@ export class ConsumeSession {
   ): number {
     const { isOrdered } = subscription;
     this.#deliveryTick ??= this.#ticks;
+    this.#filterInterval = policyTicks;
     let credit = 0;
     for (let start = 0, end = 0; start < deliveries.length; start = end) {
       let bytes = 0;

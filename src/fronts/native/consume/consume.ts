@@ -3,6 +3,7 @@ import type { ServerStream } from '../../../net/streams.ts';
 import { commitMethod, decodeCommitCall } from '../../../proto/consume/commit.ts';
 import { consumeMethod } from '../../../proto/consume/method.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';
+import { tickEach } from '../../../runtime/tick-each.ts';
 import { authenticateNative } from '../../grpc/authenticate.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
 import { serverError } from '../server-error.ts';
@@ -23,13 +24,7 @@ const tickMs = 2500;
 export function createConsumeService(gateway: Gateway, selfName?: string): FrontService {
   const sessions = new Set<ConsumeSession>();
   const { onInternalError } = gateway;
-  const timer = gateway.clock.every(
-    tickMs,
-    () => {
-      for (const session of sessions) session.tick();
-    },
-    { ref: false },
-  );
+  const timer = tickEach(gateway.clock, tickMs, sessions, { ref: false });
   const stream = (call: ServerStream): void => {
     const caller = authenticateNative(gateway, call);
     if (caller.kind !== 'done') {

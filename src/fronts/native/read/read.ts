@@ -1,8 +1,14 @@
-import { setMaxListeners } from 'node:events';
 import type { handleUnaryCall } from '@grpc/grpc-js';
 import { unpin } from '../../../bytes/slabs.ts';
 import { mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
-import { mainLeaderOf, type Caller, type CallLimits, type Gateway } from '../../../gateway/api.ts';
+import {
+  CancelSignal,
+  mainLeaderOf,
+  queueCountOf,
+  type Caller,
+  type CallLimits,
+  type Gateway,
+} from '../../../gateway/api.ts';
 import { respondWithParts } from '../../../net/message-parts.ts';
 import type { MessageParts } from '../../../proto/consume/responses.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';
@@ -36,32 +42,30 @@ const notReading = refused(
  * @param selfName the name of this broker, or undefined on a NameServer
  */
 export function createReadService(gateway: Gateway, selfName?: string): FrontService {
-  const closing = new AbortController();
-  // Remove the listener limit, because each read in flight adds a listener.
-  setMaxListeners(0, closing.signal);
+  const closing = new CancelSignal();
   const read = async (
     caller: Caller,
     request: ReadRequest,
     { deadlineMs, signal }: CallLimits,
   ): Promise<Outcome<Page>> => {
     const filter =
-      caller.authorize('sub', 'topic', request.topic) ??
-      (closing.signal.aborted ? stopping : filterOf(request));
+      caller.authorize('sub', 'topic', request.topic) ?? (closing.aborted ? stopping : filterOf(request));
     if (filter.kind !== 'done') return filter;
     const { topic, positions, maxMessages, maxBytes, waitMs: pollMs } = request;
-    const either = new AbortController();
+    const either = new CancelSignal();
     const abort = (): void => either.abort();
     signal.addEventListener('abort', abort, { once: true });
-    closing.signal.addEventListener('abort', abort, { once: true });
+    closing.addEventListener('abort', abort);
     const wanted = { topic, filter: filter.value, positions, maxMessages, maxBytes, pollMs };
-    const outcome = await caller.reader.read(wanted, { deadlineMs, signal: either.signal });
-    closing.signal.removeEventListener('abort', abort);
-    if (closing.signal.aborted) return stopping;
+    const outcome = await caller.reader.read(wanted, { deadlineMs, signal: either });
+    closing.removeEventListener('abort', abort);
+    if (closing.aborted) return stopping;
     const main = mainLeaderOf(caller.view, topic);
     const leader = main === undefined || main.name === selfName ? '' : main.clientAddress;
+    const hasAllQueues = positions.length === queueCountOf(caller.view, topic);
     return mapDone(outcome, (result) => ({
       records: result.records,
-      ...encodeReadResponse({ ...result, runs: result.records.map(readRunOf), leader }),
+      ...encodeReadResponse({ runs: result.records.map(readRunOf), leader, hasAllQueues, ...result }),
     }));
   };
   const messages: handleUnaryCall<ReadRequest, Buffer> = (call, callback) => {
