@@ -67,4 +67,22 @@ export const forwardingMutants: readonly Mutant[] = [
     old: 'electionMaxMs : awayAfterMs',
     new: 'electionMaxMs : awayAfterMs / 1e9',
   },
+  {
+    bug: 'B13',
+    name: 'suspended long poll is not sent to a new leader',
+    test: 'test/gateway/forward/long-polls.test.ts',
+    rule: 'R21',
+    file: 'src/gateway/forward/pending-calls.ts',
+    old: '[...this.#slotOf.keys(), ...this.#active]',
+    new: '[...this.#active]',
+  },
+  {
+    bug: 'B13',
+    name: 'suspended long poll outlives its deadline',
+    test: 'test/gateway/forward/long-polls.test.ts',
+    rule: 'R21',
+    file: 'src/gateway/forward/leader-calls.ts',
+    old: 'suspend(call, call.deadlineMs)',
+    new: 'suspend(call, Infinity)',
+  },
 ];

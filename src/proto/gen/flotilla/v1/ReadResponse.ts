@@ -27,6 +27,10 @@ export interface ReadResponse {
    * leader is this server.
    */
   'leader'?: (string);
+  /**
+   * The request covered all queues of the topic, so the client need not look for new ones.
+   */
+  'hasAllQueues'?: (boolean);
 }
 
 export interface ReadResponse__Output {
@@ -52,4 +56,8 @@ export interface ReadResponse__Output {
    * leader is this server.
    */
   'leader': (string);
+  /**
+   * The request covered all queues of the topic, so the client need not look for new ones.
+   */
+  'hasAllQueues': (boolean);
 }
