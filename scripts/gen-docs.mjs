@@ -142,11 +142,7 @@ function limitsPage() {
     '# Limits',
     generated,
     'Each value is a maximum, and Flotilla refuses a request that exceeds it, unless the row says otherwise. A refused request stores nothing.',
-    ...limitTables().flatMap(({ title, note, rows }) => [
-      `## ${title}`,
-      note,
-      table(['limit', 'value'], rows),
-    ]),
+    ...limitTables().flatMap(({ title, note, header, rows }) => [`## ${title}`, note, table(header, rows)]),
     '## Connections',
     'Each gRPC call can have 1 MiB in flight, so a large message needs few round trips on a high-latency link. The server buffers up to ' +
       '1 MiB of unread data per call, in addition to the message that is being received. A connection can have 10,000 open calls. ' +

@@ -8,6 +8,30 @@ const tables = 'src/store/sessions';
 export const sessionMutants: readonly Mutant[] = [
   {
     bug: '-',
+    name: 'one holder may fill a shared table',
+    rule: 'S53',
+    file: 'src/store/quota.ts',
+    old: 'this.maxPerHolder - this.#meter',
+    new: 'this.max - this.#meter',
+  },
+  {
+    bug: '-',
+    name: "a busy topic's ids enter the dedup reserve",
+    rule: 'S53',
+    file: 'src/store/messages/shared-window.ts',
+    old: 'topic.count <= this.#max * reserveShare',
+    new: 'topic.count > 0',
+  },
+  {
+    bug: '-',
+    name: "the dedup reserve forgets a topic's deletion",
+    rule: 'S53',
+    file: 'src/store/messages/shared-window.ts',
+    old: 'tags.deletion) return true',
+    new: 'tags.deletion) return false',
+  },
+  {
+    bug: '-',
     name: 'a quota ignores the entries in flight',
     rule: 'S53',
     file: 'src/store/leader/quotas.ts',

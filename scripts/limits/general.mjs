@@ -28,11 +28,11 @@ import {
   waitingRequestsMax,
 } from '../../dist/src/object-store/requests.js';
 import { connectionsMax } from '../../dist/src/object-store/s3/messages.js';
-import { inFlightMax as searches } from '../../dist/src/store/leader/search.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
 import { fieldLimits } from '../../dist/src/bytes/request-reader.js';
 import { groupFilterLimits } from '../../dist/src/model/filter/group-filters.js';
+import { quotaNames, quotaSpecs, shareName } from '../../dist/src/config/quotas.js';
 
 export const generalSections = [
   {
@@ -61,7 +61,7 @@ export const generalSections = [
         },
       ],
       [packLimits, { messages: 'Messages per pack (producer batch)', bytes: 'Size of a pack' }],
-      [{ pendingRequests }, { pendingRequests: 'Requests that await a reply, per server' }],
+      [{ pendingRequests }, { pendingRequests: 'Requests that await a reply, per server; 80 % per topic' }],
     ],
   },
   {
@@ -109,7 +109,7 @@ export const generalSections = [
   },
   {
     title: 'Cluster',
-    note: '[Flow control](../flow-control.md) lists the limits on requests in flight, which cause temporary refusals under load.',
+    note: '[Flow control](../flow-control.md) lists the limits on requests in flight, which cause temporary refusals under load. Only administrators can add users and devices.',
     parts: [
       [
         store,
@@ -118,12 +118,10 @@ export const generalSections = [
           maxResumedBytes: 'Total size of the sessions that one request resumes',
           maxDevices: '[MQTT devices](../mqtt.md#devices)',
           maxRulesPerUser: 'Access rules per user',
-          maxConfiguredGroups: 'Consumer groups with their own settings',
           maxPendingDelays: 'Pending delayed messages per broker group',
-          dedupWindow: 'Recent message ids that a broker group remembers for deduplication',
-          maxPendingBytes: "Requests that wait for a leader's log",
+          dedupWindow: 'Message ids per broker group for [deduplication](resources.md#deduplication-window)',
+          maxPendingBytes: "Requests that wait for a leader's log; less than half per topic",
           maxParkedPolls: 'Receives that wait at a leader',
-          maxWaitingReads: 'Reads that wait for a leader to confirm its leadership',
         },
       ],
       [
@@ -147,20 +145,13 @@ export const generalSections = [
   },
   {
     title: 'Quotas',
-    note: 'These are the defaults per broker group, of which one user may take 80 %. [Quotas](../flow-control.md#table-quotas) explains how to change them.',
-    parts: [
-      [
-        store.quotas,
-        {
-          topics: 'Topics',
-          consumerGroups: 'Consumer groups, counted once per topic and 16 queues',
-          sessions: 'MQTT sessions',
-          claims: 'AMQP and STOMP client ids, subscriptions and temporary destinations',
-          retained: 'Retained messages',
-          locks: 'Queue locks',
-        },
-      ],
-    ],
+    note: 'These are the defaults of the tables that a broker group shares. One user, topic or consumer group may take 80 % of a table, unless you set the key of its share. [Flow control](../flow-control.md#table-quotas) explains what happens at a limit.',
+    header: ['limit', 'value', 'key', 'share'],
+    parts: quotaNames.map((name) => {
+      const { noun } = quotaSpecs[name];
+      const keys = [name, shareName(name)].map((key) => `\`limits.${key}\``);
+      return [store.quotas, { [name]: noun[0].toUpperCase() + noun.slice(1) }, keys];
+    }),
   },
   {
     title: 'Consumers',
@@ -279,12 +270,11 @@ export const generalSections = [
       ],
       [deadLetterLimits, { pageDeadLetters: 'Dead letters per response' }],
       [
-        { auditPageMax, listedRowsMax, searches, relayedCallsMax },
+        { auditPageMax, listedRowsMax, relayedCallsMax },
         {
           auditPageMax: 'Audit records per response',
           listedRowsMax: 'Sessions or retained messages per response',
-          searches: 'Concurrent searches per leader',
-          relayedCallsMax: 'Concurrent admin calls that a server relays',
+          relayedCallsMax: 'Concurrent admin calls that a server relays; 80 % per user',
         },
       ],
     ],

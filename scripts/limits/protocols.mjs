@@ -15,10 +15,8 @@ import { channelLimits } from '../../dist/src/fronts/transport/channel.js';
 import { charsMax as subscriptionBytes } from '../../dist/src/gateway/classic/client-reporter.js';
 import { limits } from '../../dist/src/gateway/validate/limits.js';
 import { groupCharsMax, topicCharsMax } from '../../dist/src/gateway/validate/names.js';
-import { clientLimits } from '../../dist/src/model/classic/clients.js';
 import { classicLimits } from '../../dist/src/model/classic/queues.js';
 import { nameLimits } from '../../dist/src/model/mqtt/names.js';
-import { sharedLimits } from '../../dist/src/model/mqtt/shared-groups.js';
 import { clientEventLimits } from '../../dist/src/model/sessions/client-events.js';
 import { claimLimits } from '../../dist/src/model/sessions/claims.js';
 import { sessionLimits } from '../../dist/src/model/sessions/session.js';
@@ -80,7 +78,6 @@ export const protocolSections = [
       ],
       [{ adminMs }, { adminMs: "Time that a leader may work on a tool's request" }],
       [classicLimits, { parkedPulls: 'Waiting pulls per broker group' }],
-      [clientLimits, { connections: 'Connections per broker group' }],
     ],
   },
   {
@@ -92,8 +89,8 @@ export const protocolSections = [
       [
         clientEventLimits,
         {
-          events: 'Client events that wait for a subscriber',
-          clients: 'Clients whose last disconnect is kept',
+          events: 'Client events that wait for a subscriber, for all users; the oldest are dropped',
+          clients: 'Clients whose last disconnect is kept, for all users',
           textChars: 'Explanation of a disconnect or refusal',
         },
       ],
@@ -129,17 +126,16 @@ export const protocolSections = [
           pendingChanges: 'SUBSCRIBE and UNSUBSCRIBE packets per connection that await a response',
         },
       ],
-      [sharedLimits, { subscriptions: 'Different shared subscriptions' }],
       [
         sessionLimits,
         {
           sessionBytes: 'Size of a session',
-          sessionTableBytes: 'All sessions of a broker group together',
+          sessionTableBytes: 'All sessions; shared and raised with `limits.sessions`',
           retainedBytes: 'Size of a retained message with its name and properties',
-          retainedTableBytes: 'All retained messages of a broker group together',
-          saved: 'Messages saved for sessions, per broker group',
-          savedTableBytes: 'All saved messages of a broker group together',
-          trackedMatches: 'Waiting messages that the leader tracks, counted once per distinct filter',
+          retainedTableBytes: 'All retained messages; shared and raised with `limits.retained`',
+          savedTableBytes: 'All saved messages; shared and raised with `limits.savedMessages`',
+          trackedMatches:
+            'Waiting messages that the leader tracks per topic, counted once per distinct filter',
         },
       ],
     ],
@@ -243,8 +239,7 @@ export const protocolSections = [
         sessionLimits,
         {
           claimBytes: 'Size of a client id, subscription or temporary destination',
-          sessionTableBytes:
-            'All client ids, subscriptions and temporary destinations of a broker group together',
+          sessionTableBytes: 'All of those together; shared and raised with `limits.claims`',
         },
       ],
       [claimLimits, { members: 'Consumers per shared subscription' }],

@@ -1,5 +1,5 @@
 // The tables of docs/reference/limits.md. A section consists of parts, and each part pairs an object of constants with the
-// descriptions of its keys. A key's name determines its unit.
+// descriptions of its keys, and optionally further cells. A key's name determines its unit.
 import { limits as amqp } from '../../dist/src/fronts/amqp/limits.js';
 import { destinationLimits } from '../../dist/src/fronts/destinations/limits.js';
 import { limits as mqtt } from '../../dist/src/fronts/mqtt/wire/limits.js';
@@ -65,11 +65,12 @@ export function limitTables() {
     for (const key of Object.keys(values))
       if (!omitted.includes(key) && !allParts.some(([source, texts]) => source === values && key in texts))
         throw new Error(`the limit ${key} has no description: add one to scripts/limits`);
-  return sections.map(({ title, note, parts }) => ({
+  return sections.map(({ title, note, header = ['limit', 'value'], parts }) => ({
+    header,
     title,
     note,
-    rows: parts.flatMap(([values, texts]) =>
-      Object.entries(texts).map(([key, text]) => [text, quantity(key, values[key])]),
+    rows: parts.flatMap(([values, texts, cells = []]) =>
+      Object.entries(texts).map(([key, text]) => [text, quantity(key, values[key]), ...cells]),
     ),
   }));
 }

@@ -306,6 +306,7 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     logger,
     audit: auditOutput(config.name, auditLogger),
     refusals,
+    quotas: config.quotas,
     busyClients,
     mode,
     isStandby: () => replica.isStandby,

@@ -16,6 +16,7 @@ export interface QuotaSpec {
 }
 
 const stored = { max: 125_000, per: 'User', advice: 'delete unused ones', code: 'LIMIT_EXCEEDED' } as const;
+const running = { per: 'Topic', advice: 'retry later', code: 'OVERLOADED' } as const;
 
 const specs = {
   // A broker lists all its topics in one registration, which must stay within `registrationLimits`.
@@ -25,6 +26,12 @@ const specs = {
   claims: { ...stored, noun: 'AMQP and STOMP client ids, subscriptions and temporary destinations' },
   retained: { ...stored, noun: 'retained messages' },
   locks: { ...stored, noun: 'queue locks' },
+  groupSettings: { ...stored, noun: 'consumer groups with their own settings' },
+  sharedSubscriptions: { ...stored, noun: 'different MQTT shared subscriptions', max: 1280 },
+  classicConnections: { ...stored, noun: 'classic connections', max: 200_000, advice: 'stop unused clients' },
+  savedMessages: { ...stored, per: 'Topic', noun: 'messages saved for MQTT sessions' },
+  searches: { ...running, noun: 'concurrent searches', max: 20 },
+  reads: { ...running, noun: 'reads that wait for a leadership confirmation', max: 12_500 },
   transactions: {
     max: 327_680,
     per: 'Topic',
@@ -62,7 +69,8 @@ export function shareLimit(limits: QuotaLimits, name: QuotaName): number {
 }
 
 /** The replicated tables whose rows record the user that owns them. */
-export type QuotaTable = 'topics' | 'consumerGroups' | 'sessions' | 'claims' | 'retained' | 'locks';
+export type QuotaTable =
+  'topics' | 'consumerGroups' | 'sessions' | 'claims' | 'retained' | 'locks' | 'groupSettings';
 
 export function perTable<T>(create: (table: QuotaTable) => T): Record<QuotaTable, T> {
   return {
@@ -72,5 +80,6 @@ export function perTable<T>(create: (table: QuotaTable) => T): Record<QuotaTable
     claims: create('claims'),
     retained: create('retained'),
     locks: create('locks'),
+    groupSettings: create('groupSettings'),
   };
 }

@@ -66,3 +66,4 @@ export {
   topicInView,
 } from './view/topics.ts';
 export type { Unwatch } from './access/rights-watcher.ts';
+export { Counts } from '../store/quota.ts';

@@ -102,7 +102,7 @@ export class Gateway {
       subjects: options.subjects,
       watcher: new RightsWatcher(clock, this.onInternalError),
       fileAdministrator: this.fileAdministrator,
-      classic: new ClassicState(backend, this.onInternalError),
+      classic: new ClassicState(backend, this.onInternalError, options.quotas),
       filters: new FilterCache(),
       earlyConsumers: new EarlyConsumers(clock),
       refusals: options.refusals ?? new Refusals(),

@@ -31,7 +31,7 @@ export class TrustedAccess {
   }
 
   /** Returns a new consumer for the MQTT filter `$share/NAME/FILTER`. */
-  sharedConsumer(filter: string, host: ConsumerHost): HostedConsumer {
-    return new HostedConsumer(shareRegistration(this.#state, this.#topic, filter), host);
+  sharedConsumer(filter: string, host: ConsumerHost, user = ''): HostedConsumer {
+    return new HostedConsumer(shareRegistration(this.#state, this.#topic, filter, user), host);
   }
 }

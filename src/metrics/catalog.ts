@@ -220,7 +220,7 @@ export const storageMetrics = {
   },
   flotilla_quota_used_ratio: {
     kind: 'gauge',
-    help: "Used fraction of a table's quota, for the broker group (empty user) and for the user that has the most. Only the leader reports it.",
+    help: "Used fraction of a table's quota, for the broker group (empty user) and for the user, topic or consumer group that has the most. Only the leader reports it.",
     labels: ['table', 'user'],
   },
   flotilla_quota_refusals_total: {

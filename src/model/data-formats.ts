@@ -69,6 +69,7 @@ export const dataFormats = {
   willGrace: 8,
   rearchive: 8,
   crashes: 8,
+  settingsOwners: 8,
   topicRestores: 8,
   addressUses: 8,
   groupRedrives: 8,

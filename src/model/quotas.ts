@@ -21,6 +21,11 @@ export function groupRows({ name, queues }: TopicConfig, group: string): number 
   return groupOwning(name) === group ? 0 : Math.ceil(queues / 16);
 }
 
+/** Every entry about a quota in `BrokerStatus.problems` starts with this text. Clients select their advice by it. */
+export const quotaProblem = 'a quota is nearly used up';
+export const quotaAdvice =
+  'reduce the use, or raise that key on all brokers of the group; see docs/runbooks/quota-full.md';
+
 export interface Amount {
   readonly rows: number;
   readonly bytes: number;

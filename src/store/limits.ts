@@ -36,8 +36,6 @@ export interface StoreLimits {
   readonly maxEntryBytes: number;
   /** The maximum number of receive requests that may wait for messages (long polls). @default 10,000 */
   readonly maxParkedPolls: number;
-  /** The maximum number of read requests that may wait for the broker to confirm that it is still the leader. @default 10,000 */
-  readonly maxWaitingReads: number;
   /** The maximum number of pending delayed messages. Each uses 64 bytes of memory. @default 1,048,576 */
   readonly maxPendingDelays: number;
   /**
@@ -61,8 +59,6 @@ export interface StoreLimits {
   /** How many messages may wait for an offline MQTT session before the oldest are dropped. @default 0, which means no limit */
   readonly maxOfflineMessages: number;
   readonly quotas: QuotaLimits;
-  /** The maximum number of consumer groups that have their own settings. @default 100,000 */
-  readonly maxConfiguredGroups: number;
   /** @default 10,000 */
   readonly maxUsers: number;
   readonly maxDevices: number;
@@ -95,7 +91,6 @@ export const defaultLimits: StoreLimits = {
   maxPendingBytes: 64 * 1024 * 1024,
   maxEntryBytes: Number.MAX_SAFE_INTEGER,
   maxParkedPolls: 10_000,
-  maxWaitingReads: 10_000,
   maxPendingDelays: 1 << 20,
   firstCheckMs: 6000,
   checkIntervalMs: 30_000,
@@ -106,7 +101,6 @@ export const defaultLimits: StoreLimits = {
   reconnectGraceMs: defaultReconnectGraceMs,
   maxOfflineMessages: 0,
   quotas: defaultQuotas,
-  maxConfiguredGroups: 100_000,
   maxUsers: 10_000,
   maxDevices: 250_000,
   maxResumedBytes: 32 * 1024 * 1024,

@@ -39,13 +39,24 @@ export class Counts implements Meter {
   holders(): Iterable<string> {
     return this.#counts.keys();
   }
+
+  /** Whether the holder may add a row to a table whose limit `max` has no configuration key. */
+  hasRoom(holder: string, max: number): boolean {
+    return this.#total < max && (holder === '' || this.of(holder) < max * userShare);
+  }
 }
 
 /** The use of a whole table, if `holder` is '', or of one holder's share. */
-export interface QuotaUse {
-  readonly name: QuotaName;
+interface QuotaUse {
   readonly holder: string;
   readonly ratio: number;
+}
+
+/** Names a holder, or the broker group for '', and the configuration key that limits it. */
+export function subjectOf(name: QuotaName, holder: string): { readonly who: string; readonly key: string } {
+  return holder === ''
+    ? { who: 'the broker group', key: `limits.${name}` }
+    : { who: `${holderNouns[quotaSpecs[name].per]} ${holder}`, key: `limits.${shareName(name)}` };
 }
 
 /** Limits a shared table, in total and for each holder, so that one holder cannot use it up (S53). */
@@ -88,27 +99,25 @@ export class Quota {
 
   #refuse(holder: string, growth: number): Refusal {
     this.refusals += 1;
-    const { per, advice, code } = quotaSpecs[this.name];
-    const [who, max, key] =
-      growth > this.#shareRoom(holder)
-        ? [`${holderNouns[per]} ${holder}`, this.maxPerHolder, shareName(this.name)]
-        : ['the broker group', this.max, this.name];
+    const { advice, code } = quotaSpecs[this.name];
+    const isShare = growth > this.#shareRoom(holder);
+    const { who, key } = subjectOf(this.name, isShare ? holder : '');
+    const max = isShare ? this.maxPerHolder : this.max;
     return refused(
       code,
-      `${who} has reached its maximum of ${max} ${this.#noun}; ${advice}, or raise limits.${key}`,
+      `${who} has reached its maximum of ${max} ${this.#noun}; ${advice}, or raise ${key}`,
     );
   }
 
   /** Returns the use of the table, followed by that of its largest holder. */
   uses(): QuotaUse[] {
-    const { name } = this;
     let [holder, most] = ['', 0];
     for (const one of this.#meter.holders()) {
       const used = one === '' ? 0 : this.#meter.of(one);
       if (used > most) [holder, most] = [one, used];
     }
-    const whole = { name, holder: '', ratio: this.#meter.total() / this.max };
-    return holder === '' ? [whole] : [whole, { name, holder, ratio: most / this.maxPerHolder }];
+    const whole = { holder: '', ratio: this.#meter.total() / this.max };
+    return holder === '' ? [whole] : [whole, { holder, ratio: most / this.maxPerHolder }];
   }
 
   #shareRoom(holder: string): number {

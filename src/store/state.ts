@@ -25,7 +25,7 @@ import type { RelocationCommand } from './commands/relocations.ts';
 import type { SettingsCommand } from './commands/settings.ts';
 import type { GroupChange } from './settings/group-settings.ts';
 import { GroupTable } from './settings/groups.ts';
-import { DedupWindow } from './messages/dedup-window.ts';
+import { SharedWindow } from './messages/shared-window.ts';
 import { messageType } from '../model/message/fields.ts';
 import { OpenTransactions } from './delays-and-transactions/open-transactions.ts';
 import { PendingMessages } from './delays-and-transactions/pending-messages.ts';
@@ -52,11 +52,11 @@ import { applyRestoreCommand } from './apply-restore-command.ts';
  */
 export class ReplicatedState {
   readonly topics = new TopicTable();
-  readonly owners = new OwnerTable(this.topics);
+  readonly groups = new GroupTable();
+  readonly owners = new OwnerTable(this.topics, this.groups);
   readonly archive = new ArchiveTable(this.topics);
   readonly access = new AccessTable();
   readonly devices = new DeviceTable(this.access);
-  readonly groups = new GroupTable();
   readonly brokerGroups = new BrokerGroupTable();
   readonly relocations = new RelocationTable();
   readonly locks = new QueueLocks();
@@ -64,7 +64,7 @@ export class ReplicatedState {
   readonly sessions = new SessionTable();
   readonly retained = new RetainedTable();
   readonly clientEvents = new EventJournal();
-  readonly ids: DedupWindow;
+  readonly ids: SharedWindow;
   /** The delayed messages that have not been delivered yet. */
   readonly delays = new PendingMessages();
   readonly transactions = new OpenTransactions();
@@ -89,7 +89,7 @@ export class ReplicatedState {
 
   constructor(queues: QueueIndex, dedupWindow: number) {
     this.#queues = queues;
-    this.ids = new DedupWindow(dedupWindow);
+    this.ids = new SharedWindow(dedupWindow);
   }
 
   /** Whether queue files keep the readable messages below the floor, which is the case from the first `moveFloor` on. */
@@ -149,6 +149,7 @@ export class ReplicatedState {
     topic.recentlyStored += 1;
     topic.bytes.append(queueId, offset, 1, data.readUInt32LE(at + recordPrefix.bytes));
     this.ids.push(data, at + messageRecord.idHash, queueId, offset);
+    this.ids.tagMessage(topic.config.name);
     const type = messageView.messageType(data, at);
     if (type === messageType.DELAY) endWait(this.delays, data, at + messageRecord.idHash);
     else if (type === messageType.TRANSACTION)
@@ -175,6 +176,7 @@ export class ReplicatedState {
     topic.bytes.append(queueId, offset, count, data.readUInt32LE(at + recordPrefix.bytes));
     topic.recentlyStored += count;
     this.ids.push(data, at + messageRecord.idHash, queueId, offset);
+    this.ids.tagMessage(topic.config.name);
   }
 
   /**

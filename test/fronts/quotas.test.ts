@@ -20,6 +20,7 @@ test("one user's quotas survive a restart, spare other users and protocols, and 
     'retainedPerUser=1',
     'consumerGroupsPerUser=2',
     'topicsPerUser=1',
+    'groupSettingsPerUser=1',
   ];
   const broker = await startBroker(t, {
     mqtt: true,
@@ -69,6 +70,12 @@ test("one user's quotas survive a restart, spare other users and protocols, and 
   const resumed = await device('root', 'a');
   await retain(resumed, 'test/1');
   await t.throwsAsync(retain(resumed, 'test/2'), { code: 0x97 });
+  await t.throwsAsync(resumed.subscribeAsync('$share/g/test', { qos: 1 }), { message: /Quota exceeded/ });
+  await admin.updateGroup({ name: 'kept', maxAttempts: 3 });
+  await t.throwsAsync(admin.updateGroup({ name: 'other', maxAttempts: 3 }), {
+    message: /limits.groupSettingsPerUser/,
+  });
+  t.regex(JSON.stringify(await admin.health()), /user root uses 100 % of limits.sessionsPerUser/);
   await resumed.endAsync();
   await (await device('bob', 'c')).endAsync();
   const stomp = connect(splitAddress(broker.stompAddress));

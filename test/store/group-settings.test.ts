@@ -14,6 +14,7 @@ import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image
 import { FakeQueues } from './fake-queues.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
 import { dumpState } from './state-dump.ts';
+import { defaultQuotas } from '../../src/config/quotas.ts';
 
 const custom: GroupSettings = {
   maxAttempts: 3,
@@ -104,7 +105,7 @@ test('settings out of range are refused', async (t) => {
 });
 
 test('the number of configured groups is bounded', async (t) => {
-  await using world = await World.open({ maxConfiguredGroups: 1 });
+  await using world = await World.open({ quotas: { ...defaultQuotas, groupSettings: 1 } });
   t.like(await set(world, 'a', custom), { kind: 'done' });
   t.like(await set(world, 'b', custom), { kind: 'refused', code: 'LIMIT_EXCEEDED' });
   t.like(await set(world, 'a', listed), { kind: 'done' });

@@ -4,6 +4,7 @@ import type { AccessSnapshot, SendResult } from '../../src/store/api.ts';
 import { plain, receiveRequest, sendGroup, World } from './support.ts';
 import type { GroupStatus } from '../../src/model/groups.ts';
 import type { TopicConfig, TopicStatus } from '../../src/model/topics.ts';
+import { defaultQuotas } from '../../src/config/quotas.ts';
 
 /** Holds leadership confirmations until the test completes them. */
 function holdConfirmations(world: World): ((confirmed: boolean) => void)[] {
@@ -113,7 +114,7 @@ test('R44 a leader that is not confirmed, or that resigns, refuses the reads', a
 });
 
 test('reads that wait are bounded in number and in time', async (t) => {
-  await using world = await World.open({ maxWaitingReads: 2 });
+  await using world = await World.open({ quotas: { ...defaultQuotas, reads: 2 } });
   const confirmations = holdConfirmations(world);
   const list = (): { outcomes: Outcome<readonly TopicConfig[]>[] } =>
     world.issue((reply) => world.session.topics.list(reply));

@@ -19,7 +19,10 @@ const limits: Readonly<Record<string, number>> = {
   'TopicTable.#all': tombstoneLimits.kept + elementsMax,
   'StartOffsets.#offsets': 4096,
   // An expired consumer group keeps its settings.
-  'GroupTable.#configured': defaultLimits.maxConfiguredGroups,
+  'GroupTable.#configured': defaultLimits.quotas.groupSettings,
+  'SharedWindow.#byName': dedupWindow,
+  'SharedWindow.#byTag': dedupWindow,
+  'SharedWindow.#freeTags': dedupWindow,
   'SyncedRecords.#parts': partCount,
   'ActiveState.attempts': 64,
   'LeaseTable.#recent.slots': 64,

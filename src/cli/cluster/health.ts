@@ -22,6 +22,7 @@ import { askerOf } from './ask-broker.ts';
 import type { BrokerGroupOptions } from './broker-group.ts';
 import { modeOf, type ClusterView } from '../../model/cluster.ts';
 import { filterAdvice } from '../../model/filter/group-filters.ts';
+import { quotaAdvice } from '../../model/quotas.ts';
 
 const RECHECK_MS = 250;
 
@@ -68,8 +69,11 @@ export async function checkHealth(
   );
   if (facts.some(isForbidden))
     notices.push('not permitted: only administrators can check replication, disks and certificates');
-  // Rollouts wait for the brokers, so an application's filters must not block them.
-  const ignored = (options.wait ?? 0) > 0 ? findings.filter(({ next }) => next === filterAdvice) : [];
+  // Rollouts wait for the brokers, so an application's filters and quotas must not block them.
+  const ignored =
+    (options.wait ?? 0) > 0
+      ? findings.filter(({ next }) => next === filterAdvice || next === quotaAdvice)
+      : [];
   notices.push(...ignored.map(({ what, next }) => `${what}; ${next}`));
   return {
     view: { ...view, groups },

@@ -10,6 +10,7 @@ import { clockSkewProblem, type BrokerStatus } from '../../model/brokers.ts';
 import type { Finding } from './types/cluster.ts';
 import { frontProblem } from '../../model/front-topics.ts';
 import { filterAdvice, filterProblem } from '../../model/filter/group-filters.ts';
+import { quotaAdvice, quotaProblem } from '../../model/quotas.ts';
 
 /** A health problem, as a pair of its description and advice on how to fix it. */
 export type Problem = [what: string, next: string];
@@ -36,6 +37,7 @@ export function problemAdvice(problem: string): string {
   if (problem.startsWith(archiveProblem))
     return 'sends are not affected, but the backup may be incomplete; see docs/runbooks/archive-problem.md';
   if (problem.startsWith(filterProblem)) return filterAdvice;
+  if (problem.startsWith(quotaProblem)) return quotaAdvice;
   if (problem.startsWith(frontProblem))
     return 'if this persists, save any messages that you need from the topic, and run `flotilla topic delete` on it; the next client recreates it';
   return problem.startsWith(clockSkewProblem)

@@ -51,7 +51,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
   const { topic, logger } = options;
   const shares = new Shares(
     gateway.clock,
-    (filter, host) => gateway.trusted(topic).sharedConsumer(filter, host),
+    (filter, host, user) => gateway.trusted(topic).sharedConsumer(filter, host, user),
     (text) => logger.warn({ topic }, text),
   );
   const context = withSabotage(createContext(gateway, options, shares, stopped.signal), options.sabotage);

@@ -38,6 +38,7 @@ import { validated } from '../validate/rejected.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { groupsWith } from '../view/topics.ts';
 import { askParts, sentTo, type Parts } from './parts.ts';
+import { byUser } from '../../model/quotas.ts';
 
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
 export type GroupQueries = Pick<
@@ -107,7 +108,11 @@ export class GroupAdmin {
       limits,
     );
     return ready.kind === 'done'
-      ? this.#backend.call(changeGroup, { kind: 'set', group: key.value, settings }, limits)
+      ? this.#backend.call(
+          changeGroup,
+          byUser(this.#rights, { kind: 'set', group: key.value, settings } as const),
+          limits,
+        )
       : ready;
   }
 

@@ -5,6 +5,7 @@ import type { ClusterBackend } from '../backend.ts';
 import { ClientReporter } from './client-reporter.ts';
 import { OffsetCommitter } from './offset-committer.ts';
 import { PendingRequests } from './pending-requests.ts';
+import type { QuotaLimits } from '../../config/quotas.ts';
 
 /** Serves a pull from this broker's own replica, or returns undefined if the leader must serve the pull. */
 export type LocalPull = (
@@ -26,9 +27,11 @@ export class ClassicState {
   readonly #backend: ClusterBackend;
   readonly #onFailed: (error: unknown) => void;
   readonly #groups = new Map<string, ClassicGroupState>();
+  readonly #quotas: QuotaLimits | undefined;
   #isClosed = false;
 
-  constructor(backend: ClusterBackend, onFailed: (error: unknown) => void) {
+  constructor(backend: ClusterBackend, onFailed: (error: unknown) => void, quotas?: QuotaLimits) {
+    this.#quotas = quotas;
     this.requests = new PendingRequests(backend.clock, (brokerGroup) => this.of(brokerGroup).reporter);
     this.#backend = backend;
     this.#onFailed = onFailed;
@@ -37,7 +40,7 @@ export class ClassicState {
   of(brokerGroup: string): ClassicGroupState {
     let state = this.#groups.get(brokerGroup);
     if (state === undefined) {
-      const reporter = new ClientReporter(this.#backend, brokerGroup, this.#onFailed);
+      const reporter = new ClientReporter(this.#backend, brokerGroup, this.#onFailed, this.#quotas);
       if (this.#isClosed) reporter.close();
       this.#groups.set(
         brokerGroup,

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { refused, type Refusal } from '../../errors/outcome.ts';
 import {
-  clientLimits,
   type ClassicClient,
   type ClientCall,
   type ClientReport,
@@ -19,7 +18,7 @@ import { detachedLimits } from '../call-limits.ts';
 import { pollNotices, reportClients, respondToCall } from '../operations/classic-clients.ts';
 import { formatOf } from '../../model/cluster.ts';
 import { Flusher } from './flusher.ts';
-import { userShare } from '../../config/quotas.ts';
+import { defaultQuotas, shareLimit, userShare, type QuotaLimits } from '../../config/quotas.ts';
 import { Usage } from '../../model/quotas.ts';
 
 /** A connection on which the server can send requests to a classic client. */
@@ -58,6 +57,7 @@ export class ClientReporter {
   readonly #backend: ClusterBackend;
   readonly #brokerGroup: string;
   readonly #onFailed: (error: unknown) => void;
+  readonly #quotas: QuotaLimits;
   readonly #id = randomUUID();
   readonly #registered = new Map<ClientPeer, Registration>();
   readonly #byClientId = new MultiMap<string, ClientPeer>();
@@ -76,7 +76,13 @@ export class ClientReporter {
   #checks = 0;
   #isPolling = false;
 
-  constructor(backend: ClusterBackend, brokerGroup: string, onFailed: (error: unknown) => void) {
+  constructor(
+    backend: ClusterBackend,
+    brokerGroup: string,
+    onFailed: (error: unknown) => void,
+    quotas = defaultQuotas,
+  ) {
+    this.#quotas = quotas;
     this.#backend = backend;
     this.#brokerGroup = brokerGroup;
     this.#onFailed = onFailed;
@@ -123,7 +129,7 @@ export class ClientReporter {
     if (old?.rights.user !== rights.user && this.#chars.of(rights.user).rows >= this.#connectionsPerUser())
       return refused(
         'LIMIT_EXCEEDED',
-        `user ${rights.user} has too many classic connections to this server; stop unused clients`,
+        `user ${rights.user} has too many classic connections to this server; stop unused clients, or raise limits.classicConnectionsPerUser`,
       );
     return undefined;
   }
@@ -131,7 +137,9 @@ export class ClientReporter {
   /** Divides a user's share of the leader's table among the brokers, because the leader can only refuse a report as a whole. */
   #connectionsPerUser(): number {
     const group = this.#backend.view.groups.find(({ name }) => name === this.#brokerGroup);
-    return Math.floor((clientLimits.connections * userShare) / Math.max(1, group?.brokers.length ?? 0));
+    return Math.ceil(
+      shareLimit(this.#quotas, 'classicConnections') / Math.max(1, group?.brokers.length ?? 0),
+    );
   }
 
   remove(peer: ClientPeer): void {

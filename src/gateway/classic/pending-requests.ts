@@ -9,9 +9,10 @@ import type { Clock } from '../../runtime/clock.ts';
 import { allRights } from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { ClientPeer, ClientReporter } from './client-reporter.ts';
+import { Counts } from '../../store/quota.ts';
 
 /** The maximum number of requests that wait for a reply in one gateway, and of delivered replies that it remembers. */
-export const pendingMax = 50_000;
+export const pendingMax = 62_500;
 const accepted: Buffer = Buffer.alloc(0);
 const stopping = 'the server is stopping';
 
@@ -46,6 +47,7 @@ export class PendingRequests {
   readonly #waiting = new Map<string, (outcome: Outcome<Buffer | undefined>) => void>();
   /** The message ids of the latest delivered replies by correlation id, so that a retried reply is reported as delivered too. */
   readonly #delivered = new Map<string, string>();
+  readonly #byTopic = new Counts();
   #isClosed = false;
 
   constructor(clock: Clock, reporterOf: (brokerGroup: string) => ClientReporter) {
@@ -80,16 +82,20 @@ export class PendingRequests {
   }
 
   /** Starts to wait for a reply. The caller must do so before it stores the request. */
-  open({ deadlineMs, signal }: CallLimits): Outcome<PendingRequest> {
+  open(topic: string, { deadlineMs, signal }: CallLimits): Outcome<PendingRequest> {
     if (this.#isClosed || signal.aborted) return refused('CLOSED', stopping);
-    if (this.#waiting.size >= pendingMax)
+    if (!this.#byTopic.hasRoom(topic, pendingMax))
       return refused(
         'OVERLOADED',
-        `${pendingMax} requests are waiting for replies on this server; retry later`,
+        `${this.#waiting.size} requests are waiting for replies on this server, ${this.#byTopic.of(topic)} of them in topic ${topic}; retry later`,
       );
     const correlationId = randomUUID();
+    this.#byTopic.add(topic, 1);
     const reply = new Promise<Outcome<Buffer | undefined>>((resolve) =>
-      this.#waiting.set(correlationId, resolve),
+      this.#waiting.set(correlationId, (outcome) => {
+        this.#byTopic.add(topic, -1);
+        resolve(outcome);
+      }),
     );
     const end = (): void => this.#end(correlationId, done(undefined));
     const timer = this.#clock.after(Math.max(0, deadlineMs - this.#clock.monotonicMs()), end);

@@ -42,7 +42,7 @@ export class Requests {
       authorize(this.#rights, 'pub', 'topic', prepared.value.topic) ?? (await this.#brokerGroups(limits));
     if (groups.kind !== 'done') return groups;
     onTopic(prepared.value.topic);
-    const opened = (await requests.register(groups.value)) ?? requests.open(limits);
+    const opened = (await requests.register(groups.value)) ?? requests.open(prepared.value.topic, limits);
     if (opened.kind !== 'done') return opened;
     using pending = opened.value;
     const timeoutMs = Math.max(1, Math.ceil(limits.deadlineMs - this.#state.clock.monotonicMs()));

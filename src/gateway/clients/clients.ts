@@ -8,8 +8,11 @@ import { SessionTable, type ClientStream } from './sessions.ts';
 import type { ClientOrigin } from './shared-ids.ts';
 import { TransactionCheckDispatcher } from './transaction-checks.ts';
 import { UnreadBytes } from './unread-bytes.ts';
+import type { QuotaLimits } from '../../config/quotas.ts';
 
 export interface ClientLimits {
+  /** The `limits.*` keys of this broker. @default their defaults, as on a NameServer */
+  readonly quotas?: QuotaLimits | undefined;
   /** The maximum number of waiting long polls. @default 250,000 */
   readonly pollsMax?: number;
   /** The maximum number of waiting long polls per client. @default 10,000 */

@@ -175,11 +175,14 @@ export function optionalTail<T, Absent extends T | null | undefined>(
 /** The text "\0", which is not a valid name. */
 const userMarker = Buffer.of(1, 0);
 
-/** Prefixes a request with its user, if it has one and the leader supports data format 7. The request must start with a name. */
-export function withUser<T extends object>(codec: Codec<T>): Codec<ByUser<T>> {
+/** Prefixes a request with its user, if it has one and the leader supports the data format `since`. The request must not start with the marker. */
+export function withUser<T extends object>(
+  codec: Codec<T>,
+  since: number = dataFormats.quotas,
+): Codec<ByUser<T>> {
   return {
-    write(writer, value, format = dataFormats.quotas) {
-      if (value.user !== undefined && format >= dataFormats.quotas) writer.raw(userMarker).string(value.user);
+    write(writer, value, format = since) {
+      if (value.user !== undefined && format >= since) writer.raw(userMarker).string(value.user);
       codec.write(writer, value);
     },
     read: (reader, brokerGroup) =>

@@ -22,6 +22,7 @@ import {
   u64,
   varint,
   whole,
+  withUser,
 } from './codecs.ts';
 import type { Operation } from './operation.ts';
 import { exceedsParts, positionsOfPart } from '../../model/placement.ts';
@@ -37,6 +38,7 @@ import {
   type QueueStall,
   type Subscription,
 } from '../../model/groups.ts';
+import type { ByUser } from '../../model/quotas.ts';
 
 const settingsCodec = asLogged(writeSettings, readSettings);
 
@@ -53,12 +55,12 @@ export const groupSettings: Operation<string, GroupSettings> = {
 
 const groupChange = asLogged(writeGroupChange, readGroupChange);
 
-export const changeGroup: Operation<GroupChange, GroupChange | null> = {
+export const changeGroup: Operation<ByUser<GroupChange>, GroupChange | null> = {
   name: 'changeGroup',
   code: 22,
   route: { to: 'every', forOthers: (change) => change },
   changes: true,
-  request: groupChange,
+  request: withUser(groupChange, dataFormats.settingsOwners),
   result: optionalTail(groupChange, null),
   run: ({ consumerGroups }, change, reply) => consumerGroups.change(change, reply),
 };

@@ -16,6 +16,7 @@ import { changeShare } from '../operations/shared-groups.ts';
 import type { ConsumerRegistration } from '../receive/hosted-consumer.ts';
 import type { Lease } from '../receive/settlements.ts';
 import { Subscription } from '../receive/subscription.ts';
+import { clientKey } from '../../model/client-key.ts';
 
 export interface LeasedMessage extends Lease {
   readonly message: StoredMqttMessage;
@@ -29,10 +30,16 @@ const leaveMs = 1000;
  * Registers one broker's consumer in the consumer group of a shared subscription. Its keepalive is a join, which also creates the
  * group at the end of the topic if it is missing. Its leave deletes the group if that has no other subscribers.
  * @param filter a valid filter of the form `$share/NAME/FILTER`
+ * @param user the user against whose quota a new subscription counts
  */
-export function shareRegistration(state: GatewayState, topic: string, filter: string): ConsumerRegistration {
+export function shareRegistration(
+  state: GatewayState,
+  topic: string,
+  filter: string,
+  user: string,
+): ConsumerRegistration {
   // The id must not start with `hostedPrefix`, or the leader would redeliver an undeliverable message without a delay.
-  const clientId = mqttConsumerPrefix + randomUUID();
+  const clientId = clientKey(user, mqttConsumerPrefix + randomUUID());
   const change = (action: ShareChange['action'], limits: CallLimits): Promise<Outcome<null>> =>
     state.backend.call(changeShare, { topic, filter, consumer: clientId, action }, limits);
   return {

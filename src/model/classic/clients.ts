@@ -92,6 +92,4 @@ export const clientLimits = {
   silentGatewayMs: 35_000,
   /** How long a client has to respond to a `ClientCall`. */
   callMs: 5000,
-  /** The maximum number of client connections that one leader tracks. */
-  connections: 200_000,
 } as const;

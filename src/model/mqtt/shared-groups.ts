@@ -3,8 +3,6 @@ import { hasChecksum, withChecksum } from '../generated-groups.ts';
 import { parseShared } from './names.ts';
 
 export const sharedLimits = {
-  /** The maximum number of shared subscriptions of one topic. */
-  subscriptions: 256,
   /** How often a broker that has members of a shared subscription repeats its `join`. */
   heartbeatMs: 3000,
   /** The leader ends the leases of a broker that has not repeated its `join` for this long. */
@@ -16,7 +14,7 @@ export interface ShareChange {
   readonly topic: string;
   /** The whole filter, `$share/NAME/FILTER`. */
   readonly filter: string;
-  /** The client id with which the broker receives the messages. */
+  /** The client key with which the broker receives the messages. A new subscription counts against the quota of its user. */
   readonly consumer: string;
   readonly action: 'join' | 'leave';
 }

@@ -6,9 +6,8 @@ export const sessionLimits = {
   /** The largest payload, and room for its name and properties. */
   retainedBytes: (4096 + 256) * 1024,
   retainedTableBytes: 80 * 1024 * 1024,
-  /** The copies of messages that wait for sessions. Beyond these bounds, a session holds the topic instead. */
-  saved: 100_000,
-  savedTableBytes: 32 * 1024 * 1024,
+  /** The copies of messages that wait for sessions. Beyond this bound, a session holds the topic instead. */
+  savedTableBytes: 40 * 1024 * 1024,
   /** The waiting messages that the leader tracks per topic. A message counts once for each distinct filter that it matches. */
   trackedMatches: 4_000_000,
 } as const;

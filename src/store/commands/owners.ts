@@ -1,7 +1,10 @@
 import type { Reader, Writer } from '../../bytes/bytes.ts';
 import type { RowFormat, RowKey } from '../codecs/session-rows.ts';
 
-/** The user that started the consumer group `name` on a topic or, if the name is '', created the topic. */
+/**
+ * The user that started the consumer group `name` on a topic or, if the name is '', created the topic. If the topic is '',
+ * the user gave the consumer group its own settings (data format 8).
+ */
 export interface OwnerRow extends RowKey {
   readonly user: string;
   /** How much of the user's quota it takes. */

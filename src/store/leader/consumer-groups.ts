@@ -17,6 +17,8 @@ import type { Stalls } from './leases/stalls.ts';
 import { migrationGroup } from './decommission/dead-letter-migrator.ts';
 import { noFormat, noVersions, notLeader } from './refusals.ts';
 import { type GroupSettings, type GroupStatus, type GroupPart, settingsProblem } from '../../model/groups.ts';
+import type { ByUser } from '../../model/quotas.ts';
+import { QuotaAdmission } from './quota-admission.ts';
 
 const groupPattern = /^[%|a-zA-Z0-9_-]{1,255}$/;
 /** How many consumer groups `list` processes before it yields to the event loop, so that a long list does not block other requests. */
@@ -76,12 +78,12 @@ export class ConsumerGroupProcessor {
    * broker groups must adopt. Before data format 3, the reply is null, and the other broker groups apply the original change
    * instead. A deletion is refused with CHANGE_REFUSED while the consumer group has active clients.
    */
-  change(change: GroupChange, reply: Reply<GroupChange | null>): void {
+  change(change: ByUser<GroupChange>, reply: Reply<GroupChange | null>): void {
     if (change.stamp !== undefined) this.#adopt(change, reply);
     else this.#context.settingsSync.whenCompared(() => this.#decide(change, reply));
   }
 
-  #decide(change: GroupChange, reply: Reply<GroupChange | null>): void {
+  #decide(change: ByUser<GroupChange>, reply: Reply<GroupChange | null>): void {
     const problem = this.#context.closed ? notLeader : this.#problem(change);
     if (problem !== undefined) return reply(problem);
     const { settingsSync, state } = this.#context;
@@ -113,7 +115,7 @@ export class ConsumerGroupProcessor {
     return inUse === undefined ? this.#log(change, reply, () => null) : reply(inUse);
   }
 
-  #log<T>(change: GroupChange, reply: Reply<T>, result: () => T): void {
+  #log<T>(change: ByUser<GroupChange>, reply: Reply<T>, result: () => T): void {
     const { settingsSync, deleting, state, workQueue } = this.#context;
     if (changeNeedsLifecycleFormat(change) && this.#context.format() < dataFormats.groupLifecycle)
       return reply(noFormat(this.#context.groupName, dataFormats.groupLifecycle));
@@ -123,8 +125,14 @@ export class ConsumerGroupProcessor {
     const forget = (): void => {
       if (first) groups.delete(change.group);
     };
+    const admission = new QuotaAdmission(this.#context);
     const work = commandWork({
       bytes: 1024,
+      mayProceed: () => {
+        const refusal = this.#admit(change, admission);
+        if (refusal !== undefined) reply(refusal);
+        return refusal === undefined;
+      },
       encode: (nowMs) => {
         first = change.kind === 'delete' && !groups.has(change.group);
         if (first) groups.add(change.group);
@@ -147,7 +155,19 @@ export class ConsumerGroupProcessor {
       },
       failed: reply,
     });
-    workQueue.submit(work);
+    workQueue.submit(admission.around(work));
+  }
+
+  /** A change with a version is never refused, because another broker group has already accepted it. */
+  #admit(
+    { kind, group, stamp, user = '' }: ByUser<GroupChange>,
+    admission: QuotaAdmission,
+  ): Outcome<never> | undefined {
+    const { state, format } = this.#context;
+    if (kind !== 'set' || stamp !== undefined || state.groups.configured.has(group)) return undefined;
+    const owner = format() >= dataFormats.settingsOwners ? user : '';
+    admission.admits('groupSettings', { topic: '', name: group, user: owner, rows: 1 });
+    return admission.refusal;
   }
 
   #backlogsOf(group: string): readonly Discard[] {
@@ -165,15 +185,10 @@ export class ConsumerGroupProcessor {
 
   #problem(change: GroupChange): Outcome<never> | undefined {
     const { group } = change;
-    const { state, limits } = this.#context;
     if (!groupPattern.test(group)) return refused('INVALID_ARGUMENT', `invalid consumer group name ${group}`);
     if (change.kind !== 'set') return this.#inUse(group);
     const fault = settingsProblem(change.settings);
-    if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
-    const { configured } = state.groups;
-    if (configured.size < limits.maxConfiguredGroups || configured.has(group)) return undefined;
-    const text = `the cluster has reached its maximum of ${limits.maxConfiguredGroups} configured consumer groups`;
-    return refused('LIMIT_EXCEEDED', text);
+    return fault === undefined ? undefined : refused('INVALID_ARGUMENT', fault);
   }
 
   /**

@@ -36,7 +36,8 @@ export function createContext(
     host,
   });
   const clients = new ClientLiveness(clock());
-  const reads = new ReadProcessor({ confirm, clock, refusals, readsMax: limits.maxWaitingReads });
+  const quotas = new Quotas(state, limits.quotas);
+  const reads = new ReadProcessor({ confirm, clock, refusals, quotas });
   const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
   return {
     groupName,
@@ -52,11 +53,11 @@ export function createContext(
     workQueue,
     clients,
     crashes: new Crashes({ state, clients, workQueue, clock, format }),
-    classicClients: new ClientTable(clock),
+    classicClients: new ClientTable(clock, quotas),
     classicActivity: new ClassicActivity(elapsedMs),
     reads,
     settingsSync,
-    quotas: new Quotas(state, limits.quotas),
+    quotas,
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, elapsedMs),
     unreadable: new UnreadableRanges(queues, elapsedMs),

@@ -59,7 +59,7 @@ export class MessageReads {
     const problem = this.#problem(request, topic);
     const filter = this.#compile(request.filter);
     if (topic === undefined && problem === undefined)
-      this.#context.reads.read(reply, () => noTopic(request.topic));
+      this.#context.reads.readTopic(request.topic, reply, () => noTopic(request.topic));
     else if (problem !== undefined) reply(problem);
     else if (filter instanceof FilterSyntaxError)
       reply(refused('INVALID_ARGUMENT', `invalid filter: ${filter.message}`));

@@ -1,8 +1,15 @@
 import type { Refusal } from '../../errors/outcome.ts';
-import { perTable, type QuotaLimits, type QuotaName, type QuotaTable } from '../../config/quotas.ts';
-import { Usage, type Amount } from '../../model/quotas.ts';
+import {
+  perTable,
+  quotaNames,
+  quotaSpecs,
+  type QuotaLimits,
+  type QuotaName,
+  type QuotaTable,
+} from '../../config/quotas.ts';
+import { quotaProblem, Usage, type Amount } from '../../model/quotas.ts';
 import { sessionLimits } from '../../model/sessions/session.ts';
-import { Quota, type Meter } from '../quota.ts';
+import { Quota, subjectOf, type Meter } from '../quota.ts';
 import type { ReplicatedState } from '../state.ts';
 
 /** The size limits at the default number of rows. They grow with a higher limit on the rows. */
@@ -12,18 +19,27 @@ const tableBytes: Partial<Record<QuotaTable, number>> = {
   retained: sessionLimits.retainedTableBytes,
 };
 
+/** The used fraction above which the health check reports a quota. The alert has the same threshold. */
+const warningRatio = 0.8;
+
 /** The quotas of a leader session (S53). It meters the tables that users own, and processors add their tables with `track`. */
 export class Quotas {
   /** What the log entries in flight add to each table. */
   readonly inFlight = perTable(() => new Usage());
   /** The keys of the topics, consumer groups and locks that those entries create. */
   readonly creating = new Set<string>();
+  readonly saved: Readonly<Record<keyof Amount, Quota>>;
   readonly #limits: QuotaLimits;
   readonly #all: Quota[] = [];
   readonly #owned: Record<QuotaTable, { readonly rows: Quota; readonly bytes: Quota | undefined }>;
 
   constructor(state: ReplicatedState, limits: QuotaLimits) {
     this.#limits = limits;
+    const { byTopic } = state.sessions.saved;
+    this.saved = {
+      rows: this.track('savedMessages', byTopic.rows),
+      bytes: this.track('savedMessages', byTopic.bytes, sessionLimits.savedTableBytes),
+    };
     this.#owned = perTable((table) => {
       const meter = (unit: keyof Amount): Meter => ownedMeter(state, table, this.inFlight[table], unit);
       const bytes = tableBytes[table];
@@ -62,6 +78,18 @@ export class Quotas {
       .map(({ holder, ratio }) => [holder, ratio]);
   }
 
+  /** Describes each table and each share that is nearly used up. */
+  problems(): string[] {
+    return quotaNames.flatMap((name) =>
+      this.ratios(name)
+        .filter(([, ratio]) => ratio > warningRatio)
+        .map(([holder, ratio]) => {
+          const { who, key } = subjectOf(name, holder);
+          return `${quotaProblem}: ${who} uses ${Math.floor(100 * ratio)} % of ${key} (${quotaSpecs[name].noun})`;
+        }),
+    );
+  }
+
   #named(name: QuotaName): Quota[] {
     return this.#all.filter((quota) => quota.name === name);
   }
@@ -70,9 +98,10 @@ export class Quotas {
 function ownedMeter(state: ReplicatedState, table: QuotaTable, added: Usage, unit: keyof Amount): Meter {
   const { owners, sessions, retained, locks } = state;
   const stored = { ...owners.usage, ...sessions.usage, retained: retained.usage, locks: locks.usage }[table];
-  // The table of owners lacks the topics and consumer groups that no user has created.
+  // The table of owners lacks what no user has created.
   const storedTotal = (): number => {
     if (table === 'topics') return state.topics.live.size;
+    if (table === 'groupSettings') return state.groups.configured.size;
     return table === 'consumerGroups' ? state.topics.groupRows : stored.total[unit];
   };
   return {

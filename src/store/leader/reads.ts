@@ -1,7 +1,9 @@
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import type { Refusals } from '../../metrics/refusals.ts';
 import type { Reply } from '../api.ts';
-import { notLeader, overloaded } from './refusals.ts';
+import { notLeader } from './refusals.ts';
+import { Counts, type Quota } from '../quota.ts';
+import type { Quotas } from './quotas.ts';
 
 /**
  * How long a read may wait for the leader to confirm its leadership. A leader that has lost its majority usually steps down much
@@ -20,12 +22,12 @@ interface ReadProcessorOptions {
   readonly confirm: ConfirmLeadership;
   /** A clock in ms that never goes back. */
   readonly clock: () => number;
-  /** The maximum number of reads that may wait for a leadership confirmation. */
-  readonly readsMax: number;
+  readonly quotas: Quotas;
   readonly refusals: Refusals;
 }
 
 interface WaitingRead {
+  readonly topic: string;
   readonly untilMs: number;
   respond(): void;
   fail(outcome: Outcome<never>): void;
@@ -42,11 +44,14 @@ export class ReadProcessor {
   #inFlight: readonly WaitingRead[] = [];
   /** The reads that arrived after the current leadership confirmation started, and must therefore wait for the next one. */
   #waiting: WaitingRead[] = [];
+  readonly #counts = new Counts();
+  readonly #quota: Quota;
   #isConfirming = false;
   #closed = false;
 
   constructor(options: ReadProcessorOptions) {
     this.#options = options;
+    this.#quota = options.quotas.track('reads', this.#counts);
   }
 
   /** The number of reads that are waiting for a leadership confirmation. */
@@ -56,13 +61,20 @@ export class ReadProcessor {
 
   /** Replies with the result of `query` once leadership is confirmed, or with NOT_LEADER if it cannot be confirmed. */
   read<T>(reply: Reply<T>, query: () => Outcome<T>): void {
-    const { readsMax, clock, refusals } = this.#options;
+    this.readTopic('', reply, query);
+  }
+
+  /** Like `read`, for the requests of producers and consumers, which count against their topic's share. */
+  readTopic<T>(topic: string, reply: Reply<T>, query: () => Outcome<T>): void {
+    const { clock, refusals } = this.#options;
     if (this.#closed) return reply(notLeader);
-    if (this.size >= readsMax) {
+    const refusal = this.#quota.refusal(topic);
+    if (refusal !== undefined) {
       refusals.count('reads');
-      return reply(overloaded);
+      return reply(refusal);
     }
-    this.#waiting.push({ untilMs: clock() + timeoutMs, respond: () => reply(query()), fail: reply });
+    this.#counts.add(topic, 1);
+    this.#waiting.push({ topic, untilMs: clock() + timeoutMs, respond: () => reply(query()), fail: reply });
     this.#requestConfirmation();
   }
 
@@ -74,6 +86,7 @@ export class ReadProcessor {
     const late = [...this.#inFlight, ...this.#waiting].filter(isLate);
     this.#inFlight = this.#inFlight.filter((read) => !isLate(read));
     this.#waiting = this.#waiting.filter((read) => !isLate(read));
+    this.#release(late);
     for (const read of late) read.fail(unconfirmed);
   }
 
@@ -83,6 +96,10 @@ export class ReadProcessor {
     this.#inFlight = [];
     this.#waiting = [];
     for (const read of open) read.fail(notLeader);
+  }
+
+  #release(reads: readonly WaitingRead[]): void {
+    for (const { topic } of reads) this.#counts.add(topic, -1);
   }
 
   #requestConfirmation(): void {
@@ -97,6 +114,7 @@ export class ReadProcessor {
     const inFlight = this.#inFlight;
     this.#inFlight = [];
     this.#isConfirming = false;
+    this.#release(inFlight);
     for (const read of inFlight) {
       if (confirmed) read.respond();
       else read.fail(unconfirmed);

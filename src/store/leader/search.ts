@@ -19,10 +19,7 @@ import { LogHistory } from '../search/log-history.ts';
 import { Search, type SearchedStore } from '../search/search.ts';
 import { Trace } from '../search/trace.ts';
 import type { LeaderContext } from './context.ts';
-
-/** The maximum number of concurrent message searches and traces. Each of them may read a large part of the log from disk. */
-export const inFlightMax = 16;
-const busy = refused('OVERLOADED', `the leader is already running ${inFlightMax} searches; retry later`);
+import { Counts, type Quota } from '../quota.ts';
 
 const resigned = new FlotillaError('NOT_LEADER', 'this broker no longer leads its group');
 
@@ -31,6 +28,8 @@ export class SearchProcessor {
   readonly store: SearchedStore;
   readonly #context: LeaderContext;
   readonly #inFlight = new Set<AbortController>();
+  readonly #counts = new Counts();
+  readonly #quota: Quota;
 
   /** @param soon yields to the event loop and then calls its argument */
   constructor(
@@ -39,6 +38,7 @@ export class SearchProcessor {
   ) {
     const { groupName, state, log, queues, clock: nowMs } = context;
     this.#context = context;
+    this.#quota = context.quotas.track('searches', this.#counts);
     const history = new LogHistory(log, () => state.appliedIndex);
     const pause = (): Promise<void> => new Promise(soon);
     const finder = new LogFinder({ history, index, pause });
@@ -59,13 +59,13 @@ export class SearchProcessor {
     if (topic === '' && messageId === '')
       return this.#refuse(reply, 'a search must specify a topic or a message id');
     if (!isPageSize(max)) return this.#refusePageSize(reply, max);
-    return this.#run(reply, async (signal) => new Search(this.store, wanted, signal).run(start));
+    return this.#run(topic, reply, async (signal) => new Search(this.store, wanted, signal).run(start));
   }
 
   /** Starts to list a topic's pending delayed messages, and returns a function that cancels the listing. */
   listDelayed(listing: DelayedListing, reply: Reply<DelayedRecords>): () => void {
     if (!isPageSize(listing.max)) return this.#refusePageSize(reply, listing.max);
-    return this.#run(reply, (signal) => listDelayed(this.store, listing, signal));
+    return this.#run(listing.topic, reply, (signal) => listDelayed(this.store, listing, signal));
   }
 
   /**
@@ -74,7 +74,7 @@ export class SearchProcessor {
    */
   trace(messageId: string, topic: string, reply: Reply<MessageTrace>): () => void {
     if (messageId === '') return this.#refuse(reply, 'the request must specify a message id');
-    return this.#run(reply, (signal) => new Trace(this.store, signal).run(messageId, topic));
+    return this.#run(topic, reply, (signal) => new Trace(this.store, signal).run(messageId, topic));
   }
 
   resign(): void {
@@ -94,15 +94,20 @@ export class SearchProcessor {
   }
 
   /** Runs `work` on the applied state once leadership is confirmed. Returns a function that cancels the search. */
-  #run<T>(reply: Reply<T>, work: (signal: AbortSignal) => Promise<T>): () => void {
-    if (this.#inFlight.size >= inFlightMax) {
+  #run<T>(topic: string, reply: Reply<T>, work: (signal: AbortSignal) => Promise<T>): () => void {
+    // The searches of all topics have one share together.
+    const holder = topic || '*';
+    const busy = this.#quota.refusal(holder);
+    if (busy !== undefined) {
       reply(busy);
       return () => undefined;
     }
     const abort = new AbortController();
     this.#inFlight.add(abort);
+    this.#counts.add(holder, 1);
     const end = (outcome: Outcome<T>): void => {
       this.#inFlight.delete(abort);
+      this.#counts.add(holder, -1);
       reply(outcome);
     };
     const begin = (confirmed: Outcome<null>): void => {

@@ -7,6 +7,7 @@ const initialCapacity = 1024;
 const imageBytes = 28;
 /** Snapshots and checkpoints encode the ids in blocks of this many consecutive sequence numbers. */
 export const blockIds = 4096;
+const copiedHash = Buffer.alloc(16);
 
 /**
  * Remembers the most recent message ids, so that the leader can detect duplicate sends. The window maps each 16-byte id hash to
@@ -82,6 +83,12 @@ export class DedupWindow {
     this.#queueIds[slot] = queueId;
     this.#queueOffsets[slot] = queueOffset;
     this.#table[probe] = slot + 1;
+  }
+
+  protected copyOldestTo(other: DedupWindow): void {
+    const slot = this.#first & (this.#capacity - 1);
+    for (let i = 0; i < 4; i++) copiedHash.writeUInt32LE(this.#words[slot * 4 + i] ?? 0, i * 4);
+    other.push(copiedHash, 0, this.queueIdAt(slot), this.queueOffsetAt(slot));
   }
 
   dropOldest(count: number): void {

@@ -2,26 +2,39 @@ import { Usage } from '../../model/quotas.ts';
 import { ownerFormat, type OwnerRow } from '../commands/owners.ts';
 import { RowTable } from '../row-table.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
+import type { GroupTable } from '../settings/groups.ts';
 
-/** The users that created topics and consumer groups. Ownership counts against a quota, and grants no right. */
+/** The users that created topics, consumer groups and their settings. Ownership counts against a quota, and grants no right. */
 export class OwnerTable extends RowTable<OwnerRow> {
-  readonly usage = { topics: new Usage(), consumerGroups: new Usage() };
+  readonly usage = { topics: new Usage(), consumerGroups: new Usage(), groupSettings: new Usage() };
   readonly #topics: TopicTable;
+  readonly #groups: GroupTable;
 
-  constructor(topics: TopicTable) {
+  constructor(topics: TopicTable, groups: GroupTable) {
     super(ownerFormat);
     this.#topics = topics;
+    this.#groups = groups;
+    groups.onRemoved = (group) => this.delete('', group);
     topics.onRemoved = (topic, group) => this.delete(topic, group);
   }
 
   apply(row: OwnerRow): void {
+    if (this.#exists(row)) this.set(row);
+  }
+
+  #exists(row: OwnerRow): boolean {
+    if (row.topic === '') return this.#groups.configured.has(row.name);
     const topic = this.#topics.get(row.topic);
-    if (topic !== undefined && (row.name === '' || topic.groups.has(row.name))) this.set(row);
+    return topic !== undefined && (row.name === '' || topic.groups.has(row.name));
   }
 
   protected override replaced(old: OwnerRow | undefined, row: OwnerRow | undefined): void {
-    const usage = this.usage[(old ?? row)?.name === '' ? 'topics' : 'consumerGroups'];
-    if (old !== undefined) usage.add(old.user, -old.rows);
-    if (row !== undefined) usage.add(row.user, row.rows);
+    if (old !== undefined) this.#usageOf(old).add(old.user, -old.rows);
+    if (row !== undefined) this.#usageOf(row).add(row.user, row.rows);
+  }
+
+  #usageOf({ topic, name }: OwnerRow): Usage {
+    if (topic === '') return this.usage.groupSettings;
+    return name === '' ? this.usage.topics : this.usage.consumerGroups;
   }
 }

@@ -1,11 +1,13 @@
 import { savedFormat, sweepFormat, type SavedRow, type SweepRow } from '../codecs/session-rows.ts';
 import type { SweepCommand } from '../commands/sweeps.ts';
 import { RowTable } from '../row-table.ts';
+import { Counts } from '../quota.ts';
 
 /** Copies of the messages that sessions still need below their topic's sweep offset (S40). */
 export class SavedMessages extends RowTable<SavedRow> {
   /** One offset serves all sessions of a topic, so advancing it takes the same time for any number of sessions. */
   readonly sweeps = new RowTable(sweepFormat);
+  readonly byTopic = { rows: new Counts(), bytes: new Counts() };
   readonly #sorted = new Map<string, Float64Array>();
 
   constructor() {
@@ -44,7 +46,14 @@ export class SavedMessages extends RowTable<SavedRow> {
   }
 
   protected override replaced(old: SavedRow | undefined, row: SavedRow | undefined): void {
-    this.#sorted.delete((row ?? old)?.topic ?? '');
+    if (old !== undefined) this.#count(old, -1);
+    if (row !== undefined) this.#count(row, 1);
+  }
+
+  #count(row: SavedRow, sign: 1 | -1): void {
+    this.#sorted.delete(row.topic);
+    this.byTopic.rows.add(row.topic, sign);
+    this.byTopic.bytes.add(row.topic, sign * savedFormat.sizeOf(row));
   }
 }
 

@@ -1,6 +1,6 @@
 import { notInQueue } from '../api.ts';
 import type { ArchiveTable } from '../archive/archive-table.ts';
-import type { DedupWindow } from '../messages/dedup-window.ts';
+import type { SharedWindow } from '../messages/shared-window.ts';
 import { pinsTopic, type SessionCommand } from '../commands/sessions.ts';
 import type { RetainedTable } from './retained-table.ts';
 import type { EncodedRows } from '../row-table.ts';
@@ -17,12 +17,14 @@ export interface SessionState {
   readonly devices: Rows;
   readonly relocations: Rows & { readonly transfers: Rows };
   readonly archive: ArchiveTable;
-  readonly ids: DedupWindow;
+  readonly ids: SharedWindow;
 }
 
 export function applySessionCommand(state: SessionState, command: SessionCommand, nowMs: number): void {
-  if (command.kind === 'rememberKey') state.ids.push(command.key, 0, notInQueue, 0);
-  else if (command.kind === 'markSessions') state.sessions.applyMark(command);
+  if (command.kind === 'rememberKey') {
+    state.ids.push(command.key, 0, notInQueue, 0);
+    state.ids.tagKey('request');
+  } else if (command.kind === 'markSessions') state.sessions.applyMark(command);
   else if (command.kind === 'retain' || command.kind === 'dropRetained') state.retained.apply(command);
   else state.sessions.apply(command, nowMs);
   if (pinsTopic(command)) state.sessions.pin(command.topic);

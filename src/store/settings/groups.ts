@@ -17,6 +17,8 @@ const form: RecordForm<GroupRecord> = {
 /** The table of the consumer groups that have their own settings. The table is part of the replicated state. */
 export class GroupTable {
   readonly records = new SyncedRecords(form);
+  /** Called when a consumer group has lost its own settings. */
+  onRemoved: (group: string) => void = () => undefined;
   readonly #configured = new Map<string, GroupSettings>();
 
   get configured(): ReadonlyMap<string, GroupSettings> {
@@ -54,8 +56,8 @@ export class GroupTable {
 
   #updateView(group: string): void {
     const settings = this.records.get(group)?.settings;
-    if (settings === undefined) this.#configured.delete(group);
-    else this.#configured.set(group, settings);
+    if (settings !== undefined) this.#configured.set(group, settings);
+    else if (this.#configured.delete(group)) this.onRemoved(group);
   }
 }
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { notInQueue } from '../api.ts';
-import type { DedupWindow } from '../messages/dedup-window.ts';
+import type { SharedWindow } from '../messages/shared-window.ts';
 import type { TopicState } from './topics.ts';
 
 /**
@@ -15,8 +15,9 @@ export function deletionKey(topic: string): Buffer {
  * Records a topic's deletion in the dedup window. If the topic is recreated, message ids from before the deletion then do not
  * count as duplicates.
  */
-export function rememberDeletion(ids: DedupWindow, topic: string): void {
+export function rememberDeletion(ids: SharedWindow, topic: string): void {
   ids.push(deletionKey(topic), 0, notInQueue, 0);
+  ids.tagKey('deletion');
 }
 
 /**
@@ -24,7 +25,7 @@ export function rememberDeletion(ids: DedupWindow, topic: string): void {
  * Returns -1 if the id is unknown, or if the message was sent to an earlier, deleted topic of the same name.
  */
 export function findInIncarnation(
-  ids: DedupWindow,
+  ids: SharedWindow,
   topic: TopicState,
   { data, at }: { data: Buffer; at: number },
 ): number {

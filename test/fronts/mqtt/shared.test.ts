@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import type { IConnectPacket } from 'mqtt-packet';
-import { isSharedGroup, sharedGroupName, sharedLimits } from '../../../src/model/mqtt/shared-groups.ts';
+import { isSharedGroup, sharedGroupName } from '../../../src/model/mqtt/shared-groups.ts';
 import { within } from '../../support/wait.ts';
 import { RawClient, startMqttBroker, type MqttBroker } from './support.ts';
 
@@ -188,8 +188,8 @@ test.serial(
 );
 
 test.serial('a shared subscription beyond the limit is refused', async (t) => {
-  const broker = await startMqttBroker(t);
-  const filters = Array.from({ length: sharedLimits.subscriptions }, (_, index) => `$share/g/${index}`);
+  const broker = await startMqttBroker(t, { sets: ['limits.sharedSubscriptions=256'] });
+  const filters = Array.from({ length: 256 }, (_, index) => `$share/g/${index}`);
   t.deepEqual(new Set(await subscribe(await connected(t, broker), ...filters)), new Set([1]));
   t.deepEqual(await subscribe(await connected(t, broker), filter, '$share/g/0'), [0x97, 1]);
 });

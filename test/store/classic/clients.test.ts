@@ -21,6 +21,7 @@ import {
   sendRecords,
   valueOf,
 } from './support.ts';
+import { defaultQuotas } from '../../../src/config/quotas.ts';
 
 function listing(world: World) {
   return (reply: Reply<readonly ClassicClient[]>): void =>
@@ -153,7 +154,7 @@ test('the notices for one gateway and the number of connections are limited', as
   t.deepEqual(world.issue(calling(world, 'p', payload)).outcomes, []);
   t.like(world.issue(calling(world, 'p', payload)).outcomes, [{ code: 'OVERLOADED' }]);
   const client = consumer('a');
-  const changes = Array.from({ length: clientLimits.connections }, (_, at) => ({
+  const changes = Array.from({ length: defaultQuotas.classicConnections }, (_, at) => ({
     connection: at + 1,
     client,
   }));

@@ -2,6 +2,7 @@ import test from 'ava';
 import { sessionLimits, sessionTimes } from '../../../src/model/sessions/session.ts';
 import { message } from '../support.ts';
 import { sendOf, SessionWorld, topic, valueOf, will } from './session-world.ts';
+import { defaultQuotas } from '../../../src/config/quotas.ts';
 
 test('a retried open returns the same session, and a late duplicate opens nothing', async (t) => {
   await using s = await SessionWorld.open();
@@ -191,7 +192,7 @@ test('a leader that resigns responds to waiting takeovers and watches', async (t
 });
 
 test('takeovers do not use the capacity for reads', async (t) => {
-  await using s = await SessionWorld.open({ maxWaitingReads: 0 });
+  await using s = await SessionWorld.open({ quotas: { ...defaultQuotas, reads: 0 } });
   await s.open('c');
   t.true((await s.open('c', { holder: 'b' })).isResumed);
 });

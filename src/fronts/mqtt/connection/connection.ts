@@ -28,6 +28,7 @@ import { decodePacketIds } from './packet-ids.ts';
 import { beforeConnack, closeProblem, isPlanned, isViolation, problems } from './problems.ts';
 import { applyBatches, takeBatches } from './subscription-batches.ts';
 import { workBytes, type RefusedPublish, type Save, type Submitter, type Work } from './work.ts';
+import { userOfOwner } from '../../../model/devices.ts';
 
 /** A connection is paused while this much of its work is waiting to be stored. */
 export const pendingMax = 256;
@@ -167,6 +168,10 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   onSubscribeRefused(filter: string, problem: Problem): void {
     this.#context.metrics.refused.subscribe += 1;
     this.#context.clientLog.refused('subscribe', this.#client, problem, filter);
+  }
+
+  get quotaUser(): string {
+    return userOfOwner(this.#login.rights.user);
   }
 
   get hasLapsed(): boolean {

@@ -13,6 +13,8 @@ export type Progress = Pick<SessionChange, 'position' | 'followsMark' | 'fields'
 export interface Recipient {
   readonly link: Link;
   readonly clientId: string;
+  /** The user against whose quotas the client counts. @default none */
+  readonly quotaUser?: string;
   /** Whether the session outlives its connection. Otherwise its progress is never saved. */
   readonly isPersistent: boolean;
   readonly receiveMaximum: number;
@@ -78,6 +80,7 @@ export interface SubscribersOptions {
 
 /** One connection's part in a shared subscription. */
 export interface SharedMember {
+  readonly user?: string | undefined;
   /** Whether `offer` would accept a message now. */
   readonly hasRoom: boolean;
   /**

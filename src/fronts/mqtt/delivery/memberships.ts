@@ -8,7 +8,7 @@ import type { Window } from './window.ts';
 
 export interface MembershipsOwner {
   readonly options: SubscribersOptions;
-  readonly recipient: Pick<Recipient, 'maySubscribe'>;
+  readonly recipient: Pick<Recipient, 'maySubscribe' | 'quotaUser'>;
   readonly window: Window;
   readonly subscriptions: SubscriptionTable;
   /** Whether the connection accepts messages from shared subscriptions now, if its window has room. */
@@ -75,6 +75,7 @@ export class Memberships {
         : undefined;
     };
     return {
+      user: recipient.quotaUser,
       get hasRoom() {
         // A member that has lost its right would reject every message, and use up the messages' attempts (S45).
         return available() !== undefined && recipient.maySubscribe(filter);

@@ -4,7 +4,7 @@ import type { Membership, SharedMember, SharedSubscriptions } from '../delivery/
 import { reason, type Problem } from '../wire/packets.ts';
 import { Share } from './share.ts';
 
-type ConsumerFactory = (filter: string, host: ConsumerHost) => HostedConsumer;
+type ConsumerFactory = (filter: string, host: ConsumerHost, user: string) => HostedConsumer;
 
 /** The shared subscriptions that have members on this broker. */
 export class Shares implements SharedSubscriptions, AsyncDisposable {
@@ -23,7 +23,7 @@ export class Shares implements SharedSubscriptions, AsyncDisposable {
 
   async join(filter: string, member: SharedMember): Promise<Membership | Problem> {
     if (this.#isClosed) return { code: reason.unspecifiedError, text: 'the broker is stopping' };
-    return (this.#shares.get(filter) ?? this.#open(filter)).join(member);
+    return (this.#shares.get(filter) ?? this.#open(filter, member.user)).join(member);
   }
 
   /** Stores the pending acknowledgements, and leaves all consumer groups. */
@@ -33,8 +33,8 @@ export class Shares implements SharedSubscriptions, AsyncDisposable {
     await Promise.all(this.#closing);
   }
 
-  #open(filter: string): Share {
-    const share: Share = new Share(this.#clock, (host) => this.#consumerOf(filter, host), {
+  #open(filter: string, user = ''): Share {
+    const share: Share = new Share(this.#clock, (host) => this.#consumerOf(filter, host, user), {
       onWarning: (text) => this.#onWarning(`cannot receive messages for ${filter}; retrying: ${text}`),
       onIdle: () => this.#close(filter, share),
     });

@@ -7,7 +7,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
-import type { Caller, CallLimits, Gateway } from '../../../gateway/api.ts';
+import { Counts, type Caller, type CallLimits, type Gateway } from '../../../gateway/api.ts';
 import { splitAddress } from '../../../net/address.ts';
 import { openClient } from '../../../net/channel.ts';
 import { connectionProblem } from '../../../net/connected.ts';
@@ -24,8 +24,8 @@ import type { FrontService } from '../../grpc/grpc-front.ts';
 import { wholeHeader } from '../../grpc/headers.ts';
 import { unaryMethod } from '../unary-method.ts';
 
-/** The maximum number of calls that one server relays at the same time. */
-export const relayedCallsMax = 256;
+/** The maximum number of calls that one server relays at the same time. One user may make 80 % of them. */
+export const relayedCallsMax = 320;
 const connectMaxMs = 2000;
 /** The client's headers that the broker receives. The first three are the user's credentials. The relay adds no credentials of its own. */
 const passedHeaders = ['authorization', 'x-mq-date-time', 'x-mq-session-token', failFastHeader];
@@ -62,7 +62,7 @@ class Relay {
   readonly #dialer: Dialer;
   /** The connections to brokers, keyed by client address. */
   readonly #clients = new Map<string, Client>();
-  #inFlight = 0;
+  readonly #inFlight = new Counts();
 
   constructor(clock: Clock, dialer: Dialer) {
     this.#clock = clock;
@@ -81,9 +81,13 @@ class Relay {
       return refused('UNREACHABLE', 'no broker that this server knows has the requested address');
     const exposure = this.#dialer.credentials._isSecure() ? undefined : caller.plaintextRefusal(address);
     if (exposure !== undefined) return exposure;
-    if (this.#inFlight >= relayedCallsMax)
-      return refused('OVERLOADED', `this server is already relaying ${relayedCallsMax} calls; retry later`);
-    this.#inFlight += 1;
+    const { user } = caller;
+    if (!this.#inFlight.hasRoom(user, relayedCallsMax))
+      return refused(
+        'OVERLOADED',
+        `this server is already relaying ${this.#inFlight.total()} calls, ${this.#inFlight.of(user)} of them for this user; retry later`,
+      );
+    this.#inFlight.add(user, 1);
     try {
       return await this.#send(
         address,
@@ -92,7 +96,7 @@ class Relay {
         limits,
       );
     } finally {
-      this.#inFlight -= 1;
+      this.#inFlight.add(user, -1);
     }
   }
 

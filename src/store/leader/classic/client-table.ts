@@ -6,8 +6,11 @@ import {
   type ClientReport,
   consumerIn,
 } from '../../../model/classic/clients.ts';
-import { clientIdOf } from '../../../model/client-key.ts';
+import { clientIdOf, userOf } from '../../../model/client-key.ts';
 import type { Subscription } from '../../../model/groups.ts';
+import type { Refusal } from '../../../errors/outcome.ts';
+import { Counts, type Quota } from '../../quota.ts';
+import type { Quotas } from '../quotas.ts';
 
 /** One connection of a client to one gateway. */
 export interface ClientEntry {
@@ -39,9 +42,11 @@ export class ClientTable {
   readonly #reporters = new Map<string, Reporter>();
   /** The entries by `consumer <group>`, `producer <group>` and `client <key>`. */
   readonly #index = new Map<string, Set<ClientEntry>>();
-  #size = 0;
+  readonly #connections = new Counts();
+  readonly #quota: Quota;
 
-  constructor(clock: () => number) {
+  constructor(clock: () => number, quotas: Quotas) {
+    this.#quota = quotas.track('classicConnections', this.#connections);
     this.#clock = clock;
   }
 
@@ -54,7 +59,7 @@ export class ClientTable {
   }
 
   /** Returns `gap` if an earlier report is missing, in which case the gateway must report all its clients again. */
-  apply({ reporter: id, sequence, isRestart, changes }: ClientReport): 'applied' | 'gap' | 'full' {
+  apply({ reporter: id, sequence, isRestart, changes }: ClientReport): 'applied' | 'gap' | Refusal {
     const known = this.#reporters.get(id);
     if (known !== undefined && sequence <= known.sequence) return 'applied';
     if (!isRestart && known?.sequence !== sequence - 1) return 'gap';
@@ -62,7 +67,9 @@ export class ClientTable {
     const added = changes.filter(
       ({ connection, client }) => client !== undefined && !reporter.entries.has(connection),
     );
-    if (added.length > 0 && this.#size + added.length > clientLimits.connections) return 'full';
+    // The gateways enforce each user's share, because a report mixes the clients of all users.
+    const refusal = this.#quota.refusal('', added.length);
+    if (refusal !== undefined) return refusal;
     this.#reporters.set(id, reporter);
     reporter.sequence = sequence;
     reporter.aliveUntilMs = Math.max(reporter.aliveUntilMs, this.#clock() + betweenPollsMs);
@@ -91,7 +98,7 @@ export class ClientTable {
     const entry = { reporter, connection, client };
     reporter.entries.set(connection, entry);
     for (const key of keysOf(client)) this.#index.set(key, (this.#index.get(key) ?? new Set()).add(entry));
-    this.#size += 1;
+    this.#connections.add(userOf(client.clientId), 1);
   }
 
   #remove(entry: ClientEntry, before: Map<string, string>): void {
@@ -102,7 +109,7 @@ export class ClientTable {
       entries?.delete(entry);
       if (entries?.size === 0) this.#index.delete(key);
     }
-    this.#size -= 1;
+    this.#connections.add(userOf(entry.client.clientId), -1);
   }
 
   /** Forgets the gateways that have been silent for too long, and returns their ids. */

@@ -1,4 +1,4 @@
-import { done, refused, unknown } from '../../../errors/outcome.ts';
+import { done, unknown } from '../../../errors/outcome.ts';
 import { mayUser } from '../../../model/access.ts';
 import {
   clientLimits,
@@ -82,14 +82,7 @@ export class ClientProcessor {
     if (refusal !== undefined) return reply(refusal);
     const result = this.#table.apply(report);
     this.#deliver();
-    return reply(
-      result === 'full'
-        ? refused(
-            'LIMIT_EXCEEDED',
-            `the broker group has reached its maximum of ${clientLimits.connections} classic connections`,
-          )
-        : done(result === 'applied'),
-    );
+    return reply(typeof result === 'string' ? done(result === 'applied') : result);
   }
 
   #onGroupChange(group: string): void {

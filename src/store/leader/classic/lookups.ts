@@ -147,7 +147,7 @@ export class LookupProcessor {
   /** Replies with the consumer groups that have progress on a topic, or whose classic clients subscribe to it. */
   groupsOf(name: string, reply: Reply<readonly string[]>): void {
     const { state, classicClients, reads } = this.#context;
-    reads.read(reply, () => {
+    reads.readTopic(name, reply, () => {
       const groups = new Set(state.topics.get(name)?.groups.keys());
       for (const group of classicClients.groups('consumer'))
         if (classicClients.subscriptionsOf(group).some(({ topic }) => topic === name)) groups.add(group);

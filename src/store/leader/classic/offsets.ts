@@ -238,7 +238,7 @@ export class OffsetProcessor {
       build: () => this.#beginAtFirst(queue, admission),
       applied: () => {
         this.#noteActivity(queue);
-        this.#context.reads.read(respond, () => admission.refusal ?? this.#stored(queue));
+        this.#context.reads.readTopic(queue.topic, respond, () => admission.refusal ?? this.#stored(queue));
       },
       failed: reply,
     });

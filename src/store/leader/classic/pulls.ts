@@ -149,11 +149,16 @@ export class PullProcessor {
     const { state, reads } = this.#context;
     const topic = state.topics.get(request.topic);
     if (topic === undefined) {
-      if (groupOfRetries(request.topic) === undefined) reads.read(reply, () => noTopic(request.topic));
+      if (groupOfRetries(request.topic) === undefined)
+        reads.readTopic(request.topic, reply, () => noTopic(request.topic));
       else reply(done(this.#empty(topic, request)));
     } else if (this.#earlyOutcome(topic, request) !== undefined) {
       // A deposed leader must not move a consumer, because its view of the queue may be outdated.
-      reads.read(reply, () => this.#earlyOutcome(topic, request) ?? done(this.#empty(topic, request)));
+      reads.readTopic(
+        request.topic,
+        reply,
+        () => this.#earlyOutcome(topic, request) ?? done(this.#empty(topic, request)),
+      );
     } else if (request.offset >= this.#end(topic, request)) reply(done(this.#empty(topic, request)));
     else void this.#read(topic, request).then(reply);
   }

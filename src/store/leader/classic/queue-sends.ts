@@ -28,7 +28,8 @@ export class QueueSends {
     const refusal = classicRefusal(this.#context);
     if (refusal !== undefined) return reply(refusal);
     const topic = this.#sends.topic(request.topic);
-    if (topic === undefined) return this.#context.reads.read(reply, () => noTopic(request.topic));
+    if (topic === undefined)
+      return this.#context.reads.readTopic(request.topic, reply, () => noTopic(request.topic));
     const problem = this.#problem(topic, request);
     if (problem !== undefined) return reply(problem);
     const { placement } = this.#sends.tail(topic);

@@ -50,7 +50,7 @@ export function transact<T>(deps: TransactionDeps, plan: Plan<T>, reply: Reply<T
       transaction?.applied();
       const isProvisional = outcome.kind === 'done' && plan.isProvisional?.(outcome.value) === true;
       if (isProvisional || transaction?.hasRecords === true) reply(outcome);
-      else reads.read(respond, () => outcome);
+      else reads.readTopic(plan.topic, respond, () => outcome);
     },
     failed: respond,
   });

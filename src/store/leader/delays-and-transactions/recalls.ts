@@ -25,7 +25,8 @@ export class RecallProcessor {
     const { context } = this.#delays;
     if (context.closed) return reply(notLeader);
     const topic = context.state.topics.get(request.topic);
-    if (topic === undefined) return context.reads.read(reply, () => noTopic(request.topic));
+    if (topic === undefined)
+      return context.reads.readTopic(request.topic, reply, () => noTopic(request.topic));
     const { idHash } = request;
     const work = new EndWork(this.#delays, {
       idHash,

@@ -42,7 +42,8 @@ export class TransactionProcessor {
     const { context, pending } = this;
     if (context.closed) return reply(notLeader);
     const topic = context.state.topics.get(request.topic);
-    if (topic === undefined) return context.reads.read(reply, () => noTopic(request.topic));
+    if (topic === undefined)
+      return context.reads.readTopic(request.topic, reply, () => noTopic(request.topic));
     const slot = pending.messages.find(request.idHash, 0);
     if (request.resolution === 'rollback' || slot < 0) return this.#push(request, undefined, reply);
     pending.read(pending.at(slot), (record) => {

@@ -16,7 +16,7 @@ export class LeaseCheckProcessor {
 
   /** Reports which receipt handles are still valid. Consumers use this check to detect that their consumer group was reset. */
   check(request: AckRequest, reply: Reply<AckResult>): void {
-    this.#context.reads.read(reply, () => {
+    this.#context.reads.readTopic(request.topic, reply, () => {
       const runs = runsOf(request.entries);
       const results = invalidResults(runs);
       for (const run of runs)

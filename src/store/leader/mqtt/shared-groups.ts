@@ -1,4 +1,4 @@
-import { done, refused, type Failure, type Outcome } from '../../../errors/outcome.ts';
+import { done, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { queueGroup, type AddressReport } from '../../../model/jms.ts';
 import { parseShared } from '../../../model/mqtt/names.ts';
@@ -17,7 +17,9 @@ import { noTopic, notLeader } from '../refusals.ts';
 import { beginQueueGroup, recordAddressUse } from '../retention/queue-group.ts';
 import { advanceShare, type AbsentShareParts } from './absent-share.ts';
 import type { ByUser } from '../../../model/quotas.ts';
-import { clientKey } from '../../../model/client-key.ts';
+import { clientKey, userOf } from '../../../model/client-key.ts';
+import type { Quota } from '../../quota.ts';
+import { ShareOwners } from './share-owners.ts';
 
 interface Parts extends AbsentShareParts {
   readonly consumerGroups: ConsumerGroupProcessor;
@@ -39,6 +41,8 @@ export class SharedGroupProcessor {
   readonly #consumers = new Map<string, Map<string, number>>();
   /** The last pending change of each group. Changes run in sequence, so that no join is confirmed during a deletion. */
   readonly #changes = new Map<string, Promise<unknown>>();
+  readonly #owners = new ShareOwners();
+  readonly #quota: Quota;
   #sweepAtMs: number;
   /** The topics whose groups without a consumer are being advanced. */
   readonly #advancing = new Set<TopicState>();
@@ -46,6 +50,7 @@ export class SharedGroupProcessor {
   constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
+    this.#quota = context.quotas.track('sharedSubscriptions', this.#owners.counts);
     for (const topic of context.state.topics.all()) this.adopt(topic);
     this.#sweepAtMs = context.elapsedMs() + sharedLimits.silenceMs;
   }
@@ -58,6 +63,7 @@ export class SharedGroupProcessor {
       for (const progress of topic.groups.get(group) ?? [])
         for (const [, { clientId }] of progress?.leases ?? []) consumers.set(clientId, untilMs);
       this.#consumers.set(group, consumers);
+      this.#owners.add(topic, group, this.#context.state.owners.get(topic.config.name, group)?.user ?? '');
     }
   }
 
@@ -102,6 +108,7 @@ export class SharedGroupProcessor {
       for (const [consumer, untilMs] of consumers) if (untilMs <= nowMs) this.#remove(group, consumer);
     if (nowMs < this.#sweepAtMs) return;
     this.#sweepAtMs = nowMs + sweepMs;
+    this.#owners.prune(this.#consumers);
     for (const topic of this.#context.state.topics.all()) {
       if (this.#context.state.relocations.isFenced(topic.config.name)) continue;
       const idle = groupsOf(topic).filter((group) => !this.#consumers.has(group));
@@ -123,10 +130,12 @@ export class SharedGroupProcessor {
     const { consumer } = change;
     // A new subscription must not get the backlog of an earlier one that has not been swept yet.
     await this.#deleteIfAbandoned(topic, group);
-    if (!this.#consumers.has(group) && !topic.groups.has(group) && this.#isFull(topic)) {
-      const text = `topic ${topic.config.name} has reached its maximum of ${sharedLimits.subscriptions} shared subscriptions`;
-      return reply(refused('LIMIT_EXCEEDED', text));
+    if (!this.#consumers.has(group) && !topic.groups.has(group)) {
+      this.#owners.prune(this.#consumers);
+      const refusal = this.#quota.refusal(userOf(consumer));
+      if (refusal !== undefined) return reply(refusal);
     }
+    this.#owners.add(topic, group, userOf(consumer));
     const consumers = this.#consumers.get(group) ?? new Map<string, number>();
     this.#consumers.set(group, consumers.set(consumer, this.#context.elapsedMs() + sharedLimits.silenceMs));
     this.#parts.clientAlive(consumer);
@@ -154,12 +163,6 @@ export class SharedGroupProcessor {
   #confirm(failure: Failure | undefined, reply: Reply<null>): void {
     if (failure === undefined) this.#context.reads.read(reply, () => done(null));
     else reply(failure);
-  }
-
-  /** Also counts the groups whose creation has not been applied yet. */
-  #isFull(topic: TopicState): boolean {
-    const joined = [...this.#consumers.keys()].filter((group) => isSharedGroup(topic.config.name, group));
-    return new Set([...groupsOf(topic), ...joined]).size >= sharedLimits.subscriptions;
   }
 
   #remove(group: string, consumer: string): void {

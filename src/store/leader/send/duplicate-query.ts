@@ -25,7 +25,8 @@ const undecided = refused(
  */
 export function queryDuplicate(sends: SendProcessor, request: SendRequest, reply: Reply<SendResult>): void {
   const { reads, state } = sends.context;
-  reads.read<boolean>(
+  reads.readTopic<boolean>(
+    request.topic,
     (outcome) => {
       if (outcome.kind !== 'done') reply(outcome);
       // Resend the duplicate to get the original response. Placement version -1 is always stale, so if the id has just left the

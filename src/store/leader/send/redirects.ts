@@ -21,7 +21,8 @@ export class RedirectProcessor {
   }
 
   sendOrRedirect(request: SendRequest, onOutcome: Reply<SendResult>): void {
-    const reply = request.isRedirectable === true ? this.#confirmingRedirects(onOutcome) : onOutcome;
+    const reply =
+      request.isRedirectable === true ? this.#confirmingRedirects(request.topic, onOutcome) : onOutcome;
     const reason = this.#reason(request);
     if (reason !== undefined && this.#redirect(request, reason)) reply(sendElsewhere);
     else this.#sends.send(request, reply);
@@ -34,9 +35,11 @@ export class RedirectProcessor {
   }
 
   /** A deposed leader must not redirect a send, because its successor may have stored another attempt (R42). */
-  #confirmingRedirects(reply: Reply<SendResult>): Reply<SendResult> {
+  #confirmingRedirects(topic: string, reply: Reply<SendResult>): Reply<SendResult> {
     return (outcome) =>
-      outcome === sendElsewhere ? this.#sends.context.reads.read(reply, () => outcome) : reply(outcome);
+      outcome === sendElsewhere
+        ? this.#sends.context.reads.readTopic(topic, reply, () => outcome)
+        : reply(outcome);
   }
 
   #reason(request: SendRequest): ElsewhereReason | undefined {

@@ -97,7 +97,7 @@ export class SendProcessor implements SendHost {
   #take(request: SendRequest, reply: Reply<SendResult>, redirectedBefore: number, isTurn: boolean): boolean {
     const topic = this.context.state.topics.get(request.topic);
     if (topic === undefined) {
-      this.context.reads.read(reply, () => noTopic(request.topic));
+      this.context.reads.readTopic(request.topic, reply, () => noTopic(request.topic));
       return true;
     }
     const outcome = this.refusal() ?? this.#tooLarge(request) ?? this.check(request, topic);

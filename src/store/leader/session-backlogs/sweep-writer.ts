@@ -1,6 +1,5 @@
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { done, type Outcome } from '../../../errors/outcome.ts';
-import { sessionLimits } from '../../../model/sessions/session.ts';
 import { savedFormat, type SessionRow } from '../../codecs/session-rows.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
@@ -33,10 +32,7 @@ export class SweepWriter {
   readonly #batchBytes: number;
 
   constructor(deps: TransactionDeps, topic: TopicState, roomBytes: number) {
-    this.#tableBytes = Math.min(
-      sessionLimits.savedTableBytes,
-      Math.max(tableBytesMin, roomBytes * roomShare),
-    );
+    this.#tableBytes = Math.max(tableBytesMin, roomBytes * roomShare);
     this.#deps = deps;
     this.#topic = topic;
     this.#name = topic.config.name;
@@ -99,14 +95,16 @@ export class SweepWriter {
   async #readBatch(offsets: readonly number[]): Promise<{ records: Map<number, Buffer>; bytes: number }> {
     const { context } = this.#deps;
     const { saved } = context.state.sessions;
+    const quota = context.quotas.saved;
+    const tableBytesMax = Math.min(this.#tableBytes, saved.bytes + quota.bytes.room(this.#name));
     const records = new Map<number, Buffer>();
     let [bytes, tableBytes] = [0, saved.bytes];
     const queue = { topic: this.#topic, queueId: this.#topic.firstQueue };
     await new QueueReader(context).each(queue, offsets, (offset, record) => {
       tableBytes += savedFormat.sizeOf({ topic: this.#name, name: '', offset, record });
       const fits =
-        tableBytes <= this.#tableBytes &&
-        saved.size + records.size < sessionLimits.saved &&
+        tableBytes <= tableBytesMax &&
+        records.size < quota.rows.room(this.#name) &&
         bytes + record.length <= (records.size === 0 ? this.#entryBytes : this.#batchBytes);
       // The reader omits a message that was trimmed during the read. The next sweep counts it as lost.
       if (!fits || offset !== offsets[records.size]) return false;

@@ -1,5 +1,4 @@
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
 import { ScanCache } from '../../queues/scan-cache.ts';
@@ -254,7 +253,10 @@ export class Sweep {
     if (this.#dropsUnconsumed || this.#deps.context.host.disk.copiesBelow < Infinity) return false;
     let count = 0;
     for (const list of this.#input.index.lists) count += list.count(from, to);
-    return Math.max(1, count) * gainMin <= to - from && this.#saved.size + count <= sessionLimits.saved;
+    return (
+      Math.max(1, count) * gainMin <= to - from &&
+      count <= this.#deps.context.quotas.saved.rows.room(this.#name)
+    );
   }
 
   /** Returns the offsets in the range [from, to) that any session needs. */

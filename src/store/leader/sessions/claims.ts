@@ -54,7 +54,7 @@ export class ClaimProcessor {
 
   find({ topic, name }: RowKey, reply: Reply<Claim | null>): void {
     const { reads, state } = this.#deps.context;
-    reads.read(reply, () => {
+    reads.readTopic(topic, reply, () => {
       const row = state.sessions.get(topic, name);
       return done(row === undefined ? null : { subscription: subscriptionOf(row) });
     });

@@ -51,7 +51,7 @@ export class RetainedProcessor {
   /** Reads the pages and the end of the queue from the same state, so a subscriber that continues at the end misses nothing. */
   read({ topic, queries }: ReadRetainedRequest, reply: Reply<ReadRetainedResult>): void {
     const { reads, state } = this.#context;
-    reads.read(reply, () => {
+    reads.readTopic(topic, reply, () => {
       const stored = state.topics.get(topic);
       if (stored === undefined) return noTopic(topic);
       const budget = { ...responseBudget };

@@ -172,7 +172,7 @@ export class ReceiveProcessor {
   #admit(request: ReceiveRequest, reply: Reply<never>): Admitted | undefined {
     const topic = this.#context.state.topics.get(request.topic);
     if (topic === undefined) {
-      this.#context.reads.read(reply, () => noTopic(request.topic));
+      this.#context.reads.readTopic(request.topic, reply, () => noTopic(request.topic));
       return undefined;
     }
     const problem = this.#problem(request, topic) ?? selectorProblem(this.#context, request, topic);
