@@ -121,7 +121,7 @@ export const generalSections = [
           maxPendingDelays: 'Pending delayed messages per broker group',
           dedupWindow: 'Message ids per broker group for [deduplication](resources.md#deduplication-window)',
           maxPendingBytes: "Requests that wait for a leader's log; less than half per topic",
-          maxParkedPolls: 'Receives that wait at a leader',
+          maxParkedPolls: "Brokers' own long polls of each kind at a leader",
         },
       ],
       [

@@ -77,7 +77,6 @@ export const protocolSections = [
         },
       ],
       [{ adminMs }, { adminMs: "Time that a leader may work on a tool's request" }],
-      [classicLimits, { parkedPulls: 'Waiting pulls per broker group' }],
     ],
   },
   {

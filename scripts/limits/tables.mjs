@@ -25,7 +25,7 @@ const exhaustive = [
     store,
     [
       'selectorWindow',
-      'maxEntryBytes',
+      'maxEntryBytes', 'sweepSliceItems',
       'firstCheckMs',
       'checkIntervalMs',
       'avoid',

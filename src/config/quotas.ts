@@ -17,6 +17,7 @@ export interface QuotaSpec {
 
 const stored = { max: 125_000, per: 'User', advice: 'delete unused ones', code: 'LIMIT_EXCEEDED' } as const;
 const running = { per: 'Topic', advice: 'retry later', code: 'OVERLOADED' } as const;
+const waiting = { max: 125_000, per: 'User', advice: 'run fewer consumers', code: 'OVERLOADED' } as const;
 
 const specs = {
   // A broker lists all its topics in one registration, which must stay within `registrationLimits`.
@@ -39,6 +40,9 @@ const specs = {
     advice: 'make the producers end their transactions',
     code: 'OVERLOADED',
   },
+  waitingReceives: { ...waiting, noun: 'waiting receives' },
+  waitingPulls: { ...waiting, noun: 'waiting classic pulls', max: 625_000 },
+  waitingReaders: { ...waiting, noun: 'waiting readers' },
 } as const satisfies Record<string, QuotaSpec>;
 
 export type QuotaName = keyof typeof specs;

@@ -34,8 +34,10 @@ export interface StoreLimits {
   readonly maxPendingBytes: number;
   /** The maximum total size of the records in one log entry. A larger entry would not fit in a segment. @default unlimited */
   readonly maxEntryBytes: number;
-  /** The maximum number of receive requests that may wait for messages (long polls). @default 10,000 */
+  /** The maximum number of gateways' long polls of each kind, such as those for transaction checks. @default 10,000 */
   readonly maxParkedPolls: number;
+  /** How many timers, topics or queues the leader visits before it yields to the event loop. @default 256 */
+  readonly sweepSliceItems: number;
   /** The maximum number of pending delayed messages. Each uses 64 bytes of memory. @default 1,048,576 */
   readonly maxPendingDelays: number;
   /**
@@ -91,6 +93,7 @@ export const defaultLimits: StoreLimits = {
   maxPendingBytes: 64 * 1024 * 1024,
   maxEntryBytes: Number.MAX_SAFE_INTEGER,
   maxParkedPolls: 10_000,
+  sweepSliceItems: 256,
   maxPendingDelays: 1 << 20,
   firstCheckMs: 6000,
   checkIntervalMs: 30_000,

@@ -85,6 +85,8 @@ export class ReplicatedState {
   readonly dirtyBrokerGroups = new Set<string>();
   /** The topics that have new messages or have changed. The leader clears this set when it wakes the waiting consumers. */
   readonly touched = new Set<TopicState>();
+  /** Tells the leader about each applied command. It must not change the replicated state. */
+  onCommand: ((command: Command) => void) | undefined;
   #lastTopic: TopicState | undefined;
 
   constructor(queues: QueueIndex, dedupWindow: number) {
@@ -134,7 +136,7 @@ export class ReplicatedState {
     else if (kind === recordKind.pack) this.#applyPack(batch, at);
     else if (kind === recordKind.delayed) this.#applyDelayed(batch, at, bytes);
     else if (kind === recordKind.half) this.#applyHalf(batch, at, bytes);
-    else if (kind === recordKind.command) this.#applyCommand(decodeCopy(data, at, bytes), batch, at);
+    else if (kind === recordKind.command) this.#runCommand(decodeCopy(data, at, bytes), batch, at);
     else assert(false, `batch ${batch.index} holds a record of kind ${kind}`);
   }
 
@@ -263,6 +265,12 @@ export class ReplicatedState {
     if (kind === 'moveFloor') this.topics.keepBelowFloor();
     else this.#queues.advanceFloor(position);
     for (const topic of this.topics.filter(({ growths }) => growths.length > 0)) if (topic.forgetGrowths(position)) this.dirtyTopics.add(topic);
+  }
+
+  #runCommand(command: Command, batch: BatchInfo, at: number): void {
+    this.#applyCommand(command, batch, at);
+    if ('group' in command && 'queueId' in command) this.topics.updateLeased(command);
+    this.onCommand?.(command);
   }
 
   #applyCommand(command: Command, batch: BatchInfo, at: number): void {

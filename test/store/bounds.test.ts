@@ -7,6 +7,7 @@ import { FakeQueues } from './fake-queues.ts';
 import { message, plain, receiveRequest, sendGroup, World } from './support.ts';
 import type { TopicStatus } from '../../src/model/topics.ts';
 import { dumpState } from './state-dump.ts';
+import { defaultQuotas } from '../../src/config/quotas.ts';
 
 const single = { ...plain, queues: 1 };
 
@@ -49,7 +50,7 @@ test('a group at its lease cap gets only redeliveries, or a refusal if there are
 });
 
 test('a consumer group may park only as many polls as remain free for other groups', async (t) => {
-  await using world = await World.open({ maxParkedPolls: 4 });
+  await using world = await World.open({ quotas: { ...defaultQuotas, waitingReceives: 4 } });
   await world.value((reply) => world.session.topics.create(single, reply));
   const polls = [1, 2, 3].map(() =>
     world.issue((reply) => world.session.receives.receive(receiveRequest({ pollMs: 1_000 }), reply)),

@@ -2,6 +2,7 @@ import { noReconcilers } from '../../chaos/sim/world/no-reconcilers.ts';
 import { refused } from '../../src/errors/outcome.ts';
 import { unlimitedBudget } from '../../src/model/disk-usage.ts';
 import type { ArchiveAccess, DiskState, LeaderHost, OtherGroups } from '../../src/store/leader/host.ts';
+import { assert } from '../../src/errors/flotilla-error.ts';
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
@@ -38,6 +39,7 @@ export function fakeHost(): FakeHost {
     onWork: () => undefined,
     onConflict: () => undefined,
     onSkipped: () => undefined,
+    onMissedWakeup: ({ topic, group }) => assert(false, `nothing woke group ${group} on topic ${topic}`),
     onExpired: () => undefined,
   };
 }

@@ -11,7 +11,7 @@ type Poll = ReturnType<typeof poll>;
 
 test('a request beyond the limit is refused, and a finished request frees its place once', (t) => {
   let refusals = 0;
-  const parked = new ParkedRequests<Poll>({ clock: () => 0, limit: 1, onFull: () => (refusals += 1) });
+  const parked = new ParkedRequests<Poll>({ clock: () => 0, limit: 1 });
   const [first, second] = [poll('a'), poll('b')];
   t.true(parked.park(first));
   t.false(parked.park(second));

@@ -23,6 +23,7 @@ import type { SimServer } from './rpc.ts';
 import { createReconcilers } from '../../../src/broker/reconcilers/reconcilers.ts';
 import { noReconcilers } from './no-reconcilers.ts';
 import { Pacer } from '../../../src/runtime/pacer.ts';
+import { missedWakeup } from '../../../src/store/leader/scheduling/wakeups.ts';
 
 interface NodeEvents {
   started(node: SimNode): void;
@@ -277,6 +278,10 @@ export class SimNode implements SimServer {
         },
         logger: {
           ...silentSink,
+          warn: (fields, message) => {
+            if (message === missedWakeup)
+              onFatal(new Error(`a wake-up is missing for ${JSON.stringify(fields)}`));
+          },
           error: (_, message) => events.effect(`says: ${message.split(/[,;:]/)[0] ?? ''}`),
         },
         onFatal,

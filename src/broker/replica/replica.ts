@@ -48,6 +48,7 @@ import type { MessageIndex } from '../../store/search/message-index.ts';
 import type { Reconcilers } from '../reconcilers/reconcilers.ts';
 import type { LeaderHost } from '../../store/leader/host.ts';
 import type { Pace } from '../../runtime/steps.ts';
+import { missedWakeup } from '../../store/leader/scheduling/wakeups.ts';
 
 const handOverMs = 2000;
 
@@ -264,6 +265,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         logger.warn({ ...conflict }, 'clients of a consumer group use different filters for a topic'),
       onSkipped: (problem) =>
         logger.warn({ ...problem }, 'a consumer group skipped messages that one of its filters matches'),
+      onMissedWakeup: (consumers) => logger.warn({ ...consumers }, missedWakeup),
       onExpired: (expired) => {
         this.#expiredTransactions += 1;
         logger.warn({ ...expired }, 'a transaction expired; its message is kept for the operator');

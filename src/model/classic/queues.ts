@@ -116,8 +116,6 @@ export const classicLimits = {
   activeMs: 30_000,
   /** How long a queue lock lasts without renewal. Clients renew every 20 s, and stop consuming after 30 s without a renewal. */
   lockMs: 60_000,
-  /** The maximum number of pulls that wait at one leader. */
-  parkedPulls: 50_000,
   /** A new consumer group that starts at the newest message still gets a whole queue whose first message is younger than this. */
   youngQueueMs: 3_600_000,
 } as const;

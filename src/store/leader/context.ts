@@ -25,6 +25,10 @@ import type { Quotas } from './quotas.ts';
 import type { RelocationGate } from './relocation-gate.ts';
 import type { UnreadableRanges } from './unreadable-ranges.ts';
 import type { LeaderHost } from './host.ts';
+import type { LeaseHolders } from './leases/lease-holders.ts';
+import type { Slicing } from './scheduling/sweep.ts';
+import type { TimerWheel } from './scheduling/timer-wheel.ts';
+import type { Wakeups } from './scheduling/wakeups.ts';
 
 export interface LeaderOptions {
   readonly confirm: ConfirmLeadership;
@@ -61,6 +65,10 @@ export interface LeaderContext extends StoreParts {
   readonly term: Term;
   readonly host: LeaderHost;
   readonly workQueue: WorkQueue;
+  readonly slicing: Slicing;
+  readonly timers: TimerWheel;
+  readonly wakeups: Wakeups;
+  readonly leaseHolders: LeaseHolders;
   readonly clients: ClientLiveness;
   readonly crashes: Crashes;
   readonly classicClients: ClientTable;

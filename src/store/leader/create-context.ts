@@ -15,6 +15,10 @@ import { StoreTime } from './store-time.ts';
 import { Quotas } from './quotas.ts';
 import { RelocationGate } from './relocation-gate.ts';
 import { UnreadableRanges } from './unreadable-ranges.ts';
+import { LeaseHolders } from './leases/lease-holders.ts';
+import type { Slicing } from './scheduling/sweep.ts';
+import { TimerWheel } from './scheduling/timer-wheel.ts';
+import { Wakeups } from './scheduling/wakeups.ts';
 
 /** Creates the state that the processors of a new leader session share. */
 export function createContext(
@@ -39,7 +43,28 @@ export function createContext(
   const quotas = new Quotas(state, limits.quotas);
   const reads = new ReadProcessor({ confirm, clock, refusals, quotas });
   const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
-  return {
+  const slicing: Slicing = {
+    sliceItems: limits.sweepSliceItems,
+    soon: (run) =>
+      options.soon(() => {
+        if (!context.closed) run();
+      }),
+  };
+  const timers = new TimerWheel(clock, slicing);
+  const wakeups = new Wakeups({
+    timers,
+    slicing,
+    clock,
+    format,
+    onMissed: (key) => host.onMissedWakeup(key),
+  });
+  const leaseHolders = new LeaseHolders({ topics: state.topics, wakeups, slicing, elapsedMs });
+  state.touched.clear();
+  state.onCommand = (command) => {
+    wakeups.onCommand(command);
+    leaseHolders.onCommand(command);
+  };
+  const context: LeaderContext = {
     groupName,
     term,
     host,
@@ -51,8 +76,12 @@ export function createContext(
     traffic,
     discards: store.discards,
     workQueue,
+    slicing,
+    timers,
+    wakeups,
+    leaseHolders,
     clients,
-    crashes: new Crashes({ state, clients, workQueue, clock, format }),
+    crashes: new Crashes({ state, clients, leaseHolders, workQueue, clock, format }),
     classicClients: new ClientTable(clock, quotas),
     classicActivity: new ClassicActivity(elapsedMs),
     reads,
@@ -60,7 +89,7 @@ export function createContext(
     quotas,
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, elapsedMs),
-    unreadable: new UnreadableRanges(queues, elapsedMs),
+    unreadable: new UnreadableRanges(queues, elapsedMs, (topic) => wakeups.wakeTopic(topic)),
     barriers: new PassedBarriers(state, clock, host),
     format,
     clock,
@@ -73,4 +102,5 @@ export function createContext(
     resetting: new Set(),
     onExhausted: () => undefined,
   };
+  return context;
 }

@@ -21,6 +21,8 @@ export interface LeaderHost {
   readonly onConflict: (conflict: SubscriptionConflict) => void;
   /** Called when a consumer group has skipped messages that one of its filters matches. */
   readonly onSkipped: (problem: FilterProblem) => void;
+  /** Called when the leader's audit has served waiting consumers that should have been woken earlier, which is a bug. */
+  readonly onMissedWakeup: (consumers: GroupTopic) => void;
   /** Called when a transaction has expired. */
   readonly onExpired: (expired: ExpiredTransaction) => void;
 }

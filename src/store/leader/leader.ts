@@ -140,7 +140,6 @@ export class Leader implements BrokerGroupLeader {
   readonly #doubtfulLeases: DoubtfulLeases;
 
   constructor(store: StoreParts, options: LeaderOptions) {
-    store.state.touched.clear();
     this.#clocks = new LeaderClocks(options.now, store.state.lastTimestampMs);
     this.#context = createContext(store, options, this.#clocks);
     this.time = this.#context.time;
@@ -221,6 +220,8 @@ export class Leader implements BrokerGroupLeader {
       this.idleExpiry,
       this.#context.unreadable,
       this.receives,
+      this.#context.wakeups,
+      this.#context.leaseHolders,
       this.messageReads,
       ...this.classic.processors,
       ...this.sessions.processors,
@@ -310,6 +311,7 @@ export class Leader implements BrokerGroupLeader {
   resign(): void {
     if (this.#context.closed) return;
     this.#context.closed = true;
+    this.#context.state.onCommand = undefined;
     for (const processor of this.processors) processor.resign?.();
   }
 

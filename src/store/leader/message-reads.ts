@@ -12,14 +12,17 @@ import type { LeaderContext } from './context.ts';
 import { IndexedRead } from './mqtt/indexed-read.ts';
 import { isSequential, ReadScan, type ReadTarget } from './read-scan.ts';
 import { noTopic, notLeader, unreadable } from './refusals.ts';
-import { ParkedRequests, type ParkedRequest } from './parked-requests.ts';
+import { MultiMap } from '../../model/multi-map.ts';
+import type { ByUser } from '../../model/quotas.ts';
+import { Timer } from './scheduling/timer-wheel.ts';
+import { WaitQuota } from './scheduling/wait-quota.ts';
 
 /** For this long after the newest log entry, the leader assumes that more writes will follow. */
 const writingMs = 1000;
 
 /** A reader's request that is still waiting for its response. */
-interface Read extends ReadTarget, ParkedRequest {
-  readonly key: TopicState;
+interface Read extends ReadTarget {
+  readonly timer: Timer;
   readonly reply: Reply<ReadMessagesResult>;
   isBusy: boolean;
   /**
@@ -38,7 +41,8 @@ export class MessageReads {
   readonly #searched: SearchedStore;
   readonly #reader: QueueReader;
   readonly #filters = new FilterCache();
-  readonly #waiting: ParkedRequests<Read>;
+  readonly #waiting = new MultiMap<TopicState, Read>();
+  readonly #quota: WaitQuota;
   /** The cache of the scan that finished last. The reader's next request usually starts in the entries that it holds. */
   #spareCache: ScanCache | undefined;
 
@@ -46,15 +50,11 @@ export class MessageReads {
     this.#searched = searched;
     this.#context = context;
     this.#reader = new QueueReader(context);
-    this.#waiting = new ParkedRequests({
-      clock: context.clock,
-      limit: context.limits.maxParkedPolls,
-      onFull: () => context.refusals.count('polls'),
-    });
+    this.#quota = new WaitQuota(context, 'waitingReaders');
   }
 
   /** Starts a read, and returns a function that cancels it. */
-  read(request: ReadMessagesRequest, reply: Reply<ReadMessagesResult>): () => void {
+  read(request: ByUser<ReadMessagesRequest>, reply: Reply<ReadMessagesResult>): () => void {
     const topic = this.#context.state.topics.get(request.topic);
     const problem = this.#problem(request, topic);
     const filter = this.#compile(request.filter);
@@ -67,32 +67,39 @@ export class MessageReads {
     return () => undefined;
   }
 
-  /** Resumes the read requests that are waiting on a topic. Called when new messages of the topic have been applied. */
+  /** Resumes the read requests that are waiting on a topic. Called when the topic has new messages or has changed. */
   wake(topic: TopicState): void {
-    for (const read of this.#waiting.of(topic)) {
+    for (const read of this.#waiting.get(topic)) {
       read.wakes += 1;
-      if (!read.isBusy) void this.#serve(read);
-    }
-  }
-
-  /** Ends the reads that have timed out or whose topic was deleted. */
-  tick(): void {
-    for (const read of this.#waiting.due(({ topic }) => topic.deleted)) {
-      if (read.topic.deleted) this.#waiting.finish(read, noTopic(read.topic.config.name));
-      else if (!read.isBusy) this.#waiting.finish(read, done(this.#resultOf(read, [])));
+      if (topic.deleted) this.#finish(read, noTopic(topic.config.name));
+      else if (!read.isBusy) void this.#serve(read);
     }
   }
 
   resign(): void {
-    this.#waiting.resign();
+    for (const topic of this.#waiting.keys())
+      for (const read of this.#waiting.get(topic)) this.#finish(read, notLeader);
   }
 
-  #problem({ positions }: ReadMessagesRequest, topic: TopicState | undefined): Outcome<never> | undefined {
+  #timeOut(read: Read): void {
+    if (read.isBusy) this.#context.timers.set(read.timer, 0);
+    else this.#finish(read, done(this.#resultOf(read, [])));
+  }
+
+  /** Replies to a read, unless it has already ended. */
+  #finish(read: Read, outcome: Outcome<ReadMessagesResult>): void {
+    if (!this.#waiting.delete(read.topic, read)) return;
+    this.#context.timers.clear(read.timer);
+    this.#quota.add(read.request, -1);
+    read.reply(outcome);
+  }
+
+  #problem(request: ReadMessagesRequest, topic: TopicState | undefined): Outcome<never> | undefined {
     if (this.#context.closed) return notLeader;
-    const unknown = positions.find(({ queueId }) => topic?.has(queueId) === false);
+    const unknown = request.positions.find(({ queueId }) => topic?.has(queueId) === false);
     if (unknown !== undefined)
       return refused('INVALID_ARGUMENT', `topic ${topic?.config.name} has no queue ${unknown.queueId}`);
-    return this.#waiting.refusal();
+    return this.#quota.refusal(request);
   }
 
   #compile(filter: FilterExpression): ReturnType<FilterCache['get']> | FilterSyntaxError {
@@ -108,28 +115,30 @@ export class MessageReads {
     const { positions, pollMs } = what.request;
     what.topic.notePoll(pollMs);
     const read: Read = {
-      key: what.topic,
+      timer: new Timer(() => this.#timeOut(read)),
       ...what,
-      untilMs: this.#context.clock() + pollMs,
       next: new Map(positions.map(({ queueId, queueOffset }) => [queueId, queueOffset])),
       isBusy: false,
       wakes: 0,
     };
-    if (this.#waiting.park(read)) void this.#serve(read);
-    return () => this.#waiting.finish(read, done(this.#resultOf(read, [])));
+    this.#waiting.add(read.topic, read);
+    this.#quota.add(read.request, 1);
+    this.#context.timers.set(read.timer, this.#context.clock() + pollMs);
+    void this.#serve(read);
+    return () => this.#finish(read, done(this.#resultOf(read, [])));
   }
 
   async #serve(read: Read): Promise<void> {
     read.isBusy = true;
     try {
-      for (let seen = -1; seen !== read.wakes && this.#waiting.of(read.key).has(read);) {
+      for (let seen = -1; seen !== read.wakes && this.#waiting.get(read.topic).has(read);) {
         seen = read.wakes;
         const scan = await this.#scan(read);
         const isOver = scan.records.length > 0 || scan.isSpent || read.request.pollMs === 0;
-        if (isOver) this.#waiting.finish(read, done(this.#resultOf(read, scan.records)));
+        if (isOver) this.#finish(read, done(this.#resultOf(read, scan.records)));
       }
     } catch (error) {
-      this.#waiting.finish(read, unreadable(read.topic.config.name, error));
+      this.#finish(read, unreadable(read.topic.config.name, error));
     }
     read.isBusy = false;
   }

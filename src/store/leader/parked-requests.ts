@@ -14,8 +14,6 @@ interface ParkedRequestsOptions {
   readonly clock: () => number;
   /** The maximum number of parked requests. */
   readonly limit: number;
-  /** Called for each request that is refused because of the limit. */
-  readonly onFull?: () => void;
 }
 
 const none: ReadonlySet<never> = new Set();
@@ -41,9 +39,7 @@ export class ParkedRequests<R extends ParkedRequest> {
   /** Returns a refusal if leadership has ended or the limit is reached. */
   refusal(): Outcome<never> | undefined {
     if (this.#closed) return notLeader;
-    if (this.#size < this.#options.limit) return undefined;
-    this.#options.onFull?.();
-    return overloaded;
+    return this.#size < this.#options.limit ? undefined : overloaded;
   }
 
   /** Parks a request. Returns false if the request is refused, in which case this method sends the reply. */

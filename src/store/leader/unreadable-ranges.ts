@@ -42,9 +42,11 @@ export class UnreadableRanges {
   readonly #clock: () => number;
   readonly #ranges = new Map<string, readonly UnreadableRange[]>();
   readonly #reads = new Set<{ readonly sinceMs: number; readonly expire: () => void }>();
+  readonly #onChanged: (topic: string) => void;
   #overdue = 0;
 
-  constructor(queues: QueueIndex, elapsedMs: () => number) {
+  constructor(queues: QueueIndex, elapsedMs: () => number, onChanged: (topic: string) => void) {
+    this.#onChanged = onChanged;
     this.#queues = queues;
     this.#clock = elapsedMs;
   }
@@ -152,6 +154,7 @@ export class UnreadableRanges {
 
   #set(queue: Queue, ranges: readonly UnreadableRange[]): void {
     this.version += 1;
+    this.#onChanged(queue.topic);
     if (ranges.length === 0) this.#ranges.delete(keyOf(queue));
     else this.#ranges.set(keyOf(queue), ranges);
   }

@@ -29,6 +29,7 @@ export class TopicTable {
   readonly #live = new Map<string, TopicConfig>();
   /** Maps each consumer group to the topics that it consumes, and each of those to its part of `groupRows`. */
   readonly #groups = new Map<string, Map<TopicState, number>>();
+  readonly #leased = new Set<QueueProgress>();
   /** How much of `limits.consumerGroups` is taken. It is not replicated. */
   groupRows = 0;
   /** Called when a consumer group has lost its progress on a topic, or with the group '' when the topic was deleted. */
@@ -128,6 +129,19 @@ export class TopicTable {
     return topic?.deleted === true ? topic.config : undefined;
   }
 
+  /** The progress of the queues that have leases. */
+  get leased(): ReadonlySet<QueueProgress> {
+    return this.#leased;
+  }
+
+  /** Must be called after each command that may have changed a queue's leases. */
+  updateLeased({ topic, group, queueId }: QueueRef): void {
+    const progress = this.get(topic)?.progress(group, queueId);
+    if (progress === undefined) return;
+    if (progress.leases.size > 0) this.#leased.add(progress);
+    else this.#leased.delete(progress);
+  }
+
   /** Returns the consumer groups that have progress on any topic. */
   consumers(): IterableIterator<string> {
     return this.#groups.keys();
@@ -223,7 +237,6 @@ export class TopicTable {
     if (topic === undefined) return [];
     const removed = [...topic.groups.values()].flat().filter((progress) => progress !== undefined);
     for (const group of topic.groups.keys()) this.#forgetGroup(group, topic);
-    topic.groups.clear();
     topic.deleted = true;
     topic.restore = undefined;
     topic.growths = [];
@@ -250,7 +263,6 @@ export class TopicTable {
   }
 
   deleteOffsets(topic: TopicState, group: string): void {
-    topic.groups.delete(group);
     this.#forgetGroup(group, topic);
   }
 
@@ -281,7 +293,6 @@ export class TopicTable {
     if (group === undefined) return [];
     const removed = (topic.groups.get(group) ?? []).filter((progress) => progress !== undefined);
     topic.implicitGroup = undefined;
-    topic.groups.delete(group);
     this.#forgetGroup(group, topic);
     return removed;
   }
@@ -339,6 +350,9 @@ export class TopicTable {
   restoreProgress(progress: QueueProgress): void {
     const topic = this.get(progress.ref.topic);
     assert(topic !== undefined, `progress of the unknown topic ${progress.ref.topic}`);
+    const replaced = topic.progress(progress.ref.group, progress.ref.queueId);
+    if (replaced !== undefined) this.#leased.delete(replaced);
+    if (progress.leases.size > 0) this.#leased.add(progress);
     this.#addProgress(topic, progress);
   }
 
@@ -357,6 +371,9 @@ export class TopicTable {
   }
 
   #forgetGroup(group: string, topic: TopicState): void {
+    for (const progress of topic.groups.get(group) ?? [])
+      if (progress !== undefined) this.#leased.delete(progress);
+    topic.groups.delete(group);
     const topics = this.#groups.get(group);
     this.groupRows -= topics?.get(topic) ?? 0;
     this.onRemoved(topic.config.name, group);

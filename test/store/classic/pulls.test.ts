@@ -135,12 +135,6 @@ test('a parked pull ends at its timeout, when it is cancelled, and when the lead
   );
 });
 
-test('the number of parked pulls is limited', async (t) => {
-  await using world = await classicWorld();
-  for (let i = 0; i < classicLimits.parkedPulls; i++) pulling(world, parked)(() => undefined);
-  t.like(world.issue(pulling(world, parked)).outcomes, [{ code: 'OVERLOADED' }]);
-});
-
 test('a pull outside the queue is moved without skipping the backlog', async (t) => {
   await using world = await classicWorld();
   await fill(world, 0, 'abcde');

@@ -20,15 +20,20 @@ export class ClassicActivity {
   }
 
   isActive(topic: TopicState, group: string): boolean {
+    return this.remainingMs(topic, group) > 0;
+  }
+
+  /** Returns how much longer the classic consumers count as running without another request. */
+  remainingMs(topic: TopicState, group: string): number {
     const progress = topic.groups.get(group);
-    if (progress === undefined) return false;
+    if (progress === undefined) return 0;
     let lastMs = this.#lastMs.get(progress);
     if (lastMs === undefined) {
       // A new leader assumes that classic consumers are running if they were the last to consume.
       const isClassic = progress.some((queue) => queue !== undefined && queue.mode !== 'leases');
       this.#lastMs.set(progress, (lastMs = isClassic ? this.#sinceMs : -Infinity));
     }
-    return lastMs !== -Infinity && this.#clock() - lastMs < classicLimits.activeMs;
+    return lastMs === -Infinity ? 0 : Math.max(0, lastMs + classicLimits.activeMs - this.#clock());
   }
 
   /** Like `isActive`, but without a new leader's assumption that classic consumers are running. */

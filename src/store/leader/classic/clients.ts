@@ -102,6 +102,7 @@ export class ClientProcessor {
     )
       return;
     for (const topic of state.topics.topicsOf(group)) classicActivity.end(topic, group);
+    this.#context.wakeups.wakeGroup(group);
   }
 
   list(query: ClientQuery, reply: Reply<readonly ClassicClient[]>): void {

@@ -208,7 +208,10 @@ export class OffsetProcessor {
     const command = setOffset(topic, { group, queueId, offset: progress.next }, 'unfence');
     const isCurrent = (): boolean =>
       mayWriteProgress(this.#context, command.topic, group) && topic.progress(group, queueId) === progress;
-    const end = (): void => void this.#unfencing.delete(progress);
+    const end = (): void => {
+      this.#unfencing.delete(progress);
+      this.#context.wakeups.wakeConsumers(progress.ref);
+    };
     this.#unfencing.add(progress);
     const work = classicWork({
       count: 1,

@@ -1,6 +1,6 @@
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
-import { classicLimits, type PullRequest, type PullResult } from '../../../model/classic/queues.ts';
+import type { PullRequest, PullResult } from '../../../model/classic/queues.ts';
 import { FilterCache } from '../../../model/filter/filter-cache.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
@@ -8,44 +8,27 @@ import { QueueScan } from '../../queues/queue-scan.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
-import { noTopic } from '../refusals.ts';
+import { noTopic, notLeader } from '../refusals.ts';
 import { growthAhead } from '../waiting-receives/growth-ahead.ts';
 import type { OffsetProcessor } from './offsets.ts';
 import { classicRefusal } from './write-commands.ts';
-import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
-
-/** How often parked pulls are checked for timeouts, resets, resumed consumer groups, ordering barriers and deleted topics. */
-const sweepMs = 250;
-
-interface Pull extends ParkedRequest {
-  readonly key: AwaitedQueue;
-  readonly request: PullRequest;
-  readonly reply: Reply<PullResult>;
-}
-
-/** A queue on which pulls are parked. */
-interface AwaitedQueue {
-  /** The queue's end offset when its pulls were last woken. */
-  end: number;
-}
+import type { ByUser } from '../../../model/quotas.ts';
+import { barrierRecheckMs } from '../waiting-receives/passed-barriers.ts';
+import { PullTable, type Pull, type PullGroup } from './pull-table.ts';
 
 /** Serves the pulls of classic consumers. A pull reads one queue by offset and changes no state. */
 export class PullProcessor {
   readonly #context: LeaderContext;
   readonly #offsets: OffsetProcessor;
   readonly #filters = new FilterCache();
-  readonly #parked: ParkedRequests<Pull>;
-  /** The awaited queues by topic name and queue. The key is the name, because a retry topic is pulled before it exists. */
-  readonly #awaited = new Map<string, Map<number, AwaitedQueue>>();
-  #sweepAtMs = 0;
+  readonly #parked: PullTable;
 
   constructor(context: LeaderContext, offsets: OffsetProcessor) {
     this.#context = context;
     this.#offsets = offsets;
-    this.#parked = new ParkedRequests({
-      clock: context.clock,
-      limit: classicLimits.parkedPulls,
-      onFull: () => context.refusals.count('polls'),
+    this.#parked = new PullTable(context, {
+      serve: (group) => this.#review(group),
+      timeOut: (pull) => this.#end(pull),
     });
   }
 
@@ -55,62 +38,71 @@ export class PullProcessor {
   }
 
   /** Starts a pull, and returns a function that cancels it. The gateway must have validated the filter. */
-  pull(request: PullRequest, reply: Reply<PullResult>): (() => void) | void {
+  pull(request: ByUser<PullRequest>, reply: Reply<PullResult>): (() => void) | void {
     const refusal = classicRefusal(this.#context);
     if (refusal !== undefined) return reply(refusal);
     this.#offsets.notePull(request);
     this.#context.state.topics.get(request.topic)?.notePoll(request.pollMs);
     if (request.pollMs === 0 || !this.#mustWait(request)) return this.#serve({ request, reply });
-    const queues = this.#awaited.get(request.topic) ?? new Map<number, AwaitedQueue>();
-    const key = queues.get(request.queue) ?? { end: -1 };
-    const pull = { key, request, untilMs: this.#context.clock() + request.pollMs, reply };
-    if (!this.#parked.park(pull)) return undefined;
-    this.#awaited.set(request.topic, queues.set(request.queue, key));
+    const pull = this.#parked.park(request, reply);
+    if (pull === undefined) return undefined;
+    this.#watchBarriers(pull);
     return () => {
-      if (this.#unpark(pull)) reply(refused('CLOSED', 'the pull was cancelled'));
+      if (this.#parked.remove(pull)) reply(refused('CLOSED', 'the pull was cancelled'));
     };
   }
 
   /** Serves the pulls for which the topic has new messages. */
   wake(topic: TopicState): void {
-    for (const [queue, awaited] of this.#awaited.get(topic.config.name) ?? []) {
+    for (const [queue, awaited] of this.#parked.queuesOf(topic.config.name)) {
       const end = topic.maxOffset(topic.firstQueue + queue);
       if (end === awaited.end) continue;
       awaited.end = end;
-      for (const pull of this.#parked.of(awaited))
-        if (!this.#mustWait(pull.request) && this.#unpark(pull)) this.#serve(pull);
+      this.#review(awaited);
     }
   }
 
-  tick(): void {
-    const nowMs = this.#context.clock();
-    if (nowMs < this.#sweepAtMs) return;
-    this.#sweepAtMs = nowMs + sweepMs;
-    for (const pull of this.#parked.due(({ request }) => !this.#mustWait(request)))
-      if (this.#unpark(pull)) this.#serve(pull);
-  }
-
   resign(): void {
-    this.#parked.resign();
+    for (const pull of this.#parked.all()) if (this.#parked.remove(pull)) pull.reply(notLeader);
   }
 
-  #unpark(pull: Pull): boolean {
-    if (!this.#parked.remove(pull)) return false;
-    const { topic, queue } = pull.request;
-    const queues = this.#awaited.get(topic);
-    if (this.#parked.of(pull.key).size === 0) queues?.delete(queue);
-    if (queues?.size === 0) this.#awaited.delete(topic);
-    return true;
+  /** Serves the pulls that need not wait any longer, and returns whether there were any. */
+  #review({ pulls }: Pick<PullGroup, 'pulls'>): boolean {
+    let hasServed = false;
+    for (const pull of pulls) {
+      if (this.#mustWait(pull.request)) this.#watchBarriers(pull);
+      else {
+        this.#end(pull);
+        hasServed = true;
+      }
+    }
+    return hasServed;
+  }
+
+  /** The leader keeps querying a queue's former owner only while a pull keeps asking for the messages behind the barrier. */
+  #watchBarriers({ request, group }: Pull): void {
+    const topic = this.#context.state.topics.get(request.topic);
+    if (
+      topic?.barriers.isEmpty === false &&
+      request.offset < topic.maxOffset(topic.firstQueue + request.queue)
+    )
+      group.waiter.wakeAt(this.#context.clock() + barrierRecheckMs);
+  }
+
+  #end(pull: Pull): void {
+    if (this.#parked.remove(pull)) this.#serve(pull);
   }
 
   #mustWait(request: PullRequest): boolean {
     const topic = this.#context.state.topics.get(request.topic);
     if (topic === undefined) return groupOfRetries(request.topic) !== undefined;
-    return request.offset >= this.#end(topic, request) && this.#earlyOutcome(topic, request) === undefined;
+    return (
+      request.offset >= this.#openEnd(topic, request) && this.#earlyOutcome(topic, request) === undefined
+    );
   }
 
   /** Returns the offset below which the consumer may read. Ordering barriers apply only to consumer groups that store offsets. */
-  #end(topic: TopicState, { group, broadcastGroup, queue }: PullRequest): number {
+  #openEnd(topic: TopicState, { group, broadcastGroup, queue }: PullRequest): number {
     if (this.#context.state.groups.isPaused(broadcastGroup ?? group)) return 0;
     const queueId = topic.firstQueue + queue;
     if (!topic.groups.has(group)) return topic.maxOffset(queueId);
@@ -159,7 +151,7 @@ export class PullProcessor {
         reply,
         () => this.#earlyOutcome(topic, request) ?? done(this.#empty(topic, request)),
       );
-    } else if (request.offset >= this.#end(topic, request)) reply(done(this.#empty(topic, request)));
+    } else if (request.offset >= this.#openEnd(topic, request)) reply(done(this.#empty(topic, request)));
     else void this.#read(topic, request).then(reply);
   }
 
@@ -169,7 +161,7 @@ export class PullProcessor {
     try {
       const { matcher } = this.#filters.get(request.filter);
       const result = await new QueueScan(this.#context, topic, request, matcher).run(
-        this.#end(topic, request),
+        this.#openEnd(topic, request),
       );
       const { records } = result;
       const bytes = records.reduce((sum, { record }) => sum + record.length, 0);

@@ -54,6 +54,7 @@ export class ExhaustedLeases {
       // Force a new scan for expired leases, because other messages that are out of attempts may have been skipped during this
       // move.
       progress.nextExpiryMs = 0;
+      this.#context.wakeups.wakeConsumers(progress.ref);
     });
   }
 

@@ -151,14 +151,16 @@ export class ClientLiveness {
     return Math.max(untilMs, this.#graceStartMs + hostedAliveMs) > nowMs;
   }
 
-  /** Forgets the clients that have been inactive for so long that their auto-renewed leases have expired. */
-  prune(nowMs: number): void {
-    for (const [clientId, { untilMs, goodbyeMs, disconnected }] of this.#clients) {
-      if (nowMs <= Math.max(untilMs, goodbyeMs) + 2 * clientAliveMs) continue;
-      if (disconnected !== undefined && nowMs <= disconnected.atMs + disconnectedKeptMs) continue;
-      this.#clients.delete(clientId);
-      this.#usage.add(userOf(clientId), -1);
-    }
+  ids(): Iterable<string> {
+    return this.#clients.keys();
+  }
+
+  /** Forgets the client if it has been inactive for so long that its auto-renewed leases have expired. */
+  prune(clientId: string, nowMs: number): void {
+    const { untilMs, goodbyeMs, disconnected } = this.#clients.get(clientId) ?? unknownClient;
+    if (nowMs <= Math.max(untilMs, goodbyeMs) + 2 * clientAliveMs) return;
+    if (disconnected !== undefined && nowMs <= disconnected.atMs + disconnectedKeptMs) return;
+    if (this.#clients.delete(clientId)) this.#usage.add(userOf(clientId), -1);
   }
 
   /** Returns when the lease expires. For an auto-renewed lease, the result depends on when its client was last active. */

@@ -7,8 +7,9 @@ import { addRecord, fixedWork } from '../command-work.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
 import type { ClientLiveness } from './clients.ts';
 import type { DraftBuilder, WorkQueue } from '../work-queue.ts';
-import { holdingsOf, messagesOf, processOf, type Holding } from './held-messages.ts';
+import { messagesOf, processOf, type Holding } from './held-messages.ts';
 import { afterCrash, levelOf, suspicion, usedAttempts } from './suspicion.ts';
+import type { LeaseHolders } from './lease-holders.ts';
 
 /*
  * Crashed consumers (S98). The leader cannot know which message killed a consumer, so it suspects every message that the consumer's
@@ -23,6 +24,7 @@ import { afterCrash, levelOf, suspicion, usedAttempts } from './suspicion.ts';
 interface Parts {
   readonly state: ReplicatedState;
   readonly clients: ClientLiveness;
+  readonly leaseHolders: LeaseHolders;
   readonly workQueue: WorkQueue;
   readonly clock: () => number;
   readonly format: () => number;
@@ -64,7 +66,7 @@ export class Crashes {
   record(witness: Lease): void {
     if (!this.#mayRecord(witness)) return;
     const { state, clients, clock } = this.#parts;
-    const found = holdingsOf(state, processOf(witness.clientId));
+    const found = this.#parts.leaseHolders.holdingsOf(processOf(witness.clientId));
     // A client id can outlive a crash, so a lease with a record still counts until it expires.
     const counts = (lease: Lease): boolean => this.#mayRecord(lease) || clients.leaseEnd(lease) > clock();
     const held = messagesOf(found.flatMap(({ runs }) => runs).filter(({ lease }) => counts(lease)));

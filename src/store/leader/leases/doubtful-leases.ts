@@ -5,6 +5,7 @@ import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
 import type { LeaderContext } from '../context.ts';
+import { Sweep } from '../scheduling/sweep.ts';
 
 /**
  * The minimum interval between scans for leases whose receive responses may have been lost. It limits the cost of scanning when
@@ -32,7 +33,8 @@ export class DoubtfulLeases {
    */
   constructor(context: LeaderContext, fromMs: number) {
     this.#context = context;
-    this.#scan(({ leasedAtMs }) => leasedAtMs >= fromMs);
+    const { topics, generation: newest } = context.state;
+    this.#scan(topics.leased, ({ leasedAtMs, generation }) => leasedAtMs >= fromMs && generation <= newest);
   }
 
   responsesLost(clientIds: Iterable<string>, withinMs: number): void {
@@ -45,7 +47,9 @@ export class DoubtfulLeases {
 
   /** A relocation can lose a give-back or a doubt of the source, so the fronts must confirm the leases that they hold. */
   adopt(topic: TopicState): void {
-    this.#scan(({ clientId }) => confirmsLeases(clientId), [topic]);
+    for (const byQueue of topic.groups.values())
+      for (const progress of byQueue)
+        if (progress !== undefined) this.#find(progress, ({ clientId }) => confirmsLeases(clientId));
   }
 
   tick(): void {
@@ -54,21 +58,17 @@ export class DoubtfulLeases {
       this.#scannedMs = nowMs;
       const doubts = this.#doubts;
       this.#doubts = new Map();
-      this.#scan(({ clientId, leasedAtMs }) => {
+      this.#scan(this.#context.leaseHolders.queuesOf(doubts.keys()), ({ clientId, leasedAtMs }) => {
         const doubt = doubts.get(clientId);
         return doubt !== undefined && doubt.fromMs <= leasedAtMs && leasedAtMs <= doubt.toMs;
       });
     }
-    for (const command of this.#unlogged.splice(0)) this.#log(command);
+    if (this.#unlogged.length > 0)
+      new Sweep(this.#context.slicing).start(this.#unlogged.splice(0), (command) => this.#log(command));
   }
 
-  #scan(
-    isDoubtful: (lease: Lease) => boolean,
-    topics: Iterable<TopicState> = this.#context.state.topics.all(),
-  ): void {
-    for (const topic of topics)
-      for (const byQueue of topic.groups.values())
-        for (const progress of byQueue) if (progress !== undefined) this.#find(progress, isDoubtful);
+  #scan(queues: Iterable<QueueProgress>, isDoubtful: (lease: Lease) => boolean): void {
+    new Sweep(this.#context.slicing).start(queues, (progress) => this.#find(progress, isDoubtful));
   }
 
   #find({ ref, leases }: QueueProgress, isDoubtful: (lease: Lease) => boolean): void {

@@ -43,12 +43,3 @@ export function findExpiredLeases(context: LeaderContext, { topic, progress, max
   progress.nextExpiryMs = earliest;
   return offsets;
 }
-
-/** Clears each queue's cached time of the next lease expiry, because that time depends on which clients are connected. */
-export function forgetExpiries({ state }: LeaderContext): void {
-  for (const topic of state.topics.all()) {
-    for (const byQueue of topic.groups.values()) {
-      for (const progress of byQueue) if (progress !== undefined) progress.nextExpiryMs = 0;
-    }
-  }
-}

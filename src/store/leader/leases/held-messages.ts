@@ -3,7 +3,6 @@ import { groupBy } from '../../../model/group-by.ts';
 import { isHosted } from '../../consumers/lease-limits.ts';
 import { isHeld, runsOf, type LeaseRun } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
-import type { ReplicatedState } from '../../state.ts';
 import type { TopicState } from '../../topics/topics.ts';
 
 /** The messages that one process holds in one queue. */
@@ -36,19 +35,6 @@ export function runsHeldBy(process: string, progress: QueueProgress): Holding['r
     indexes.set(progress, index);
   }
   return index.runs.get(process) ?? [];
-}
-
-/** Finds a process's messages in all topics and consumer groups. */
-export function holdingsOf({ topics }: ReplicatedState, process: string): Holding[] {
-  const holdings: Holding[] = [];
-  for (const topic of topics.all())
-    for (const byQueue of topic.groups.values())
-      for (const progress of byQueue) {
-        if (progress === undefined || progress.leased === 0) continue;
-        const runs = runsHeldBy(process, progress);
-        if (runs.length > 0) holdings.push({ topic, progress, runs });
-      }
-  return holdings;
 }
 
 export function messagesOf(runs: Holding['runs']): number {

@@ -4,6 +4,7 @@ import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
 import type { LeaderContext } from '../context.ts';
+import { Sweep } from '../scheduling/sweep.ts';
 
 const checkIntervalMs = 5000;
 const entriesMax = 1000;
@@ -18,20 +19,27 @@ const entriesMax = 1000;
  */
 export class LeasesBelowFloor {
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   #scannedMs = 0;
   #scannedFloor = 0;
 
   constructor(context: LeaderContext) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
   }
 
   tick(): void {
+    if (this.#sweep.isRunning) return;
     const nowMs = this.#context.clock();
     const { position } = this.#context.state.floor;
     if (position === this.#scannedFloor && nowMs - this.#scannedMs < checkIntervalMs) return;
     this.#scannedFloor = position;
     this.#scannedMs = nowMs;
-    for (const topic of this.#context.state.topics.all()) this.scan(topic);
+    const { topics } = this.#context.state;
+    this.#sweep.start(topics.leased, (progress) => {
+      const topic = topics.get(progress.ref.topic);
+      if (topic !== undefined) this.#end(topic, progress);
+    });
   }
 
   scan(topic: TopicState): void {

@@ -15,10 +15,11 @@ import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped } from './leases-ahead.ts';
 import type { Picked } from './picked.ts';
 import type { SuspectIsolation } from './suspect-isolation.ts';
-import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
+import type { Poll, PollQueue } from './waiting-receives.ts';
 import type { ReceiveJobs } from './receive-jobs.ts';
 import { hasJmsGroup } from '../../../model/message/jms-group.ts';
 import { isVisibleTo } from '../../../model/message/recipient.ts';
+import type { PollTable } from './poll-table.ts';
 
 /** The space in a log entry that is reserved for the lease commands of one receive. */
 const leaseRoomBytes = 32 << 10;
@@ -75,7 +76,7 @@ export class ArrivalLeases {
       for (const queue of queues) {
         for (const poll of queue.polls) {
           if (!isIdle(poll) || queue.attempts.has(poll.request.attemptId)) continue;
-          if (this.#isolation.withholds(poll.request)) continue;
+          if (this.#isolation.withholds(queue, poll.request)) continue;
           if (roomBytes < (works.length + 1) * leaseRoomBytes) return works;
           const found = this.#pick(queue, poll, records);
           if (found.length === 0) break;
@@ -119,13 +120,13 @@ export class ArrivalLeases {
     return this.#table
       .of(topic)
       .filter(
-        ({ group, polls, beginning, hasOutdatedFilters }) =>
-          !beginning &&
-          !hasOutdatedFilters &&
-          topic.groups.has(group) &&
-          !isWithheld(this.#context, topic, group) &&
-          growthAhead(topic, group) === undefined &&
-          [...polls].some(isIdle),
+        (queue) =>
+          !queue.beginning &&
+          !queue.hasOutdatedFilters &&
+          topic.groups.has(queue.group) &&
+          !isWithheld(this.#context, queue) &&
+          growthAhead(topic, queue.group) === undefined &&
+          hasIdle(queue),
       );
   }
 
@@ -168,6 +169,11 @@ export class ArrivalLeases {
 /** A later pick from the queue delivers grouped messages, unpacks packs, and skips the redriven messages of other consumer groups. */
 function mayLease(record: Buffer, { runBytes, group }: Poll['request']): boolean {
   return isPack(record) ? runBytes !== undefined : !hasJmsGroup(record, 0) && isVisibleTo(record, group);
+}
+
+function hasIdle({ polls }: PollQueue): boolean {
+  for (const poll of polls) if (isIdle(poll)) return true;
+  return false;
 }
 
 function isIdle({ active, filter, retryQueues }: Poll): boolean {

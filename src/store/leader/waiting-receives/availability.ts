@@ -21,11 +21,13 @@ export const nothing: PeekResult = { has: 'nothing', queueId: 0 };
 
 /** Whether the consumer group's receives must wait, because the group is paused or its classic consumers are running. */
 export function isWithheld(
-  { state, classicActivity }: LeaderContext,
-  topic: TopicState,
-  group: string,
+  { state, classicActivity, clock }: LeaderContext,
+  { topic, group, waiter }: PollQueue,
 ): boolean {
-  return state.groups.isPaused(group) || classicActivity.isActive(topic, group);
+  if (state.groups.isPaused(group)) return true;
+  const classicMs = classicActivity.remainingMs(topic, group);
+  if (classicMs > 0) waiter.wakeAt(clock() + classicMs);
+  return classicMs > 0;
 }
 
 interface Ready {
@@ -66,7 +68,7 @@ export class Availability {
   #find(queue: PollQueue, sticky: ReceiveRequest | undefined): Ready {
     const ready = { open: new Set<number>(), full: new Set<number>(), isDrained: sticky !== undefined };
     const { topic, group } = queue;
-    if (isWithheld(this.#context, topic, group)) return ready;
+    if (isWithheld(this.#context, queue)) return ready;
     const growth = growthAhead(topic, group);
     for (let i = 0; i < topic.queueIds.length; i++) {
       const queueId = queueInTurn(queue, i);
@@ -104,7 +106,7 @@ export class Availability {
     if (hasNew && at.leased < limits.maxLeasesPerQueue) return 'open';
     const hasOld =
       progress !== undefined &&
-      (this.#groups.planOf(topic, progress)?.hasMessagesFor(clientId) ??
+      (this.#groups.planOf(queue, progress)?.hasMessagesFor(clientId) ??
         this.#picker.hasExpiredLease(topic, progress));
     if (hasOld) return 'open';
     return hasNew ? 'full' : 'nothing';
@@ -157,12 +159,12 @@ function unreadableAt(
 /** Returns the response to a receive that has timed out. A queue whose next message is unreadable must not appear empty (S30). */
 export function withoutMessages(
   context: LeaderContext,
-  { topic, group }: PollQueue,
+  queue: PollQueue,
   { request }: Poll,
 ): Outcome<readonly Delivery[]> {
+  const { topic, group } = queue;
   // A front repeats a refused drain, so its client would wait until the message can be read.
-  if (context.unreadable.isEmpty || request.isDrain === true || isWithheld(context, topic, group))
-    return done([]);
+  if (context.unreadable.isEmpty || request.isDrain === true || isWithheld(context, queue)) return done([]);
   for (const queueId of topic.queueIds) {
     const range = unreadableAt(context, topic, queueId, topic.progress(group, queueId)?.next ?? 0);
     if (range !== undefined) return unreadable(topic.config.name, range.error);
@@ -222,7 +224,10 @@ export function isStuck(
 ): boolean {
   if (poll.retryQueues.length > 0 || ready.full.size === 0) return false;
   const { runBytes, pollMs } = poll.request;
-  if (runBytes !== undefined && pollMs > ackWaitMs && nowMs < poll.deadlineMs - pollMs + ackWaitMs)
+  const untilMs = poll.deadlineMs - pollMs + ackWaitMs;
+  if (runBytes !== undefined && pollMs > ackWaitMs && nowMs < untilMs) {
+    queue.waiter.wakeAt(untilMs);
     return false;
+  }
   return queue.isQuiescent && ready.open.size === 0;
 }

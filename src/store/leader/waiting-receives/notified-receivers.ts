@@ -22,6 +22,11 @@ export class NotifiedReceivers {
   #count = 0;
   #untilMs = 0;
 
+  /** When the leader stops expecting the notified consumers. */
+  get untilMs(): number {
+    return this.#untilMs;
+  }
+
   /**
    * Returns how many more peeking consumers may be notified, given the number of queues that have messages. At most one consumer
    * is notified per queue, because additional consumers would find no messages.

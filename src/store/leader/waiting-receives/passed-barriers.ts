@@ -46,9 +46,10 @@ interface BarrierReports {
 const recheckMs = 10_000;
 /**
  * If a consumer group has not requested messages for this long, the leader stops polling former owners for the consumer group's
- * progress. A waiting receive counts as a new request on every tick.
+ * progress. A waiting receive counts as a new request every `barrierRecheckMs`.
  */
 const stillWantedMs = 1000;
+export const barrierRecheckMs = 250;
 
 /**
  * Tracks which ordering barriers each consumer group has passed. A consumer group passes the barrier of a moved FIFO queue when

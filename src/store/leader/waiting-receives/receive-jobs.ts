@@ -10,11 +10,12 @@ import { LeaseWork, type LeaseEnd } from './lease-work.ts';
 import type { Picked, Selected } from './picked.ts';
 import type { Picker, Source } from './picker.ts';
 import type { SuspectIsolation } from './suspect-isolation.ts';
-import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
+import type { Poll, PollQueue } from './waiting-receives.ts';
 import { unreadable } from '../refusals.ts';
 import type { Traffic } from '../../../metrics/traffic.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import type { MessageGroups } from './message-groups/message-groups.ts';
+import type { PollTable } from './poll-table.ts';
 
 /** The maximum number of queues that the leader searches for messages to fill one receive response. */
 const visitsMax = 32;
@@ -93,6 +94,7 @@ export class ReceiveJobs {
   #activate(job: Job): void {
     const { queue, poll } = job;
     poll.active = true;
+    queue.steps += 1;
     const { attemptId } = poll.request;
     if (attemptId !== '' && this.#keepsOrder(job)) queue.attempts.add(attemptId);
   }
@@ -186,7 +188,7 @@ export class ReceiveJobs {
     const take = async (queueId: number): Promise<void> => {
       const picked = await this.#parts.picker.pick(poll, this.#sourceOf(job, queueId, allowance));
       if (hasEffect(picked)) found.push(picked);
-      else if (held.delete(queueId)) queue.busy.delete(queueId);
+      else if (held.delete(queueId)) unlock(queue, queueId);
     };
     for (const queueId of held) await take(queueId);
     // Do not fill the batch from lower priorities, because a message with a higher priority may arrive before the next receive.
@@ -233,7 +235,7 @@ export class ReceiveJobs {
    */
   #giveBackBlocked({ queue, poll: { request } }: Job, picked: Picked): Picked {
     const { queueId, progress, grouping } = picked;
-    const plan = grouping && this.#parts.groups.planOf(queue.topic, progress);
+    const plan = grouping && this.#parts.groups.planOf(queue, progress);
     if (plan === undefined) return picked;
     const picks = picked.picks.filter(({ offset, attempt, record }) => {
       const lease = progress?.leases.get(offset);
@@ -303,8 +305,13 @@ function markInFlight(job: Job, found: readonly Picked[]): void {
     queue.ahead.add(picked);
     const mayFollow = picked.progress !== undefined && picked.picks.length > 0 && !inOrder(queue);
     if (mayFollow && picked.grouping === undefined && held.delete(picked.queueId))
-      queue.busy.delete(picked.queueId);
+      unlock(queue, picked.queueId);
   }
+}
+
+function unlock({ busy, waiter }: PollQueue, queueId: number): void {
+  busy.delete(queueId);
+  waiter.wake();
 }
 
 function release({ queue, poll, held, found }: Job): void {
@@ -314,6 +321,7 @@ function release({ queue, poll, held, found }: Job): void {
   poll.active = false;
   poll.retryQueues = [];
   queue.attempts.delete(poll.request.attemptId);
+  queue.waiter.wake();
 }
 
 function inOrder({ topic }: PollQueue): boolean {

@@ -24,7 +24,7 @@ import {
 } from './availability.ts';
 import type { Peek } from './notified-receivers.ts';
 import { Picker } from './picker.ts';
-import { hasMemberFilter, isDraining, Poll, PollTable, type PollQueue } from './waiting-receives.ts';
+import { hasMemberFilter, isDraining, Poll, type Parked, type PollQueue } from './waiting-receives.ts';
 import { admittedBegin } from './begin-work.ts';
 import { ReceiveJobs } from './receive-jobs.ts';
 import { SuspectIsolation } from './suspect-isolation.ts';
@@ -35,10 +35,13 @@ import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { newGroupRefusal } from '../quota-admission.ts';
 import { userOf } from '../../../model/client-key.ts';
 import { MessageGroups } from './message-groups/message-groups.ts';
-import { forgetExpiries } from '../leases/expired-leases.ts';
 import { FilterRegistry } from './filters/filter-registry.ts';
+import { PollTable } from './poll-table.ts';
+import { wakeTimeOf } from './wake-time.ts';
+import { Sweep } from '../scheduling/sweep.ts';
 
-const idleMs = 60_000;
+/** How often the leader forgets inactive clients. */
+const pruneMs = 60_000;
 /** How long a draining request may wait for locked queues or for a selector's search. */
 const drainMaxMs = 10_000;
 
@@ -56,13 +59,21 @@ interface Admitted {
   readonly deadlineMs: number;
 }
 
+/** The waiting requests that a pump considers. */
+interface Candidates {
+  readonly polls: Iterable<Poll>;
+  readonly peeks: Iterable<Peek>;
+}
+
 /** Handles receive requests. Each request waits until messages are available or its deadline passes. */
 export class ReceiveProcessor {
   readonly groupFilters: FilterRegistry;
   readonly #context: LeaderContext;
   readonly #groups: MessageGroups;
   readonly #picker: Picker;
-  readonly #table = new PollTable();
+  readonly #table: PollTable;
+  /** The queues whose clients may use different filters. */
+  readonly #conflicts = new Set<PollQueue>();
   readonly #filters = new FilterCache();
   readonly #jobs: ReceiveJobs;
   readonly #availability: Availability;
@@ -80,9 +91,12 @@ export class ReceiveProcessor {
     const groups = (this.#groups = new MessageGroups(context));
     this.#picker = new Picker(context, groups);
     this.groupFilters = new FilterRegistry(context, soon);
-    const table = this.#table;
+    const table = (this.#table = new PollTable(context, {
+      serve: (queue) => this.#onWake(queue),
+      timeOut: (parked) => this.#timeOut(parked),
+    }));
     const isolation = (this.#isolation = new SuspectIsolation(context, table));
-    context.crashes.isPolling = (clientId) => table.isPolling(clientId);
+    context.crashes.isPolling = (clientId) => table.byClient.ofClient(clientId).size > 0;
     const pump = (queue: PollQueue): void => this.pump(queue);
     this.#jobs = new ReceiveJobs(context, { table, picker: this.#picker, groups, isolation, giveBack, pump });
     this.#availability = new Availability(context, this.#picker, groups);
@@ -96,7 +110,6 @@ export class ReceiveProcessor {
     });
     const arrivals = new ArrivalLeases(context, { table, jobs: this.#jobs, isolation });
     context.workQueue.onClosing = (draft, roomBytes) => arrivals.join(draft, roomBytes);
-    forgetExpiries(this.#context);
   }
 
   /** The number of waiting receives and peeks. */
@@ -112,9 +125,9 @@ export class ReceiveProcessor {
     poll.retryQueues = this.#findRetryQueues(request, queue.topic);
     queue.notified.arrived();
     this.#table.add(queue, poll);
-    for (const stale of this.#groups.staleReceives(queue, request))
+    for (const stale of this.#groups.staleReceives(this.#table, queue, request))
       this.#table.finish(queue, stale, done([]));
-    this.pump(queue);
+    this.#pumpNew(queue, { polls: [poll], peeks: queue.peeks });
     if (request.pollMs <= 0 && !isDraining(request) && !poll.active && !queue.beginning)
       this.#jobs.timeOut(queue, poll);
     return () => {
@@ -135,7 +148,7 @@ export class ReceiveProcessor {
     else if (request.pollMs <= 0 && hasBegun && !isDraining(request))
       reply(
         done(
-          this.#isolation.withholds(request)
+          this.#isolation.withholds(queue, request)
             ? nothing
             : findingOf(topic, this.#availability.of(queue)(request).open),
         ),
@@ -148,8 +161,8 @@ export class ReceiveProcessor {
         deadlineMs,
         reply,
       };
-      this.#table.addPeek(queue, peek);
-      this.pump(queue);
+      this.#table.add(queue, peek);
+      this.#pumpNew(queue, { polls: [], peeks: [peek] });
       return () => this.#table.endPeek(queue, peek, done(nothing));
     }
     return () => undefined;
@@ -158,13 +171,15 @@ export class ReceiveProcessor {
   /** Ends long polls early. A draining request is spared, because it reuses the attempt id of the long poll before it. */
   endReceives({ topic: name, group, attemptIds }: EndReceivesRequest, reply: Reply<null>): void {
     const topic = this.#context.state.topics.get(name);
-    if (topic !== undefined) {
-      const queue = this.#table.get(topic, group);
-      for (const waiting of [...queue.polls, ...queue.peeks])
-        if (!isDraining(waiting.request) && attemptIds.includes(waiting.request.attemptId))
-          waiting.deadlineMs = 0;
-      this.#endLate(queue);
+    const queue = topic && this.#table.find(topic, group);
+    const ended = [...(queue?.parked.values() ?? [])].filter(
+      ({ waiting: { request } }) => !isDraining(request) && attemptIds.includes(request.attemptId),
+    );
+    for (const parked of ended) {
+      parked.waiting.deadlineMs = 0;
+      this.#table.schedule(parked);
     }
+    for (const parked of ended) this.#timeOut(parked);
     reply(done(null));
   }
 
@@ -223,12 +238,9 @@ export class ReceiveProcessor {
       return refused('TOPIC_FORBIDDEN', `topic ${name} is not readable; its permission is ${permission}`);
     }
     if (request.group === '') return refused('INVALID_ARGUMENT', 'the request must specify a consumer group');
-    if (this.#table.hasRoom({ topic, group: request.group }, this.#context.limits.maxParkedPolls))
-      return newGroupRefusal(this.#context, topic, request.group, userOf(request.clientId));
-    this.#context.refusals.count('polls');
-    return refused(
-      'OVERLOADED',
-      `consumer group ${request.group} has too many waiting receives; retry later`,
+    return (
+      this.#table.refusal(request) ??
+      newGroupRefusal(this.#context, topic, request.group, userOf(request.clientId))
     );
   }
 
@@ -241,9 +253,11 @@ export class ReceiveProcessor {
     }
   }
 
-  #noteFilter({ topic, group, subscriptions }: PollQueue, side: SubscriptionSide): void {
+  #noteFilter(queue: PollQueue, side: SubscriptionSide): void {
+    const { topic, group, subscriptions } = queue;
     const isAlive = this.#isAlive();
     if (!subscriptions.recordActivity(side, isAlive)) return;
+    this.#conflicts.add(queue);
     this.#context.host.onConflict({ topic: topic.config.name, group, sides: subscriptions.sides(isAlive) });
   }
 
@@ -271,7 +285,13 @@ export class ReceiveProcessor {
   /** The (consumer group, topic) pairs whose clients currently use different filters. */
   get conflicts(): readonly PollQueue[] {
     const isAlive = this.#isAlive();
-    return this.#table.all().filter(({ subscriptions }) => subscriptions.sides(isAlive).length > 1);
+    return [...this.#conflicts].filter(
+      (queue) => this.#isCurrent(queue) && queue.subscriptions.sides(isAlive).length > 1,
+    );
+  }
+
+  #isCurrent(queue: PollQueue): boolean {
+    return this.#table.find(queue.topic, queue.group) === queue;
   }
 
   /** Returns the queues with messages that are still leased under the request's attempt id. Only a retry has such queues. */
@@ -371,6 +391,30 @@ export class ReceiveProcessor {
 
   /** Serves the waiting receives and peeks of one consumer group and topic, as far as possible. */
   pump(queue: PollQueue): void {
+    if (!queue.isAwaited) return;
+    // A busy queue is pumped many times per tick, so the next tick calculates its wake-up time.
+    queue.waiter.wake();
+    this.#serve(queue, queue);
+  }
+
+  /** Serves a new request. Unless a wake-up is due, the requests that were already waiting still have nothing to get. */
+  #pumpNew(queue: PollQueue, candidates: Candidates): void {
+    if (queue.waiter.timer.atMs <= this.#context.clock()) this.pump(queue);
+    else this.#onWake(queue, candidates);
+  }
+
+  /** Serves requests, schedules the next wake-up, and returns whether there was anything to do. */
+  #onWake(queue: PollQueue, candidates: Candidates = queue): boolean {
+    const { steps, beginning } = queue;
+    const nowMs = this.#context.clock();
+    this.#serve(queue, candidates);
+    queue.waiter.wakeAt(wakeTimeOf(this.#context, queue, nowMs));
+    return queue.steps !== steps || queue.beginning !== beginning;
+  }
+
+  #serve(queue: PollQueue, { polls, peeks }: Candidates): void {
+    if (queue.detectSpread(this.#context.clock))
+      for (const parked of queue.parked.values()) this.#table.schedule(parked);
     if (!queue.isAwaited || queue.beginning) return;
     if (queue.topic.deleted) {
       this.#endAll(queue, noTopic(queue.topic.config.name), (poll) => !poll.active);
@@ -380,18 +424,15 @@ export class ReceiveProcessor {
     this.#isolation.review(queue);
     if (!this.#applyFilters(queue)) return;
     const readyFor = this.#availability.of(queue);
-    this.#startJobs(queue, readyFor);
-    this.#notifyReceivers(queue, readyFor);
+    this.#startJobs(queue, polls, readyFor);
+    this.#notifyReceivers(queue, peeks, readyFor);
     if (queue.hasDrains) this.#endDrains(queue, readyFor);
-    if (queue.hasSelectors || queue.mixed !== undefined) this.#selective.serve(queue);
+    if (queue.isSelective) this.#selective.serve(queue);
   }
 
-  #startJobs(queue: PollQueue, readyFor: ReadyFor): void {
-    for (const poll of queue.polls) {
-      // A retry waits while the original attempt is in progress, so that it gets the same messages.
-      if (poll.active || queue.attempts.has(poll.request.attemptId)) continue;
-      if (poll.selector !== undefined && poll.retryQueues.length === 0) continue;
-      if (poll.retryQueues.length === 0 && this.#isolation.withholds(poll.request)) continue;
+  #startJobs(queue: PollQueue, polls: Iterable<Poll>, readyFor: ReadyFor): void {
+    for (const poll of polls) {
+      if (!this.#mayStart(queue, poll)) continue;
       const ready = readyFor(poll.request);
       const from = choose(queue, poll, ready.open);
       if (from.length > 0) this.#jobs.start(queue, poll, { from, open: ready.open });
@@ -400,12 +441,19 @@ export class ReceiveProcessor {
     }
   }
 
+  #mayStart(queue: PollQueue, poll: Poll): boolean {
+    // A retry waits while the original attempt is in progress, so that it gets the same messages.
+    if (poll.active || poll.hasReplied || queue.attempts.has(poll.request.attemptId)) return false;
+    if (poll.retryQueues.length > 0) return true;
+    return poll.selector === undefined && !this.#isolation.withholds(queue, poll.request);
+  }
+
   /** Responds to the draining requests that are still waiting although no receive in progress can affect them. */
   #endDrains(queue: PollQueue, readyFor: ReadyFor): void {
     const isOver = ({ selector, request }: Poll | Peek): boolean =>
       selector === undefined &&
       isDraining(request) &&
-      !this.#isolation.withholds(request) &&
+      !this.#isolation.withholds(queue, request) &&
       !queue.attempts.has(request.attemptId) &&
       (queue.isQuiescent || readyFor(request).isDrained);
     for (const poll of queue.polls)
@@ -417,13 +465,16 @@ export class ReceiveProcessor {
   }
 
   /** Notifies waiting peeks that messages are available. The number of notified peeks is limited to the number of `open` queues. */
-  #notifyReceivers(queue: PollQueue, readyFor: ReadyFor): void {
+  #notifyReceivers(queue: PollQueue, peeks: Iterable<Peek>, readyFor: ReadyFor): void {
     if (queue.peeks.size === 0) return;
     const nowMs = this.#context.clock();
-    for (const peek of queue.peeks) {
-      if (peek.selector !== undefined || this.#isolation.withholds(peek.request)) continue;
+    for (const peek of peeks) {
+      if (peek.selector !== undefined || this.#isolation.withholds(queue, peek.request)) continue;
       const { open } = readyFor(peek.request);
-      if (queue.notified.remaining(open.size, nowMs) <= 0) continue;
+      if (queue.notified.remaining(open.size, nowMs) <= 0) {
+        if (open.size > 0) queue.waiter.wakeAt(queue.notified.untilMs);
+        continue;
+      }
       queue.notified.notify(nowMs);
       this.#table.endPeek(queue, peek, done(findingOf(queue.topic, open)));
     }
@@ -434,29 +485,28 @@ export class ReceiveProcessor {
     for (const queue of this.#table.of(topic)) this.pump(queue);
   }
 
-  /** Ends the waiting receives and peeks that have timed out, and redelivers messages whose leases have expired. */
   tick(): void {
     const nowMs = this.#context.clock();
     this.#isolation.tick();
     this.groupFilters.tick();
-    for (const queue of this.#table.awaited()) {
-      this.#endLate(queue);
-      this.pump(queue);
-    }
-    if (nowMs - this.#prunedMs < idleMs) return;
+    if (nowMs - this.#prunedMs < pruneMs) return;
     this.#prunedMs = nowMs;
-    this.#table.prune(nowMs - idleMs);
-    this.#context.clients.prune(nowMs);
+    for (const queue of this.#conflicts) if (!this.#isCurrent(queue)) this.#conflicts.delete(queue);
+    const { clients, slicing } = this.#context;
+    new Sweep(slicing).start(clients.ids(), (clientId) => clients.prune(clientId, nowMs));
   }
 
   #endLate(queue: PollQueue): void {
-    if (queue.beginning) return;
     const nowMs = this.#context.clock();
-    for (const poll of queue.polls)
-      if (!poll.active && !poll.isRecovering && queue.hasWaitedEnough(poll, nowMs))
-        this.#jobs.timeOut(queue, poll);
-    for (const peek of queue.peeks)
-      if (queue.hasWaitedEnough(peek, nowMs)) this.#table.endPeek(queue, peek, done(nothing));
+    for (const parked of queue.parked.values())
+      if (queue.timeoutOf(parked.waiting) <= nowMs) this.#timeOut(parked);
+  }
+
+  /** Ends a request without messages, unless it must wait for work in progress. */
+  #timeOut({ queue, waiting }: Parked): void {
+    if (queue.beginning) return;
+    if (!(waiting instanceof Poll)) this.#table.endPeek(queue, waiting, done(nothing));
+    else if (!waiting.active && !waiting.isRecovering) this.#jobs.timeOut(queue, waiting);
   }
 
   /** Fails a consumer group's waiting peeks and receives on a topic. A receive is failed only if `isOver` returns true for it. */
@@ -466,15 +516,12 @@ export class ReceiveProcessor {
   }
 
   clientGone(clientId: string): void {
-    for (const queue of this.#table.awaited()) {
-      for (const poll of queue.polls) {
-        if (poll.request.clientId === clientId && !poll.active) this.#table.finish(queue, poll, done([]));
-      }
-      for (const peek of queue.peeks)
-        if (peek.request.clientId === clientId) this.#table.endPeek(queue, peek, done(nothing));
+    for (const { queue, waiting } of Array.from(this.#table.byClient.ofClient(clientId))) {
+      if (!(waiting instanceof Poll)) this.#table.endPeek(queue, waiting, done(nothing));
+      else if (!waiting.active) this.#table.finish(queue, waiting, done([]));
     }
     this.#groups.clientGone();
-    forgetExpiries(this.#context);
+    this.#context.leaseHolders.forgetExpiries(clientId);
   }
 
   /** Starts the time within which an SDK consumer must reconnect to keep its messages. */
@@ -482,7 +529,7 @@ export class ReceiveProcessor {
     const { clients, clock, limits, closed } = this.#context;
     if (closed) return reply(notLeader);
     clients.disconnected(clientId, clock(), limits.reconnectGraceMs);
-    forgetExpiries(this.#context);
+    this.#context.leaseHolders.forgetExpiries(clientId);
     return reply(done(null));
   }
 

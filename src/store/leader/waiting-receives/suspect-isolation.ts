@@ -3,9 +3,12 @@ import { noMessageGroup } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { Allowance } from '../../queues/allowance.ts';
 import type { LeaderContext } from '../context.ts';
-import { holdingsOf, messagesOf, processOf, runsHeldBy } from '../leases/held-messages.ts';
+import { messagesOf, processOf, runsHeldBy } from '../leases/held-messages.ts';
 import { heldMaxOf, isolationTimeoutMs, levelOf, suspicion } from '../leases/suspicion.ts';
-import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
+import { Poll, type PollQueue } from './waiting-receives.ts';
+import type { PollTable } from './poll-table.ts';
+import { MultiMap } from '../../../model/multi-map.ts';
+import { Sweep } from '../scheduling/sweep.ts';
 
 /** How long a restriction is kept after it has ended or timed out, because it affects the process's next one. */
 const keptMs = 60_000;
@@ -37,16 +40,23 @@ export class SuspectIsolation {
   readonly #context: LeaderContext;
   readonly #table: PollTable;
   readonly #restrictions = new Map<string, Restriction>();
+  /** The processes whose restrictions have not ended, by the location of the suspect. */
+  readonly #restricted = new MultiMap<PollQueue, string>();
+  readonly #reviewing: Sweep;
 
   constructor(context: LeaderContext, table: PollTable) {
     this.#context = context;
     this.#table = table;
+    this.#reviewing = new Sweep(context.slicing);
   }
 
-  /** Whether the request's consumer must not receive any message now. */
-  withholds({ clientId }: ReceiveRequest): boolean {
+  /** Whether the request's consumer must not receive any message now. If so, its queue is woken when the restriction times out. */
+  withholds(queue: PollQueue, { clientId }: ReceiveRequest): boolean {
     if (this.#restrictions.size === 0) return false;
-    return (this.#restrictions.get(processOf(clientId))?.untilMs ?? 0) > this.#context.clock();
+    const untilMs = this.#restrictions.get(processOf(clientId))?.untilMs ?? 0;
+    if (untilMs <= this.#context.clock()) return false;
+    queue.waiter.wakeAt(untilMs);
+    return true;
   }
 
   /** Returns those of the available messages that the receive may take. If it reaches a suspect, it takes nothing after them. */
@@ -70,46 +80,56 @@ export class SuspectIsolation {
 
   /** Ends the restrictions that a consumer group no longer needs, and makes it serve the queue with the next suspect first. */
   review(queue: PollQueue): void {
-    for (const [process, restriction] of this.#restrictions)
-      if (restriction.queue === queue) this.#review(process, restriction);
+    for (const process of this.#restricted.get(queue)) this.#review(process);
     if (this.#context.clock() >= this.#context.crashes.likeliestUntilMs) return;
     for (const progress of queue.topic.groups.get(queue.group) ?? [])
       if (progress !== undefined && this.#availableLikeliest(progress) !== undefined)
         serveFirst(queue, progress.ref.queueId);
   }
 
-  /** Reviews the restrictions of the consumer groups without a waiting receive, because they also affect other consumer groups. */
+  /** Reviews all restrictions, because a process can finish its messages in any topic. They exist only after repeated crashes. */
   tick(): void {
-    for (const [process, restriction] of this.#restrictions)
-      if (!restriction.queue.isAwaited) this.#review(process, restriction);
+    if (this.#restrictions.size > 0 && !this.#reviewing.isRunning)
+      this.#reviewing.start(this.#restrictions.keys(), (process) => this.#review(process));
   }
 
-  #review(process: string, restriction: Restriction): void {
+  #review(process: string): void {
+    const restriction = this.#restrictions.get(process);
+    if (restriction === undefined) return;
     const { queue, queueId, heldMax, untilMs, hasEnded, sources } = restriction;
     const { clock, atLeaseLimit } = this.#context;
-    if (clock() >= untilMs + keptMs) this.#restrictions.delete(process);
+    if (clock() >= untilMs + keptMs) {
+      this.#restrictions.delete(process);
+      this.#restricted.delete(queue, process);
+    }
     if (hasEnded) return;
     if (this.#heldBy(process, sources) < heldMax && !this.#isReceiving(process)) {
       restriction.hasEnded = true;
       restriction.untilMs = clock();
       serveFirst(queue, queueId);
+      this.#restricted.delete(queue, process);
+      for (const parked of this.#table.byClient.ofProcess(process)) parked.queue.waiter.wake();
     } else for (const progress of sources) atLeaseLimit.add(progress);
   }
 
   /** Restricts the receive's process, and returns how many suspects of this level it may take now. */
   #restrict({ queue, poll, queueId, allowance }: Picking, progress: QueueProgress, level: number): number {
-    if (this.withholds(poll.request)) return 0;
-    const { state, clock, groupName } = this.#context;
+    if (this.withholds(queue, poll.request)) return 0;
+    const { leaseHolders, clock, groupName } = this.#context;
     const process = processOf(poll.request.clientId);
     const previous = this.#restrictions.get(process);
     const hasTimedOut = previous?.hasEnded === false;
     const ofGroup = queue.topic.groups.get(queue.group)?.filter((one) => one !== undefined) ?? [progress];
-    const sources = [...new Set([...ofGroup, ...holdingsOf(state, process).map((held) => held.progress)])];
+    const sources = [
+      ...new Set([...ofGroup, ...leaseHolders.holdingsOf(process).map((held) => held.progress)]),
+    ];
     const turn = hasTimedOut ? 0 : turnOf(queue, groupName, level);
     const held = this.#heldBy(process, sources);
     const heldMax = turn > 0 ? 0 : adaptedHeldMax(level, held, previous);
     const untilMs = clock() + isolationTimeoutMs(level) * Math.max(1, turn);
     this.#restrictions.set(process, { queue, queueId, heldMax, untilMs, sources, hasEnded: false });
+    if (previous !== undefined) this.#restricted.delete(previous.queue, process);
+    this.#restricted.add(queue, process);
     if (hasTimedOut) return Math.max(1, heldMax - held);
     const isReceiving = !allowance.isEmpty || this.#isReceiving(process, poll);
     return isReceiving ? 0 : heldMax - held;
@@ -141,9 +161,8 @@ export class SuspectIsolation {
 
   /** Whether the leader is picking or leasing messages for the process. */
   #isReceiving(process: string, except?: Poll): boolean {
-    for (const { polls } of this.#table.awaited())
-      for (const poll of polls)
-        if (poll.active && poll !== except && processOf(poll.request.clientId) === process) return true;
+    for (const { waiting } of this.#table.byClient.ofProcess(process))
+      if (waiting instanceof Poll && waiting.active && waiting !== except) return true;
     return false;
   }
 }

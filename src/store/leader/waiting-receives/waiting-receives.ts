@@ -1,12 +1,13 @@
 import type { Outcome } from '../../../errors/outcome.ts';
-import type { Delivery, PeekResult, ReceiveRequest, Reply } from '../../api.ts';
+import type { Delivery, ReceiveRequest, Reply } from '../../api.ts';
 import type { MessageFilter } from '../../../model/filter/message-filter.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { isHosted } from '../../consumers/lease-limits.ts';
-import { maySpend } from '../../share.ts';
 import { leasesMax, LeasesAhead } from './leases-ahead.ts';
 import { NotifiedReceivers, type Peek } from './notified-receivers.ts';
 import { Subscriptions } from './subscriptions.ts';
+import type { Timer } from '../scheduling/timer-wheel.ts';
+import type { Waiter } from '../scheduling/wakeups.ts';
 
 /**
  * How long gateways take to discover that a topic was spread to another broker group. A receive that arrives during this time
@@ -75,6 +76,13 @@ export class Poll {
   }
 }
 
+/** A waiting receive or peek, with the timer that ends it. */
+export interface Parked {
+  readonly queue: PollQueue;
+  readonly waiting: Poll | Peek;
+  readonly timer: Timer;
+}
+
 /** The waiting receive requests of one consumer group on one topic, and the state of the queues that serve them. */
 export class PollQueue {
   readonly topic: TopicState;
@@ -86,6 +94,10 @@ export class PollQueue {
    * poll other broker groups.
    */
   readonly peeks = new Set<Peek>();
+  readonly parked = new Map<Poll | Peek, Parked>();
+  readonly waiter: Waiter;
+  /** Counts the requests that have started a job or ended, which shows whether a pump has found work. */
+  steps = 0;
   readonly notified = new NotifiedReceivers();
   /**
    * The ids of the locked queues. A queue is locked while a receive picks messages from it. In some cases, such as in a FIFO
@@ -123,24 +135,36 @@ export class PollQueue {
   #parts: number;
   #grownAtMs = -Infinity;
 
-  constructor(topic: TopicState, group: string) {
+  constructor(topic: TopicState, group: string, waiter: Waiter) {
+    this.waiter = waiter;
     this.topic = topic;
     this.group = group;
     this.#parts = partsOf(topic);
   }
 
   /**
-   * Whether a waiting receive or peek should end now without messages. A request normally ends at its deadline, but ends early if
+   * Returns when a waiting receive or peek ends without messages. A request normally ends at its deadline, but ends early if
    * the topic has since been spread to more broker groups. A gateway polls only the broker groups that hosted the topic when the
    * request arrived. Ending early lets the client's next request cover the new broker groups too.
    */
-  hasWaitedEnough({ deadlineMs, request }: Poll | Peek, nowMs: number): boolean {
-    const parts = partsOf(this.topic);
-    if (parts !== this.#parts) [this.#parts, this.#grownAtMs] = [parts, nowMs];
+  timeoutOf({ deadlineMs, request }: Poll | Peek): number {
     const arrivedMs = deadlineMs - request.pollMs;
-    return (
-      deadlineMs <= nowMs || (arrivedMs < this.#grownAtMs + discoveryMs && arrivedMs + shortPollMs <= nowMs)
-    );
+    return arrivedMs < this.#grownAtMs + discoveryMs
+      ? Math.min(deadlineMs, arrivedMs + shortPollMs)
+      : deadlineMs;
+  }
+
+  /** Returns whether the topic has been spread since the previous call, which shortens the timeouts. */
+  detectSpread(clock: () => number): boolean {
+    const parts = partsOf(this.topic);
+    if (parts === this.#parts) return false;
+    [this.#parts, this.#grownAtMs] = [parts, clock()];
+    return true;
+  }
+
+  /** Whether a waiting request may have a selector. */
+  get isSelective(): boolean {
+    return this.hasSelectors || this.mixed !== undefined;
   }
 
   /** Whether any receive or peek is waiting. */
@@ -171,101 +195,4 @@ export class PollQueue {
 
 function partsOf({ config }: TopicState): number {
   return config.placement?.groups.length ?? 1;
-}
-
-/** All waiting receives and peeks of a leader session, in one `PollQueue` per topic and consumer group. */
-export class PollTable {
-  readonly #queues = new Map<TopicState, Map<string, PollQueue>>();
-  /** The queues that may have waiting requests. */
-  readonly #awaited = new Set<PollQueue>();
-  /** The number of waiting receives and peeks. */
-  parked = 0;
-
-  get(topic: TopicState, group: string): PollQueue {
-    let byGroup = this.#queues.get(topic);
-    if (byGroup === undefined) {
-      byGroup = new Map();
-      this.#queues.set(topic, byGroup);
-    }
-    let queue = byGroup.get(group);
-    if (queue === undefined) {
-      queue = new PollQueue(topic, group);
-      byGroup.set(group, queue);
-    }
-    return queue;
-  }
-
-  find(topic: TopicState, group: string): PollQueue | undefined {
-    return this.#queues.get(topic)?.get(group);
-  }
-
-  of(topic: TopicState): PollQueue[] {
-    return [...(this.#queues.get(topic)?.values() ?? [])];
-  }
-
-  ofGroup(group: string): PollQueue[] {
-    return [...this.#queues.values()].flatMap((byGroup) => byGroup.get(group) ?? []);
-  }
-
-  /** Returns the queues with waiting requests, without visiting those of idle consumer groups. */
-  awaited(): PollQueue[] {
-    for (const queue of this.#awaited) if (!queue.isAwaited) this.#awaited.delete(queue);
-    return [...this.#awaited];
-  }
-
-  /** Whether the client has a waiting receive or peek. */
-  isPolling(clientId: string): boolean {
-    return this.awaited().some(({ polls, peeks }) =>
-      [...polls, ...peeks].some(({ request }) => request.clientId === clientId),
-    );
-  }
-
-  all(): PollQueue[] {
-    return [...this.#queues.values()].flatMap((byGroup) => [...byGroup.values()]);
-  }
-
-  /**
-   * Whether the consumer group may add another waiting request on the topic. All consumer groups share `parkedMax` slots for
-   * waiting requests. For fairness, a consumer group may not occupy more slots on one topic than are currently free.
-   */
-  hasRoom({ topic, group }: Pick<PollQueue, 'topic' | 'group'>, parkedMax: number): boolean {
-    const queue = this.#queues.get(topic)?.get(group);
-    const held = queue === undefined ? 0 : queue.polls.size + queue.peeks.size;
-    return maySpend({ held }, 1, parkedMax - this.parked);
-  }
-
-  add(queue: PollQueue, poll: Poll): void {
-    queue.polls.add(poll);
-    this.#awaited.add(queue);
-    this.parked += 1;
-  }
-
-  /** Replies to a waiting receive and removes it from the table. */
-  finish(queue: PollQueue, poll: Poll, outcome: Outcome<readonly Delivery[]>): void {
-    if (queue.polls.delete(poll)) this.parked -= 1;
-    poll.respond(outcome);
-  }
-
-  addPeek(queue: PollQueue, peek: Peek): void {
-    queue.peeks.add(peek);
-    this.#awaited.add(queue);
-    this.parked += 1;
-  }
-
-  /** Replies to a waiting peek and removes it from the table, unless the peek has already ended. */
-  endPeek(queue: PollQueue, peek: Peek, outcome: Outcome<PeekResult>): void {
-    if (!queue.peeks.delete(peek)) return;
-    this.parked -= 1;
-    peek.reply(outcome);
-  }
-
-  /** Removes each `PollQueue` that has no waiting requests and was last used before the time `beforeMs`. */
-  prune(beforeMs: number): void {
-    for (const [topic, byGroup] of this.#queues) {
-      for (const [group, queue] of byGroup) {
-        if (!queue.isAwaited && queue.isQuiescent && queue.lastUsedMs < beforeMs) byGroup.delete(group);
-      }
-      if (byGroup.size === 0) this.#queues.delete(topic);
-    }
-  }
 }

@@ -12,6 +12,7 @@ import { unreadable } from '../../refusals.ts';
 import { hasMemberFilter, type MixedFilters, type PollQueue } from '../waiting-receives.ts';
 import { FilterChange } from './filter-change.ts';
 import { matchesAny, memberFilter, Members, noFilter, without, type MemberFilter } from './members.ts';
+import { Sweep } from '../../scheduling/sweep.ts';
 
 /*
  * Different filters in one consumer group (S97).
@@ -51,23 +52,32 @@ export class FilterRegistry {
   /** The progress of the consumer groups that have consumed without a filter under an earlier leader. */
   readonly #unfiltered = new WeakSet<object>();
   readonly #compiled = new WeakMap<GroupFilters, Compiled>();
+  /** The topics that `#inherit` has yet to examine. */
+  readonly #inherited: Set<TopicState>;
+  readonly #aging: Sweep;
   #sweptMs: number;
 
   constructor(context: LeaderContext, soon: (run: () => void) => void) {
     this.#context = context;
     this.#soon = soon;
     this.#sweptMs = context.elapsedMs();
-    if (!this.isEnabled) return;
-    for (const topic of context.state.topics.all())
-      for (const [group, byQueue] of topic.groups) {
-        const stored = topic.filtersOf(group);
-        if (stored?.missed !== undefined) this.#watch(this.#entryOf({ topic, group }));
-        if (
-          stored === undefined &&
-          byQueue.some((progress) => progress?.mode === 'leases' && progress.next > 0)
-        )
-          this.#unfiltered.add(byQueue);
-      }
+    this.#aging = new Sweep(context.slicing);
+    this.#inherited = new Set(this.isEnabled ? context.state.topics.all() : []);
+    new Sweep(context.slicing).start(this.#inherited, (topic) => this.#inherit(topic));
+  }
+
+  /** Examines what earlier leaders have left in a topic. This must precede the topic's first receive. */
+  #inherit(topic: TopicState): void {
+    if (!this.#inherited.delete(topic)) return;
+    for (const [group, byQueue] of topic.groups) {
+      const stored = topic.filtersOf(group);
+      if (stored?.missed !== undefined) this.#watch(this.#entryOf({ topic, group }));
+      if (
+        stored === undefined &&
+        byQueue.some((progress) => progress?.mode === 'leases' && progress.next > 0)
+      )
+        this.#unfiltered.add(byQueue);
+    }
   }
 
   get isEnabled(): boolean {
@@ -139,13 +149,15 @@ export class FilterRegistry {
 
   tick(): void {
     const elapsedMs = this.#context.elapsedMs() - this.#sweptMs;
-    if (elapsedMs < sweepMs) return;
+    if (elapsedMs < sweepMs || this.#aging.isRunning) return;
     this.#sweptMs += elapsedMs;
-    for (const entry of this.#watched) {
+    this.#aging.start(this.#watched, (entry) => {
       entry.members.age(elapsedMs, this.#context.limits.filterExpiryMs);
+      if (entry.members.hasChanged)
+        this.#context.wakeups.wakeConsumers({ topic: entry.topic.config.name, group: entry.group });
       const isSettled = entry.members.size <= 1 && this.problemsOf(entry).length === 0;
       if (isSettled || this.#find(entry) !== entry) this.#watched.delete(entry);
-    }
+    });
   }
 
   get problems(): FilterProblem[] {
@@ -173,6 +185,7 @@ export class FilterRegistry {
 
   #entryOf(consumed: Consumed): Entry | undefined {
     const { topic, group } = consumed;
+    this.#inherit(topic);
     const byQueue = topic.groups.get(group);
     if (byQueue === undefined) return undefined;
     const known = this.#entries.get(byQueue);

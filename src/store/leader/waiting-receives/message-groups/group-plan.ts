@@ -69,6 +69,10 @@ export class GroupPlan {
       if (hasAvailable && blockedFrom > 0) this.#recipients.add(consumer);
   }
 
+  get validUntilMs(): number {
+    return this.#validUntilMs;
+  }
+
   get isCurrent(): boolean {
     if (this.#unreadableVersion !== this.#context.unreadable.version) return false;
     return this.#changes === this.#progress.leases.changes && this.#context.clock() < this.#validUntilMs;

@@ -7,9 +7,10 @@ import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { LeaderContext } from '../../context.ts';
 import { isEarlierBatch } from '../../leases/clients.ts';
-import type { Poll, PollQueue } from '../waiting-receives.ts';
+import { Poll, type PollQueue } from '../waiting-receives.ts';
 import { GroupPick } from './group-pick.ts';
 import { GroupPlan } from './group-plan.ts';
+import type { PollTable } from '../poll-table.ts';
 
 /*
  * JMS message groups. An AMQP or STOMP consumer is sticky: it owns each message group from which it has received a message, and may
@@ -39,12 +40,12 @@ export class MessageGroups {
   }
 
   /** Returns undefined if the queue has no message groups. All waiting receives share a plan until the leases change. */
-  planOf(topic: TopicState, progress: QueueProgress | undefined): GroupPlan | undefined {
+  planOf({ topic, waiter }: PollQueue, progress: QueueProgress | undefined): GroupPlan | undefined {
     if (progress === undefined || !hasGroups(topic, progress)) return undefined;
     const known = this.#plans.get(progress);
-    if (known?.isCurrent === true) return known;
-    const plan = new GroupPlan(this.#context, topic, progress);
-    this.#plans.set(progress, plan);
+    const plan = known?.isCurrent === true ? known : new GroupPlan(this.#context, topic, progress);
+    if (plan !== known) this.#plans.set(progress, plan);
+    if (progress.leases.size > 0) waiter.wakeAt(plan.validUntilMs);
     return plan;
   }
 
@@ -52,21 +53,20 @@ export class MessageGroups {
   startPick(queue: PollQueue, queueId: number, request: ReceiveRequest): GroupPick | undefined {
     if (!this.isSticky(request)) return undefined;
     const progress = queue.topic.progress(queue.group, queueId);
-    return new GroupPick(this.#context, { queue, request, progress }, this.planOf(queue.topic, progress));
+    return new GroupPick(this.#context, { queue, request, progress }, this.planOf(queue, progress));
   }
 
   /**
    * Records a receive, and returns its consumer's waiting receives for earlier batches. A sticky consumer requests one batch at a
    * time, so those are delayed duplicates. It would never see their messages, and later messages would overtake them.
    */
-  staleReceives({ polls }: PollQueue, request: ReceiveRequest): readonly Poll[] {
+  staleReceives(table: PollTable, queue: PollQueue, request: ReceiveRequest): readonly Poll[] {
     if (!this.isSticky(request)) return [];
     const { clientId, attemptId } = request;
     const newest = this.#context.clients.recordAttempt(clientId, attemptId);
-    return [...polls].filter(
-      ({ active, request: other }) =>
-        !active && other.clientId === clientId && isEarlierBatch(other.attemptId, newest),
-    );
+    return [...table.byClient.ofClient(clientId)]
+      .flatMap(({ waiting }) => (waiting instanceof Poll && queue.polls.has(waiting) ? waiting : []))
+      .filter(({ active, request: other }) => !active && isEarlierBatch(other.attemptId, newest));
   }
 
   clientGone(): void {

@@ -20,7 +20,10 @@ export class OrderedMatches {
     const { progress, end } = this.#window;
     const state = `${progress?.leases.changes} ${search.next} ${end}`;
     const last = this.#fruitless.get(search);
-    if (last?.state === state && nowMs < last.untilMs) return [];
+    if (last?.state === state && nowMs < last.untilMs) {
+      this.#window.waiter.wakeAt(last.untilMs);
+      return [];
+    }
     const found = this.#find(search, nowMs, isAvailable);
     if (found.length === 0) this.#fruitless.set(search, { state, untilMs: nowMs + recheckMs });
     return found;

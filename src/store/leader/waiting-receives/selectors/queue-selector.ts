@@ -121,7 +121,10 @@ export class QueueSelector {
 
   #expired(nowMs: number): number[] {
     if (!this.#queue.isFree(this.#window.queueId)) return [];
-    return this.#index.findExpired(this.#window.isFull ? nowMs : nowMs - (nowMs % discardIntervalMs));
+    const stepMs = this.#window.isFull ? 1 : discardIntervalMs;
+    const expired = this.#index.findExpired(nowMs - (nowMs % stepMs));
+    this.#queue.waiter.wakeAt(Math.ceil(this.#index.nextExpiryMs / stepMs) * stepMs);
+    return expired;
   }
 
   /** An ordinary receive gets skipped messages only while no command redelivers any, so overlapping commands could starve it. */
@@ -158,6 +161,7 @@ export class QueueSelector {
     if (matches.some((offset) => offset < end && this.#isAvailable(offset, nowMs))) return none;
     if (!this.#queue.isFree(queueId) || this.#index.nextExpiryMs <= nowMs) return pending;
     if (end !== this.#stalled.end) this.#stalled = { end, sinceMs: nowMs };
+    this.#queue.waiter.wakeAt(nowMs + stalledMaxMs - ((nowMs - this.#stalled.sinceMs) % stalledMaxMs));
     if (this.#window.mixed !== undefined) {
       if (nowMs - this.#stalled.sinceMs >= stalledMaxMs) this.#window.mixed.onBlocked();
       return none;

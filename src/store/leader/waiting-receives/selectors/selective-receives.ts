@@ -8,9 +8,10 @@ import { findingOf, isWithheld, nothing, queueInTurn } from '../availability.ts'
 import type { Peek } from '../notified-receivers.ts';
 import type { ReceiveJobs } from '../receive-jobs.ts';
 import type { SuspectIsolation } from '../suspect-isolation.ts';
-import type { Poll, PollQueue, PollTable } from '../waiting-receives.ts';
+import type { Poll, PollQueue } from '../waiting-receives.ts';
 import { none, pending, QueueSelector, type Finding, type Wanted } from './queue-selector.ts';
 import type { MessageGroups } from '../message-groups/message-groups.ts';
+import type { PollTable } from '../poll-table.ts';
 
 /*
  * Selective receives. A group's only filter consumes the messages that it does not match, whereas a selector leaves them for the
@@ -70,13 +71,13 @@ export class SelectiveReceives {
     for (const poll of queue.polls) {
       const { request, selector } = poll;
       if (selector === undefined || poll.active || poll.retryQueues.length > 0) continue;
-      if (queue.attempts.has(request.attemptId) || this.#parts.isolation.withholds(request)) continue;
+      if (queue.attempts.has(request.attemptId) || this.#parts.isolation.withholds(queue, request)) continue;
       this.#servePoll(queue, poll, this.#find(queue, { request, selector, discards }, nowMs));
       discards = false;
     }
     for (const peek of queue.peeks) {
       const { request, selector } = peek;
-      if (selector === undefined || this.#parts.isolation.withholds(request)) continue;
+      if (selector === undefined || this.#parts.isolation.withholds(queue, request)) continue;
       this.#servePeek(queue, peek, this.#find(queue, { request, selector, discards }, nowMs));
       discards = false;
     }
@@ -99,8 +100,8 @@ export class SelectiveReceives {
 
   /** Searches the queues in serving order. One queue's failure is reported only if no other queue can have a match. */
   #find(queue: PollQueue, wanted: Wanted, nowMs: number): Finding {
-    const { topic, group } = queue;
-    if (isWithheld(this.#context, topic, group)) return none;
+    const { topic } = queue;
+    if (isWithheld(this.#context, queue)) return none;
     let result = none;
     for (let i = 0; i < topic.queueIds.length; i++) {
       const finding = this.#selectorOf(queue, queueInTurn(queue, i), wanted.request).find(wanted, nowMs);

@@ -23,6 +23,7 @@ export class SelectorWindow {
   readonly progress: QueueProgress | undefined;
   /** The consumer group's tag and SQL filters, or undefined if the window serves JMS selectors. */
   readonly mixed: MixedFilters | undefined;
+  readonly waiter: PollQueue['waiter'];
   readonly #size: number;
   readonly #context: LeaderContext;
   readonly #name: { readonly topic: string; readonly queueId: number };
@@ -30,10 +31,11 @@ export class SelectorWindow {
 
   constructor(
     context: LeaderContext,
-    { topic, group }: PollQueue,
+    { topic, group, waiter }: PollQueue,
     queueId: number,
     mixed: MixedFilters | undefined,
   ) {
+    this.waiter = waiter;
     this.mixed = mixed;
     this.#size = mixed === undefined ? context.limits.selectorWindow : memberWindowOf(context, topic);
     this.#context = context;
@@ -78,10 +80,12 @@ export class SelectorWindow {
     return this.#size + (this.progress?.leases.size ?? 0);
   }
 
-  /** Whether the message has a lease that has not expired. */
+  /** Whether the message has a lease that has not expired. If so, the waiting requests are woken when it does. */
   isLeased(offset: number, nowMs: number): boolean {
     const lease = this.progress?.leases.get(offset);
-    return lease !== undefined && this.#context.clients.leaseEnd(lease) > nowMs;
+    const endMs = lease === undefined ? 0 : this.#context.clients.leaseEnd(lease);
+    if (endMs > nowMs) this.waiter.wakeAt(endMs);
+    return endMs > nowMs;
   }
 
   /** Removes the offsets of finished and deleted messages. */

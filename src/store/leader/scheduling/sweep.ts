@@ -1,0 +1,36 @@
+/** How a leader session divides long loops. It counts items instead of time, so that the simulation stays deterministic. */
+export interface Slicing {
+  readonly sliceItems: number;
+  /** Calls its argument in a later turn of the event loop, unless the session has ended by then. */
+  readonly soon: (run: () => void) => void;
+}
+
+/** Visits a collection in slices, and yields to the event loop between them. The collection may change in the meantime. */
+export class Sweep {
+  readonly #slicing: Slicing;
+  #current: Iterator<unknown> | undefined;
+
+  constructor(slicing: Slicing) {
+    this.#slicing = slicing;
+  }
+
+  get isRunning(): boolean {
+    return this.#current !== undefined;
+  }
+
+  /** Visits the first slice at once. A pass that is still running is abandoned. */
+  start<T>(items: Iterable<T>, visit: (item: T) => void): void {
+    const { sliceItems, soon } = this.#slicing;
+    const iterator = items[Symbol.iterator]();
+    const runSlice = (): void => {
+      for (let count = 0; this.#current === iterator; count++) {
+        if (count === sliceItems) return soon(runSlice);
+        const next = iterator.next();
+        if (next.done === true) this.#current = undefined;
+        else visit(next.value);
+      }
+    };
+    this.#current = iterator;
+    runSlice();
+  }
+}

@@ -1,0 +1,27 @@
+import type { LeaderContext } from '../context.ts';
+import { recheckMs } from '../leases/message-order.ts';
+import { barrierRecheckMs } from './passed-barriers.ts';
+import type { PollQueue } from './waiting-receives.ts';
+
+/** Returns when the passage of time alone may next give a consumer group messages, after a pump that started at `nowMs`. */
+export function wakeTimeOf(context: LeaderContext, queue: PollQueue, nowMs: number): number {
+  const { topic, group } = queue;
+  if (context.state.groups.isPaused(group)) return Infinity;
+  let atMs =
+    topic.barriers.isEmpty && context.unreadable.isEmpty ? Infinity : nowMs + probeMs(context, queue);
+  for (const progress of topic.groups.get(group) ?? []) {
+    if (progress === undefined || progress.leases.size === 0) continue;
+    // An expired lease remains if no waiting request may take it. Its message may still have to be dead-lettered.
+    const { nextExpiryMs } = progress;
+    atMs = Math.min(atMs, nextExpiryMs > nowMs ? nextExpiryMs : nowMs + recheckMs);
+  }
+  return atMs;
+}
+
+/** The leader keeps querying former owners and the archive only while a consumer group keeps asking for their messages. */
+function probeMs({ unreadable }: LeaderContext, { topic, group }: PollQueue): number {
+  const isHeldBack = (queueId: number): boolean =>
+    (topic.progress(group, queueId)?.next ?? 0) < topic.maxOffset(queueId) &&
+    topic.barriers.of(queueId).length + unreadable.of({ topic: topic.config.name, queueId }).length > 0;
+  return topic.queueIds.some(isHeldBack) ? barrierRecheckMs : Infinity;
+}
