@@ -74,5 +74,6 @@ export const dataFormats = {
   addressUses: 8,
   groupRedrives: 8,
   groupFilters: 8,
+  waitQuotas: 8,
   newest: 8,
 } as const;

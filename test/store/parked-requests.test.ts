@@ -10,14 +10,13 @@ function poll(key: string, untilMs = 100) {
 type Poll = ReturnType<typeof poll>;
 
 test('a request beyond the limit is refused, and a finished request frees its place once', (t) => {
-  let refusals = 0;
   const parked = new ParkedRequests<Poll>({ clock: () => 0, limit: 1 });
   const [first, second] = [poll('a'), poll('b')];
   t.true(parked.park(first));
   t.false(parked.park(second));
   for (const request of [first, first, second]) parked.finish(request, done(1));
   t.deepEqual([first.outcomes, second.outcomes], [[done(1)], [overloaded]]);
-  t.deepEqual([parked.size, refusals], [0, 1]);
+  t.is(parked.size, 0);
   t.true(parked.park(poll('c')));
 });
 

@@ -50,7 +50,7 @@ export class ClassicConsumer {
       validated(() => checkFilter(request.filter, filters));
     if (filter.kind !== 'done') return Promise.resolve(filter);
     const fromLeader = (): Promise<Outcome<PullResult>> =>
-      backend.call(pull, { ...request, brokerGroup: this.#brokerGroup }, limits);
+      backend.call(pull, byUser(this.#rights, { ...request, brokerGroup: this.#brokerGroup }), limits);
     // If this replica cannot be read, the leader's copy may be intact.
     const run = (): Promise<Outcome<PullResult>> =>
       local

@@ -79,23 +79,26 @@ const locatedRecords = listOf<LocatedRecord>({
   read: (reader) => ({ record: reader.sharedBytes(), physicalOffset: reader.varint() }),
 });
 
-export const pull: Operation<Placed<PullRequest>, PullResult> = {
+export const pull: Operation<ByUser<Placed<PullRequest>>, PullResult> = {
   ...ofTopic,
   name: 'pull',
   records: pulledRecords,
   code: 49,
   changes: false,
   parks: true,
-  request: struct({
-    brokerGroup: leaderGroup,
-    ...groupQueueFields,
-    offset: varint,
-    maxMessages: varint,
-    maxBytes: varint,
-    pollMs: varint,
-    filter: filterCodec,
-    broadcastGroup: optionalTail(text, undefined, dataFormats.broadcastOffsets),
-  }),
+  request: withUser(
+    struct<Placed<PullRequest>>({
+      brokerGroup: leaderGroup,
+      ...groupQueueFields,
+      offset: varint,
+      maxMessages: varint,
+      maxBytes: varint,
+      pollMs: varint,
+      filter: filterCodec,
+      broadcastGroup: optionalTail(text, undefined, dataFormats.broadcastOffsets),
+    }),
+    dataFormats.waitQuotas,
+  ),
   result: struct({
     status: enumOf(pullStatuses),
     next: varint,

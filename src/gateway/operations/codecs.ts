@@ -181,9 +181,9 @@ export function withUser<T extends object>(
   since: number = dataFormats.quotas,
 ): Codec<ByUser<T>> {
   return {
-    write(writer, value, format = since) {
-      if (value.user !== undefined && format >= since) writer.raw(userMarker).string(value.user);
-      codec.write(writer, value);
+    write(writer, value, format) {
+      if (value.user !== undefined && (format ?? since) >= since) writer.raw(userMarker).string(value.user);
+      codec.write(writer, value, format);
     },
     read: (reader, brokerGroup) =>
       byUser({ user: reader.accept(userMarker) ? reader.string() : '' }, codec.read(reader, brokerGroup)),

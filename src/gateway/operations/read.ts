@@ -13,12 +13,14 @@ import {
   varint,
   whole,
   wholeNumber,
+  withUser,
 } from './codecs.ts';
 import type { Operation } from './operation.ts';
 import { readRecords } from './records.ts';
+import type { ByUser } from '../../model/quotas.ts';
 
 /** Reads messages without a consumer group. */
-export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = {
+export const readMessages: Operation<ByUser<ReadMessagesRequest>, ReadMessagesResult> = {
   name: 'readMessages',
   records: readRecords,
   code: 30,
@@ -32,15 +34,18 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
   },
   changes: false,
   parks: true,
-  request: struct({
-    topic: text,
-    filter: filterCodec,
-    maxMessages: wholeNumber,
-    maxBytes: wholeNumber,
-    pollMs: wholeNumber,
-    positions: queuePositions,
-    unacknowledgedBy: optionalTail(text, undefined),
-  }),
+  request: withUser(
+    struct<ReadMessagesRequest>({
+      topic: text,
+      filter: filterCodec,
+      maxMessages: wholeNumber,
+      maxBytes: wholeNumber,
+      pollMs: wholeNumber,
+      positions: queuePositions,
+      unacknowledgedBy: optionalTail(text, undefined),
+    }),
+    dataFormats.waitQuotas,
+  ),
   result: struct({
     records: listOf<Buffer>({
       write: (writer, record) => void writer.sharedBytes(record),

@@ -24,6 +24,7 @@ import {
   type ScanPage,
   type SearchPage,
 } from './search.ts';
+import { byUser } from '../../model/quotas.ts';
 
 /** The maximum number of messages, and their maximum total size, in the response to one read. */
 const messagesMax = 65_536;
@@ -54,7 +55,7 @@ export class MessageReader {
     const refusal = this.#authorize(request.topic) ?? this.#check(request);
     if (refusal !== undefined) return refusal;
     const capped = {
-      ...request,
+      ...byUser(this.#rights, request),
       maxMessages: Math.min(request.maxMessages, messagesMax),
       maxBytes: Math.min(request.maxBytes, deliveryMemory.batchBytes(bytesMax)),
       pollMs: Math.min(request.pollMs, limits.pollMs),

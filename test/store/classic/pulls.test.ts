@@ -1,6 +1,6 @@
 import test from 'ava';
 import { classicContent } from '../../../src/model/classic/content.ts';
-import { classicLimits, type PullRequest, type PullResult } from '../../../src/model/classic/queues.ts';
+import type { PullRequest, PullResult } from '../../../src/model/classic/queues.ts';
 import { pullFromFollower } from '../../../src/store/queues/queue-scan.ts';
 import { FifoGroups, inQueue } from '../fifo-groups.ts';
 import { sendPack } from '../search/support.ts';

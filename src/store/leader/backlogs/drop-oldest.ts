@@ -11,6 +11,8 @@ import {
   type Amount,
   type ReaderBacklog,
 } from './reader-backlogs.ts';
+import { Sweep } from '../scheduling/sweep.ts';
+import type { TopicConfig } from '../../../model/topics.ts';
 
 const messagesPerTrim = 8192;
 /** All topics are checked this often, because a reset or a new limit creates an excess without a send. */
@@ -19,6 +21,7 @@ const sweepMs = 1000;
 /** Deletes the oldest messages of the topics that exceed their backlog limit under the policy `drop-oldest`. */
 export class DropOldest {
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   readonly #trims: TrimProcessor;
   readonly #due = new Set<TopicState>();
   readonly #running = new Set<TopicState>();
@@ -26,6 +29,7 @@ export class DropOldest {
 
   constructor(context: LeaderContext, trims: TrimProcessor) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
     this.#trims = trims;
   }
 
@@ -37,16 +41,17 @@ export class DropOldest {
     const nowMs = this.#context.elapsedMs();
     if (nowMs - this.#sweptMs >= sweepMs) {
       this.#sweptMs = nowMs;
-      for (const topic of this.#context.state.topics.all()) if (dropsOldest(topic)) this.#due.add(topic);
+      for (const topic of this.#context.state.topics.where(hasDropPolicy)) this.#due.add(topic);
     }
-    for (const topic of this.#due) {
-      if (this.#running.has(topic)) continue;
+    if (this.#due.size === 0 || this.#sweep.isRunning) return;
+    this.#sweep.start([...this.#due], (topic) => {
+      if (this.#running.has(topic)) return;
       this.#due.delete(topic);
       this.#running.add(topic);
       // The read path reports a damaged index, and the next sweep tries again.
       const finish = (): boolean => this.#running.delete(topic);
       this.#drop(topic).then(finish, finish);
-    }
+    });
   }
 
   async #drop(topic: TopicState): Promise<void> {
@@ -119,7 +124,11 @@ function offsetsAfterExcess(
 }
 
 function dropsOldest({ config, deleted }: TopicState): boolean {
-  return config.backlogPolicy === 'drop-oldest' && hasBacklogLimit(config) && !deleted;
+  return hasDropPolicy(config) && !deleted;
+}
+
+function hasDropPolicy(config: TopicConfig): boolean {
+  return config.backlogPolicy === 'drop-oldest' && hasBacklogLimit(config);
 }
 
 function isPositive({ messages, bytes }: Amount): boolean {

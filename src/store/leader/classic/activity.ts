@@ -13,6 +13,8 @@ export class ClassicActivity {
   readonly #sinceMs: number;
   /** When a classic consumer last pulled or committed. The key is the array that holds the group's progress on the topic. */
   readonly #lastMs = new WeakMap<TopicProgress, number>();
+  /** Like `#lastMs`, but without a new leader's assumption, and kept after a sign-off. */
+  readonly #requestMs = new WeakMap<TopicProgress, number>();
 
   constructor(elapsedMs: () => number) {
     this.#clock = elapsedMs;
@@ -46,7 +48,14 @@ export class ClassicActivity {
 
   touch(topic: TopicState, group: string): void {
     const progress = topic.groups.get(group);
-    if (progress !== undefined) this.#lastMs.set(progress, this.#clock());
+    if (progress === undefined) return;
+    const nowMs = this.#clock();
+    this.#lastMs.set(progress, nowMs);
+    this.#requestMs.set(progress, nowMs);
+  }
+
+  lastRequestMs(progress: TopicProgress): number {
+    return this.#requestMs.get(progress) ?? -Infinity;
   }
 
   /** Records that the consumer group's last classic consumer has signed off. */

@@ -8,10 +8,13 @@ import { lockKey } from '../../consumers/queue-locks.ts';
 import type { LeaderContext } from '../context.ts';
 import { classicWork } from './write-commands.ts';
 import { QuotaAdmission } from '../quota-admission.ts';
+import { Sweep } from '../scheduling/sweep.ts';
 
 /** How often the leader removes expired locks, and how many it removes at once. */
 const sweepMs = 10_000;
 const sweptMax = 256;
+
+type KeyedLock = readonly [key: string, lock: GroupQueue & { readonly clientId: string }];
 
 /**
  * Grants, renews and releases the queue locks of orderly consumers. Only a change of owner is written to the log. A new leader
@@ -24,12 +27,14 @@ export class LockProcessor {
   /** No lock counts as renewed before this time. Only the deliberate `forget-locks` bug changes it. */
   termStartMs: number;
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   /** When each lock was last requested by its owner, by `lockKey`. */
   readonly #renewedMs = new Map<string, number>();
   #sweepAtMs: number;
 
   constructor(context: LeaderContext) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
     this.termStartMs = context.elapsedMs();
     this.#sweepAtMs = context.elapsedMs() + classicLimits.lockMs;
   }
@@ -87,10 +92,19 @@ export class LockProcessor {
 
   tick(): void {
     const { state, elapsedMs } = this.#context;
-    if (elapsedMs() < this.#sweepAtMs) return;
+    if (elapsedMs() < this.#sweepAtMs || this.#sweep.isRunning) return;
     this.#sweepAtMs = elapsedMs() + sweepMs;
-    for (const key of this.#renewedMs.keys()) if (this.#isExpired(key)) this.#renewedMs.delete(key);
-    const expired = [...state.locks.all].filter(([key]) => this.#isExpired(key)).slice(0, sweptMax);
+    new Sweep(this.#context.slicing).start(this.#renewedMs.keys(), (key) => {
+      if (this.#isExpired(key)) this.#renewedMs.delete(key);
+    });
+    const expired: KeyedLock[] = [];
+    const collect = (entry: KeyedLock): void => {
+      if (expired.length < sweptMax && this.#isExpired(entry[0])) expired.push(entry);
+    };
+    this.#sweep.start(state.locks.all, collect, () => this.#remove(expired));
+  }
+
+  #remove(expired: readonly KeyedLock[]): void {
     if (expired.length === 0) return;
     const build = (): LockCommand[] =>
       expired.flatMap(([key, lock]) => (this.#isExpired(key) ? this.#release(lock, lock.clientId) : []));

@@ -20,6 +20,8 @@ import type { LookupProcessor } from './lookups.ts';
 import { setOffset } from './offsets.ts';
 import { classicRefusal, mayWriteProgress, classicWork } from './write-commands.ts';
 import type { ByUser } from '../../../model/quotas.ts';
+import { Sweep } from '../scheduling/sweep.ts';
+import type { TopicConfig } from '../../../model/topics.ts';
 
 /** A copy of a message that a classic consumer failed to process. */
 export interface RetryRequest {
@@ -48,10 +50,10 @@ const sweepMs = 1000;
  */
 export class RetryProcessor {
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   readonly #parts: RetryParts;
   /** The consumer groups whose retries are being handed over. */
   readonly #busy = new Set<string>();
-  #retryTopics: { readonly version: number; readonly names: readonly string[] } = { version: -1, names: [] };
   #sweepAtMs = 0;
   /** The newest floor that this leader has proposed with `advanceFloor`. No message below it may be leased again. */
   #floor = 0;
@@ -60,6 +62,7 @@ export class RetryProcessor {
 
   constructor(context: LeaderContext, parts: RetryParts) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
     this.#parts = parts;
   }
 
@@ -117,15 +120,12 @@ export class RetryProcessor {
 
   tick(): void {
     const { state, clock } = this.#context;
-    if (clock() < this.#sweepAtMs) return;
+    if (clock() < this.#sweepAtMs || this.#sweep.isRunning) return;
     this.#sweepAtMs = clock() + sweepMs;
-    const { version, live } = state.topics;
-    if (this.#retryTopics.version !== version)
-      this.#retryTopics = {
-        version,
-        names: [...live.keys()].filter((name) => groupOfRetries(name) !== undefined),
-      };
-    for (const name of this.#retryTopics.names) this.#handOver(groupOfRetries(name) ?? '');
+    this.#sweep.start(state.topics.where(isRetryTopic), (topic) => {
+      const group = groupOfRetries(topic.config.name) ?? '';
+      if (this.#parts.receives.isKnown(group)) this.#handOver(group);
+    });
   }
 
   /** Hands over the consumer group's retries one at a time, until none is left or a step fails. The next sweep resumes. */
@@ -242,4 +242,8 @@ export class RetryProcessor {
     const record = deadLetterOfRetry(retry, { topic, type }, facts, key);
     return new Promise((resolve) => this.store({ group, topic, isDeadLetter: true, record }, resolve));
   }
+}
+
+function isRetryTopic({ name }: TopicConfig): boolean {
+  return groupOfRetries(name) !== undefined;
 }

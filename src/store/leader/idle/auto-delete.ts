@@ -8,6 +8,8 @@ import type { TopicProcessor } from '../topics.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import type { DraftBuilder } from '../work-queue.ts';
 import { isReceiving } from './consumers.ts';
+import { Sweep } from '../scheduling/sweep.ts';
+import type { TopicConfig } from '../../../model/topics.ts';
 
 interface Parts {
   readonly receives: ReceiveProcessor;
@@ -26,29 +28,32 @@ const deletionsPerSweep = 256;
 /** Deletes each topic that has been unused for its `autoDeleteMs` (S67). A new leader starts counting from zero. */
 export class AutoDelete {
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   readonly #parts: Parts;
-  #usages = new Map<TopicState, Usage>();
-  #tableVersion = -1;
+  readonly #usages = new WeakMap<TopicState, Usage>();
   #sweepAtMs = 0;
 
   constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
     this.#parts = parts;
   }
 
   tick(): void {
     const { state, elapsedMs } = this.#context;
-    if (elapsedMs() < this.#sweepAtMs) return;
+    if (elapsedMs() < this.#sweepAtMs || this.#sweep.isRunning) return;
     this.#sweepAtMs = elapsedMs() + sweepMs;
-    if (state.topics.version !== this.#tableVersion) this.#findTopics();
-    const due = [...this.#usages.keys()].filter((topic) => this.#isDue(topic));
-    // If a deletion fails, the next sweep retries it.
-    for (const topic of due.slice(0, deletionsPerSweep))
+    let deletions = 0;
+    this.#sweep.start(state.topics.where(isAutoDeleted), (topic) => {
+      if (!this.#usages.has(topic)) this.#usages.set(topic, { usedUntilMs: elapsedMs() });
+      if (!this.#isDue(topic) || ++deletions > deletionsPerSweep) return;
+      // If a deletion fails, the next sweep retries it.
       this.#parts.topics.delete(
         topic.config.name,
         () => undefined,
         (draft) => this.#mayDelete(topic, draft),
       );
+    });
   }
 
   /** Restarts the idle time of a topic that has stored a message or has been recreated. */
@@ -59,16 +64,6 @@ export class AutoDelete {
 
   adopt(topic: TopicState): void {
     this.wake(topic);
-  }
-
-  #findTopics(): void {
-    const { state, elapsedMs } = this.#context;
-    const usages = new Map<TopicState, Usage>();
-    for (const topic of state.topics.all())
-      if (!topic.deleted && topic.config.autoDeleteMs !== undefined)
-        usages.set(topic, this.#usages.get(topic) ?? { usedUntilMs: elapsedMs() });
-    this.#usages = usages;
-    this.#tableVersion = state.topics.version;
   }
 
   /** A delayed message of an atomic commit does not count as a use of its topic until it is applied, so it defers the deletion. */
@@ -131,4 +126,8 @@ export class AutoDelete {
       ? elapsedMs()
       : (polls?.lastRequestMs ?? -Infinity);
   }
+}
+
+function isAutoDeleted({ autoDeleteMs }: TopicConfig): boolean {
+  return autoDeleteMs !== undefined;
 }

@@ -15,6 +15,7 @@ import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts'
 import { isProcessing, isReceiving } from './consumers.ts';
 import type { OffsetDeletions } from './offset-deletions.ts';
 import type { ExpiryVerdict } from '../host.ts';
+import { Sweep } from '../scheduling/sweep.ts';
 
 interface Parts {
   readonly receives: ReceiveProcessor;
@@ -38,7 +39,8 @@ interface Watch {
   isBusy: boolean;
 }
 
-const sweepMs = 1000;
+/** The interval between sweeps grows with their length, so that their share of the CPU stays small. */
+const sweepMs = { min: 1000, perStep: 0.2, max: 20_000 } as const;
 /** How long consumers have to reach a new leader, and the delay before an unconfirmed expiry is retried. A shorter expiry limits both. */
 const graceMs = 60_000;
 /** How often the idle time is recorded within an expiry. A leader change loses the time since the last record. */
@@ -53,31 +55,57 @@ const inFlightMax = 256;
  */
 export class IdleExpiry {
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   readonly #parts: Parts;
   /** A recreated consumer group has a new progress array, so it inherits no idle time. */
-  #watches = new Map<TopicProgress, Watch>();
+  readonly #watches = new Map<TopicProgress, Watch>();
   #sweepAtMs: number | undefined;
   #inFlight = 0;
 
   constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
     this.#parts = parts;
   }
 
   tick(): void {
-    const { state, elapsedMs, format } = this.#context;
+    const { elapsedMs, format } = this.#context;
+    if (this.#sweep.isRunning) return;
     if (elapsedMs() < (this.#sweepAtMs ?? -Infinity) || format() < dataFormats.groupLifecycle) return;
-    const watches = new Map<TopicProgress, Watch>();
-    for (const group of this.#candidates())
-      for (const topic of state.topics.topicsOf(group)) {
-        if (state.relocations.isFenced(topic.config.name)) continue;
-        const progress = topic.groups.get(group) ?? [];
-        if (this.#expiryOf(topic, group) === Infinity && recordedMs(progress) === 0) continue;
-        watches.set(progress, this.#watches.get(progress) ?? this.#watch(topic, group, progress));
+    const startMs = elapsedMs();
+    const steps = this.#steps(this.#sweepAtMs === undefined);
+    let intervalMs = 0;
+    this.#sweepAtMs = startMs + sweepMs.min;
+    this.#sweep.start(steps, () => {
+      intervalMs = Math.min(intervalMs + sweepMs.perStep, sweepMs.max);
+      this.#sweepAtMs = startMs + Math.max(intervalMs, sweepMs.min);
+    });
+  }
+
+  /** Updates and checks the watches. Only a leader's first sweep can find a recorded idle time without an expiry. */
+  *#steps(isFirst: boolean): Generator<void> {
+    const { state, limits } = this.#context;
+    if (isFirst || limits.idleExpiryMs !== Infinity)
+      for (const group of state.topics.consumers()) yield* this.#watchTopicsOf(group);
+    else
+      for (const [group, { idleExpiryMs }] of state.groups.configured) {
+        if (idleExpiryMs === undefined) yield;
+        else yield* this.#watchTopicsOf(group);
       }
-    this.#watches = watches;
-    this.#sweepAtMs = elapsedMs() + sweepMs;
-    for (const watch of watches.values()) this.#check(watch);
+    for (const watch of this.#watches.values()) {
+      if (this.#needsWatch(watch)) this.#check(watch);
+      else this.#watches.delete(watch.progress);
+      yield;
+    }
+  }
+
+  *#watchTopicsOf(group: string): Generator<void> {
+    for (const topic of this.#context.state.topics.topicsOf(group)) {
+      const progress = topic.groups.get(group) ?? [];
+      if (!this.#watches.has(progress) && this.#needsWatch({ topic, group, progress }))
+        this.#watches.set(progress, this.#watch(topic, group, progress));
+      yield;
+    }
   }
 
   /** Replies whether the offsets have expired in this broker group, or do not exist here. */
@@ -89,15 +117,10 @@ export class IdleExpiry {
     });
   }
 
-  /** Returns the consumer groups that may have an idle expiry or a recorded idle time. */
-  #candidates(): Iterable<string> {
-    const { state, limits } = this.#context;
-    if (this.#sweepAtMs === undefined || limits.idleExpiryMs !== Infinity) return state.topics.consumers();
-    const groups = new Set<string>();
-    for (const [group, { idleExpiryMs }] of state.groups.configured)
-      if (idleExpiryMs !== undefined) groups.add(group);
-    for (const { group } of this.#watches.values()) groups.add(group);
-    return groups;
+  #needsWatch({ topic, group, progress }: Pick<Watch, 'topic' | 'group' | 'progress'>): boolean {
+    if (topic.groups.get(group) !== progress || this.#context.state.relocations.isFenced(topic.config.name))
+      return false;
+    return this.#expiryOf(topic, group) !== Infinity || recordedMs(progress) > 0;
   }
 
   #expiryOf({ config: { name, autoDeleteMs } }: TopicState, group: string): number {
@@ -144,6 +167,11 @@ export class IdleExpiry {
     if (watch.clientId !== undefined || isReceiving(this.#context, topic, group, polls))
       watch.activeAtMs = nowMs;
     if (watch.clientId !== undefined && !clients.isAlive(watch.clientId, clock())) watch.clientId = undefined;
+    // A classic consumer can come and go between two sweeps.
+    watch.activeAtMs = Math.max(
+      watch.activeAtMs,
+      this.#context.classicActivity.lastRequestMs(watch.progress),
+    );
     return nowMs - watch.activeAtMs;
   }
 

@@ -7,6 +7,7 @@ import type { SendProcessor } from '../send/sends.ts';
 import type { TopicProcessor } from '../topics.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { commandsInFlight } from '../retention/in-flight.ts';
+import { Sweep } from '../scheduling/sweep.ts';
 
 interface Parts {
   readonly receives: ReceiveProcessor;
@@ -21,12 +22,14 @@ const deletionsMax = 1000;
 /** Deletes the dead-letter and retry topics of consumer groups that no longer exist, once retention has emptied them. */
 export class OrphanedTopics {
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   readonly #parts: Parts;
-  #candidates: readonly TopicState[] = [];
+  readonly #candidates: TopicState[] = [];
   #checkAtMs = 0;
 
   constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
     this.#parts = parts;
   }
 
@@ -35,15 +38,15 @@ export class OrphanedTopics {
     if (elapsedMs() < this.#checkAtMs) return;
     this.#checkAtMs = elapsedMs() + checkIntervalMs;
     // If a deletion fails, the next check retries it.
-    for (const topic of this.#candidates.filter((each) => this.#isOrphaned(each)))
+    for (const topic of this.#candidates.splice(0).filter((each) => this.#isOrphaned(each)))
       this.#parts.topics.delete(
         topic.config.name,
         () => undefined,
         (draft) => this.#isOrphaned(topic) && commandsInFlight(this.#context, draft, topic).length === 0,
       );
-    this.#candidates = [...state.topics.all()]
-      .filter((each) => this.#isOrphaned(each))
-      .slice(0, deletionsMax);
+    this.#sweep.start(state.topics.all(), (topic) => {
+      if (this.#candidates.length < deletionsMax && this.#isOrphaned(topic)) this.#candidates.push(topic);
+    });
   }
 
   #isOrphaned(topic: TopicState): boolean {

@@ -20,6 +20,7 @@ import type { ByUser } from '../../../model/quotas.ts';
 import { clientKey, userOf } from '../../../model/client-key.ts';
 import type { Quota } from '../../quota.ts';
 import { ShareOwners } from './share-owners.ts';
+import { Sweep } from '../scheduling/sweep.ts';
 
 interface Parts extends AbsentShareParts {
   readonly consumerGroups: ConsumerGroupProcessor;
@@ -36,6 +37,7 @@ const sharePrefix = Buffer.from('$share/');
  */
 export class SharedGroupProcessor {
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   readonly #parts: Parts;
   /** Maps each group to its consumers, and each consumer to the time on the steady clock at which it counts as gone. */
   readonly #consumers = new Map<string, Map<string, number>>();
@@ -49,6 +51,7 @@ export class SharedGroupProcessor {
 
   constructor(context: LeaderContext, parts: Parts) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
     this.#parts = parts;
     this.#quota = context.quotas.track('sharedSubscriptions', this.#owners.counts);
     for (const topic of context.state.topics.all()) this.adopt(topic);
@@ -109,14 +112,14 @@ export class SharedGroupProcessor {
     if (nowMs < this.#sweepAtMs) return;
     this.#sweepAtMs = nowMs + sweepMs;
     this.#owners.prune(this.#consumers);
-    for (const topic of this.#context.state.topics.all()) {
-      if (this.#context.state.relocations.isFenced(topic.config.name)) continue;
+    this.#sweep.start(this.#context.state.topics.all(), (topic) => {
+      if (this.#context.state.relocations.isFenced(topic.config.name)) return;
       const idle = groupsOf(topic).filter((group) => !this.#consumers.has(group));
       const filters = this.#storedFilters(topic, idle);
       for (const group of idle)
         if (!filters.has(group)) this.#inSequence(group, () => this.#deleteIfAbandoned(topic, group));
       if (filters.size > 0 && !this.#advancing.has(topic)) void this.#advance(topic, filters);
-    }
+    });
   }
 
   async #advance(topic: TopicState, filters: ReadonlyMap<string, string>): Promise<void> {

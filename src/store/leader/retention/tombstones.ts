@@ -5,6 +5,8 @@ import { keepsTombstone } from '../../topics/start-offsets.ts';
 import { addRecord } from '../command-work.ts';
 import type { LeaderContext } from '../context.ts';
 import { commandsInFlight } from './in-flight.ts';
+import { Sweep } from '../scheduling/sweep.ts';
+import type { TopicState } from '../../topics/topics.ts';
 
 /** The newest `kept` tombstones stay. Others stay for `minAgeMs`, because they keep late placements from recreating their topics. */
 export const tombstoneLimits = { kept: 256, minAgeMs: 600_000 } as const;
@@ -14,21 +16,32 @@ const removalsMax = 1000;
 /** Removes the tombstones of deleted topics, so that short-lived topics cannot grow the replicated state without bound (S28). */
 export class Tombstones {
   readonly #context: LeaderContext;
+  readonly #sweep: Sweep;
   /** When this leader first saw each tombstone. A recreated topic has a new configuration object. */
   readonly #seenMs = new WeakMap<TopicConfig, number>();
   #checkAtMs = 0;
 
   constructor(context: LeaderContext) {
     this.#context = context;
+    this.#sweep = new Sweep(context.slicing);
   }
 
   tick(): void {
-    const { state, elapsedMs, format, workQueue } = this.#context;
+    const { state, elapsedMs, format } = this.#context;
     const nowMs = elapsedMs();
-    if (nowMs < this.#checkAtMs || format() < dataFormats.retention) return;
+    if (nowMs < this.#checkAtMs || this.#sweep.isRunning || format() < dataFormats.retention) return;
     this.#checkAtMs = nowMs + checkIntervalMs;
-    const tombstones = [...state.topics.all()]
-      .filter(({ deleted, config }) => deleted && !keepsTombstone(config.name))
+    const found: TopicState[] = [];
+    const collect = (topic: TopicState): void => {
+      if (topic.deleted && !keepsTombstone(topic.config.name)) found.push(topic);
+    };
+    this.#sweep.start(state.topics.all(), collect, () => this.#removeOldest(found, nowMs));
+  }
+
+  #removeOldest(found: readonly TopicState[], nowMs: number): void {
+    const { workQueue } = this.#context;
+    const tombstones = found
+      .filter(({ deleted }) => deleted)
       .map((topic) => ({ topic, seenMs: this.#seenMs.get(topic.config) ?? nowMs }));
     for (const { topic, seenMs } of tombstones) this.#seenMs.set(topic.config, seenMs);
     const removable = tombstones

@@ -19,15 +19,17 @@ export class Sweep {
   }
 
   /** Visits the first slice at once. A pass that is still running is abandoned. */
-  start<T>(items: Iterable<T>, visit: (item: T) => void): void {
+  start<T>(items: Iterable<T>, visit: (item: T) => void, onEnd?: () => void): void {
     const { sliceItems, soon } = this.#slicing;
     const iterator = items[Symbol.iterator]();
     const runSlice = (): void => {
       for (let count = 0; this.#current === iterator; count++) {
         if (count === sliceItems) return soon(runSlice);
         const next = iterator.next();
-        if (next.done === true) this.#current = undefined;
-        else visit(next.value);
+        if (next.done === true) {
+          this.#current = undefined;
+          onEnd?.();
+        } else visit(next.value);
       }
     };
     this.#current = iterator;

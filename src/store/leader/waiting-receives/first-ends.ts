@@ -28,14 +28,16 @@ const youngMs = 60_000;
  */
 export class FirstEnds {
   readonly #sinceMs: number;
-  readonly #ends = new Map<TopicState, ReadonlyMap<number, number>>();
+  readonly #ends = new Map<TopicState, Pick<TopicState, 'firstQueue' | 'ends'>>();
 
   constructor(topics: Iterable<TopicState>, sinceMs: number) {
     this.#sinceMs = sinceMs;
     for (const topic of topics) {
       if (topic.config.placement === undefined) continue;
-      const ends = topic.queueIds.map((queueId) => [queueId, topic.maxOffset(queueId)] as const);
-      this.#ends.set(topic, new Map(ends));
+      this.#ends.set(topic, {
+        firstQueue: topic.firstQueue,
+        ends: topic.ends.slice(0, topic.queueIds.length),
+      });
     }
   }
 
@@ -45,6 +47,7 @@ export class FirstEnds {
    */
   latest({ topic, hasBegunElsewhere = false }: Beginner, queueId: number, nowMs: number): number {
     const isLate = hasBegunElsewhere && nowMs - this.#sinceMs < youngMs;
-    return (isLate ? this.#ends.get(topic)?.get(queueId) : undefined) ?? topic.maxOffset(queueId);
+    const first = isLate ? this.#ends.get(topic) : undefined;
+    return first?.ends[queueId - first.firstQueue] ?? topic.maxOffset(queueId);
   }
 }

@@ -272,6 +272,11 @@ export class ReceiveProcessor {
     return this.#table.find(topic, group);
   }
 
+  /** Whether the consumer group has recently received from any topic. */
+  isKnown(group: string): boolean {
+    return this.#table.ofGroup(group).length > 0;
+  }
+
   /** Returns the filters of a consumer group's connected clients. */
   subscriptionsOf(group: string): Subscription[] {
     const isAlive = this.#isAlive();
