@@ -15,7 +15,6 @@ import { channelLimits } from '../../dist/src/fronts/transport/channel.js';
 import { charsMax as subscriptionBytes } from '../../dist/src/gateway/classic/client-reporter.js';
 import { limits } from '../../dist/src/gateway/validate/limits.js';
 import { groupCharsMax, topicCharsMax } from '../../dist/src/gateway/validate/names.js';
-import { classicLimits } from '../../dist/src/model/classic/queues.js';
 import { nameLimits } from '../../dist/src/model/mqtt/names.js';
 import { clientEventLimits } from '../../dist/src/model/sessions/client-events.js';
 import { claimLimits } from '../../dist/src/model/sessions/claims.js';

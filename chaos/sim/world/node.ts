@@ -24,6 +24,7 @@ import { createReconcilers } from '../../../src/broker/reconcilers/reconcilers.t
 import { noReconcilers } from './no-reconcilers.ts';
 import { Pacer } from '../../../src/runtime/pacer.ts';
 import { missedWakeup } from '../../../src/store/leader/scheduling/wakeups.ts';
+import { InvariantError } from '../../../src/errors/flotilla-error.ts';
 
 interface NodeEvents {
   started(node: SimNode): void;
@@ -280,7 +281,7 @@ export class SimNode implements SimServer {
           ...silentSink,
           warn: (fields, message) => {
             if (message === missedWakeup)
-              onFatal(new Error(`a wake-up is missing for ${JSON.stringify(fields)}`));
+              onFatal(new InvariantError(`a wake-up is missing for ${JSON.stringify(fields)}`));
           },
           error: (_, message) => events.effect(`says: ${message.split(/[,;:]/)[0] ?? ''}`),
         },

@@ -84,11 +84,6 @@ export class TopicGroups {
     this.#groups?.delete(group);
   }
 
-  clear(): void {
-    this.guard?.groups.beforeChange(this.#topic);
-    this.#groups?.clear();
-  }
-
   #all(): ReadonlyMap<string, ProgressByQueue> {
     if (this.guard?.isApplying === true) for (const group of this.keys()) this.get(group);
     return this.unguarded;

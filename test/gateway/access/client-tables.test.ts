@@ -37,7 +37,7 @@ test("a user with too many client ids does not stop the renewal of another user'
     [true, true, false],
   );
   const laterMs = 3_600_000;
-  clients.prune(laterMs);
+  for (const id of clients.ids()) clients.prune(id, laterMs);
   clients.recordActivity(ann(200_000), laterMs);
   t.true(clients.isAlive(ann(200_000), laterMs));
 });

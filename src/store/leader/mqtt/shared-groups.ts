@@ -54,7 +54,9 @@ export class SharedGroupProcessor {
     this.#sweep = new Sweep(context.slicing);
     this.#parts = parts;
     this.#quota = context.quotas.track('sharedSubscriptions', this.#owners.counts);
-    for (const topic of context.state.topics.all()) this.adopt(topic);
+    const { topics } = context.state;
+    const shared = [...topics.consumers()].filter((group) => group.startsWith('share-'));
+    for (const topic of new Set(shared.flatMap((group) => topics.topicsOf(group)))) this.adopt(topic);
     this.#sweepAtMs = context.elapsedMs() + sharedLimits.silenceMs;
   }
 

@@ -1,0 +1,206 @@
+import test from 'ava';
+import { readQuotas } from '../../src/config/quota-keys.ts';
+import { clientKey } from '../../src/model/client-key.ts';
+import { defaultGroupSettings } from '../../src/model/groups.ts';
+import type { Reply } from '../../src/store/api.ts';
+import { Timer, TimerWheel } from '../../src/store/leader/scheduling/timer-wheel.ts';
+import type { StoreOptions } from '../../src/store/store.ts';
+import { pass, pullRequest } from './classic/support.ts';
+import { plain, receiveRequest, sendGroup, World } from './support.ts';
+
+const pollMs = 30_000;
+const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `t${i}`);
+
+async function worldOf(topics: number, options: Partial<StoreOptions> = {}): Promise<World> {
+  const world = await World.open(options);
+  for (const name of names(topics)) world.session.topics.create({ ...plain, name }, () => undefined);
+  await world.settle();
+  return world;
+}
+
+function receive(world: World, change: Parameters<typeof receiveRequest>[0] = {}) {
+  const request = receiveRequest({ topic: 't0', pollMs, ...change });
+  return world.issue((reply) => world.session.receives.receive(request, reply)).outcomes;
+}
+
+const send = (world: World, topic = 't0') =>
+  world.value((reply) => world.session.sends.send(sendGroup({ id: 'a', topic }), reply));
+
+/** Starts each kind of long poll on a topic, for a consumer group that is named after the topic. */
+const waits = {
+  waitingReceives: ({ session }: World, topic: string, user: string, reply: Reply<unknown>) =>
+    session.receives.receive(
+      receiveRequest({ topic, group: topic, pollMs, clientId: clientKey(user, topic) }),
+      reply,
+    ),
+  waitingPulls: ({ session }: World, topic: string, user: string, reply: Reply<unknown>) =>
+    session.classic.pulls.pull({ user, ...pullRequest({ topic, group: `classic-${topic}`, pollMs }) }, reply),
+  waitingReaders: ({ session }: World, topic: string, user: string, reply: Reply<unknown>) => {
+    const { filter, maxMessages, maxBytes } = pullRequest();
+    const positions = [{ queueId: 0, queueOffset: 0 }];
+    return session.messageReads.read(
+      { user, topic, filter, positions, maxMessages, maxBytes, pollMs },
+      reply,
+    );
+  },
+};
+
+/** Returns the set to which each topic is added when the leader looks at its consumer groups or queues. */
+function watchTopics(world: World): Set<string> {
+  const visited = new Set<string>();
+  for (const topic of world.store.state.topics.all())
+    for (const key of ['groups', 'queueIds'] as const) {
+      const value = topic[key];
+      const get = (): typeof value => {
+        visited.add(topic.config.name);
+        return value;
+      };
+      Object.defineProperty(topic, key, { get });
+    }
+  return visited;
+}
+
+test('a timer fires once and never early, also after a clock jump', (t) => {
+  let nowMs = 1000;
+  const wheel = new TimerWheel(() => nowMs, { sliceItems: 100, soon: () => t.fail() });
+  const fired: string[] = [];
+  const timerAt = (name: string, atMs: number): Timer => {
+    const timer = new Timer(() => fired.push(`${name} ${nowMs}`));
+    wheel.set(timer, atMs);
+    return timer;
+  };
+  timerAt('past', 0);
+  timerAt('exact', 1070);
+  timerAt('distant', 1e9);
+  wheel.clear(timerAt('cleared', 1070));
+  wheel.set(timerAt('moved', 1010), 2000);
+  for (nowMs of [1000, 1069, 1070, 1999, 1e12, 2e12]) wheel.tick();
+  t.deepEqual(fired, ['past 1000', 'exact 1070', `moved ${1e12}`, `distant ${1e12}`]);
+});
+
+test('idle receives, pulls and readers cost nothing but the audit of one waiter per tick', async (t) => {
+  await using world = await worldOf(100);
+  for (const wait of Object.values(waits))
+    for (const name of names(100)) wait(world, name, '', () => undefined);
+  for (let i = 0; i < 3; i++) await pass(world, 50);
+  const visited = watchTopics(world);
+  for (let i = 0; i < 10; i++) await pass(world, 600);
+  t.is(world.session.queued.polls, 200);
+  t.true(visited.size > 0 && visited.size <= 10, `${visited.size} topics`);
+});
+
+test('long polls that expire together end in slices, without further ticks', async (t) => {
+  await using world = await worldOf(8, { sweepSliceItems: 10 });
+  let ended = 0;
+  for (const wait of Object.values(waits)) for (const name of names(8)) wait(world, name, '', () => ended++);
+  for (let i = 0; i < 3; i++) await pass(world, 50);
+  world.nowMs += pollMs;
+  world.session.tick();
+  t.is(ended, 10);
+  await world.settle();
+  t.is(ended, 24);
+});
+
+for (const isInherited of [false, true])
+  test(`a shutdown wakes only the queues of the client's ${isInherited ? 'inherited' : 'new'} leases`, async (t) => {
+    await using world = await worldOf(20, { sweepSliceItems: 8 });
+    for (const topic of names(20)) {
+      await send(world, topic);
+      receive(world, { topic, clientId: topic, autoRenew: true });
+    }
+    await world.settle();
+    world.nowMs += 31_000;
+    if (isInherited) world.elect();
+    const waiting = names(20).map((topic) => receive(world, { topic }));
+    for (let i = 0; i < 3; i++) await pass(world, 50);
+    const visited = watchTopics(world);
+    world.session.clientGone('t19');
+    world.nowMs += 1000;
+    world.session.tick();
+    t.true(visited.size <= 2, [...visited].join());
+    await world.settle();
+    t.like(waiting[19], [{ value: [{ attempt: 2 }] }]);
+    t.is(waiting.flat().length, 1);
+  });
+
+test('a waiting receive is woken when a lease expires', async (t) => {
+  await using world = await worldOf(1);
+  await send(world);
+  receive(world, { invisibleMs: 5000 });
+  await world.settle();
+  const waiting = receive(world);
+  await pass(world, 4999);
+  t.is(waiting.length, 0);
+  await pass(world, 1);
+  t.like(waiting, [{ value: [{ attempt: 2 }] }]);
+});
+
+for (const isLost of [false, true])
+  test(`a resumed consumer group is served by ${isLost ? 'the audit if its wake-up is lost' : 'its wake-up'}`, async (t) => {
+    await using world = await worldOf(1);
+    const missed: string[] = [];
+    world.host.onMissedWakeup = ({ group }) => missed.push(group);
+    const setPaused = (paused: boolean) => {
+      const settings = { ...defaultGroupSettings, paused };
+      return world.value((reply) =>
+        world.session.consumerGroups.change({ kind: 'set', group: 'workers', settings }, reply),
+      );
+    };
+    await setPaused(true);
+    const waiting = receive(world);
+    await send(world);
+    await pass(world, 50);
+    if (isLost) world.store.state.onCommand = undefined;
+    await setPaused(false);
+    await pass(world, 50);
+    t.like(waiting, [{ value: [{ attempt: 1 }] }]);
+    t.deepEqual(missed, isLost ? ['workers'] : []);
+  });
+
+test('a new leader examines only one slice of the topics before it yields', async (t) => {
+  await using world = await worldOf(50, { sweepSliceItems: 5 });
+  for (const topic of names(50)) receive(world, { topic });
+  await world.settle();
+  const visited = watchTopics(world);
+  world.elect();
+  world.session.tick();
+  t.is(visited.size, 5);
+});
+
+test('the set of leased queues survives a restart, and forgets a deleted topic', async (t) => {
+  await using world = await worldOf(3);
+  for (const topic of names(2)) await send(world, topic);
+  for (const topic of names(3)) receive(world, { topic });
+  await world.settle();
+  await world.value((reply) => world.session.topics.delete('t0', reply));
+  await using reopened = await world.reopened();
+  for (const { state } of [world.store, reopened])
+    t.deepEqual(
+      Array.from(state.topics.leased, ({ ref }) => ref.topic),
+      ['t1'],
+    );
+});
+
+for (const [name, total, perUser] of [
+  ['waitingReceives', 'limits.waitingReceives', 'limits.waitingReceivesPerUser'],
+  ['waitingPulls', 'limits.waitingPulls', 'limits.waitingPullsPerUser'],
+  ['waitingReaders', 'limits.waitingReaders', 'limits.waitingReadersPerUser'],
+] as const)
+  test(`no consumer group or user can use up ${total}`, async (t) => {
+    const quotas = readQuotas({ [total]: 4, [perUser]: 3 } as Parameters<typeof readQuotas>[0]);
+    await using world = await worldOf(4, { quotas });
+    const refusalOf = (topic: string, user: string): string => {
+      const [outcome] = world.issue((reply) => waits[name](world, topic, user, reply)).outcomes;
+      return outcome?.kind === 'refused' ? `${outcome.code} ${outcome.message}` : '';
+    };
+    t.is(refusalOf('t0', 'ann') + refusalOf('t0', 'ann'), '');
+    t.regex(refusalOf('t0', 'bob'), new RegExp(`^OVERLOADED .*t0 has too many .*${total}$`));
+    t.is(refusalOf('t1', 'ann'), '');
+    t.regex(refusalOf('t2', 'ann'), new RegExp(`^OVERLOADED user ann .*${perUser}$`));
+    t.is(refusalOf('t2', 'bob'), '');
+    t.regex(refusalOf('t3', 'bob'), new RegExp(`^OVERLOADED the broker group .*${total}$`));
+    t.deepEqual([world.session.quotas.refusals(name), world.store.refusals.of('polls')], [3, 3]);
+    await world.settle();
+    await pass(world, pollMs);
+    t.is(refusalOf('t0', 'ann'), '');
+  });
