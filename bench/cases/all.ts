@@ -30,6 +30,7 @@ import { packs, stream } from './stream.ts';
 import { threads } from './threads.ts';
 import { tokens } from './tokens.ts';
 import { fixedRateLatency, oneInFlight, unaryBatch, unarySingle } from './unary.ts';
+import { wide } from './wide.ts';
 
 /** All cases, in run order. `idle` must run on fresh brokers, and `restart` recovers the log that the other cases wrote. */
 export const cases: readonly BenchCase[] = [
@@ -77,4 +78,5 @@ export const cases: readonly BenchCase[] = [
   archive,
   standby,
   tokens,
+  wide,
 ];

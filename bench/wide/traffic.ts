@@ -1,0 +1,74 @@
+import { createHistogram } from 'node:perf_hooks';
+import type { Flotilla } from '../../src/client/index.ts';
+import { fixedRate, micros, percentiles } from '../support/load.ts';
+import type { Numbers } from '../support/result.ts';
+import { until } from '../support/until.ts';
+
+export const messagesPerSecond = 2000;
+const bodyBytes = 200;
+
+/** Sends to all topics in turn, and checks that their consumers receive every message. */
+export class Traffic {
+  readonly topics: readonly string[];
+  readonly #client: Flotilla;
+  /** The send time of each message that has not been received, by its sequence number. */
+  readonly #undelivered = new Map<number, number>();
+  readonly #latency = createHistogram();
+  #sent = 0;
+  #failure: unknown;
+
+  constructor(client: Flotilla, topics: readonly string[]) {
+    this.#client = client;
+    this.topics = topics;
+  }
+
+  startConsumers(): void {
+    for (const topic of this.topics)
+      this.#client
+        .consumer(topic, { group: `forgotten-${topic}` })
+        .run(({ value }) => this.#receive(value.readUInt32LE()))
+        .catch((error: unknown) => (this.#failure = error));
+  }
+
+  async send(ms: number): ReturnType<typeof fixedRate> {
+    return fixedRate(messagesPerSecond, ms, async () => {
+      const [sequence, body] = [this.#sent++, Buffer.alloc(bodyBytes)];
+      body.writeUInt32LE(sequence);
+      this.#undelivered.set(sequence, performance.now());
+      await this.#client.send(this.topics[sequence % this.topics.length] ?? '', body);
+      return true;
+    });
+  }
+
+  /** Sends until `work` has ended, and returns the latencies of the sends and of the deliveries. */
+  async during(work: Promise<unknown>): Promise<Numbers> {
+    const [sends, ended] = [createHistogram(), new AbortController()];
+    const keepSending = async (): Promise<void> => {
+      while (!ended.signal.aborted) sends.add((await this.send(2000)).latency);
+    };
+    const startMs = performance.now();
+    this.#latency.reset();
+    await Promise.all([keepSending(), work.finally(() => ended.abort())]);
+    const seconds = (performance.now() - startMs) / 1000;
+    await this.drain();
+    const { p50, p99 } = percentiles(this.#latency);
+    return {
+      'msg/s': sends.count / seconds,
+      'send p99 ms': percentiles(sends).p99,
+      'send max ms': sends.max / 1000,
+      'delivery p50 ms': p50,
+      'delivery p99 ms': p99,
+    };
+  }
+
+  async drain(): Promise<void> {
+    await until('all deliveries', () => this.#undelivered.size === 0 || this.#failure !== undefined, 50);
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  #receive(sequence: number): void {
+    const sentMs = this.#undelivered.get(sequence);
+    if (sentMs !== undefined) this.#latency.record(micros(performance.now() - sentMs));
+    this.#undelivered.delete(sequence);
+  }
+}
