@@ -9,6 +9,9 @@ import { ProtocolLoad } from './protocol-load.ts';
 interface Upgrade {
   readonly release: string;
   readonly sets?: readonly string[];
+  readonly segmentBytes?: number;
+  /** The consumer groups that need not make progress during the upgrade. */
+  readonly stalledGroups?: readonly string[];
   /** Runs while all processes use the old release. */
   readonly before: (client: Flotilla) => Promise<void>;
   /** Runs once the upgrade is finalized. */
@@ -16,9 +19,11 @@ interface Upgrade {
 }
 
 /** Waits until every consumer group has committed its current backlog, and returns the number of consumer groups. */
-async function committed({ admin }: Flotilla, phase: string): Promise<number> {
+async function committed({ admin }: Flotilla, phase: string, stalled: readonly string[]): Promise<number> {
   const groups = await Promise.all(
-    (await admin.groups()).map(async ({ group: name }) => ({ name, before: await admin.group(name) })),
+    (await admin.groups())
+      .filter(({ group }) => !stalled.includes(group))
+      .map(async ({ group: name }) => ({ name, before: await admin.group(name) })),
   );
   for (const { name, before } of groups) {
     const hasCommitted = async (): Promise<boolean> => {
@@ -35,7 +40,7 @@ async function committed({ admin }: Flotilla, phase: string): Promise<number> {
 /** Upgrades a cluster broker by broker under load from every protocol, and checks that it loses no message. */
 export async function rollingUpgrade(
   t: ExecutionContext,
-  { release, sets = [], before, after }: Upgrade,
+  { release, sets = [], segmentBytes = 4 << 20, stalledGroups = [], before, after }: Upgrade,
 ): Promise<void> {
   t.timeout(600_000);
   const program = buildRelease(release);
@@ -44,7 +49,7 @@ export async function rollingUpgrade(
   const env = { FLOTILLA_DRAIN_TIMEOUT: '2s' };
   const cluster = await LocalCluster.start({
     brokers: 3,
-    segmentBytes: 4 << 20,
+    segmentBytes,
     program,
     sets,
     env,
@@ -75,7 +80,11 @@ export async function rollingUpgrade(
     };
     await within(120_000, hasProgressedUnderLeader, `${leader} remains the leader`);
     t.log(`${phase}: all ${await load.delivered(phase)} acknowledged messages are delivered`);
-    t.is(await committed(client, phase), 6, 'every workload but the MQTT session has a consumer group');
+    t.is(
+      await committed(client, phase, stalledGroups),
+      6,
+      'every workload but the MQTT session has a consumer group',
+    );
   };
 
   await verify('only old brokers', 'broker-2');
