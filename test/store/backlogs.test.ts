@@ -204,3 +204,13 @@ test('a size estimate is within a sixteenth or 2 KiB of the real size', (t) => {
   );
   t.pass();
 });
+
+test('messages of similar size need few marks, and their estimates stay within 512 bytes', (t) => {
+  const sizes = Array.from({ length: 3000 }, (_, i) => (i < 2000 ? 300 : 900) + ((i * 37) % 41));
+  const queue = new QueueBytes(0);
+  for (const bytes of sizes) queue.append(1, bytes);
+  t.true(queue.markCount <= 3);
+  let rest = 0;
+  const errors = sizes.toReversed().map((bytes, i) => Math.abs(queue.from(2999 - i) - (rest += bytes)));
+  t.true(Math.max(...errors) <= 512);
+});

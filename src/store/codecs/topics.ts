@@ -65,7 +65,7 @@ export function writeTopic(writer: Writer, config: TopicConfig): void {
   writer.string(config.name).u8(topicTypes.indexOf(config.type)).varint(config.queues);
   const { maxSendRate = 0, maxSendBytes = 0 } = config;
   const hasQuotas = maxSendRate + maxSendBytes > 0;
-  const retention = retentionOf(config);
+  const retention = namesRetention(config) ? retentionOf(config) : config;
   writer.u8(
     permissions.indexOf(config.permission) +
       (namesRetention(retention) ? topicFlag.retention : 0) +

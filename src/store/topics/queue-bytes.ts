@@ -1,81 +1,104 @@
 /** Two marks are at most this many bytes apart, or `gapShare` of their distance from the queue's end if that is more. */
 const gapBytes = 2048;
 const gapShare = 1 / 16;
+/** Marks may be further apart if interpolating between them is never wrong by more than this. */
+const errorBytes = 512;
 const marksPerThinning = 64;
+/** Up to this many marks, the array has no spare capacity, because a broker may have 100,000 queues with few messages. */
+const fewMarks = 16;
 
 /**
  * Estimates the size of a queue's messages from any offset to the end, without reading the disk. It interpolates between running
  * totals (marks), whose number grows with the logarithm of the size. The estimate is exact for messages of equal size.
  */
 export class QueueBytes {
-  readonly #offsets: number[];
-  readonly #totals = [0];
+  /** The offset and the running total of each mark, in turn. */
+  #marks: number[];
   #end: number;
   #total = 0;
-  #markedTotal = 0;
+  /** The range of average message sizes that keeps the estimates since the last mark within `errorBytes`. */
+  #lowestAverage = 0;
+  #highestAverage = Infinity;
   #thinAt = marksPerThinning;
 
   constructor(end: number) {
-    this.#offsets = [end];
+    this.#marks = [end, 0];
     this.#end = end;
   }
 
   /** The messages below this offset have not been measured, and count as empty. */
   get start(): number {
-    return this.#offsets[0] ?? 0;
+    return this.#marks[0] ?? 0;
   }
 
   get end(): number {
     return this.#end;
   }
 
+  get markCount(): number {
+    return this.#marks.length / 2;
+  }
+
   append(count: number, bytes: number): void {
-    if (this.#total > this.#markedTotal && this.#total + bytes - this.#markedTotal > gapBytes) {
-      this.#offsets.push(this.#end);
-      this.#totals.push(this.#total);
-      this.#markedTotal = this.#total;
-      this.#thin();
+    const marks = this.#marks;
+    const unmarked = this.#total - (marks[marks.length - 1] ?? 0);
+    const messages = this.#end - (marks[marks.length - 2] ?? 0);
+    if (unmarked > 0) {
+      this.#lowestAverage = Math.max(this.#lowestAverage, (unmarked - errorBytes) / messages);
+      this.#highestAverage = Math.min(this.#highestAverage, (unmarked + errorBytes) / messages);
+      const average = (unmarked + bytes) / (messages + count);
+      const isAccurate = average >= this.#lowestAverage && average <= this.#highestAverage;
+      if (!isAccurate && unmarked + bytes > gapBytes) this.#mark();
     }
     this.#end += count;
     this.#total += bytes;
   }
 
+  #mark(): void {
+    if (this.markCount < fewMarks) this.#marks = this.#marks.concat([this.#end, this.#total]);
+    else this.#marks.push(this.#end, this.#total);
+    this.#lowestAverage = 0;
+    this.#highestAverage = Infinity;
+    this.#thin();
+  }
+
   /** Adds the size of the messages at the offsets [from, start). */
   prepend(from: number, bytes: number): void {
-    this.#offsets.unshift(from);
-    this.#totals.unshift((this.#totals[0] ?? 0) - bytes);
+    this.#marks = [from, (this.#marks[1] ?? 0) - bytes].concat(this.#marks);
     this.#thin();
   }
 
   forgetBelow(offset: number): void {
-    const count = this.#offsets.findLastIndex((marked) => marked <= offset);
-    this.#offsets.splice(0, count);
-    this.#totals.splice(0, count);
+    this.#marks = this.#marks.slice(this.#markAt(offset));
   }
 
   from(offset: number): number {
     if (offset >= this.#end) return 0;
     const first = Math.max(offset, this.start);
-    const at = this.#offsets.findLastIndex((marked) => marked <= first);
-    const [low, high] = [this.#offsets[at] ?? 0, this.#offsets[at + 1] ?? this.#end];
-    const [before, after] = [this.#totals[at] ?? 0, this.#totals[at + 1] ?? this.#total];
+    const at = this.#markAt(first);
+    const [low = 0, before = 0, high = this.#end, after = this.#total] = this.#marks.slice(at, at + 4);
     return Math.round(this.#total - before - ((after - before) * (first - low)) / Math.max(1, high - low));
   }
 
+  /** Returns the array index of the last mark at or below the offset, or of the first mark. */
+  #markAt(offset: number): number {
+    let at = this.#marks.length - 2;
+    while (at > 0 && (this.#marks[at] ?? 0) > offset) at -= 2;
+    return at;
+  }
+
   #thin(): void {
-    if (this.#offsets.length < this.#thinAt) return;
-    const [offsets, totals] = [this.#offsets, this.#totals];
-    let kept = 1;
-    for (let at = 1; at < offsets.length; at++) {
-      const next = totals[at + 1] ?? Infinity;
-      if (next - (totals[kept - 1] ?? 0) <= (this.#total - next) * gapShare) continue;
-      offsets[kept] = offsets[at] ?? 0;
-      totals[kept] = totals[at] ?? 0;
-      kept += 1;
+    const marks = this.#marks;
+    if (this.markCount < this.#thinAt) return;
+    let kept = 2;
+    for (let at = 2; at < marks.length; at += 2) {
+      const next = marks[at + 3] ?? Infinity;
+      if (next - (marks[kept - 1] ?? 0) <= (this.#total - next) * gapShare) continue;
+      marks[kept++] = marks[at] ?? 0;
+      marks[kept++] = marks[at + 1] ?? 0;
     }
-    offsets.length = kept;
-    totals.length = kept;
-    this.#thinAt = kept + marksPerThinning;
+    marks.length = kept;
+    this.#thinAt = kept / 2 + marksPerThinning;
   }
 }
 

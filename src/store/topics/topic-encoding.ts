@@ -13,7 +13,7 @@ export interface QueueEnds {
   readonly start?: number;
   readonly base?: number[];
   readonly max?: number[];
-  readonly former?: Map<number, number[]>;
+  readonly former?: ReadonlyMap<number, number[]>;
 }
 
 /** The flag bits of an encoded topic. */
@@ -43,7 +43,7 @@ export function writeOffsets(writer: Writer, flags: number, offsets: Offsets): v
   writer.u8(flags + optionalFlags(offsets));
   if (start > 0) writer.varint(start);
   writer.varint(max.length);
-  for (const [at, end] of max.entries()) writer.varint(base[at] ?? 0).varint(end);
+  for (let at = 0; at < max.length; at++) writer.varint(base[at] ?? 0).varint(max[at] ?? 0);
   for (const at of trimmed.length > 0 ? max.keys() : []) writer.varint(trimmed[at] ?? 0);
   if (historyOffsets.length > 0) writer.varint(historyOffsets.length).varints(historyOffsets);
   if (hasInheritance(inheritance)) writeInheritance(writer, inheritance);

@@ -10,6 +10,7 @@ import { StartOffsets } from './start-offsets.ts';
 import { TopicState } from './topics.ts';
 import { groupRows } from '../../model/quotas.ts';
 import { TopicGuard } from './topic-groups.ts';
+import { GroupTopics } from './group-topics.ts';
 
 /** Identifies the log's history since its latest restore or forced recovery. */
 interface HistoryStart {
@@ -27,11 +28,8 @@ export class TopicTable {
   readonly guard = new TopicGuard();
   readonly #all = new Map<string, TopicState>();
   readonly #live = new Map<string, TopicConfig>();
-  /** Maps each consumer group to the topics that it consumes, and each of those to its part of `groupRows`. */
-  readonly #groups = new Map<string, Map<TopicState, number>>();
   readonly #leased = new Set<QueueProgress>();
-  /** How much of `limits.consumerGroups` is taken. It is not replicated. */
-  groupRows = 0;
+  readonly #groups = new GroupTopics();
   /** Called when a consumer group has lost its progress on a topic, or with the group '' when the topic was deleted. */
   onRemoved: (topic: string, group: string) => void = () => undefined;
   /** Each listener is called when a topic is created, changed or deleted, and when a relocated topic becomes visible. */
@@ -46,6 +44,11 @@ export class TopicTable {
   hasLeaseRuns = false;
   #keepsBelowFloor = false;
   readonly #starts = new StartOffsets();
+
+  /** How much of `limits.consumerGroups` is taken. It is not replicated. */
+  get groupRows(): number {
+    return this.#groups.rows;
+  }
 
   get keepsBelowFloor(): boolean {
     return this.#keepsBelowFloor;
@@ -144,11 +147,11 @@ export class TopicTable {
 
   /** Returns the consumer groups that have progress on any topic. */
   consumers(): IterableIterator<string> {
-    return this.#groups.keys();
+    return this.#groups.groups();
   }
 
   topicsOf(group: string): readonly TopicState[] {
-    return this.#guarded([...(this.#groups.get(group)?.keys() ?? [])]);
+    return this.#guarded(this.#groups.topicsOf(group));
   }
 
   /**
@@ -364,20 +367,14 @@ export class TopicTable {
   #addProgress(topic: TopicState, progress: QueueProgress): void {
     const { group, queueId } = progress.ref;
     topic.groups.put(group, queueId - topic.firstQueue, progress);
-    const topics = this.#groups.get(group) ?? new Map<TopicState, number>();
-    const rows = groupRows(topic.config, group);
-    this.groupRows += rows - (topics.get(topic) ?? 0);
-    this.#groups.set(group, topics.set(topic, rows));
+    this.#groups.set(group, topic, groupRows(topic.config, group));
   }
 
   #forgetGroup(group: string, topic: TopicState): void {
     for (const progress of topic.groups.get(group) ?? [])
       if (progress !== undefined) this.#leased.delete(progress);
     topic.groups.delete(group);
-    const topics = this.#groups.get(group);
-    this.groupRows -= topics?.get(topic) ?? 0;
     this.onRemoved(topic.config.name, group);
-    topics?.delete(topic);
-    if (topics?.size === 0) this.#groups.delete(group);
+    this.#groups.delete(group, topic);
   }
 }

@@ -32,6 +32,8 @@ import {
 } from '../../model/topic-restore.ts';
 import { TopicGroups } from './topic-groups.ts';
 
+const noParts: ReadonlyMap<number, number[]> = new Map();
+
 /** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
 export class TopicState {
   config: TopicConfig;
@@ -68,7 +70,7 @@ export class TopicState {
    * reused. Queue ids depend on this broker group's index in the placement, and that index can change when the topic is
    * recreated. The map holds the end offsets for each former index.
    */
-  readonly #former: Map<number, number[]>;
+  #former: ReadonlyMap<number, number[]>;
   /** The points at which queues were added to a FIFO topic, oldest first. */
   growths: Growth[] = [];
   /** The ordering barriers of the FIFO queues that moved here from other broker groups. */
@@ -84,7 +86,7 @@ export class TopicState {
 
   constructor(
     config: TopicConfig,
-    { part = 0, start = 0, base = [], max = [], former = new Map() }: QueueEnds = {},
+    { part = 0, start = 0, base = [], max = [], former = noParts }: QueueEnds = {},
   ) {
     this.config = config;
     this.nameBytes = Buffer.from(config.name);
@@ -93,8 +95,11 @@ export class TopicState {
     this.startOffset = start;
     this.#base = base;
     this.#max = max;
-    this.#former = former;
+    this.#former = former.size === 0 ? noParts : former;
     this.#extend();
+    // A copy has no spare capacity.
+    this.#base = this.#base.slice();
+    this.#max = this.#max.slice();
   }
 
   /** Recreates a deleted topic. Offsets continue from where the deleted topic ended. */
@@ -115,10 +120,11 @@ export class TopicState {
   }
 
   #become(part: number): void {
-    this.#former.set(this.#part, this.#max);
-    this.#max = this.#former.get(part) ?? [];
+    const former = new Map(this.#former).set(this.#part, this.#max);
+    this.#max = former.get(part) ?? [];
     this.#base = [];
-    this.#former.delete(part);
+    former.delete(part);
+    this.#former = former;
     this.#part = part;
   }
 
@@ -393,7 +399,7 @@ export class TopicState {
     const parts = reader.remaining > 0 ? readParts(reader) : {};
     const whole = reader.remaining > 0 ? { ...indexed, placement: readPlacement(reader) } : indexed;
     const topic = new TopicState(whole, { ...parts, ...ends });
-    topic.inherit(inheritance);
+    if (inheritance !== noInheritance) topic.inherit(inheritance);
     topic.deleted = (flags & stateFlag.deleted) !== 0;
     topic.#trimmed = trimmed;
     topic.#historyOffsets = historyOffsets;
