@@ -8,6 +8,7 @@ import { forwardingMutants } from './forwarding.ts';
 import { membershipMutants } from './membership.ts';
 import type { Mutant } from './mutant.ts';
 import { packMutants } from './packs.ts';
+import { snapshotMutants } from './snapshots.ts';
 import { placementMutants } from './placements.ts';
 import { queueFileMutants } from './queue-files.ts';
 import { readMutants } from './reads.ts';
@@ -30,6 +31,7 @@ export const mutants: readonly Mutant[] = [
   ...clientIdMutants,
   ...transactionMutants,
   ...packMutants,
+  ...snapshotMutants,
   ...queueFileMutants,
   ...settingsSyncMutants,
   ...placementMutants,

@@ -67,6 +67,7 @@ export class Store implements AsyncDisposable {
   readonly limits: StoreLimits;
   readonly log: RecordReader & EntryReader;
   readonly queues: QueueIndex;
+  readonly boundaries: BoundaryStates;
   readonly refusals: Refusals;
   /** The traffic counters, which accumulate over all terms in which this broker is the leader. */
   readonly traffic: Traffic = new Traffic();
@@ -74,7 +75,6 @@ export class Store implements AsyncDisposable {
   readonly skipped: SkippedRecords | undefined;
   #file: StateFile;
   readonly #openFile: () => Promise<StateFile>;
-  readonly #boundaries: BoundaryStates;
   readonly #segmentBytes: number;
   readonly #format: () => number;
   readonly #createPace: () => Pace;
@@ -108,7 +108,7 @@ export class Store implements AsyncDisposable {
     this.queues = options.queues;
     this.refusals = options.refusals ?? new Refusals();
     this.#state = state;
-    this.#boundaries = options.boundaries;
+    this.boundaries = options.boundaries;
     this.#segmentBytes = options.segmentBytes;
     this.#format = options.format ?? (() => dataFormats.newest);
     this.#createPace = options.createPace ?? (() => new Pacer(systemClock));
@@ -151,7 +151,7 @@ export class Store implements AsyncDisposable {
     if (floor.index === 0) return undefined;
     const state = new ReplicatedState(this.queues, this.limits.dedupWindow);
     try {
-      decodeImage(this.#boundaries.load(floor.position), state);
+      decodeImage(this.boundaries.load(floor.position), state);
       return state;
     } catch (error) {
       // The broker can start from its checkpoint, and the scrubber repairs the snapshot.
@@ -225,7 +225,7 @@ export class Store implements AsyncDisposable {
   apply(batch: BatchInfo): void {
     const { offset } = batch;
     if (offset > 0 && offset % this.#segmentBytes === 0) {
-      this.#boundaries.save(offset, runPaced(captureImage(this.#state), this.#createPace()));
+      this.boundaries.save(offset, runPaced(captureImage(this.#state), this.#createPace()));
       this.#idsAtBoundary = this.#state.ids.end;
     }
     this.#state.apply(this.skipped?.skip(batch) ?? batch);
@@ -237,8 +237,8 @@ export class Store implements AsyncDisposable {
    * and undefined otherwise. The caller must await the promise before it applies more log entries.
    */
   blocked(): Promise<void> | undefined {
-    const { pendingBytes, encoding } = this.#boundaries;
-    return pendingBytes > boundaryBytesMax || encoding > encodingMax ? this.#boundaries.settled() : undefined;
+    const { pendingBytes, encoding } = this.boundaries;
+    return pendingBytes > boundaryBytesMax || encoding > encodingMax ? this.boundaries.settled() : undefined;
   }
 
   /** Decodes a serialized state as of the log index `index`, for example from a seed. `install` then makes it the current state. */
@@ -289,7 +289,7 @@ export class Store implements AsyncDisposable {
     if (next.index > durable) return;
     // S11: wait until the state copies for earlier segment boundaries are on disk. A restart resumes after this checkpoint, so it
     // would not recreate a missing copy.
-    await this.#boundaries.settled();
+    await this.boundaries.settled();
     // Flush the ConsumeQueues before writing the checkpoint, because a restart replays only the log after the checkpoint and
     // would not restore earlier ConsumeQueue entries.
     await this.queues.flush();
@@ -364,7 +364,7 @@ export class Store implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#running?.catch(() => undefined);
     // A snapshot must not be written after the data directory has been released.
-    if (this.#boundaries.encoding > 0) await this.#boundaries.settled().catch(() => undefined);
+    if (this.boundaries.encoding > 0) await this.boundaries.settled().catch(() => undefined);
     await this.#file[Symbol.asyncDispose]();
   }
 }

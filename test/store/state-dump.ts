@@ -3,12 +3,13 @@ import { encodeGroup } from '../../src/store/settings/groups.ts';
 import { encodeBrokerGroup } from '../../src/store/settings/broker-groups.ts';
 import { encodeUserRecord } from '../../src/store/settings/user-record.ts';
 import { rowTables } from '../../src/store/sessions/session-state.ts';
-import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
+import { captureImage, decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
 import type { TopicState } from '../../src/store/topics/topics.ts';
 import { FakeQueues } from './fake-queues.ts';
 import type { World } from './support.ts';
 import { encodeLock } from '../../src/store/consumers/queue-locks.ts';
+import { runAtOnce } from '../../src/runtime/steps.ts';
 
 /** Returns the whole state as text, for comparing replicas. Replicas that applied the same log return the same text. */
 export function dumpState(state: ReplicatedState): string {
@@ -31,9 +32,14 @@ export function dumpState(state: ReplicatedState): string {
   for (const group of state.brokerGroups.records.sorted())
     lines.push(`broker group ${encodeBrokerGroup(group).toString('hex')}`);
   if (!state.timeline.isEmpty) lines.push(`timeline ${state.timeline.encode().toString('hex')}`);
-  lines.push(...[...state.locks.all.values()].map((lock) => `lock ${encodeLock(lock).toString('hex')}`).toSorted());
+  lines.push(
+    ...[...state.locks.all.values()].map((lock) => `lock ${encodeLock(lock).toString('hex')}`).toSorted(),
+  );
   for (const record of state.audit.all.values()) lines.push(`audit ${record.toString('hex')}`);
-  const rows = rowTables(state).flatMap(([prefix, { encoded }]) => [prefix, ...encoded.flatMap((row) => row?.toString('hex') ?? [])]);
+  const rows = rowTables(state).flatMap(([prefix, { encoded }]) => [
+    prefix,
+    ...encoded.flatMap((row) => row?.toString('hex') ?? []),
+  ]);
   lines.push(`sessions ${state.sessions.lastEpoch} ${rows.join(' ')}`);
   const ids = createHash('sha256').update(state.ids.encode(state.ids.first, state.ids.end)).digest('hex');
   lines.push(`ids ${state.ids.first}..${state.ids.end} ${ids}`);
@@ -75,12 +81,18 @@ class NoQueues extends FakeQueues {
   }
 }
 
-/** Checks that a replica reaches the same state whether it starts from an image or from an empty state. */
+/**
+ * Checks that a replica reaches the same state whether it starts from an image or from an empty state, and that later entries do
+ * not affect a captured image.
+ */
 export function checkReplicas({ store, log }: World, images: readonly StateImage[]): void {
   for (const { index, image } of [...images, { index: 0, image: undefined }]) {
     const replica = new ReplicatedState(new NoQueues(), store.limits.dedupWindow);
     if (image !== undefined) decodeImage(image, replica);
+    const captured = captureImage(replica);
     for (const batch of log.batches.slice(index)) replica.apply(batch);
+    if (image?.equals(Buffer.concat(runAtOnce(captured))) === false)
+      throw new Error(`the image that was captured at ${index} differs`);
     if (dumpState(replica) !== dumpState(store.state))
       throw new Error(`the replica from ${index} on differs`);
   }

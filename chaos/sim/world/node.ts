@@ -22,9 +22,9 @@ import { dataDir, noLock, replicaConfig, type NodeOptions } from './node-config.
 import type { SimServer } from './rpc.ts';
 import { createReconcilers } from '../../../src/broker/reconcilers/reconcilers.ts';
 import { noReconcilers } from './no-reconcilers.ts';
-import { Pacer } from '../../../src/runtime/pacer.ts';
 import { missedWakeup } from '../../../src/store/leader/scheduling/wakeups.ts';
 import { InvariantError } from '../../../src/errors/flotilla-error.ts';
+import { SlicedState } from './sliced-state.ts';
 
 interface NodeEvents {
   started(node: SimNode): void;
@@ -248,6 +248,7 @@ export class SimNode implements SimServer {
     const { loop, wiring, events } = this.#deps;
     const clock = new SimClock(loop, incarnation, this.hardware);
     const disk = new SimDisk(this.platter, incarnation, loop);
+    const sliced = new SlicedState(clock, (effect) => events.effect(effect));
     const isOld = this.options.upgradeAtMs !== undefined;
     const { site, archive } = this.options;
     const changing = { join: this.joins, preferredLeader: this.preferredLeader, retention: this.#retention };
@@ -260,14 +261,14 @@ export class SimNode implements SimServer {
           clock,
           raftClock: (steady) => withoutSkips(steady, this.hardware),
           random: this.#random,
-          createPace: () => new Pacer(clock),
+          createPace: () => sliced.createPace(),
           lock: noLock,
           ...(archive && {
             openObjectStore: () => archive.connect(incarnation, () => replica.node.soft.term),
           }),
           openDb: async (dir) => {
             disk.makeDirectory(dir);
-            return new SimStateDb(this.platter, dir, { incarnation, loop });
+            return sliced.watchCheckpoints(new SimStateDb(this.platter, dir, { incarnation, loop }));
           },
           openTransport: ({ nodeId: id, diskId, format }) =>
             new SimTransport(
@@ -302,6 +303,7 @@ export class SimNode implements SimServer {
     this.#transport = replica.transport;
     this.diskId = replica.self.diskId;
     this.admin = this.#openAdmin(replica, clock);
+    sliced.watchSnapshots(replica.store);
     archive?.watch(replica.store);
     if (this.options.forwarding) this.#gateway = this.#openGateway({ replica, incarnation, clock });
     replica.start();
