@@ -197,6 +197,16 @@ test('S11 a snapshot between two sends to one topic includes only the first', (t
   t.deepEqual(Buffer.concat(runAtOnce(steps)), image);
 });
 
+test('a consumer group keeps its array of progress when it reaches another queue', (t) => {
+  const replica = filled(1, 1);
+  const [first, second] = [0, 1].map((queueId) => {
+    replica.change({ kind: 'commit', topic: 'a', group: 'x', queueId });
+    return replica.state.topics.get('a')?.groups.get('x');
+  });
+  t.is(first?.length, 2);
+  t.is(first, second);
+});
+
 test('S11 a snapshot keeps the ids that the dedup window evicts or moves meanwhile', (t) => {
   const state = emptyState(16_384);
   const id = Buffer.alloc(16);

@@ -10,6 +10,7 @@ export class TopicsView {
   readonly #hasLeaseRuns: boolean;
   readonly #topics: View<string, Buffer | undefined>;
   readonly #groups: View<string, ReadonlyMap<string, ProgressByQueue>>;
+  readonly #queues: View<ProgressByQueue, ProgressByQueue>;
   readonly #progress: View<QueueProgress, Buffer>;
 
   constructor(table: TopicTable, capture: Capture) {
@@ -18,6 +19,7 @@ export class TopicsView {
     this.#hasLeaseRuns = table.hasLeaseRuns;
     this.#topics = capture.view(guard.topics, (name) => unguarded.get(name)?.encode());
     this.#groups = capture.view(guard.groups, (name) => new Map(unguarded.get(name)?.groups.unguarded));
+    this.#queues = capture.view(guard.queues, (byQueue) => byQueue.slice());
     this.#progress = capture.view(guard.progress, (progress) => {
       const writer = new Writer();
       progress.write(writer, this.#hasLeaseRuns);
@@ -36,7 +38,7 @@ export class TopicsView {
 
   /** Apart from `ref`, the fields of the returned objects may have changed, so the caller must read them through `write`. */
   progressOf(topic: string, group: string): ProgressByQueue {
-    return this.#groupsOf(topic)?.get(group) ?? [];
+    return this.#queues.get(this.#groupsOf(topic)?.get(group) ?? []);
   }
 
   /** Writes what `QueueProgress.write` would have written. */

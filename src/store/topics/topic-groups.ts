@@ -12,8 +12,10 @@ export class TopicGuard {
   isApplying = false;
   /** The topics' own fields, by topic name. */
   readonly topics = new CopyOnWrite<string>();
-  /** Which progress objects each topic has, by topic name. */
+  /** Which consumer groups each topic has, by topic name. */
   readonly groups = new CopyOnWrite<string>();
+  /** On which queues each consumer group has progress. */
+  readonly queues = new CopyOnWrite<ProgressByQueue>();
   readonly progress = new CopyOnWrite<QueueProgress>();
 }
 
@@ -24,7 +26,7 @@ export class TopicGroups {
   /** Undefined unless the topic belongs to a `TopicTable`. */
   guard: TopicGuard | undefined;
   readonly #topic: string;
-  #groups: Map<string, ProgressByQueue> | undefined;
+  #groups: Map<string, (QueueProgress | undefined)[]> | undefined;
 
   constructor(topic: string) {
     this.#topic = topic;
@@ -51,7 +53,7 @@ export class TopicGroups {
     return progress;
   }
 
-  /** The result does not include progress that is added later. */
+  /** Returns the same array until the group's progress is deleted. The leader uses it as the key of its state for the group. */
   get(group: string): ProgressByQueue | undefined {
     const byQueue = this.#groups?.get(group);
     if (byQueue !== undefined && this.guard?.isApplying === true)
@@ -67,14 +69,15 @@ export class TopicGroups {
     return this.#all().entries();
   }
 
-  /** Replaces the group's array, because views share it. */
   put(group: string, at: number, progress: QueueProgress): void {
-    const old = this.#groups?.get(group) ?? [];
-    const padded = at > old.length ? Array.from({ length: at }, (_, i) => old[i]) : old;
-    this.set(group, padded.toSpliced(at, 1, progress));
+    const known = this.#groups?.get(group);
+    const byQueue = known ?? [];
+    if (known === undefined) this.set(group, byQueue);
+    else this.guard?.queues.beforeChange(known);
+    byQueue[at] = progress;
   }
 
-  set(group: string, byQueue: ProgressByQueue): void {
+  set(group: string, byQueue: (QueueProgress | undefined)[]): void {
     this.guard?.groups.beforeChange(this.#topic);
     (this.#groups ??= new Map()).set(group, byQueue);
   }
