@@ -8,12 +8,12 @@ import { SessionTable, type ClientStream } from './sessions.ts';
 import type { ClientOrigin } from './shared-ids.ts';
 import { TransactionCheckDispatcher } from './transaction-checks.ts';
 import { UnreadBytes } from './unread-bytes.ts';
-import type { QuotaLimits } from '../../config/quotas.ts';
+import { defaultQuotas, type QuotaLimits } from '../../config/quotas.ts';
 
 export interface ClientLimits {
   /** The `limits.*` keys of this broker. @default their defaults, as on a NameServer */
   readonly quotas?: QuotaLimits | undefined;
-  /** The maximum number of waiting long polls. @default 250,000 */
+  /** The maximum number of waiting long polls. @default twice `limits.waitingReceives`, and at least 250,000 */
   readonly pollsMax?: number;
   /** The maximum number of waiting long polls per client. @default 10,000 */
   readonly pollsPerClientMax?: number;
@@ -53,7 +53,8 @@ export class Clients {
     this.sessions = new SessionTable(backend.clock);
     this.#backend = backend;
     this.polls = new PollLimits({
-      max: options.pollsMax ?? 250_000,
+      max:
+        options.pollsMax ?? 2 * Math.max(defaultQuotas.waitingReceives, options.quotas?.waitingReceives ?? 0),
       maxPerClient: options.pollsPerClientMax ?? 10_000,
     });
     this.unread = new UnreadBytes(options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024);
