@@ -21,6 +21,7 @@ const queues: QueueIndex = {
   evictedTo: (_topic, _queueId, from) => from,
   flush: () => Promise.resolve(),
   minOffset: () => 0,
+  maxOffset: () => 0,
   read: (_topic, _queueId, from) => ({
     from,
     count: 0,

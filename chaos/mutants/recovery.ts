@@ -351,9 +351,9 @@ export const recoveryMutants: readonly Mutant[] = [
     bug: 'B64',
     name: 'empty units at the end of a consume queue count',
     rule: 'I24',
-    file: 'src/commitlog/queues/consume-queue.ts',
-    old: 'this.#withoutEmptyTail(join(this.dir, last), whole);',
-    new: 'Math.max(whole, this.#withoutEmptyTail(join(this.dir, last), whole));',
+    file: 'src/commitlog/queues/unit-folder.ts',
+    old: 'bytes.readUInt32LE(i * U.bytes + U.size) > 0',
+    new: 'bytes.readUInt32LE(i * U.bytes + U.size) >= 0',
   },
   {
     bug: 'B64',

@@ -68,6 +68,7 @@ export const dataFormats = {
   sessionSkips: 8,
   willGrace: 8,
   rearchive: 8,
+  indexJournal: 8,
   crashes: 8,
   settingsOwners: 8,
   topicRestores: 8,

@@ -44,9 +44,11 @@ export interface QueueIndex {
    * to the queue's start and end offsets.
    */
   minOffset(topic: string, queueId: number): number;
+  /** Returns the offset after a queue's last entry. */
+  maxOffset(topic: string, queueId: number): number;
   /** Moves the floor to a CommitLog position. ConsumeQueue entries that point below the floor can no longer be read. */
   advanceFloor(position: number): void;
-  /** Whether the ConsumeQueue files for the offsets [from, to) are missing or too short. */
+  /** Whether entries for the offsets [from, to) are missing at startup. Their files may be verified only later. */
   lacks(topic: string, queueId: number, from: number, to: number): boolean;
   /** Marks a ConsumeQueue as damaged, so that the broker treats all its entries as missing at its next start. */
   distrust(topic: string, queueId: number): void;

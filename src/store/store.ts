@@ -6,7 +6,7 @@ import { Traffic } from '../metrics/traffic.ts';
 import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { StateFile, type StateSnapshot } from './checkpoint/checkpoint.ts';
-import { incompleteQueue } from './checkpoint/completeness.ts';
+import { incompleteQueue, topicsAtFloor } from './checkpoint/completeness.ts';
 import type { LeaderOptions } from './leader/context.ts';
 import { Leader } from './leader/leader.ts';
 import { defaultLimits, type StoreLimits } from './limits.ts';
@@ -134,28 +134,15 @@ export class Store implements AsyncDisposable {
         store.install(floor.index);
         return store;
       }
-      const incomplete = incompleteQueue(state, options.queues, () => store.#stateAt(floor));
+      const incomplete = incompleteQueue(state, options.queues, topicsAtFloor(boundaries, floor));
       if (incomplete !== undefined)
         throw new FlotillaError('DATA_CORRUPT', `units of the ConsumeQueue ${incomplete} are missing`);
       options.queues.advanceFloor(state.keepsBelowFloor ? floor.position : state.floor.position);
       // The process may have stopped after a checkpoint but before it removed the ConsumeQueues of deleted topics.
-      options.queues.drop((topic) => state.topics.isDeleted(topic));
+      options.queues.drop((topic) => state.topics.get(topic) === undefined);
       return store;
     } catch (error) {
       await file[Symbol.asyncDispose]();
-      throw error;
-    }
-  }
-
-  #stateAt(floor: StoreOptions['floor']): ReplicatedState | 'damaged' | undefined {
-    if (floor.index === 0) return undefined;
-    const state = new ReplicatedState(this.queues, this.limits.dedupWindow);
-    try {
-      decodeImage(this.boundaries.load(floor.position), state);
-      return state;
-    } catch (error) {
-      // The broker can start from its checkpoint, and the scrubber repairs the snapshot.
-      if (this.#state.keepsBelowFloor && FlotillaError.is(error, 'DATA_CORRUPT')) return 'damaged';
       throw error;
     }
   }

@@ -14,6 +14,7 @@ import test, { type ExecutionContext } from 'ava';
 import { openStore, type OpenedStore, type OpenStoreOptions } from '../../src/broker/replica/open-store.ts';
 import { paths } from '../../src/commitlog/format/paths.ts';
 import { silentSink } from '../../src/commitlog/log-sink.ts';
+import { defaultJournalLimits } from '../../src/commitlog/queues/index-journal.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { toIndex, toTerm } from '../../src/raft/core/types.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
@@ -40,6 +41,7 @@ function storeOptions(dir: string, log: LogDriver): { errors: string[]; options:
     groupName: 'g0',
     segmentBytes,
     log: log.log,
+    journalLimits: { ...defaultJournalLimits, queueBytes: 400 },
     logger: { ...silentSink, error: (_fields: object, message: string) => errors.push(message) },
   };
   return { errors, options };

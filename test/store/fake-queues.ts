@@ -74,6 +74,9 @@ export class FakeQueues implements QueueIndex {
   skipTo(topic: string, queueId: number, offset: number): void {
     if (offset > this.#of(topic, queueId).length) this.#units.delete(`${topic}/${queueId}`);
   }
+  maxOffset(topic: string, queueId: number): number {
+    return this.#of(topic, queueId).length;
+  }
   lacks(): boolean {
     return false;
   }

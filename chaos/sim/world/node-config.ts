@@ -1,3 +1,4 @@
+import type { JournalLimits } from '../../../src/commitlog/queues/index-journal.ts';
 import type { Replica } from '../../../src/broker/replica/replica.ts';
 import type { ArchiveSettings } from '../../../src/config/archive-config.ts';
 import type { RaftSettings, RetentionSettings, Sabotage } from '../../../src/config/types.ts';
@@ -50,6 +51,9 @@ export interface NodeOptions {
   readonly archive?: NodeArchive | undefined;
 }
 
+/** These limits make every run cross the index journal's boundaries. */
+export const smallJournal: JournalLimits = { queueBytes: 160, totalBytes: 320, frameBytes: 128, growthBytes: 1024, verifiedAtStart: 1 };
+
 /** A machine has at most one process, so its data directory needs no lock. */
 export async function noLock(): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: async () => undefined };
@@ -64,6 +68,7 @@ export function replicaConfig(options: NodeOptions): Parameters<typeof Replica.o
     name: id,
     ...(site !== undefined && { site }),
     dataDir,
+    journalLimits: smallJournal,
     checkpointMs: options.checkpointMs,
     raft: { electionTimeoutMs, heartbeatIntervalMs, readMode, join, preferredLeader },
     commitLog: {

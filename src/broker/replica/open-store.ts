@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import type { CommitLog } from '../../commitlog/commit-log.ts';
 import { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
+import type { JournalLimits } from '../../commitlog/queues/index-journal.ts';
 import { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
@@ -39,6 +40,7 @@ export interface OpenStoreOptions extends Pick<StoreOptions, 'createPace'> {
   readonly openTransport?: (() => Transport) | undefined;
   /** Injects a fault for tests. */
   readonly skipQueueFileSync?: boolean;
+  readonly journalLimits?: JournalLimits | undefined;
   readonly readArchived?: ArchivedRead;
   readonly limits?: Partial<StoreLimits> | undefined;
 }
@@ -103,10 +105,11 @@ async function repairFloorState({
 }
 
 async function open(options: OpenStoreOptions): Promise<OpenedStore> {
-  const { disk, random, openDb, dir, groupName, segmentBytes, log } = options;
+  const { disk, random, openDb, dir, groupName, segmentBytes, log, journalLimits } = options;
   const floor = { index: log.floor.index, position: log.floor.end };
   await using stack = new ResourceStack();
-  const queues = stack.use(await ConsumeQueues.open({ disk, random, dir, floor: floor.position }));
+  const queues = stack.use(await ConsumeQueues.open({ disk, random, dir, floor: floor.position, journalLimits }));
+  queues.writesJournal = () => log.identity.format >= dataFormats.indexJournal;
   queues.writesChecksums = () => log.identity.format >= dataFormats.queueChecksums;
   const queueFiles = stack.use(new QueueFiles({ disk, dir, skipFsync: options.skipQueueFileSync ?? false }));
   const boundaries = new BoundaryStates({ disk, dir });

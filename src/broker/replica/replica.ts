@@ -1,5 +1,6 @@
 import type { CommitLog } from '../../commitlog/commit-log.ts';
 import type { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
+import type { JournalLimits } from '../../commitlog/queues/index-journal.ts';
 import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { RepairSource } from '../../commitlog/repair/log-repair.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
@@ -100,6 +101,7 @@ interface ReplicaConfig
   readonly limits?: Partial<Store['limits']>;
   /** The interval between checkpoints of the replicated state. */
   readonly checkpointMs: number;
+  readonly journalLimits?: JournalLimits;
 }
 
 interface ReplicaStorage {
@@ -407,6 +409,7 @@ async function openStorage(
     openTransport: () => platform.openTransport(log.identity),
     createPace: platform.createPace,
     skipRecords: config.commitLog.skipRecords,
+    journalLimits: config.journalLimits,
     skipQueueFileSync: config.sabotage.includes('drop-before-sync'),
     readArchived: (...read) => archiveReader.read(...read),
     limits: {

@@ -1,29 +1,34 @@
 import { join } from 'node:path';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { inParallel } from '../../lifecycle/in-parallel.ts';
-import { isMissingFile, storageError, unlessRefused } from '../../runtime/disk-error.ts';
+import { storageError } from '../../runtime/disk-error.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
 import { ConsumeQueue } from './consume-queue.ts';
+import { IndexFlusher } from './index-flusher.ts';
+import { defaultJournalLimits, IndexJournal, type JournalLimits } from './index-journal.ts';
+import { TopicFolders } from './topic-folders.ts';
+import { UnitFolder, type IndexHome } from './unit-folder.ts';
 import { addTagChecksums, Units } from './units.ts';
 import type { BlockUnits } from '../queue-files/block-units.ts';
-import type { QueueName } from '../queue-files/queue-file.ts';
+import type { OffsetRange, QueueName } from '../queue-files/queue-file.ts';
 import { FilePool } from '../read/file-pool.ts';
 import { consumeQueueUnit, recordKind, recordPrefix } from '../format/layout.ts';
-import { topicFolder } from '../format/paths.ts';
 import { messageView } from '../../model/message/message-record.ts';
-import { positionName } from '../format/bytes.ts';
-import { readUnits, writeUnits } from './unit-file.ts';
+import { readUnits, writeUnits, type UnitWrite } from './unit-file.ts';
 import { firstDifference, type UnitDamage, type UnitRun } from './unit-run.ts';
 
-/** ConsumeQueue reads may use this fraction of the process's limit on open files. `syncFilesShare` is the fraction for syncs. */
+/** ConsumeQueue reads may use this fraction of the process's limit on open files. */
 const openFilesShare = 1 / 8;
-const syncFilesShare = 1 / 16;
-const syncsMax = 8;
-/** The memory limit for caching units (index entries) that are already on disk. */
-const retainedBytesMax = 16 * 1024 * 1024;
 
 type AnyUnits = Units | BlockUnits;
+
+interface StoredUnits {
+  readonly path: string;
+  readonly position: number;
+  /** The first unit's queue offset. */
+  readonly from: number;
+  readonly units: Buffer;
+}
 
 interface ConsumeQueuesOptions {
   /** The broker's data directory. The queues are stored in its `consumequeue` folder. */
@@ -34,6 +39,7 @@ interface ConsumeQueuesOptions {
   readonly unitsPerFile?: number;
   /** The CommitLog position below which retention has deleted everything. @default 0 */
   readonly floor?: number;
+  readonly journalLimits?: JournalLimits | undefined;
   /** Injects a fault for tests. If true, flushes never sync the queue files. */
   readonly skipFsync?: boolean;
 }
@@ -42,6 +48,8 @@ interface ConsumeQueuesOptions {
 export class ConsumeQueues implements AsyncDisposable {
   /** Called when a queue is first marked as damaged. The broker rebuilds that queue at its next start. */
   onDistrust: (topic: string, queueId: number) => void = () => undefined;
+  /** Called together with `onDistrust`. The listener must repair the queue's files and then call `markRepaired`. */
+  onRepairNeeded: (queue: QueueName) => void = () => undefined;
   /** Replaces the result of a read if it is empty or points below the floor. A broker serves such reads from its queue files. */
   readBelowFloor: (queue: QueueName, indexed: Units, maxUnits: number) => AnyUnits | Promise<AnyUnits> = (
     _queue,
@@ -51,36 +59,58 @@ export class ConsumeQueues implements AsyncDisposable {
   evictedTo = (_topic: string, _queueId: number, from: number): number => from;
   /** Whether flushes add checksums to the tag hashes. Older releases would take a checksum for a part of the hash. */
   writesChecksums: () => boolean = () => true;
-  readonly #disk: Disk;
-  readonly #random: Random;
-  readonly #root: string;
-  readonly #unitsPerFile: number;
-  readonly #sync: boolean;
+  /** Whether flushes may create the journal. Older releases expect all units in the queues' own files. */
+  writesJournal: () => boolean = () => false;
+  readonly #home: IndexHome;
   #floor: number;
   /** The queues of each topic, indexed by queue id and created on first use. */
   readonly #topics = new Map<string, ConsumeQueue[]>();
-  readonly #dirty = new Set<ConsumeQueue>();
   readonly #files: FilePool;
-  #flushing: Promise<void> = Promise.resolve();
-  #isAbandoned = false;
-  #removing: Promise<unknown> = Promise.resolve();
+  readonly #folders: TopicFolders;
+  readonly #journal: IndexJournal;
+  readonly #flusher: IndexFlusher;
+  /** How many more of the journal's queues `lacks` verifies at once. */
+  #verificationsLeft: number;
 
   private constructor(options: ConsumeQueuesOptions) {
-    this.#disk = options.disk;
-    this.#random = options.random;
-    this.#files = new FilePool(options.disk, openFilesShare);
-    this.#root = join(options.dir, 'consumequeue');
-    this.#unitsPerFile = options.unitsPerFile ?? consumeQueueUnit.unitsPerFile;
+    const { disk, unitsPerFile = consumeQueueUnit.unitsPerFile, journalLimits: limits = defaultJournalLimits } = options;
+    const root = join(options.dir, 'consumequeue');
+    const sync = options.skipFsync !== true;
+    this.#home = { disk, root, unitsPerFile };
     this.#floor = options.floor ?? 0;
-    this.#sync = !(options.skipFsync ?? false);
+    this.#files = new FilePool(disk, openFilesShare);
+    this.#folders = new TopicFolders(disk, options.random, root);
+    this.#journal = new IndexJournal(disk, root, limits, sync);
+    this.#verificationsLeft = limits.verifiedAtStart;
+    this.#flusher = new IndexFlusher({
+      disk,
+      sync,
+      limits,
+      journal: this.#journal,
+      folders: this.#folders,
+      topics: this.#topics,
+      isJournaled: () => this.#isJournaled,
+      writesChecksums: () => this.writesChecksums(),
+      verify: (queue) => void this.#verify(queue),
+    });
   }
 
   static async open(options: ConsumeQueuesOptions): Promise<ConsumeQueues> {
     const queues = new ConsumeQueues(options);
-    options.disk.makeDirectory(queues.#root);
-    for (const name of options.disk.list(queues.#root))
-      if (name.startsWith('.')) await options.disk.removeTree(join(queues.#root, name));
+    await queues.#folders.load();
+    for (const record of queues.#journal.load()) {
+      if (record.kind === 'drop') queues.#topics.delete(record.topic);
+      else (queues.#known(record) ?? queues.#add(record.topic, record.queueId)).restore(record);
+    }
     return queues;
+  }
+
+  get journal(): Pick<IndexJournal, 'path' | 'verify'> {
+    return this.#journal;
+  }
+
+  get #isJournaled(): boolean {
+    return !this.#journal.isEmpty || this.writesJournal();
   }
 
   /**
@@ -95,7 +125,7 @@ export class ConsumeQueues implements AsyncDisposable {
     if (data[at + recordPrefix.kind] === recordKind.pack)
       queue.appendPack(recordOffset, data.subarray(at, at + messageView.bytes(data, at)));
     else queue.append(recordOffset, data, at);
-    this.#dirty.add(queue);
+    this.#flusher.markChanged(queue);
   }
 
   /**
@@ -133,45 +163,83 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   /**
-   * Whether a queue must be rebuilt, because its files for the queue offsets [from, to) are missing, too short or marked as
-   * damaged. The caller must check this before the first append to the queue.
+   * Whether a queue must be rebuilt, because its units for the queue offsets [from, to) are missing or marked as damaged. The
+   * caller must check this before the first append to the queue. With many queues, the result relies on the journal, and the files
+   * are verified on first use.
    */
   lacks(topic: string, queueId: number, from: number, to: number): boolean {
-    return this.#queue(topic, queueId).lacks(from, to);
+    const isInJournal = !this.#journal.isEmpty && this.#known({ topic, queueId }) !== undefined;
+    const queue = this.#queue(topic, queueId);
+    if (!queue.covers(from, to)) return true;
+    if (queue.isVerified) return false;
+    if (!isInJournal) return !queue.hasFiles(to);
+    const isDeferred = this.#folders.topics.has(topic) && this.#verificationsLeft-- <= 0;
+    return !isDeferred && !queue.hasFiles();
+  }
+
+  /** Verifies the files that `lacks` has left for later. Yields after each queue, with its name if its files are incomplete. */
+  *verifyFiles(): Generator<QueueName | undefined> {
+    for (const queue of this.#all()) yield this.#verify(queue) ? undefined : queue;
+  }
+
+  #verify(queue: ConsumeQueue): boolean {
+    const hasFiles = queue.hasFiles();
+    if (!hasFiles) this.#distrust(queue);
+    return hasFiles;
   }
 
   /** Marks a queue as damaged because it contains a wrong index entry. The broker rebuilds the queue at its next start. */
   distrust(topic: string, queueId: number): void {
-    if (this.#queue(topic, queueId).distrust()) this.onDistrust(topic, queueId);
+    this.#distrust(this.#queue(topic, queueId));
   }
 
-  /** Compares the files with a run's units from the offset `first` on. The units must have been flushed. */
-  async *compare(run: UnitRun, first: number): AsyncGenerator<UnitDamage> {
-    const { bytes: unitBytes } = consumeQueueUnit;
-    const dir = join(this.#root, topicFolder(run.topic), String(run.queueId));
-    const units = run.encode();
-    for (let from = first, to = first; from < run.to; from = to) {
-      const fileStart = from - (from % this.#unitsPerFile);
-      to = Math.min(run.to, fileStart + this.#unitsPerFile);
-      const plain = units.subarray((from - run.from) * unitBytes, (to - run.from) * unitBytes);
-      const checked = Buffer.from(plain);
-      addTagChecksums(checked, from);
-      const [path, position] = [
-        join(dir, positionName(fileStart * unitBytes)),
-        (from - fileStart) * unitBytes,
-      ];
-      const found = await readUnits(this.#disk, path, position, plain.length);
-      const stored = firstDifference(found, [checked, plain], from);
-      const bytes = this.writesChecksums() ? checked : plain;
-      if (stored !== undefined) yield { path, stored, repair: () => this.#rewrite(path, position, bytes) };
+  #distrust(queue: ConsumeQueue): void {
+    if (queue.isDistrusted || queue.maxOffset === 0) return;
+    if (this.#isJournaled) this.#flusher.markChanged(queue);
+    else queue.folder.markDistrusted();
+    queue.isDistrusted = true;
+    this.onDistrust(queue.topic, queue.queueId);
+    this.onRepairNeeded(queue);
+  }
+
+  markRepaired(queue: QueueName): void {
+    this.#known(queue)?.markRepaired();
+  }
+
+  /** Returns the offsets whose units must be in a queue's files. */
+  inFiles({ topic, queueId }: QueueName): OffsetRange {
+    return this.#queue(topic, queueId).inFiles;
+  }
+
+  /** Reads units from a queue's files, one file at a time. Missing units are returned as zeros. */
+  async *readFiles(queue: QueueName, { from, to }: OffsetRange): AsyncGenerator<StoredUnits> {
+    const folder = new UnitFolder(this.#home, queue);
+    for (let offset = from; offset < to;) {
+      const { path, position, bytes } = folder.part(offset, to);
+      yield { path, position, from: offset, units: await readUnits(this.#home.disk, path, position, bytes) };
+      offset += bytes / consumeQueueUnit.bytes;
     }
   }
 
-  async #rewrite(path: string, position: number, bytes: Buffer): Promise<void> {
+  /** Compares the files with a range of a run's units. */
+  async *compare(run: UnitRun, range: OffsetRange): AsyncGenerator<UnitDamage> {
+    for await (const { path, position, from, units } of this.readFiles(run, range)) {
+      const plain = run.encode({ from, to: from + units.length / consumeQueueUnit.bytes });
+      const checked = Buffer.from(plain);
+      addTagChecksums(checked, from);
+      const stored = firstDifference(units, [checked, plain], from);
+      const bytes = this.writesChecksums() ? checked : plain;
+      if (stored !== undefined) yield { path, stored, repair: () => this.#rewrite(run, { path, position, bytes }) };
+    }
+  }
+
+  async #rewrite(queue: QueueName, write: Pick<UnitWrite, 'path' | 'position' | 'bytes'>): Promise<void> {
+    const { disk } = this.#home;
     const folders = new Set<string>();
-    await writeUnits(this.#disk, { path, position, bytes, sync: true, folders }, false);
-    this.#files.drop((known) => known === path);
-    for (const folder of folders) await this.#disk.syncDirectoryAsync(folder);
+    this.#verify(this.#queue(queue.topic, queue.queueId));
+    await writeUnits(disk, { ...write, sync: true, folders }, false);
+    this.#files.drop((known) => known === write.path);
+    for (const folder of folders) await disk.syncDirectoryAsync(folder);
   }
 
   minOffset(topic: string, queueId: number): number {
@@ -183,16 +251,15 @@ export class ConsumeQueues implements AsyncDisposable {
     this.#floor = Math.max(this.#floor, position);
   }
 
-  /** Deletes the queue files that index only messages below the floor. Yields after each topic, so that the caller can pause. */
+  /** Discards the units below the floor, and the files that hold no others. Yields after each queue, so that the caller can pause. */
   *dropFiles(): Generator<void> {
-    for (const [topic, dir] of this.#folders()) {
-      // The topic may have been dropped since the last step.
-      if (!this.#disk.exists(dir)) continue;
-      for (const queueId of this.#disk.list(dir))
-        for (const path of this.#kept(topic, Number(queueId)).filesBelowFloor()) {
-          this.#files.drop((known) => known === path);
-          this.#disk.remove(path);
-        }
+    for (const queue of this.#all()) {
+      const obsolete = this.#kept(queue.topic, queue.queueId).trim(this.#isJournaled);
+      if (obsolete !== undefined && this.#isJournaled) this.#flusher.markChanged(queue);
+      for (const path of obsolete ?? []) {
+        this.#files.drop((known) => known === path);
+        this.#home.disk.remove(path);
+      }
       yield;
     }
   }
@@ -205,45 +272,27 @@ export class ConsumeQueues implements AsyncDisposable {
     for (const [topic, queues] of this.#topics) {
       if (!isGone(topic)) continue;
       // The array has holes for unused queue ids, which forEach skips.
-      queues.forEach((queue) => {
-        this.#dirty.delete(queue);
-        queue.drop();
-      });
+      queues.forEach((queue) => queue.drop());
+      this.#flusher.markDropped(topic, queues);
       this.#topics.delete(topic);
     }
     this.#files.drop(() => true);
-    const removed = this.#folders()
-      .filter(([topic]) => isGone(topic))
-      .map(([, dir]) => this.#putAside(dir));
-    if (removed.length === 0) return;
-    // Sync the renames, so that a power loss cannot restore a deleted folder over a new folder with the same name.
-    this.#disk.syncDirectory(this.#root);
-    for (const dir of removed)
-      // If a disk error prevents the removal, the next start removes the folder.
-      this.#removing = this.#removing.then(() => unlessRefused(this.#disk.removeTree(dir)));
+    this.#folders.drop(isGone);
   }
 
-  #putAside(dir: string): string {
-    const aside = join(this.#root, `.dropped-${this.#random.uuid()}`);
-    this.#disk.rename(dir, aside);
-    return aside;
-  }
-
-  /** Lists each topic that has ConsumeQueue files on disk, together with the path of the topic's folder. */
-  #folders(): (readonly [topic: string, dir: string])[] {
-    const names = this.#disk.list(this.#root).filter((name) => !name.startsWith('.'));
-    return names.map((name) => [decodeURIComponent(name), join(this.#root, name)]);
-  }
-
-  /** Writes and syncs all index entries that were appended to any queue so far. */
+  /** Makes all index entries durable that were appended to any queue so far. */
   flush(): Promise<void> {
-    this.#flushing = this.#flushing.then(() => this.#flushDirty());
-    return this.#flushing;
+    return this.#flusher.flush(false);
+  }
+
+  /** Replaces a damaged journal from memory. */
+  rewriteJournal(): Promise<void> {
+    return this.#flusher.flush(true);
   }
 
   /** Makes the running flush and all later flushes reject with CLOSED. */
   abandon(): void {
-    this.#isAbandoned = true;
+    this.#flusher.abandon();
   }
 
   async close(): Promise<void> {
@@ -252,7 +301,7 @@ export class ConsumeQueues implements AsyncDisposable {
     } catch (error) {
       if (!FlotillaError.is(error, 'CLOSED')) throw error;
     } finally {
-      await this.#removing;
+      await this.#folders.removed;
       await this.#files.close();
     }
   }
@@ -261,47 +310,26 @@ export class ConsumeQueues implements AsyncDisposable {
     return this.close();
   }
 
-  async #flushDirty(): Promise<void> {
-    const folders = new Set<string>();
-    let retained = 0;
-    await this.#inParallel(this.#dirty, async (queue) => {
-      // Skip a queue whose topic was dropped meanwhile, because flushing would recreate it.
-      if (!this.#dirty.delete(queue)) return;
-      await queue.flush(this.#sync, folders, this.writesChecksums());
-      retained += queue.memoryBytes;
-      if (retained > retainedBytesMax) queue.release();
-    });
-    if (!this.#sync) return;
-    await this.#inParallel(folders, (folder) =>
-      this.#disk.syncDirectoryAsync(folder).catch((error: unknown) => {
-        // The folder no longer exists if its topic was deleted during the flush.
-        if (!isMissingFile(error)) throw error;
-      }),
-    );
+  /** Skips the queues that are dropped while the caller pauses. */
+  *#all(): Generator<ConsumeQueue> {
+    for (const queues of this.#topics.values())
+      for (const queue of Object.values(queues)) if (!queue.isDropped) yield queue;
   }
 
-  /**
-   * Runs `work` on the items in parallel, because the file system batches concurrent syncs. If an item fails, waits for all
-   * workers to stop before it rejects.
-   */
-  async #inParallel<T>(items: Iterable<T>, work: (item: T) => Promise<void>): Promise<void> {
-    const limit = Math.max(1, Math.min(syncsMax, Math.floor(this.#disk.openFilesMax * syncFilesShare)));
-    await inParallel([...items], limit, (item) => {
-      if (this.#isAbandoned)
-        throw new FlotillaError('CLOSED', 'the flush of the ConsumeQueues was abandoned');
-      return work(item);
-    });
+  #known({ topic, queueId }: QueueName): ConsumeQueue | undefined {
+    return this.#topics.get(topic)?.[queueId];
   }
 
   #queue(topic: string, queueId: number): ConsumeQueue {
-    let queues = this.#topics.get(topic);
-    if (queues === undefined) this.#topics.set(topic, (queues = []));
-    const known = queues[queueId];
-    if (known !== undefined) return known;
-    const dir = join(this.#root, topicFolder(topic), String(queueId));
-    const queue = new ConsumeQueue(this.#disk, dir, this.#unitsPerFile);
-    queues[queueId] = queue;
-    return queue;
+    return this.#topics.get(topic)?.[queueId] ?? this.#add(topic, queueId, this.#folders.topics.has(topic));
+  }
+
+  #add(topic: string, queueId: number, mayHaveFiles = false): ConsumeQueue {
+    const queue = new ConsumeQueue(this.#home, topic, queueId);
+    if (mayHaveFiles) queue.loadFiles();
+    const queues = this.#topics.get(topic) ?? [];
+    this.#topics.set(topic, queues);
+    return (queues[queueId] = queue);
   }
 
   /**
@@ -310,20 +338,19 @@ export class ConsumeQueues implements AsyncDisposable {
    */
   #kept(topic: string, queueId: number): ConsumeQueue {
     const queue = this.#queue(topic, queueId);
-    if (!queue.advanceFloor(this.#floor)) this.distrust(topic, queueId);
+    if (!queue.advanceFloor(this.#floor)) this.#distrust(queue);
     return queue;
   }
 
   async #readFile(topic: string, queueId: number, from: number, maxUnits: number): Promise<Units> {
     const queue = this.#queue(topic, queueId);
-    const part = queue.filePart(from, maxUnits);
-    const bytes = await this.#files.read(part.path, part.position, part.bytes).catch((error: unknown) => {
+    const bytes = await this.#readVerified(queue, from, maxUnits).catch((error: unknown) => {
       // The file is gone because retention has deleted the unit, or because the topic was deleted.
       if (from < queue.minOffset) return Buffer.alloc(0);
       throw storageError(error, `the ConsumeQueue ${topic}/${queueId} cannot be read at the moment`);
     });
     const damaged = (offset: number): Error => {
-      this.distrust(topic, queueId);
+      this.#distrust(queue);
       return new FlotillaError(
         'DATA_CORRUPT',
         `the ConsumeQueue ${topic}/${queueId} has lost unit ${offset}`,
@@ -337,5 +364,11 @@ export class ConsumeQueues implements AsyncDisposable {
     if (units.count > 0 || from < queue.minOffset) return units;
     // Fail instead of returning no units, which the caller would interpret as a message deleted by retention.
     throw damaged(from);
+  }
+
+  /** Reads nothing from incomplete files, because later writes may have filled their gaps with zeros. */
+  async #readVerified(queue: ConsumeQueue, from: number, maxUnits: number): Promise<Buffer> {
+    const { path, position, bytes } = queue.filePart(from, maxUnits);
+    return this.#verify(queue) ? this.#files.read(path, position, bytes) : Buffer.alloc(0);
   }
 }

@@ -2,6 +2,7 @@ import { messageView } from '../../model/message/message-record.ts';
 import { isPack } from '../../model/message/pack/layout.ts';
 import { consumeQueueUnit as U } from '../format/layout.ts';
 import { endOffsetOf } from '../queue-files/file-format.ts';
+import type { OffsetRange } from '../queue-files/queue-file.ts';
 import { writeMessageUnit, writePackUnits } from './units.ts';
 import { writeU64 } from '../../bytes/u64.ts';
 
@@ -38,16 +39,16 @@ export class UnitRun {
     this.lastPosition = position;
   }
 
-  /** Returns the units without checksums. */
-  encode(): Buffer {
-    const units = Buffer.alloc((this.to - this.from) * U.bytes);
+  /** Returns a range of the units, without checksums. */
+  encode({ from, to }: OffsetRange): Buffer {
+    const units = Buffer.allocUnsafe((this.to - this.from) * U.bytes);
     for (const [position, record] of this.#records) {
       const at = (messageView.queueOffset(record, 0) - this.from) * U.bytes;
       writeU64(units, at + U.offset, position);
       if (isPack(record)) writePackUnits(units, at, record);
       else writeMessageUnit(units, at, record, 0);
     }
-    return units;
+    return units.subarray((from - this.from) * U.bytes, (to - this.from) * U.bytes);
   }
 }
 

@@ -15,6 +15,7 @@ export const noQueues: QueueIndex = {
   drop: ignore,
   read: refuse,
   minOffset: refuse,
+  maxOffset: refuse,
   lacks: refuse,
   evictedTo: refuse,
   distrust: refuse,

@@ -6,6 +6,7 @@ import { CrashedError, Platter } from '../../../chaos/sim/platform/platter.ts';
 import { Hardware, SimClock } from '../../../chaos/sim/platform/sim-clock.ts';
 import { SimDisk } from '../../../chaos/sim/platform/sim-disk.ts';
 import { SimStateDb } from '../../../chaos/sim/platform/sim-state-db.ts';
+import { smallJournal } from '../../../chaos/sim/world/node-config.ts';
 import { FileCleaner } from '../../../src/broker/storage/queue-files/file-cleaner.ts';
 import { SegmentCopier } from '../../../src/broker/storage/queue-files/segment-copier.ts';
 import { Checkpointer } from '../../../src/broker/replica/checkpointer.ts';
@@ -13,6 +14,7 @@ import { openStore, type OpenedStore } from '../../../src/broker/replica/open-st
 import { FloorApplier } from '../../../src/broker/storage/retention/floor-applier.ts';
 import { singleRecordDraft } from '../../../src/commitlog/format/record.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
+import type { JournalLimits } from '../../../src/commitlog/queues/index-journal.ts';
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
 import { writeHeaderCrc } from '../../../src/model/message/pack/layout.ts';
@@ -29,6 +31,7 @@ export const dir = '/data';
 interface Process extends OpenedStore {
   readonly driver: LogDriver;
   readonly disk: SimDisk;
+  readonly clock: SimClock;
   readonly copier: SegmentCopier;
 }
 
@@ -36,6 +39,7 @@ interface MachineOptions {
   readonly seed?: number;
   readonly segmentBytes?: number;
   readonly skipQueueFileSync?: boolean;
+  readonly journalLimits?: JournalLimits;
 }
 
 /** A replica's storage on a simulated disk and clock. The test acts as the leader, and every message's body names its place. */
@@ -52,7 +56,7 @@ export class Machine {
   #failure: Error | undefined;
 
   private constructor(options: MachineOptions) {
-    this.#options = { seed: 1, segmentBytes: 64 * 1024, skipQueueFileSync: false, ...options };
+    this.#options = { seed: 1, segmentBytes: 64 * 1024, skipQueueFileSync: false, journalLimits: smallJournal, ...options };
     this.random = new Stream(this.#options.seed);
     this.platter = new Platter(this.random);
     this.platter.onCrash = () => (this.#incarnation.alive = false);
@@ -230,6 +234,6 @@ export class Machine {
     const copier = new SegmentCopier(deps);
     void new FloorApplier({ ...deps, copier, persist, onAdvanced: () => undefined });
     void new FileCleaner({ ...deps, persist, isSeeding: () => false });
-    return { ...opened, driver, disk, copier };
+    return { ...opened, driver, disk, clock, copier };
   }
 }

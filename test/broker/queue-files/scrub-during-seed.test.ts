@@ -2,15 +2,14 @@ import test from 'ava';
 import { scrubConsumeQueues } from '../../../src/broker/storage/scrub/consume-queues.ts';
 import { ConsumeQueues } from '../../../src/commitlog/queues/consume-queues.ts';
 import { assert } from '../../../src/errors/flotilla-error.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
 import { encodeImage } from '../../../src/store/checkpoint/state-image.ts';
 import { Machine } from './machine.ts';
 
 test('I25 the scrubber does not recreate the ConsumeQueues that a seed drops during its pass', async (t) => {
   const machine = await Machine.start();
-  for (const topic of ['orders', 'busy']) machine.send(3, { topic });
+  for (const topic of ['orders', 'busy']) machine.send(10, { topic });
   await machine.run();
-  const { store, driver, disk } = machine.process;
+  const { store, driver, disk, clock } = machine.process;
   const { state, queues, appliedIndex } = store;
   assert(queues instanceof ConsumeQueues, 'the store has no ConsumeQueues');
   await machine.wait(store.checkpoint(appliedIndex));
@@ -22,7 +21,7 @@ test('I25 the scrubber does not recreate the ConsumeQueues that a seed drops dur
   const reported: string[] = [];
   const report = (path: string): void => void reported.push(path);
   const { signal } = new AbortController();
-  const context = { disk, dir: '', clock: systemClock, log: driver.log, store, signal };
+  const context = { disk, dir: '', clock, log: driver.log, store, signal };
   await machine.wait(
     scrubConsumeQueues({ ...context, pace: seed, onDamaged: report, onRepaired: report }, queues),
   );

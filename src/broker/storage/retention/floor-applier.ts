@@ -69,7 +69,7 @@ export class FloorApplier implements AsyncDisposable {
       : this.#deleteBelow(wanted));
     if (!hasMoved) return delay(this.#deps.clock, retryMs, this.#tasks.signal);
     await this.#work(async () => {
-      for (const _ of this.#deps.queues.dropFiles()) await pacer.pause();
+      for (const _ of this.#deps.queues.dropFiles()) if (pacer.isDue) await pacer.pause();
     });
   }
 

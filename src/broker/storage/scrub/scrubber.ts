@@ -8,10 +8,11 @@ import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { delay } from '../../../runtime/clock.ts';
 import type { MessageIndex } from '../../../store/search/message-index.ts';
 import { scrubConsumeQueues } from './consume-queues.ts';
+import { IndexRepair } from './index-repair.ts';
 import { repairFile, type ScrubContext } from './context.ts';
 import { scrubSmallFiles } from './small-files.ts';
 import { SnapshotScrub, type SnapshotSources } from './snapshots.ts';
-import { anyError, Tasks, type FailureHandler } from '../../../runtime/tasks.ts';
+import { anyError, Tasks, type FailureHandler, type Task } from '../../../runtime/tasks.ts';
 
 /** The interval between checks of the small files, and between attempts to repair a snapshot. */
 const checkMs = 10_000;
@@ -71,11 +72,13 @@ export class Scrubber implements AsyncDisposable {
     deps.boundaries.onSuspect = (base) => {
       if (this.#snapshots.suspect(base)) repair.hurry();
     };
+    this.#startIndexRepair();
     if (deps.bytesPerSecond === 0) return;
     this.#startPasses(
       () => this.#snapshots.scrub(),
       () => this.#scrubMessageIndex(),
       () => this.#scrubCheckpoint(),
+      () => this.#scrubIndexJournal(),
     );
     // This pass reads the whole log, so the others must not wait for it.
     this.#startPasses(() => scrubConsumeQueues(this.#context, deps.queues));
@@ -97,6 +100,15 @@ export class Scrubber implements AsyncDisposable {
     if (this.#deps.bytesPerSecond > 0) await this.#attempt(() => scrubSmallFiles(this.#context));
     await this.#attempt(() => this.#snapshots.repair());
     return checkMs;
+  }
+
+  #startIndexRepair(): void {
+    const repair = new IndexRepair(this.#context, this.#deps.queues, () => task.hurry());
+    const run = async (): Promise<number> => {
+      if (repair.hasWork) await this.#attempt(() => repair.run());
+      return repair.hasWork ? checkMs : passPauseMs;
+    };
+    const task: Task = this.#tasks.loop({ ...policy, firstMs: firstPassMs, run });
   }
 
   #startPasses(...checks: readonly (() => Promise<void>)[]): void {
@@ -134,6 +146,12 @@ export class Scrubber implements AsyncDisposable {
       const path = join(paths.messageIndex(dir), positionName(base));
       await repairFile(this.#context, path, () => messageIndex.rebuild(base));
     }
+  }
+
+  async #scrubIndexJournal(): Promise<void> {
+    const { queues } = this.#deps;
+    if (await queues.journal.verify(this.#context.pace)) return;
+    await repairFile(this.#context, queues.journal.path, () => queues.rewriteJournal());
   }
 
   async #scrubCheckpoint(): Promise<void> {
