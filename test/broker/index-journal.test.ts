@@ -181,7 +181,7 @@ test('a scrub reads a quiet queue once per segment', async (t) => {
   const machine = await Machine.start({ segmentBytes: 4 << 20 });
   for (let i = 0; i < 8; i++) {
     machine.send(1);
-    machine.send(1, { topic: 'busy', bytes: 300_000 });
+    machine.send(16, { topic: 'busy', bytes: 16_000 });
   }
   await checkpoint(machine);
   const opened = watchOpens(machine);

@@ -23,6 +23,8 @@ test('a restarted broker repairs every kind of file, and fetches the snapshot th
   });
   await cluster.createTopic({ name: 'orders', queues: 1, retentionMs: Infinity });
   await using client = await connect({ addresses: cluster.namesrvAddresses });
+  // A queue gets its own index file only after about 200 messages.
+  await Promise.all(Array.from({ length: 256 }, () => client.send('orders', 'small')));
   for (let i = 0; i < 24; i++) await client.send('orders', Buffer.alloc(200_000, i));
   const hasFloors = async (): Promise<boolean> =>
     (await cluster.statuses()).filter(({ floorIndex }) => floorIndex > 0).length === 3;

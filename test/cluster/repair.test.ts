@@ -243,8 +243,7 @@ test.serial('missing and damaged derived files are rebuilt', async (t) => {
   await cluster.kill(victim.name, 'SIGTERM');
   const [first = ''] = segments(victim);
   rmSync(join(victim.dataDir, 'commitlog', `${first}.index`));
-  const queue = join(victim.dataDir, 'consumequeue', 'orders', '1');
-  rmSync(join(queue, readdirSync(queue)[0] ?? ''));
+  rmSync(join(victim.dataDir, 'consumequeue', 'index.journal'));
   cluster.restart(victim.name);
   await cluster.waitReady({ name: victim.name });
   await cluster.kill(victim.name, 'SIGTERM');

@@ -16,7 +16,7 @@ import {
   type EncodedFile,
   type PlacedRecord,
 } from './file-format.ts';
-import { FileWriter } from './file-writer.ts';
+import { FileWriter, writesMax } from './file-writer.ts';
 import { QueueCatalog } from './queue-catalog.ts';
 import {
   queueFilePath,
@@ -67,6 +67,11 @@ export class QueueFiles implements AsyncDisposable {
   /** The size of the files that were written or passed to `sizeOf`. A broker measures all files shortly after it starts. */
   get totalBytes(): number {
     return this.#totalBytes;
+  }
+
+  /** How many files a caller should write at once. */
+  get writesMax(): number {
+    return writesMax(this.#home.disk);
   }
 
   /** Returns a topic's share of `totalBytes`. */

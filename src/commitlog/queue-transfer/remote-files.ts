@@ -1,5 +1,6 @@
+import type { Pacer } from '../../runtime/pacer.ts';
 import { checkedBlocks } from '../queue-files/file-format.ts';
-import type { OffsetRange, QueueName } from '../queue-files/queue-file.ts';
+import type { OffsetRange, QueueFile, QueueName } from '../queue-files/queue-file.ts';
 import type { QueueFiles } from '../queue-files/queue-files.ts';
 import {
   decodeChecked,
@@ -10,6 +11,9 @@ import {
   type ListQuery,
 } from './wire.ts';
 
+/** A smaller file takes longer to sync than to fetch, so the next fetch does not wait for its write. */
+const smallBytes = 64 * 1024;
+
 export type QueueRange = QueueName & OffsetRange;
 
 export interface Download {
@@ -17,6 +21,8 @@ export interface Download {
   readonly list: () => Promise<Listing>;
   /** Called before each file. It may throw to end the download. */
   readonly onProgress: (doneBytes: number, totalBytes: number) => void;
+  /** Paces the comparison with the local files. */
+  readonly pacer?: Pacer;
 }
 
 /** The queue files of another replica. Seeds, repairs and backups all copy files with this class. */
@@ -42,21 +48,42 @@ export class RemoteFiles {
    * Verifies and durably stores each listed file that has offsets which `local` lacks, so a repeated download resumes.
    * @returns the last listing, all of whose offsets have been stored
    */
-  async download(local: QueueFiles, { list, onProgress }: Download): Promise<Listing> {
+  async download(local: QueueFiles, { list, onProgress, pacer }: Download): Promise<Listing> {
     for (;;) {
       const listing = await list();
-      const lacking = listing.files.filter((file) => lacks(local, file));
-      const totalBytes = bytesOf(listing.files);
-      let doneBytes = totalBytes - bytesOf(lacking);
-      let isOutdated = false;
-      for (const file of lacking) {
-        onProgress(doneBytes, totalBytes);
-        if (!(await this.#copy(file, local))) isOutdated = true;
-        doneBytes += file.bytes;
+      const lacking: ListedFile[] = [];
+      for (const file of listing.files) {
+        if (lacks(local, file)) lacking.push(file);
+        if (pacer?.isDue === true) await pacer.pause();
       }
+      const totalBytes = bytesOf(listing.files);
+      const isCurrent = await this.#copy(lacking, local, (leftBytes) => onProgress(totalBytes - leftBytes, totalBytes));
       await local.sync();
-      if (!isOutdated) return listing;
+      if (isCurrent) return listing;
     }
+  }
+
+  /** Fetches one file at a time, because a replica serves few fetches at once. Returns false if it no longer has one of the files. */
+  async #copy(files: readonly ListedFile[], local: QueueFiles, onFile: (leftBytes: number) => void): Promise<boolean> {
+    const writes: Promise<void>[] = [];
+    let leftBytes = bytesOf(files);
+    let isOutdated = false;
+    try {
+      for (const { bytes, ...file } of files) {
+        onFile(leftBytes);
+        leftBytes -= bytes;
+        const content = await this.#fetch(file, bytes);
+        if (content === undefined) isOutdated = true;
+        else writes.push(local.write({ file, parts: [content] }));
+        // The error is thrown when the write is awaited.
+        writes.at(-1)?.catch(() => undefined);
+        while (writes.length >= (bytes < smallBytes ? local.writesMax : 1)) await writes.shift();
+      }
+      await Promise.all(writes);
+    } finally {
+      await Promise.allSettled(writes);
+    }
+    return !isOutdated;
   }
 
   async #list(query: ListQuery): Promise<Listing> {
@@ -71,20 +98,19 @@ export class RemoteFiles {
     }
   }
 
-  /** Returns false if the other replica no longer has the file. */
-  async #copy({ bytes, ...file }: ListedFile, local: QueueFiles): Promise<boolean> {
+  /** Returns undefined if the other replica no longer has the file. */
+  async #fetch(file: QueueFile, bytes: number): Promise<Buffer | undefined> {
     const parts: Buffer[] = [];
     let offset = 0;
     do {
       const part = await this.#request(encodeQuery({ kind: 'read', file, offset }));
-      if (part.length === 0) return false;
+      if (part.length === 0) return undefined;
       parts.push(part);
       offset += part.length;
     } while (offset < bytes);
     const content = Buffer.concat(parts);
     checkedBlocks(file, content);
-    await local.write({ file, parts: [content] });
-    return true;
+    return content;
   }
 }
 

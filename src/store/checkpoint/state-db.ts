@@ -29,6 +29,10 @@ export type OpenStateDb = (dir: string) => Promise<StateDb>;
 const crcBytes = 4;
 /** How many writes are added to a batch in one turn of the event loop. A batch can hold 200,000 sessions and retained messages. */
 const writesPerTurn = 256;
+const bytesPerTurn = 1024 * 1024;
+const entriesPerRead = 1000;
+/** LevelDB's default of 16 KiB per read would need thousands of round trips through the thread pool. */
+const readAhead = { highWaterMarkBytes: 256 * 1024 };
 
 /** Prefixes the value with the crc32 of its key and contents, because LevelDB returns most damaged data without an error. */
 function seal(key: string, value: Buffer): Buffer {
@@ -78,30 +82,34 @@ class Digest {
   }
 }
 
-async function* unsealAll(
-  entries: AsyncIterable<readonly [string, Buffer]>,
-): AsyncGenerator<readonly [string, Buffer]> {
-  for await (const [key, sealed] of prefetched(entries)) {
-    const value = unseal(key, sealed);
-    if (key !== digestKey) yield [key, value];
-  }
+type Entry = readonly [string, Buffer];
+
+interface LevelIterator {
+  nextv(size: number): Promise<readonly Entry[]>;
+  close(): Promise<void>;
 }
 
-/** Iterates over LevelDB entries, prefetching one entry ahead of the caller. Converts LevelDB's errors to FlotillaError. */
-async function* prefetched<T>(entries: AsyncIterable<T>): AsyncGenerator<T> {
-  const iterator = entries[Symbol.asyncIterator]();
-  const read = async (): Promise<IteratorResult<T>> => iterator.next();
+async function* unsealAll(iterator: LevelIterator): AsyncGenerator<Entry> {
+  for await (const entries of prefetched(iterator))
+    for (const [key, sealed] of entries) {
+      const value = unseal(key, sealed);
+      if (key !== digestKey) yield [key, value];
+    }
+}
+
+/** Reads batches of LevelDB entries, one batch ahead of the caller. Converts LevelDB's errors to FlotillaError. */
+async function* prefetched(iterator: LevelIterator): AsyncGenerator<readonly Entry[]> {
   try {
-    for (let reading = read(); ;) {
-      const next = await reading.catch(fail);
-      if (next.done === true) return;
-      reading = read();
+    for (let reading = iterator.nextv(entriesPerRead); ;) {
+      const entries = await reading.catch(fail);
+      if (entries.length === 0) return;
+      reading = iterator.nextv(entriesPerRead);
       // Prevent an unhandled rejection. If the prefetch fails, the next iteration throws the error.
       reading.catch(() => undefined);
-      yield next.value;
+      yield entries;
     }
   } finally {
-    await iterator.return?.();
+    await iterator.close();
   }
 }
 
@@ -133,11 +141,12 @@ class LevelDb implements StateDb {
    */
   async check(): Promise<void> {
     let stored: Buffer | undefined;
-    for await (const [key, sealed] of prefetched(this.#db.iterator())) {
-      const value = unseal(key, sealed);
-      if (key === digestKey) stored = value;
-      else this.#digest.put(key, sealed);
-    }
+    for await (const entries of prefetched(this.#db.iterator(readAhead)))
+      for (const [key, sealed] of entries) {
+        const value = unseal(key, sealed);
+        if (key === digestKey) stored = value;
+        else this.#digest.put(key, sealed);
+      }
     const { value } = this.#digest;
     if (!value.equals(stored ?? new Digest().value))
       throw new FlotillaError('DATA_CORRUPT', 'entries of the stored state are missing');
@@ -149,7 +158,7 @@ class LevelDb implements StateDb {
 
   /** Creates the iterator immediately rather than on first use, so that the iterator sees the data as of this call. */
   entries(range: { readonly gte: string; readonly lt: string }): AsyncIterable<readonly [string, Buffer]> {
-    return unsealAll(this.#db.iterator(range));
+    return unsealAll(this.#db.iterator({ ...range, ...readAhead }));
   }
 
   /**
@@ -160,17 +169,20 @@ class LevelDb implements StateDb {
   async write(writes: Iterable<StateWrite>): Promise<void> {
     try {
       const batch = this.#db.batch();
+      let bytes = 0;
       for (const write of writes) {
         if (write.type === 'put') {
           const sealed = seal(write.key, write.value);
           this.#digest.put(write.key, sealed);
           batch.put(write.key, sealed);
+          bytes += sealed.length;
         } else {
           this.#digest.delete(write.key);
           batch.del(write.key);
         }
-        if (batch.length % writesPerTurn === 0)
-          await new Promise<void>((resolve) => systemClock.soon(resolve));
+        if (batch.length % writesPerTurn !== 0 && bytes < bytesPerTurn) continue;
+        bytes = 0;
+        await new Promise<void>((resolve) => systemClock.soon(resolve));
       }
       batch.put(digestKey, seal(digestKey, this.#digest.value));
       const commit = (): Promise<void> => batch.write({ sync: true });

@@ -16,17 +16,19 @@ export interface ProbeSource {
 /** A queue's size is estimated from this many evenly spaced runs of index entries. */
 const sample = { runs: 4, units: 1024 } as const;
 const expiryStep = 256;
+/** A search reads this many index entries at once, so that one read is enough for a quiet queue. */
+const searchUnits = 128;
 
 /** Looks up the positions, ages and sizes of one queue's messages for retention, and caches the results. */
 export class QueueProbe {
   readonly topic: TopicState;
   readonly queueId: number;
   readonly #store: ProbeSource;
-  readonly #frontiers = { position: new Frontier(), topic: new Frontier(), unread: new Frontier() };
+  readonly #positions = new Frontier();
   /** The messages at the offsets [from, to) have expired, and the next one does not expire before `nextMs`. */
   #expired = { from: 0, to: 0, nextMs: 0 };
-  /** The timeline for which the frontiers have cached times. */
-  #timeline: Timeline | undefined;
+  /** The searches by store time, whose cached times are valid for one timeline. */
+  #times: { readonly timeline: Timeline; readonly topic: Frontier; readonly unread: Frontier } | undefined;
   #size = { first: 0, end: 0, bytes: 0 };
 
   constructor(store: ProbeSource, topic: TopicState, queueId: number) {
@@ -48,17 +50,19 @@ export class QueueProbe {
     if (position === 0) return Promise.resolve(this.first);
     const inLog = this.#store.queues.minOffset(this.topic.config.name, this.queueId);
     const from = Math.min(Math.max(this.first, inLog), this.#end);
-    return this.#frontiers.position.find(position, [from, this.#end], async (offset) =>
-      (await this.#units(offset, 1))?.recordOffset(0),
-    );
+    let units: QueueUnits | undefined;
+    return this.#positions.find(position, [from, this.#end], async (offset) => {
+      if (units === undefined || offset < units.from || offset >= units.from + units.count)
+        units = await this.#units(offset, searchUnits);
+      return units?.recordOffset(offset - units.from);
+    });
   }
 
   /** Returns the offset of the first message that was stored after `timeMs`. Each kind of retention has its own cache. */
   offsetAfter(timeMs: number, retention: 'topic' | 'unread', timeline: Timeline): Promise<number> {
-    if (timeline !== this.#timeline)
-      Object.assign(this.#frontiers, { topic: new Frontier(), unread: new Frontier() });
-    this.#timeline = timeline;
-    return this.#frontiers[retention].find(timeMs + 1, [this.first, this.#end], async (offset) => {
+    if (timeline !== this.#times?.timeline)
+      this.#times = { timeline, topic: new Frontier(), unread: new Frontier() };
+    return this.#times[retention].find(timeMs + 1, [this.first, this.#end], async (offset) => {
       const storedMs = await this.storedMs(offset);
       if (storedMs === undefined || timeline.isEmpty) return storedMs;
       const units = await this.#units(offset, 1);

@@ -76,10 +76,25 @@ export class ReleasePlanner {
       };
       await Promise.race([this.#archivedPass.ended, archive.timeout()]);
     }
-    return withinBudget([...planned, ...this.#archivedPlans.splice(0)], limits.noConsumerBytes).filter(
-      ({ topic, queues }) =>
-        queues.some((queue) => releasedTo(this.#store, topic, queue) > topic.firstOffset(queue.queueId)),
+    return this.#trimmable(
+      withinBudget([...planned, ...this.#archivedPlans.splice(0)], limits.noConsumerBytes),
     );
+  }
+
+  /** Omits the topics whose readers hold all due messages. */
+  async #trimmable(releases: Iterable<TopicRelease>): Promise<readonly TopicRelease[]> {
+    const trimmable: TopicRelease[] = [];
+    let visited = 0;
+    for (const release of releases) {
+      const { topic, queues } = release;
+      if (queues.some((queue) => releasedTo(this.#store, topic, queue) > topic.firstOffset(queue.queueId)))
+        trimmable.push(release);
+      visited += queues.length;
+      if (visited < queuesPerTurn) continue;
+      visited = 0;
+      if (!(await this.#hooks.pause())) return [];
+    }
+    return trimmable;
   }
 
   /** Adds the topics' plans to `planned`. Returns false if the pass has stopped early. */
@@ -189,13 +204,11 @@ async function sizeOf(probes: readonly QueueProbe[]): Promise<number> {
 }
 
 /** Lets the smallest topics without a consumer keep their due messages, and releases those of the others. */
-function withinBudget(planned: readonly Planned[], budgetBytes: number): readonly TopicRelease[] {
+function* withinBudget(planned: readonly Planned[], budgetBytes: number): Generator<TopicRelease> {
   let total = 0;
-  return planned
-    .toSorted((a, b) => a.noConsumerBytes - b.noConsumerBytes)
-    .map((release) => {
-      total += release.noConsumerBytes;
-      if (release.noConsumerBytes === 0 || total <= budgetBytes) return release;
-      return { ...release, queues: release.queues.map((queue) => ({ ...queue, unreadTo: queue.dueTo })) };
-    });
+  for (const release of planned.toSorted((a, b) => a.noConsumerBytes - b.noConsumerBytes)) {
+    total += release.noConsumerBytes;
+    if (release.noConsumerBytes === 0 || total <= budgetBytes) yield release;
+    else yield { ...release, queues: release.queues.map((queue) => ({ ...queue, unreadTo: queue.dueTo })) };
+  }
 }

@@ -14,6 +14,8 @@ const tickMs = 500;
 const queuesPerTick = 2000;
 /** A sweep rewrites at most this many files or runs, so that rewriting does not postpone the next deletions for long. */
 const rewritesMax = 256;
+/** With many queues, sweeps are rare, so each may rewrite files for this fraction of the queues that it has visited. */
+const rewritesShare = 1 / 64;
 const concurrentRewrites = 8;
 /** A file is rewritten if at least half of it and this many bytes are trimmed, and its first offset has stopped moving. */
 const shrink = { bytesMin: 16 * 1024, afterMs: 10_000 };
@@ -66,9 +68,12 @@ export class FileCleaner implements AsyncDisposable {
     if (found.length === 0) return;
     await this.#deps.persist(this.#deps.store.state.appliedIndex, this.#tasks.signal);
     await this.#removeRedundant(found, pacer);
+    const limit = Math.max(rewritesMax, this.#visited * rewritesShare);
     const rewrites = found
+      .filter((work) => work.rewrites.length > 0)
+      .slice(0, limit)
       .flatMap((work) => work.rewrites.map((files) => ({ work, files })))
-      .slice(0, rewritesMax);
+      .slice(0, limit);
     const output = new FileOutput(this.#deps, pacer);
     await inParallel(rewrites, concurrentRewrites, async ({ work, files }) => {
       await pacer.pause();
@@ -154,7 +159,11 @@ export class FileCleaner implements AsyncDisposable {
 
   async #removeRedundant(found: Iterable<Work>, pacer: Pacer): Promise<void> {
     const { queueFiles } = this.#deps;
-    const redundant = [...found].flatMap(({ queue, first }) => this.#redundant(queue, first));
+    const redundant: QueueFile[] = [];
+    for (const { queue, first } of found) {
+      for (const file of this.#redundant(queue, first)) redundant.push(file);
+      if (pacer.isDue) await pacer.pause();
+    }
     // The files that replace these must be durable first.
     if (redundant.length === 0 || !(await trySync(queueFiles))) return;
     for (const file of redundant) {

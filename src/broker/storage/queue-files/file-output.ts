@@ -1,6 +1,5 @@
 import type { DataDir } from '../../../commitlog/format/paths.ts';
 import { QueueFileBuilder } from '../../../commitlog/queue-files/file-format.ts';
-import { writesMax } from '../../../commitlog/queue-files/file-writer.ts';
 import type { QueueName } from '../../../commitlog/queue-files/queue-file.ts';
 import type { QueueFiles } from '../../../commitlog/queue-files/queue-files.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
@@ -8,7 +7,7 @@ import { inParallel } from '../../../lifecycle/in-parallel.ts';
 import type { Pacer } from '../../../runtime/pacer.ts';
 
 /** At this total size of unwritten records, the largest unfinished files are written. */
-const bufferedBytesMax = 32 * 1024 * 1024;
+export const bufferedBytesMax: number = 32 * 1024 * 1024;
 /** Queue files never take the last 1 % of a volume, or its last 256 MiB if that is less, because a failed log write is fatal. */
 const reserve = { share: 0.01, bytesMax: 256 * 1024 * 1024 };
 
@@ -45,18 +44,26 @@ export class FileOutput {
   /** Writes the files that are full, and others if they use too much memory. */
   async drain(): Promise<void> {
     if (this.#openBytes > bufferedBytesMax) this.#endLargest(bufferedBytesMax / 2);
-    await inParallel(this.#ended.splice(0), writesMax(this.#deps.disk), (builder) => this.#write(builder));
+    await inParallel(this.#ended.splice(0), this.#deps.queueFiles.writesMax, (builder) =>
+      this.#write(builder),
+    );
   }
 
   /** Writes all remaining records. They are durable after the next `QueueFiles.sync`. */
   finish(): Promise<void> {
-    this.#endLargest(0);
+    for (const builder of this.#open.values()) this.#ended.push(builder);
+    this.#open.clear();
+    this.#openBytes = 0;
     return this.drain();
   }
 
+  /** Compares with the average size, because sorting tens of thousands of files would block the event loop. */
   #endLargest(keptBytes: number): void {
-    for (const [queue, builder] of [...this.#open].toSorted(([, a], [, b]) => b.bytes - a.bytes))
-      if (this.#openBytes > keptBytes) this.#end(queue, builder);
+    while (this.#openBytes > keptBytes) {
+      const average = this.#openBytes / this.#open.size;
+      for (const [queue, builder] of this.#open)
+        if (builder.bytes >= average && this.#openBytes > keptBytes) this.#end(queue, builder);
+    }
   }
 
   #end(queue: QueueName, builder: QueueFileBuilder): void {

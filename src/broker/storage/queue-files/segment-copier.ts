@@ -14,13 +14,23 @@ import type { Pacer } from '../../../runtime/pacer.ts';
 import { topicsOfImage } from '../../../store/checkpoint/state-image.ts';
 import type { EntryReader, QueueIndex } from '../../../store/sources.ts';
 import type { ReplicatedState } from '../../../store/state.ts';
-import { FileOutput, type OutputDeps } from './file-output.ts';
+import { bufferedBytesMax, FileOutput, type OutputDeps } from './file-output.ts';
 import { SegmentScan } from './segment-scan.ts';
 import { isStorageFailure, storageFailureLogger, trySync } from './storage-failures.ts';
 
 const unitsStep = 16_384;
 /** The limits for copying several segments at once. `freeShare` is a fraction of the volume's free space. */
 const combined = { segments: 16, bytes: 1024 ** 3, freeShare: 1 / 4 };
+/**
+ * One scan of the log takes queues until it has reached both limits. If more queues shared the output's memory, each of them would
+ * get many tiny files, which cost far more than another scan.
+ */
+const defaultScanLimits: ScanLimits = { queues: 4096, bytes: bufferedBytesMax * 0.75 };
+
+interface ScanLimits {
+  readonly queues: number;
+  readonly bytes: number;
+}
 
 type Boundary = ReplicatedState['floor'];
 export type QueueRange = QueueName & OffsetRange;
@@ -38,6 +48,7 @@ interface SegmentCopierDeps extends OutputDeps {
   readonly boundaries: Pick<BoundaryStates, 'loadPaced'>;
   readonly archive?: { isInStore(range: QueueRange): Promise<boolean> };
   readonly logger: LogSink;
+  readonly scanLimits?: ScanLimits;
 }
 
 /** Returns the retained offsets of every queue. */
@@ -116,9 +127,8 @@ export class SegmentCopier {
     let gaps: QueueRange[] = [];
     try {
       const below = await this.#below(retained, boundary, pacer);
-      gaps = await this.#gapsIn(await this.#withoutEvicted(below), pacer);
-      for (const gap of gaps) await this.#locate(gap, scan, pacer);
-      await this.#copy(gaps, scan, pacer);
+      gaps = await this.#gapsIn(await this.#withoutEvicted(below, pacer), pacer);
+      await this.#copyLocated(gaps, scan, pacer);
       gaps = await this.#gapsIn(gaps, pacer);
       scan.selectAll();
       await this.#copy(gaps, scan, pacer);
@@ -154,7 +164,7 @@ export class SegmentCopier {
    * Omits the archived offsets that have already left the log. After a failed copy, it also omits those that the store holds, because the
    * disk may be full, or the segment damaged.
    */
-  async #withoutEvicted(ranges: readonly RetainedRange[]): Promise<QueueRange[]> {
+  async #withoutEvicted(ranges: readonly RetainedRange[], pacer: Pacer): Promise<QueueRange[]> {
     const { queues, archive } = this.#deps;
     const wanted: QueueRange[] = [];
     let isStoreUsable = this.#hasFailed;
@@ -164,6 +174,7 @@ export class SegmentCopier {
       const from = Math.max(range.from, Math.min(to, logFrom));
       if (from < to) isStoreUsable &&= (await archive?.isInStore({ ...range, from, to })) === true;
       wanted.push({ ...range, from: isStoreUsable ? to : from });
+      if (pacer.isDue) await pacer.pause();
     }
     return wanted;
   }
@@ -178,13 +189,34 @@ export class SegmentCopier {
     return gaps;
   }
 
-  async #locate({ topic, queueId, from, to }: QueueRange, scan: SegmentScan, pacer: Pacer): Promise<void> {
+  async #copyLocated(gaps: readonly QueueRange[], scan: SegmentScan, pacer: Pacer): Promise<void> {
+    const { scanLimits = defaultScanLimits } = this.#deps;
+    const located: QueueRange[] = [];
+    let bytes = 0;
+    for (const gap of gaps) {
+      bytes += await this.#locate(gap, scan, pacer);
+      if (located.push(gap) < scanLimits.queues || bytes < scanLimits.bytes) continue;
+      await this.#copy(located.splice(0), scan, pacer);
+      scan.clearSelection();
+      bytes = 0;
+    }
+    await this.#copy(located, scan, pacer);
+  }
+
+  /** Selects a gap's records for the scan, and returns their size. */
+  async #locate({ topic, queueId, from, to }: QueueRange, scan: SegmentScan, pacer: Pacer): Promise<number> {
     const { queues } = this.#deps;
+    let [bytes, position] = [0, -1];
     try {
       for (let offset = Math.max(from, queues.minOffset(topic, queueId)); offset < to;) {
         const units = await queues.read(topic, queueId, offset, Math.min(unitsStep, to - offset));
-        if (units.count === 0) return;
-        for (let i = 0; i < units.count; i++) scan.select(units.recordOffset(i));
+        if (units.count === 0) break;
+        for (let i = 0; i < units.count; i++) {
+          // The messages of a pack share one record.
+          if (units.recordOffset(i) === position) continue;
+          scan.select((position = units.recordOffset(i)));
+          bytes += units.recordBytes(i);
+        }
         offset += units.count;
         await pacer.pause();
       }
@@ -192,6 +224,7 @@ export class SegmentCopier {
       // The scan of the whole segment finds these records.
       if (!isStorageFailure(error)) throw error;
     }
+    return bytes;
   }
 
   async #copy(gaps: readonly QueueRange[], scan: SegmentScan, pacer: Pacer): Promise<void> {
@@ -200,6 +233,7 @@ export class SegmentCopier {
     for (const gap of gaps) {
       const queues = wanted.get(gap.topic) ?? new Map<number, QueueRange[]>();
       wanted.set(gap.topic, queues.set(gap.queueId, [...(queues.get(gap.queueId) ?? []), gap]));
+      if (pacer.isDue) await pacer.pause();
     }
     const output = new FileOutput(this.#deps, pacer);
     for await (const batches of scan.batches()) {

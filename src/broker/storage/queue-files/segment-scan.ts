@@ -43,6 +43,10 @@ export class SegmentScan {
     if (position >= this.#start && position < this.#end.position) this.#selected.add(this.#stepOf(position));
   }
 
+  clearSelection(): void {
+    this.#selected.clear();
+  }
+
   selectAll(): void {
     this.#selectsAll = true;
   }

@@ -7,6 +7,7 @@ import type { DiskFullLevel, NodeId } from '../../../raft/core/types.ts';
 import type { Transport } from '../../../raft/driver/transport/transport.ts';
 import { delay } from '../../../runtime/clock.ts';
 import { unlessRefused } from '../../../runtime/disk-error.ts';
+import { Pacer } from '../../../runtime/pacer.ts';
 import { peerFiles } from './peer-files.ts';
 import { scrubQueueFiles } from './scrub.ts';
 import { isFatal, Tasks, type Task, type TaskDeps } from '../../../runtime/tasks.ts';
@@ -119,6 +120,7 @@ export class QueueRepair implements AsyncDisposable {
     try {
       const { isComplete } = await remote.download(files, {
         list: () => remote.listAll(),
+        pacer: new Pacer(this.#deps.clock, signal),
         onProgress(doneBytes, totalBytes) {
           // The seed must continue without the files, because only installing it frees the old log and the obsolete files.
           if (replica.diskFull() !== 'none') throw noRoom();

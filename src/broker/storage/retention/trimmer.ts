@@ -24,6 +24,7 @@ const pause = { perTopicMs: 3, perGroupMs: 0.5, maxMs: 30_000 } as const;
 /** How long a pass waits for reads from the archive. Later passes use the results of slower reads. */
 const archiveWaitMs = 250;
 const trimsInFlightMax = 256;
+const topicsPerTurn = 64;
 
 /** Passes over all topics on the leader, and trims the messages that nothing holds any more. */
 export class Trimmer {
@@ -76,7 +77,12 @@ export class Trimmer {
     const { state } = this.#deps.store;
     if (state.keepsBelowFloor) return true;
     const isBehind = (topic: TopicState): boolean => !topic.deleted && this.#deletedTo(topic).length > 0;
-    const topics = [...state.topics.all()].filter(isBehind);
+    const topics: TopicState[] = [];
+    for (const [at, topic] of [...state.topics.all()].entries()) {
+      if (isBehind(topic)) topics.push(topic);
+      if ((at + 1) % topicsPerTurn === 0)
+        await new Promise<void>((resolve) => this.#deps.clock.soon(resolve));
+    }
     const isDone = await submitAll(topics, (topic, reply) =>
       trims.force(topic, this.#deletedTo(topic), 'retention', reply),
     );
