@@ -41,7 +41,7 @@ function storeOptions(dir: string, log: LogDriver): { errors: string[]; options:
     groupName: 'g0',
     segmentBytes,
     log: log.log,
-    journalLimits: { ...defaultJournalLimits, queueBytes: 400 },
+    journalLimits: { ...defaultJournalLimits, queueBytes: 60 },
     logger: { ...silentSink, error: (_fields: object, message: string) => errors.push(message) },
   };
   return { errors, options };

@@ -98,6 +98,26 @@ for (const [name, path, fill] of [
     t.is(await machine.readAll(), 8);
   });
 
+test('S29 the copier divides many queues among several scans, and writes one file for each', async (t) => {
+  const machine = await Machine.start();
+  const topics = ['a', 'b', 'c', 'd', 'e'];
+  for (const name of topics)
+    machine.command({ kind: 'createTopic', config: { ...machine.topic().config, name } });
+  for (let round = 0; round < 4; round++) for (const topic of topics) machine.send(1, { topic });
+  const { log } = machine.process.driver;
+  const read = log.read.bind(log);
+  let scans = 0;
+  log.read = (from, ...rest) => {
+    if (from === 1) scans += 1;
+    return read(from, ...rest);
+  };
+  machine.moveFloor();
+  await machine.run();
+  t.is(scans, 3);
+  for (const topic of topics) t.deepEqual(machine.files(topic), ['0-4']);
+  t.is(await machine.readAll(), 20);
+});
+
 test('S29 a damaged log entry keeps its segment until a peer supplies the queue file', async (t) => {
   const [machine, peer] = [await Machine.start(), await Machine.start()];
   for (const one of [machine, peer]) {

@@ -56,7 +56,13 @@ export class Machine {
   #failure: Error | undefined;
 
   private constructor(options: MachineOptions) {
-    this.#options = { seed: 1, segmentBytes: 64 * 1024, skipQueueFileSync: false, journalLimits: smallJournal, ...options };
+    this.#options = {
+      seed: 1,
+      segmentBytes: 64 * 1024,
+      skipQueueFileSync: false,
+      journalLimits: smallJournal,
+      ...options,
+    };
     this.random = new Stream(this.#options.seed);
     this.platter = new Platter(this.random);
     this.platter.onCrash = () => (this.#incarnation.alive = false);
@@ -231,7 +237,7 @@ export class Machine {
       durable: () => toIndex(Math.min(log.syncedIndex, this.durableMax)),
     });
     const persist = checkpointer.persist.bind(checkpointer);
-    const copier = new SegmentCopier(deps);
+    const copier = new SegmentCopier({ ...deps, scanLimits: { queues: 2, bytes: 1024 } });
     void new FloorApplier({ ...deps, copier, persist, onAdvanced: () => undefined });
     void new FileCleaner({ ...deps, persist, isSeeding: () => false });
     return { ...opened, driver, disk, clock, copier };
