@@ -14,7 +14,7 @@ import { QueueReader } from './queues/queue-reader.ts';
 import { Discards } from './retention/discards.ts';
 import { type EntryReader, minOffset, type QueueIndex, type RecordReader } from './sources.ts';
 import type { OpenStateDb } from './checkpoint/state-db.ts';
-import { captureImage, decodeImage, loadImage } from './checkpoint/state-image.ts';
+import { captureImage, loadImage } from './checkpoint/state-image.ts';
 import { ReplicatedState } from './state.ts';
 import type { TopicConfig, TopicsDelta } from '../model/topics.ts';
 import type { SkippedRecords } from './replay/skipped-records.ts';

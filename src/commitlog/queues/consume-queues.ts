@@ -73,7 +73,11 @@ export class ConsumeQueues implements AsyncDisposable {
   #verificationsLeft: number;
 
   private constructor(options: ConsumeQueuesOptions) {
-    const { disk, unitsPerFile = consumeQueueUnit.unitsPerFile, journalLimits: limits = defaultJournalLimits } = options;
+    const {
+      disk,
+      unitsPerFile = consumeQueueUnit.unitsPerFile,
+      journalLimits: limits = defaultJournalLimits,
+    } = options;
     const root = join(options.dir, 'consumequeue');
     const sync = options.skipFsync !== true;
     this.#home = { disk, root, unitsPerFile };
@@ -172,9 +176,8 @@ export class ConsumeQueues implements AsyncDisposable {
     const queue = this.#queue(topic, queueId);
     if (!queue.covers(from, to)) return true;
     if (queue.isVerified) return false;
-    if (!isInJournal) return !queue.hasFiles(to);
-    const isDeferred = this.#folders.topics.has(topic) && this.#verificationsLeft-- <= 0;
-    return !isDeferred && !queue.hasFiles();
+    const isDeferred = isInJournal && this.#folders.topics.has(topic) && this.#verificationsLeft-- <= 0;
+    return !isDeferred && !queue.hasFiles(to);
   }
 
   /** Verifies the files that `lacks` has left for later. Yields after each queue, with its name if its files are incomplete. */
@@ -229,7 +232,8 @@ export class ConsumeQueues implements AsyncDisposable {
       addTagChecksums(checked, from);
       const stored = firstDifference(units, [checked, plain], from);
       const bytes = this.writesChecksums() ? checked : plain;
-      if (stored !== undefined) yield { path, stored, repair: () => this.#rewrite(run, { path, position, bytes }) };
+      if (stored !== undefined)
+        yield { path, stored, repair: () => this.#rewrite(run, { path, position, bytes }) };
     }
   }
 
