@@ -130,7 +130,7 @@ export class Simulation {
   /** Each choice has its own random stream, so adding a choice does not change the draws of the others. */
   #makeRareChoices(): void {
     const { choices } = this.#first.cluster;
-    const active = new Set<RareChoice>(this.#plan.options.rareChoices);
+    const active = new Set<RareChoice>(['smallRetryBlock', ...this.#plan.options.rareChoices]);
     decideRareChoices(
       (choice) => active.has(choice) && choices.stream(`choice ${choice}`).chance(rareChoiceShare),
     );

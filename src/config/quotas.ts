@@ -33,6 +33,13 @@ const specs = {
   savedMessages: { ...stored, per: 'Topic', noun: 'messages saved for MQTT sessions' },
   searches: { ...running, noun: 'concurrent searches', max: 20 },
   reads: { ...running, noun: 'reads that wait for a leadership confirmation', max: 12_500 },
+  retries: {
+    max: 2_500_000,
+    per: 'Group',
+    noun: 'messages that wait for a retry',
+    advice: 'fix the failing consumers',
+    code: 'OVERLOADED',
+  },
   transactions: {
     max: 327_680,
     per: 'Topic',

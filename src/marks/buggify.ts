@@ -38,6 +38,8 @@ export const rareChoices = [
    * wait for a full batch.
    */
   'smallLease',
+  /** A block of parked leases counts as full although it has room. */
+  'smallRetryBlock',
 ] as const;
 export type RareChoice = (typeof rareChoices)[number];
 

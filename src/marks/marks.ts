@@ -105,6 +105,7 @@ export const markNames = [
   // leases
   'leaseFollowed',
   'rangeAcknowledged',
+  'leasesParked',
   'leasedOnArrival',
   'leaseDroppedWithAnother',
   // packs

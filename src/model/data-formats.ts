@@ -71,6 +71,7 @@ export const dataFormats = {
   indexJournal: 8,
   crashes: 8,
   settingsOwners: 8,
+  retryTable: 8,
   topicRestores: 8,
   addressUses: 8,
   groupRedrives: 8,

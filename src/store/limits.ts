@@ -12,11 +12,13 @@ export interface StoreLimits {
    * @default 1,048,576
    */
   readonly dedupWindow: number;
-  /** The maximum number of leased messages per consumer group and queue. @default 20,000 */
+  /** The maximum number of leased messages per consumer group and queue, apart from parked retries. @default 20,000 */
   readonly maxLeasesPerQueue: number;
+  /** How many waiting retries a queue collects before the leader parks them. @default 32 */
+  readonly parkingThreshold: number;
   /**
    * The maximum number of FIFO messages that may wait behind an earlier message of their message group. The limit applies to each
-   * consumer group on each queue.
+   * consumer group on each queue, and excludes the messages that are parked behind a retry.
    * @default 1,024
    */
   readonly maxWaitingPerQueue: number;
@@ -86,6 +88,7 @@ export const copyRoomBytes = 8192;
 export const defaultLimits: StoreLimits = {
   dedupWindow: 1 << 20,
   maxLeasesPerQueue: 20_000,
+  parkingThreshold: 32,
   maxWaitingPerQueue: 1024,
   selectorWindow: 10_000,
   filterWindow: 100_000,

@@ -327,6 +327,7 @@ export class ReplicatedState {
     if (progress === undefined) return;
     if (progress.mode !== 'leases' && command.clientId !== '') this.#switchToLeases(command);
     progress.applyLease(command, this.generation, nowMs);
+    this.topics.retries.update(progress);
     this.dirtyProgress.add(progress);
   }
 
@@ -349,10 +350,8 @@ export class ReplicatedState {
     if (topic === undefined || progress === undefined) return;
     // Wake waiting consumers, because changing a lease may unblock later messages of the same message group.
     if (isOrdered(topic.config.type) || progress.owners !== undefined) this.touched.add(topic);
-    if (command.kind === 'changeInvisible') progress.applyChangeInvisible(command, this.generation);
-    else if (command.kind === 'doubtLeases') progress.applyDoubt(command);
-    else if (command.kind === 'recordCrash') progress.applyCrash(command);
-    else progress.applyAck(command);
+    progress.applyChange(command, this.generation);
+    this.topics.retries.update(progress);
     this.dirtyProgress.add(progress);
   }
 
@@ -364,6 +363,7 @@ export class ReplicatedState {
     if (progress === undefined) return;
     if (command.kind === 'reopen') progress.applyReopen(command, (this.generation += 1));
     else progress.applyOffset(command);
+    this.topics.retries.update(progress);
     this.dirtyProgress.add(progress);
   }
 

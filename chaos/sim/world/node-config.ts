@@ -80,7 +80,7 @@ export function replicaConfig(options: NodeOptions): Parameters<typeof Replica.o
       scrubBytesPerSecond: 2 << 20,
     },
     archive: options.archive?.settings,
-    limits: { sweepSliceItems: 2, ...(dedupWindow !== undefined && { dedupWindow }) },
+    limits: { sweepSliceItems: 2, parkingThreshold: 1, ...(dedupWindow !== undefined && { dedupWindow }) },
     sabotage: options.sabotage,
     members: [...addresses()]
       .filter(([name]) => name === id || members.includes(name))

@@ -24,7 +24,7 @@ const limits: Readonly<Record<string, number>> = {
   'SharedWindow.#byTag': dedupWindow,
   'SharedWindow.#freeTags': dedupWindow,
   'SyncedRecords.#parts': partCount,
-  'ActiveState.attempts': 64,
+  'LeaseState.attempts': 64,
   'LeaseTable.#recent.slots': 64,
   'LeaseTable.#pages[].slots': 64,
   'TailCache.#batches': 4096,

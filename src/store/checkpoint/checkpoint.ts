@@ -19,6 +19,7 @@ import { Capture } from '../copy-on-write.ts';
 import type { SyncedRecord, SyncedRecords } from '../settings/synced-records.ts';
 import { readProgress } from './topic-image.ts';
 import { progressLayouts, restoreSharedRow, topicWrites, writeOf, type CapturedWrites, type ProgressLayout } from './topic-rows.ts';
+import { retryPrefix, RetryRows } from './retry-rows.ts';
 
 const formatVersion = 5;
 const metaKey = 'meta';
@@ -62,6 +63,7 @@ export interface StateSnapshot {
  */
 export class StateFile implements AsyncDisposable {
   readonly #db: StateDb;
+  readonly #retries = new RetryRows();
   /**
    * The sequence number of the first dedup window id that the next checkpoint must write. Ids are stored in fixed-size blocks,
    * and all earlier blocks are already full and stored.
@@ -106,6 +108,7 @@ export class StateFile implements AsyncDisposable {
     if (reader.remaining > 0) state.topics.readRetention(reader);
     for await (const value of this.#values('t/')) state.topics.restore(TopicState.decode(value));
     await this.#loadProgress(state);
+    await this.#retries.load(state.topics, this.#values(retryPrefix));
     for await (const value of this.#values('u/')) state.access.restore(decodeUserRecord(value));
     for await (const value of this.#values('g/')) state.groups.restore(decodeGroup(value));
     for await (const value of this.#values('b/')) state.brokerGroups.restore(decodeBrokerGroup(value));
@@ -192,6 +195,7 @@ export class StateFile implements AsyncDisposable {
       recordWrites(capturing, state.access.records, state.dirtyUsers, ['u', encodeUserRecord]),
       recordWrites(capturing, state.groups.records, state.dirtyGroups, ['g', encodeGroup]),
       recordWrites(capturing, state.brokerGroups.records, state.dirtyBrokerGroups, ['b', encodeBrokerGroup]),
+      this.#retries.capture(state.topics, whole),
       lockWrites(capturing, state),
       auditWrites(whole, state),
       ...rowTables(state).map(([prefix, table]) => rowWrites(whole, prefix, table)),

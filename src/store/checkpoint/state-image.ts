@@ -14,6 +14,7 @@ import { runAtOnce, sortInSteps, type Steps } from '../../runtime/steps.ts';
 import { Capture } from '../copy-on-write.ts';
 import { ImageWriter, type ImageSection } from './image-writer.ts';
 import { readTopicSection, topicSection } from './topic-image.ts';
+import { readRetrySection, retrySection } from './retry-rows.ts';
 
 const firstVersion = 4;
 /** The encoding version of a state image that includes the table of broker groups. Data format 3 introduced that table. */
@@ -30,6 +31,8 @@ const sweepsVersion = 9;
 const retentionFlag = 0x80;
 /** A flag in the version byte. If it is set, the clock corrections follow the topic table's fields (data format 7). */
 const timelineFlag = 0x20;
+/** A flag in the version byte. If it is set, the parked leases follow the topics (data format 8). */
+const retriesFlag = 0x40;
 
 /**
  * Captures the whole replicated state, and returns the steps that serialize it into an image. Entries that are applied between
@@ -46,6 +49,7 @@ export function captureImage(state: ReplicatedState): Steps<readonly Buffer[]> {
   const sections = [
     rawSection([head.finish()]),
     topicSection(state.topics, capture),
+    !state.topics.retries.isEmpty && retrySection(state.topics),
     recordSection(state.access.records.all(), encodeUserRecord),
     recordSection(state.groups.records.all(), encodeGroup),
     version >= brokerGroupsVersion && recordSection(state.brokerGroups.records.all(), encodeBrokerGroup),
@@ -129,14 +133,14 @@ function* readRowSection(reader: Reader, state: ReplicatedState, version: number
 function writeHeader(writer: Writer, version: number, { topics, timeline }: ReplicatedState): void {
   const retention = topics.encodeRetention();
   const flags = (retention.length > 0 ? retentionFlag : 0) | (timeline.isEmpty ? 0 : timelineFlag);
-  writer.u8(version | flags).raw(retention);
+  writer.u8(version | flags | (topics.retries.isEmpty ? 0 : retriesFlag)).raw(retention);
   if (!timeline.isEmpty) writer.bytes(timeline.encode());
 }
 
 /** Returns the image's version. */
 function readHeader(reader: Reader, state: Pick<ReplicatedState, 'topics' | 'timeline'>): number {
   const byte = reader.u8();
-  const version = byte & ~(retentionFlag | timelineFlag);
+  const version = byte & ~(retentionFlag | timelineFlag | retriesFlag);
   const isKnown = version >= firstVersion && version <= sweepsVersion;
   assert(isKnown, `state image has the unknown version ${byte}`);
   if (byte >= retentionFlag) state.topics.readRetention(reader);
@@ -180,6 +184,7 @@ export function* loadImage(image: Buffer, state: ReplicatedState): Steps {
   const { first, end, ...counters } = readCounters(reader);
   Object.assign(state, counters);
   yield* readTopicSection(reader, state.topics);
+  if ((image.readUInt8(0) & retriesFlag) !== 0) yield* readRetrySection(reader, state.topics);
   yield* readList(reader, (data) => state.access.restore(decodeUserRecord(data)));
   yield* readList(reader, (data) => state.groups.restore(decodeGroup(data)));
   if (version >= brokerGroupsVersion) yield* readList(reader, (data) => state.brokerGroups.restore(decodeBrokerGroup(data)));

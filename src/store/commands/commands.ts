@@ -126,6 +126,8 @@ export const commandKinds: KindTable = {
   recoverSkipped: { code: 131, subject: 'offsets' },
   setWillGrace: { code: 140, subject: 'sessions' },
   recordCrash: { code: 150, subject: 'leases' },
+  parkLeases: { code: 151, subject: 'leases' },
+  clearParked: { code: 152, subject: 'leases' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)

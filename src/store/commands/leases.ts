@@ -84,6 +84,18 @@ export interface RecordCrashCommand extends QueueRef {
   readonly entries: readonly number[];
 }
 
+/** Moves active leases to the queue's retry table (S120). It requires data format 8. */
+export interface ParkLeasesCommand extends QueueRef {
+  readonly kind: 'parkLeases';
+  /** A flat array of (queue offset, lease generation) pairs. */
+  readonly entries: readonly number[];
+}
+
+/** Ends all parked leases of a queue, for a reset. It requires data format 8. */
+export interface ClearParkedCommand extends QueueRef {
+  readonly kind: 'clearParked';
+}
+
 export interface ChangeInvisibleCommand extends QueueRef {
   readonly kind: 'changeInvisible';
   readonly offset: number;
@@ -100,11 +112,13 @@ export type LeasingCommand =
   | AckRangesCommand
   | DoubtLeasesCommand
   | RecordCrashCommand
+  | ParkLeasesCommand
+  | ClearParkedCommand
   | ChangeInvisibleCommand;
 
 /** Visits the leases that a command lists. A single offset counts as a range of one. */
 export function forEachRange(
-  { kind, entries }: AckCommand | AckRangesCommand | DoubtLeasesCommand,
+  { kind, entries }: AckCommand | AckRangesCommand | DoubtLeasesCommand | ParkLeasesCommand,
   visit: (first: number, count: number, generation: number) => void,
 ): void {
   const width = kind === 'ackRanges' ? 3 : 2;
@@ -121,9 +135,13 @@ export function writeLeasingCommand(writer: Writer, command: LeasingCommand): vo
     case 'ack':
     case 'ackRanges':
     case 'recordCrash':
+    case 'parkLeases':
     case 'doubtLeases':
       writeRef(writer, command);
       writeNumbers(writer, command.entries);
+      break;
+    case 'clearParked':
+      writeRef(writer, command);
       break;
     case 'changeInvisible':
       writeRef(writer, command);
@@ -143,8 +161,11 @@ export function readLeasingCommand(kind: LeasingCommand['kind'], reader: Reader)
     case 'ack':
     case 'ackRanges':
     case 'recordCrash':
+    case 'parkLeases':
     case 'doubtLeases':
       return { kind, ...readRef(reader), entries: readNumbers(reader) };
+    case 'clearParked':
+      return { kind, ...readRef(reader) };
     case 'changeInvisible':
       return {
         kind,
@@ -159,11 +180,11 @@ export function readLeasingCommand(kind: LeasingCommand['kind'], reader: Reader)
   }
 }
 
-function writeRef(writer: Writer, ref: QueueRef): void {
+export function writeRef(writer: Writer, ref: QueueRef): void {
   writer.string(ref.group).string(ref.topic).varint(ref.queueId);
 }
 
-function readRef(reader: Reader): QueueRef {
+export function readRef(reader: Reader): QueueRef {
   return { group: reader.string(), topic: reader.string(), queueId: reader.varint() };
 }
 

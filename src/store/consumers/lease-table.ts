@@ -69,10 +69,8 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
     }
   }
 
-  clear(): void {
-    this.#pages.clear();
-    this.#recent = undefined;
-    this.#size = 0;
+  /** Invalidates the caches that depend on `changes`. */
+  touch(): void {
     this.changes = ++lastChange;
   }
 
@@ -115,7 +113,7 @@ export class LeaseTable<T extends object> implements Iterable<[number, T]> {
     }
     page.used += added;
     this.#size += added;
-    this.changes = ++lastChange;
+    this.touch();
     if (page.used > 0) return;
     this.#pages.delete(first);
     this.#recent = undefined;

@@ -10,15 +10,19 @@ import {
   type FifoLeaseCommand,
   type Grouping,
   type LeaseCommand,
+  type LeasingCommand,
+  type ParkLeasesCommand,
   type QueueRef,
   type RecordCrashCommand,
   type DoubtLeasesCommand,
 } from '../commands/leases.ts';
 import { earliestEndMs } from './lease-limits.ts';
-import { LeaseTable } from './lease-table.ts';
+import { QueueLeases } from './queue-leases.ts';
 import { GroupOwners } from './group-owners.ts';
 import {
+  extensionPrefix,
   inheriting,
+  isHeld,
   neverDelivered,
   noMessageGroup,
   readLeaseRun,
@@ -73,23 +77,24 @@ const rememberedAttempts = 64;
 const typicalLeaseBytes = 128;
 
 /** The part of a queue's progress that exists only while the queue has leases. */
-class ActiveState {
-  readonly leases = new LeaseTable<Lease>();
+class LeaseState {
+  readonly leases = new QueueLeases();
   readonly attempts = new Map<string, number[]>();
   waiting = 0;
   skipped = 0;
+  parkable = 0;
   nextExpiryMs = 0;
 }
 
 /** All idle queues read this state, and none modifies it. */
-const idle = new ActiveState();
+const idle = new LeaseState();
 
 /** One consumer group's progress on one queue. */
 export class QueueProgress {
   readonly ref: QueueRef;
   next: number;
   /** Undefined while the queue has no leases, because a broker may hold hundreds of thousands of idle queues. */
-  #active: ActiveState | undefined;
+  #state: LeaseState | undefined;
   /** The owners of JMS message groups. It is undefined unless a sticky consumer has reached a grouped message. */
   owners: GroupOwners | undefined;
   /** The finished offsets above `next`, if any. Deliveries stop before them, and `next` skips them. */
@@ -116,8 +121,8 @@ export class QueueProgress {
   }
 
   /** The leases by offset, in ascending order. Do not keep the table, because an idle queue replaces it. */
-  get leases(): LeaseTable<Lease> {
-    return (this.#active ?? idle).leases;
+  get leases(): QueueLeases {
+    return (this.#state ?? idle).leases;
   }
 
   /**
@@ -125,17 +130,17 @@ export class QueueProgress {
    * gets the same messages. The offsets are a flat array of (first offset, count) pairs. The map is derived from the leases.
    */
   get attempts(): ReadonlyMap<string, readonly number[]> {
-    return (this.#active ?? idle).attempts;
+    return (this.#state ?? idle).attempts;
   }
 
-  /** The number of leases with attempt number 0, such as those of FIFO messages that wait behind an earlier message. */
+  /** The number of active leases with attempt number 0, such as those of FIFO messages that wait behind an earlier message. */
   get waiting(): number {
-    return this.#active?.waiting ?? 0;
+    return (this.#state?.waiting ?? 0) - this.leases.parked.undelivered;
   }
 
   /** How many of the waiting leases belong to messages that selective receives have skipped. */
   get skipped(): number {
-    return this.#active?.skipped ?? 0;
+    return this.#state?.skipped ?? 0;
   }
 
   /**
@@ -143,32 +148,54 @@ export class QueueProgress {
    * leases before this time, and recalculates the time on each scan.
    */
   get nextExpiryMs(): number {
-    return this.#active?.nextExpiryMs ?? Infinity;
+    return this.#state?.nextExpiryMs ?? Infinity;
   }
 
   set nextExpiryMs(atMs: number) {
-    if (this.#active !== undefined) this.#active.nextExpiryMs = atMs;
+    if (this.#state !== undefined) this.#state.nextExpiryMs = atMs;
   }
 
-  get #writable(): ActiveState {
-    return (this.#active ??= new ActiveState());
+  /** Estimates how many leases may have become ready for parking since the leader last checked. It is not stored. */
+  get parkable(): number {
+    return this.#state?.parkable ?? 0;
+  }
+
+  set parkable(count: number) {
+    if (this.#state !== undefined) this.#state.parkable = count;
+  }
+
+  get #writable(): LeaseState {
+    return (this.#state ??= new LeaseState());
   }
 
   /** Sets the lease of messages in a progress that is being decoded or copied. */
   restoreLease(offset: number, lease: Lease, count = 1): void {
     if (lease.attempt === 0 && !this.leases.has(offset)) this.#countWaiting(lease, count);
     this.#writable.leases.set(offset, lease, count);
+    if (!isHeld(lease)) this.parkable += count;
+  }
+
+  /** Appends rows that a `RetryTable` has captured. */
+  restoreParked(rows: Buffer): void {
+    if (rows.length === 0) return;
+    const { waiting } = this;
+    this.#writable.leases.loadParked(rows);
+    this.#writable.waiting = waiting + this.leases.parked.undelivered;
   }
 
   /** The committed offset. Every message below it is acknowledged. */
   get committed(): number {
-    for (const offset of this.leases.keys()) return offset;
-    return this.next;
+    return Math.min(this.leases.first, this.next);
   }
 
   /** The number of messages that are delivered and unacknowledged. */
   get leased(): number {
-    return this.leases.size - this.waiting;
+    return this.leases.size - (this.#state?.waiting ?? 0);
+  }
+
+  /** The number of delivered messages that count against the lease limit. */
+  get outstanding(): number {
+    return this.leases.active.size - this.waiting;
   }
 
   get isFenced(): boolean {
@@ -208,10 +235,18 @@ export class QueueProgress {
     const { grouping } = command;
     const held = command.kind === 'leaseFifo' || grouping !== undefined ? new Set<number>() : undefined;
     this.#leaseAgain(command.again, { grant, granted, held });
+    const { waiting } = this;
     if (grouping === undefined || held?.size === 0) this.#advance(command, { grant, granted, held });
+    if (held !== undefined) this.parkable += this.waiting - waiting;
+    if (command.attemptId === '' && command.deadlineMs > nowMs) this.#delayed(command.again.length / 3);
     if (grouping !== undefined) this.#updateOwners(grouping, command.clientId, granted);
     this.nextExpiryMs = Math.min(this.nextExpiryMs, earliestEndMs(command, nowMs));
     if (command.attemptId !== '') this.#rememberAttempt(command.attemptId, granted);
+  }
+
+  /** Notes that messages wait for a deadline, and may block the waiting messages of their groups until then. */
+  #delayed(count: number): void {
+    if (count > 0) this.parkable += count + this.waiting - this.skipped;
   }
 
   #advance(command: LeaseCommand | FifoLeaseCommand, { grant, granted, held }: Granting): void {
@@ -251,7 +286,8 @@ export class QueueProgress {
     owners.evictExcess();
     const hasGroups =
       owners.size > 0 ||
-      [...this.leases.values()].some(({ messageGroup }) => messageGroup !== noMessageGroup);
+      this.leases.parked.hasMessageGroups ||
+      [...this.leases.active.values()].some(({ messageGroup }) => messageGroup !== noMessageGroup);
     this.owners = hasGroups ? owners : undefined;
   }
 
@@ -276,6 +312,16 @@ export class QueueProgress {
     }
   }
 
+  /** Applies a command that changes or ends existing leases. */
+  applyChange(command: Exclude<LeasingCommand, LeaseCommand | FifoLeaseCommand>, generation: number): void {
+    if (command.kind === 'changeInvisible') this.applyChangeInvisible(command, generation);
+    else if (command.kind === 'doubtLeases') this.applyDoubt(command);
+    else if (command.kind === 'recordCrash') this.applyCrash(command);
+    else if (command.kind === 'parkLeases') this.#park(command);
+    else if (command.kind === 'clearParked') this.#clearParked();
+    else this.applyAck(command);
+  }
+
   /** Removes each lease that the ack names, provided that the lease's generation still matches (S72). */
   applyAck(command: AckCommand | AckRangesCommand): void {
     forEachRange(command, (first, count, generation) => {
@@ -290,7 +336,32 @@ export class QueueProgress {
         if (lease.messageGroup !== noMessageGroup) this.nextExpiryMs = 0;
       }
     });
-    if (this.leases.size === 0) this.#active = undefined;
+    this.#afterRelease();
+  }
+
+  #park(command: ParkLeasesCommand): void {
+    forEachRange(command, (offset, _count, generation) => {
+      const lease = this.leases.active.get(offset);
+      if (lease?.generation === generation) this.leases.park(offset, lease);
+    });
+    this.#afterRelease();
+  }
+
+  #clearParked(): void {
+    this.#writable.waiting = this.waiting;
+    this.leases.clearParked();
+    this.#afterRelease();
+  }
+
+  /** Fewer active leases leave room for the parked ones that are due. */
+  #afterRelease(): void {
+    if (this.leases.size === 0) this.#state = undefined;
+    else this.nextExpiryMs = Math.min(this.nextExpiryMs, this.leases.parked.nextDueMs);
+  }
+
+  /** Ends all leases. */
+  clearLeases(): void {
+    this.#state = undefined;
   }
 
   applyChangeInvisible(command: ChangeInvisibleCommand, generation: number): void {
@@ -299,6 +370,7 @@ export class QueueProgress {
     const { offset, deadlineMs, operationId } = command;
     this.#writable.leases.set(offset, { ...lease, generation, deadlineMs, autoRenew: false, operationId });
     this.nextExpiryMs = Math.min(this.nextExpiryMs, command.deadlineMs);
+    if (!operationId.startsWith(extensionPrefix)) this.#delayed(1);
   }
 
   applyDoubt({ entries }: Pick<DoubtLeasesCommand, 'entries'>): void {
@@ -330,7 +402,7 @@ export class QueueProgress {
   /** Fences classic consumers. Also stops renewing the leases, because their clients may have settled them in the lost history. */
   beginHistory(): void {
     if (this.mode !== 'leases') this.mode = 'restored';
-    const renewed = [...this.leases].filter(([, { autoRenew }]) => autoRenew);
+    const renewed = [...this.leases.active].filter(([, { autoRenew }]) => autoRenew);
     this.applyDoubt({ entries: renewed.flatMap(([offset, { generation }]) => [offset, generation]) });
   }
 
@@ -343,7 +415,7 @@ export class QueueProgress {
     this.next = offset;
     this.skipFinished();
     if (reason === 'commit') this.idleMs = 0;
-    this.#active = undefined;
+    this.clearLeases();
     this.rewinds += 1;
   }
 
@@ -427,7 +499,7 @@ export class QueueProgress {
   }
 
   #rememberAttempt(attemptId: string, offsets: number[]): void {
-    this.#active?.attempts.delete(attemptId);
+    this.#state?.attempts.delete(attemptId);
     if (offsets.length === 0) return;
     this.#writable.attempts.set(attemptId, offsets);
     if (this.attempts.size <= rememberedAttempts) return;
@@ -437,9 +509,12 @@ export class QueueProgress {
     }
   }
 
-  /** @param hasRuns whether to store equal leases as runs, which requires data format 7 */
+  /**
+   * Encodes everything but the parked leases.
+   * @param hasRuns whether to store equal leases as runs, which requires data format 7
+   */
   encode(hasRuns = false): Buffer {
-    const writer = new Writer({ capacity: ((hasRuns ? 0 : this.leases.size) + 2) * typicalLeaseBytes });
+    const writer = new Writer({ capacity: ((hasRuns ? 0 : this.leases.active.size) + 2) * typicalLeaseBytes });
     this.write(writer.string(this.ref.group).string(this.ref.topic), hasRuns);
     return writer.finish();
   }
@@ -447,7 +522,7 @@ export class QueueProgress {
   /** Writes what follows the names of the consumer group and the topic. */
   write(writer: Writer, hasRuns: boolean): void {
     writer.varint(this.ref.queueId).varint(this.next);
-    writeLeases(writer, this.leases, hasRuns);
+    writeLeases(writer, this.leases.active, hasRuns);
     const hasIdleTime = this.idleMs > 0 || this.owners !== undefined;
     const mode =
       modes.indexOf(this.mode) +
@@ -485,7 +560,7 @@ export class QueueProgress {
 
   #restoreAttempts(): void {
     const found = new Map<string, { generation: number; offsets: number[] }>();
-    for (const [offset, lease] of this.leases) {
+    for (const [offset, lease] of this.leases.active) {
       if (lease.attemptId === '') continue;
       const known = found.get(lease.attemptId);
       if (known === undefined)

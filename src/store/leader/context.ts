@@ -29,6 +29,7 @@ import type { LeaseHolders } from './leases/lease-holders.ts';
 import type { Slicing } from './scheduling/sweep.ts';
 import type { TimerWheel } from './scheduling/timer-wheel.ts';
 import type { Wakeups } from './scheduling/wakeups.ts';
+import type { Parking } from './leases/parking.ts';
 
 export interface LeaderOptions {
   readonly confirm: ConfirmLeadership;
@@ -71,6 +72,7 @@ export interface LeaderContext extends StoreParts {
   readonly leaseHolders: LeaseHolders;
   readonly clients: ClientLiveness;
   readonly crashes: Crashes;
+  readonly parking: Parking;
   readonly classicClients: ClientTable;
   readonly classicActivity: ClassicActivity;
   readonly reads: ReadProcessor;

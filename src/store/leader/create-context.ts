@@ -19,6 +19,7 @@ import { LeaseHolders } from './leases/lease-holders.ts';
 import type { Slicing } from './scheduling/sweep.ts';
 import { TimerWheel } from './scheduling/timer-wheel.ts';
 import { Wakeups } from './scheduling/wakeups.ts';
+import { Parking } from './leases/parking.ts';
 
 /** Creates the state that the processors of a new leader session share. */
 export function createContext(
@@ -87,6 +88,7 @@ export function createContext(
     reads,
     settingsSync,
     quotas,
+    parking: new Parking({ state, limits, quotas, workQueue, clock, format }),
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, elapsedMs),
     unreadable: new UnreadableRanges(queues, elapsedMs, (topic) => wakeups.wakeTopic(topic)),

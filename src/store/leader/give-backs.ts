@@ -131,6 +131,7 @@ export class GiveBackProcessor {
       encode: (nowMs) => encodeAgain(run, { nowMs, ...terms }, lost),
       applied: () => {
         if (terms.invisibleMs === 0) wakeReceives(this.#context, progress);
+        else this.#context.parking.review(progress);
         reply(done(lost));
       },
       failed: reply,

@@ -34,8 +34,8 @@ export function groupLag({ queues }: LeaderContext, topic: TopicState, group: st
  */
 function countLiveLeases({ clients, clock }: LeaderContext, { leases }: QueueProgress, kept: number): number {
   const nowMs = clock();
-  let count = 0;
-  for (const [offset, lease] of leases)
+  let count = leases.parked.countUnexpired(kept, nowMs);
+  for (const [offset, lease] of leases.active)
     if (offset >= kept && lease.attempt > 0 && clients.leaseEnd(lease) > nowMs) count += 1;
   return count;
 }

@@ -141,7 +141,7 @@ export class ResetProcessor {
     let changes: readonly ResetQueue[] = [];
     let skipped = 0;
     const mayBePrefetched = targets.some(({ progress }) =>
-      [...(progress?.leases.values() ?? [])].some(({ attemptId }) => attemptId !== ''),
+      [...(progress?.leases.active.values() ?? [])].some(({ attemptId }) => attemptId !== ''),
     );
     const end = (): void => this.#end(reset, done(changes));
     const fence = (): void =>
@@ -149,7 +149,7 @@ export class ResetProcessor {
     const filters = filtersAfterReset(reset);
     const work: Work = {
       bytes: targets.reduce(
-        (sum, { progress }) => sum + 512 + (progress?.leases.size ?? 0) * 16,
+        (sum, { progress }) => sum + 512 + (progress?.leases.active.size ?? 0) * 16,
         topic.queueIds.length * 256 + (filters?.length ?? 0),
       ),
       emit: (draft) => {
@@ -187,8 +187,7 @@ export class ResetProcessor {
     for (const { queueId, queueOffset, progress } of targets) {
       const first = minOffset(topic, this.#context.queues, queueId);
       count += Math.max(0, queueOffset - Math.max(first, progress?.next ?? first));
-      for (const offset of progress?.leases.keys() ?? [])
-        if (offset >= first && offset < queueOffset) count += 1;
+      count += progress?.leases.count(first, queueOffset) ?? 0;
     }
     return count;
   }
@@ -277,8 +276,13 @@ function addMove(
 ): void {
   const { queueId, queueOffset, progress } = target;
   const ref = { group, topic: topic.config.name, queueId };
-  const entries = [...(progress?.leases ?? [])].flatMap(([offset, { generation }]) => [offset, generation]);
+  const entries = [...(progress?.leases.active ?? [])].flatMap(([offset, { generation }]) => [
+    offset,
+    generation,
+  ]);
   if (entries.length > 0) addRecord(draft, encodeCommand({ kind: 'ack', ...ref, entries }));
+  if ((progress?.leases.parked.size ?? 0) > 0)
+    addRecord(draft, encodeCommand({ kind: 'clearParked', ...ref }));
   const kind = isOrdered(topic.config.type) ? 'leaseFifo' : 'lease';
   const noClient = { autoRenew: false, clientId: '', attemptId: '' };
   const nothing = { fresh: [], again: [], deadlineMs: draft.nowMs };

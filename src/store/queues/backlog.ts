@@ -26,12 +26,7 @@ export function unacknowledged(
  */
 function leasedFrom(progress: QueueProgress | undefined, from: number): number {
   if (progress === undefined) return 0;
-  let below = 0;
-  for (const offset of progress.leases.keys()) {
-    if (offset >= from) break;
-    below += 1;
-  }
-  return progress.leases.size - below;
+  return progress.leases.size - progress.leases.count(0, from);
 }
 
 /** A consumer group's backlog on a topic. */

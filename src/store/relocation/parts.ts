@@ -7,6 +7,8 @@ import { QueueProgress } from '../consumers/progress.ts';
 import { excludeFromRecovery, setFilters } from '../topics/apply-offsets-command.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
+import { importProgress } from '../consumers/progress-transfer.ts';
+import { shiftRows } from '../consumers/retry-table.ts';
 
 interface State {
   readonly topics: TopicTable;
@@ -69,7 +71,7 @@ export function activatePart(state: State, topic: TopicState, position: number):
   if (original.implicitGroup !== undefined && !topic.groups.has(original.implicitGroup))
     topic.markImplicitGroup();
   while (reader.remaining > 0) {
-    const progress = QueueProgress.decode(reader.bytes());
+    const progress = importProgress(reader.bytes());
     const alias = aliasOf(progress.ref.queueId);
     if (alias === undefined) continue;
     const moved = movedProgress(progress, alias, topic.baseOffset(alias.to));
@@ -109,14 +111,17 @@ function movedProgress(
   const moved = new QueueProgress({ ...ref, queueId: to }, Math.max(next + shift, base));
   Object.assign(moved, { mode, idleMs, finishedAhead: finishedAhead?.shifted(shift, base) });
   moved.skipFinished();
-  for (const [offset, lease] of leases) {
+  for (const [offset, lease] of leases.active) {
     // A deadline that a consumer has changed may be a retry delay.
     const deadlineMs = lease.operationId === '' ? 0 : lease.deadlineMs;
     if (offset + shift >= base)
       moved.restoreLease(offset + shift, { ...lease, deadlineMs, autoRenew: false, attemptId: '' });
   }
-  // Decoding derives the counters from the leases.
-  return QueueProgress.decode(moved.encode(true));
+  while (leases.parked.nextFrom(0) + shift < base) leases.parked.delete(leases.parked.nextFrom(0));
+  const rows = Buffer.concat(leases.parked.capture());
+  shiftRows(rows, shift, (ms) => ms);
+  moved.restoreParked(rows);
+  return moved;
 }
 
 /** Removes the messages and leases of a part that the target has activated. */
@@ -124,8 +129,8 @@ export function emptyPart(state: State, topic: TopicState): void {
   topic.trim(topic.queueIds.map((queueId) => ({ queueId, offset: topic.maxOffset(queueId) })));
   for (const progress of [...topic.groups.values()].flat()) {
     if (progress === undefined) continue;
-    const entries = [...progress.leases].flatMap(([offset, { generation }]) => [offset, generation]);
-    progress.applyAck({ kind: 'ack', ...progress.ref, entries });
+    progress.clearLeases();
+    state.topics.retries.update(progress);
     progress.next = topic.maxOffset(progress.ref.queueId);
     progress.skipFinished();
     state.dirtyProgress.add(progress);

@@ -3,7 +3,7 @@
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { notInQueue } from '../api.ts';
-import { QueueProgress } from '../consumers/progress.ts';
+import type { QueueProgress } from '../consumers/progress.ts';
 import type { OwnerTable } from '../owners/owner-table.ts';
 import type { SessionState } from '../sessions/session-state.ts';
 import type { RelocationTable } from './relocation-table.ts';
@@ -11,6 +11,7 @@ import { deletionKey } from '../topics/topic-incarnations.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
 import { encodePart, isPart, stagePart } from './parts.ts';
+import { exportProgress, importProgress } from '../consumers/progress-transfer.ts';
 
 export interface TransferredState extends SessionState {
   readonly relocations: RelocationTable;
@@ -62,7 +63,7 @@ export function encodeItems(
   for (const topic of topics) {
     const progress = [...topic.groups.values()]
       .flat()
-      .flatMap((each) => (each === undefined ? [] : [encodeProgress(each, shiftMs)]));
+      .flatMap((each) => (each === undefined ? [] : [exportProgress(each, shiftMs)]));
     if (isPart(topic)) {
       captured.push(item('part', encodePart(topic, progress)));
       continue;
@@ -82,19 +83,6 @@ export function encodeItems(
   };
 }
 
-function encodeProgress(progress: QueueProgress, shiftMs: number): Buffer {
-  if (shiftMs === 0) return progress.encode(true);
-  const copy = QueueProgress.decode(progress.encode(true));
-  const shift = (ms: number): number => (ms === 0 ? 0 : Math.max(1, ms + shiftMs));
-  for (const [offset, lease] of progress.leases)
-    copy.restoreLease(offset, {
-      ...lease,
-      deadlineMs: shift(lease.deadlineMs),
-      leasedAtMs: shift(lease.leasedAtMs),
-    });
-  return copy.encode(true);
-}
-
 /** Omits the keys that mark deletions, because they would hide the target's keys for a topic of the same name. */
 function recentKeys({ ids, topics }: TransferredState): Buffer {
   const deletions = [...topics.all()].map(({ config }) => ids.find(deletionKey(config.name), 0));
@@ -111,7 +99,7 @@ export function applyItems(state: TransferredState, data: Buffer, position: numb
     const table = tables.get(kind);
     if (table !== undefined) table.importRow(value);
     else if (kind === 'topic') applyTopic(state, TopicState.decode(value), position);
-    else if (kind === 'progress') applyProgress(state, QueueProgress.decode(value));
+    else if (kind === 'progress') applyProgress(state, importProgress(value));
     else if (kind === 'part') applyPart(state, new Reader(value));
     else if (kind === 'unbound') state.relocations.update(value.toString(), { isBound: false });
     else if (kind === 'counters') applyCounters(state, new Reader(value));

@@ -63,6 +63,8 @@ export class CommandSteps {
         return offsetStep(command, this.#message);
       case 'reopen':
       case 'recordCrash':
+      case 'parkLeases':
+      case 'clearParked':
         return undefined;
       default:
         if (!names(command, this.#message)) return undefined;

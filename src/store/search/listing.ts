@@ -140,6 +140,8 @@ function hashesOfCommand(command: Command): readonly number[] {
     case 'finishOffsets':
     case 'forgetFinished':
     case 'recordCrash':
+    case 'parkLeases':
+    case 'clearParked':
       return [];
     default:
       return 'queueId' in command ? hashesOfQueueCommand(command) : [];
@@ -148,7 +150,16 @@ function hashesOfCommand(command: Command): readonly number[] {
 
 type QueueCommand = Exclude<
   Extract<Command, QueueRef>,
-  { kind: 'reopen' | 'recoverSkipped' | 'finishOffsets' | 'forgetFinished' | 'recordCrash' }
+  {
+    kind:
+      | 'reopen'
+      | 'recoverSkipped'
+      | 'finishOffsets'
+      | 'forgetFinished'
+      | 'recordCrash'
+      | 'parkLeases'
+      | 'clearParked';
+  }
 >;
 
 function hashesOfQueueCommand(command: QueueCommand): readonly number[] {

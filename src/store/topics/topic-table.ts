@@ -11,6 +11,7 @@ import { TopicState } from './topics.ts';
 import { groupRows } from '../../model/quotas.ts';
 import { TopicGuard } from './topic-groups.ts';
 import { GroupTopics } from './group-topics.ts';
+import { RetryLedger } from '../consumers/retry-ledger.ts';
 
 /** Identifies the log's history since its latest restore or forced recovery. */
 interface HistoryStart {
@@ -30,6 +31,7 @@ export class TopicTable {
   readonly #live = new Map<string, TopicConfig>();
   readonly #leased = new Set<QueueProgress>();
   readonly #groups = new GroupTopics();
+  readonly retries = new RetryLedger();
   /** Called when a consumer group has lost its progress on a topic, or with the group '' when the topic was deleted. */
   onRemoved: (topic: string, group: string) => void = () => undefined;
   /** Each listener is called when a topic is created, changed or deleted, and when a relocated topic becomes visible. */
@@ -354,8 +356,9 @@ export class TopicTable {
     const topic = this.get(progress.ref.topic);
     assert(topic !== undefined, `progress of the unknown topic ${progress.ref.topic}`);
     const replaced = topic.progress(progress.ref.group, progress.ref.queueId);
-    if (replaced !== undefined) this.#leased.delete(replaced);
+    if (replaced !== undefined) this.#forgetLeases(replaced);
     if (progress.leases.size > 0) this.#leased.add(progress);
+    this.retries.update(progress);
     this.#addProgress(topic, progress);
   }
 
@@ -370,9 +373,14 @@ export class TopicTable {
     this.#groups.set(group, topic, groupRows(topic.config, group));
   }
 
+  #forgetLeases(progress: QueueProgress): void {
+    this.#leased.delete(progress);
+    this.retries.remove(progress);
+  }
+
   #forgetGroup(group: string, topic: TopicState): void {
     for (const progress of topic.groups.get(group) ?? [])
-      if (progress !== undefined) this.#leased.delete(progress);
+      if (progress !== undefined) this.#forgetLeases(progress);
     topic.groups.delete(group);
     this.onRemoved(topic.config.name, group);
     this.#groups.delete(group, topic);

@@ -1,5 +1,5 @@
 import type { RetainedRow } from '../../../store/codecs/session-rows.ts';
-import { QueueProgress } from '../../../store/consumers/progress.ts';
+import { exportProgress, importProgress } from '../../../store/consumers/progress-transfer.ts';
 import { noQueues } from '../../../store/replay/no-queues.ts';
 import { ReplicatedState } from '../../../store/state.ts';
 import { TopicState } from '../../../store/topics/topics.ts';
@@ -44,7 +44,7 @@ export class ReplayedState extends ReplicatedState {
     for (const [group, byQueue] of live.groups)
       topic.groups.set(
         group,
-        byQueue.map((progress) => progress && QueueProgress.decode(progress.encode(true))),
+        byQueue.map((progress) => progress && importProgress(exportProgress(progress))),
       );
     const pending = new Set<number>();
     for (const table of [this.delays, this.transactions.messages])

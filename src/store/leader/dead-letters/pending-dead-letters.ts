@@ -37,7 +37,7 @@ function* pendingOffsetsReversed(progress: QueueProgress | undefined, range: Off
 }
 
 function leasedOffsets(progress: QueueProgress | undefined, { from, until }: OffsetRange): number[] {
-  return [...(progress?.leases.keys() ?? [])].filter((offset) => offset >= from && offset < until);
+  return (progress?.leases.offsets() ?? []).filter((offset) => offset >= from && offset < until);
 }
 
 /** Reads the dead letters that were neither redriven nor acknowledged. Reading them takes no leases. */

@@ -20,7 +20,10 @@ export function isReceiving(
 export function isProcessing({ clients, clock }: LeaderContext, topic: TopicState, group: string): boolean {
   const nowMs = clock();
   for (const progress of topic.groups.get(group) ?? [])
-    for (const [, lease] of progress?.leases ?? [])
+    for (const [, lease] of progress?.leases.active ?? [])
       if (clients.isAlive(lease.clientId, nowMs) && clients.leaseEnd(lease) > nowMs) return true;
-  return false;
+  // A parked lease does not name its client, so any extended one counts.
+  return (topic.groups.get(group) ?? []).some(
+    (progress) => (progress?.leases.parked.extendedUntilMs ?? 0) > nowMs,
+  );
 }

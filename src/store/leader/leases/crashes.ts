@@ -92,7 +92,12 @@ export class Crashes {
   }
 
   /** Must precede a command that replaces these leases. If the log has refused their crash records, it adds them to the same entry. */
-  retryRefused(draft: DraftBuilder, { ref, leases }: QueueProgress, first: number, count: number): void {
+  retryRefused(
+    draft: DraftBuilder,
+    { ref, leases: { active: leases } }: QueueProgress,
+    first: number,
+    count: number,
+  ): void {
     if (!this.#wasRefused) return;
     for (let offset = first, end = first; offset < first + count; offset = end) {
       end = leases.runEnd(offset, first + count);

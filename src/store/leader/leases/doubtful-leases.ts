@@ -73,7 +73,7 @@ export class DoubtfulLeases {
 
   #find({ ref, leases }: QueueProgress, isDoubtful: (lease: Lease) => boolean): void {
     const entries: number[] = [];
-    for (const [offset, lease] of leases)
+    for (const [offset, lease] of leases.active)
       if (lease.autoRenew && !lease.doubtful && isDoubtful(lease)) entries.push(offset, lease.generation);
     for (let at = 0; at < entries.length; at += 2 * entriesMax)
       this.#unlogged.push({ kind: 'doubtLeases', ...ref, entries: entries.slice(at, at + 2 * entriesMax) });

@@ -2,8 +2,9 @@ import type { QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
-import { expiredInOrder, recheckMs } from './message-order.ts';
+import { expiredInOrder } from './message-order.ts';
 import { isOrdered } from '../../../model/topics.ts';
+import { DueLeases, recheckMs } from './due-leases.ts';
 
 interface Search {
   readonly topic: TopicState;
@@ -22,11 +23,20 @@ export function findExpiredLeases(context: LeaderContext, { topic, progress, max
   const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
   const exhausted = (offset: number): void => context.onExhausted(topic, progress, offset);
   const isUnreadable = (offset: number): boolean => context.unreadable.has(progress.ref, offset);
+  const due = new DueLeases(context, { topic, progress, max }, nowMs);
   if (isOrdered(topic.config.type))
-    return expiredInOrder(progress, { max, nowMs, clients, crashes, maxAttempts, exhausted, isUnreadable });
+    return expiredInOrder(progress, due, {
+      max,
+      nowMs,
+      clients,
+      crashes,
+      maxAttempts,
+      exhausted,
+      isUnreadable,
+    });
   const offsets: number[] = [];
-  let earliest = Number.POSITIVE_INFINITY;
-  for (const [offset, lease] of progress.leases) {
+  let earliest = due.nextDueMs;
+  for (const [offset, lease] of due) {
     const end = clients.leaseEnd(lease);
     if (end > nowMs) {
       earliest = Math.min(earliest, end);

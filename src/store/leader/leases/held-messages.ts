@@ -30,7 +30,7 @@ export function runsHeldBy(process: string, progress: QueueProgress): Holding['r
   const { leases } = progress;
   let index = indexes.get(progress);
   if (index?.changes !== leases.changes) {
-    const held = runsOf(leases).filter(({ lease }) => isHeld(lease));
+    const held = runsOf(leases.active).filter(({ lease }) => isHeld(lease));
     index = { changes: leases.changes, runs: groupBy(held, ({ lease }) => processOf(lease.clientId)) };
     indexes.set(progress, index);
   }

@@ -95,7 +95,7 @@ export class LeaseHolders {
   #reindex(progress: QueueProgress): void {
     const holders = new Set<string>();
     if (this.#parts.topics.leased.has(progress))
-      progress.leases.each((_offset, { clientId }) => void holders.add(clientId));
+      progress.leases.active.each((_offset, { clientId }) => void holders.add(clientId));
     for (const clientId of holders) this.#add(clientId, progress);
     for (const clientId of this.#clients.get(progress)) {
       if (holders.has(clientId)) continue;

@@ -1,9 +1,7 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { Crashes } from './crashes.ts';
 import type { ClientLiveness } from './clients.ts';
-
-/** How long to wait before rechecking a message that is unreadable, or that has used all its attempts but is not dead-lettered yet. */
-export const recheckMs = 1000;
+import { recheckMs, type DueLeases } from './due-leases.ts';
 
 /**
  * Returns the offsets of the messages in a FIFO queue that may be redelivered, in ascending order. A message group is skipped if
@@ -13,6 +11,7 @@ export const recheckMs = 1000;
  */
 export function expiredInOrder(
   progress: QueueProgress,
+  due: DueLeases,
   options: {
     readonly max: number;
     readonly nowMs: number;
@@ -24,12 +23,16 @@ export function expiredInOrder(
   },
 ): number[] {
   const { max, nowMs, clients, maxAttempts } = options;
-  const endOfGroup = lastLeaseEnds(progress, clients);
+  const endOfGroup = lastLeaseEnds(due, clients);
   const offsets: number[] = [];
   const blocked = new Set<number>();
-  for (const [offset, lease] of progress.leases) {
+  for (const [offset, lease] of due) {
     const { messageGroup } = lease;
     if ((endOfGroup.get(messageGroup) ?? 0) > nowMs) continue;
+    if (offset >= due.blockedFrom(messageGroup)) {
+      endOfGroup.set(messageGroup, Infinity);
+      continue;
+    }
     if (options.crashes.isExhausted(lease, maxAttempts)) {
       options.exhausted(offset);
       blocked.add(messageGroup);
@@ -40,17 +43,17 @@ export function expiredInOrder(
   }
   if (offsets.length > 0) return offsets;
   for (const messageGroup of blocked) endOfGroup.set(messageGroup, nowMs + recheckMs);
-  progress.nextExpiryMs = earliest(endOfGroup.values());
+  progress.nextExpiryMs = earliest([due.nextDueMs, ...endOfGroup.values()]);
   return offsets;
 }
 
 /** Returns when the last lease of each message group ends. */
-function lastLeaseEnds(progress: QueueProgress, clients: ClientLiveness): Map<number, number> {
+function lastLeaseEnds(due: DueLeases, clients: ClientLiveness): Map<number, number> {
   const endOfGroup = new Map<number, number>();
-  for (const lease of progress.leases.values()) {
+  due.each((_offset, lease) => {
     const end = clients.leaseEnd(lease);
     if (end >= (endOfGroup.get(lease.messageGroup) ?? 0)) endOfGroup.set(lease.messageGroup, end);
-  }
+  });
   return endOfGroup;
 }
 
@@ -68,8 +71,8 @@ export function withoutOvertaking({ leases }: QueueProgress, wanted: readonly nu
   const among = new Set(wanted);
   const leftOut = new Set<number>();
   const offsets: number[] = [];
-  for (const [offset, { messageGroup }] of leases) {
-    if (!among.has(offset)) leftOut.add(messageGroup);
+  for (const [offset, { messageGroup }] of leases.active) {
+    if (!among.has(offset) || leases.parked.firstOf(messageGroup) < offset) leftOut.add(messageGroup);
     else if (!leftOut.has(messageGroup)) offsets.push(offset);
   }
   return offsets;
@@ -83,6 +86,7 @@ export class MessageOrder {
    */
   readonly #blocked = new Set<number>();
   #room: number;
+  #kept: { progress: QueueProgress; delivered: ReadonlySet<number>; resumedGeneration: number } | undefined;
 
   /** @param room how many more messages the queue may hold back behind earlier messages of their message groups */
   constructor(room: number) {
@@ -93,9 +97,25 @@ export class MessageOrder {
    * Blocks each message group that has an unacknowledged message whose offset is not in `delivered`, the current receive's
    * offsets.
    */
-  keep({ leases }: QueueProgress, delivered: ReadonlySet<number>): void {
-    for (const [offset, { messageGroup }] of leases)
+  keep(progress: QueueProgress, delivered: ReadonlySet<number>): void {
+    const { active, resumedGeneration } = progress.leases;
+    this.#kept = { progress, delivered, resumedGeneration };
+    active.each((offset, { messageGroup }) => {
       if (!delivered.has(offset)) this.#blocked.add(messageGroup);
+    });
+  }
+
+  /** Looks a message group up in the parked leases, which are too many for `keep` to scan. */
+  #keepParked(messageGroup: number): void {
+    if (this.#kept === undefined) return;
+    const { progress, delivered, resumedGeneration } = this.#kept;
+    // A consumer may extend a parked lease while the receive reads messages, which makes the lease active.
+    if (progress.leases.resumedGeneration !== resumedGeneration) this.keep(progress, delivered);
+    const { parked } = progress.leases;
+    if (parked.size === 0 || this.#blocked.has(messageGroup)) return;
+    let offset = parked.firstOf(messageGroup);
+    while (delivered.has(offset)) offset = parked.firstOf(messageGroup, offset + 1);
+    if (offset < Infinity) this.#blocked.add(messageGroup);
   }
 
   /**
@@ -104,6 +124,7 @@ export class MessageOrder {
    * wait but the queue cannot hold back any more messages. The caller must then stop at this offset.
    */
   place(messageGroup: number, offset: number, fresh: number[]): 'taken' | 'waits' | 'noRoom' {
+    this.#keepParked(messageGroup);
     if (!this.#blocked.has(messageGroup)) {
       fresh.push(offset, messageGroup, 1);
       return 'taken';

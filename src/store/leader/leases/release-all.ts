@@ -62,7 +62,7 @@ function partsOf(
 ): { readonly progress: QueueProgress; readonly again: number[] }[] {
   const nowMs = clock();
   const isHeld = (lease: Lease): boolean => lease.clientId === clientId && clients.leaseEnd(lease) > nowMs;
-  const held = [...progress.leases].filter(([, lease]) => isHeld(lease));
+  const held = [...progress.leases.active].filter(([, lease]) => isHeld(lease));
   return Array.from({ length: Math.ceil(held.length / leasesPerCommand) }, () => ({
     progress,
     again: held

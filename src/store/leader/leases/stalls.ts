@@ -5,6 +5,8 @@ import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
+import { inOffsetOrder } from '../../consumers/queue-leases.ts';
+import type { RetryTable } from '../../consumers/retry-table.ts';
 
 /** A message that is being retried or is overdue, and the number of FIFO messages that wait behind it. */
 interface Stalled {
@@ -13,6 +15,14 @@ interface Stalled {
   readonly isRetrying: boolean;
   blocked: number;
 }
+
+interface Survey {
+  readonly stalled: Stalled[];
+  retrying: number;
+  blocked: number;
+}
+
+const sampleSize = 64;
 
 /** Finds the messages that hold a consumer group back, for operators who want to know why the group is behind. */
 export class Stalls {
@@ -40,19 +50,18 @@ export class Stalls {
 
   #describe(topic: TopicState, progress: QueueProgress): QueueStall | undefined {
     const nowMs = this.#context.clock();
-    const stalled = this.#stalled(topic, progress, nowMs);
+    const { stalled, retrying, blocked } = this.#stalled(topic, progress, nowMs);
     const [worst] = stalled.toSorted(
       (a, b) => b.blocked - a.blocked || Number(b.isRetrying) - Number(a.isRetrying),
     );
     if (worst === undefined) return undefined;
     const { offset, lease } = worst;
-    const retrying = stalled.filter(({ isRetrying }) => isRetrying).length;
     return {
       topic: topic.config.name,
       queueId: progress.ref.queueId,
       retrying,
-      overdue: stalled.length - retrying,
-      blocked: stalled.reduce((sum, { blocked }) => sum + blocked, 0),
+      overdue: stalled.filter(({ isRetrying }) => !isRetrying).length,
+      blocked,
       offset,
       attempt: lease.attempt,
       clientId: lease.clientId,
@@ -62,21 +71,30 @@ export class Stalls {
     };
   }
 
-  /** Lists the stalled messages in offset order. Only the first message of each message group can stall. */
-  #stalled(topic: TopicState, { leases, ref }: QueueProgress, nowMs: number): Stalled[] {
+  /**
+   * Lists the stalled messages in offset order, of which only a sample if they are parked. Only the first message of each message
+   * group can stall. Also counts all the retrying and blocked messages.
+   */
+  #stalled(topic: TopicState, { leases: { active, parked }, ref }: QueueProgress, nowMs: number): Survey {
     const kept = minOffset(topic, this.#context.queues, ref.queueId);
     const heads = new Map<number, Stalled | undefined>();
-    const found: Stalled[] = [];
-    for (const [offset, lease] of leases) {
+    const survey: Survey = { stalled: [], retrying: parked.size - parked.blocked, blocked: parked.blocked };
+    for (const [offset, lease] of inOffsetOrder(active, sampleOf(parked, kept))) {
       if (offset < kept) continue;
-      const head = heads.get(lease.messageGroup);
+      const { messageGroup } = lease;
+      const [head, isParked] = [heads.get(messageGroup), !active.has(offset)];
+      if (isParked) survey.retrying -= 1;
+      const isFirst = !heads.has(messageGroup) && parked.firstOf(messageGroup) >= offset;
+      const stalled = isFirst ? this.#ifStalled(offset, lease, nowMs) : undefined;
       if (head !== undefined) head.blocked += 1;
-      if (heads.has(lease.messageGroup)) continue;
-      const stalled = this.#ifStalled(offset, lease, nowMs);
-      if (stalled !== undefined) found.push(stalled);
-      if (lease.messageGroup !== noMessageGroup) heads.set(lease.messageGroup, stalled);
+      if (head !== undefined || parked.firstOf(messageGroup) < offset) survey.blocked += 1;
+      if (isFirst && messageGroup !== noMessageGroup) heads.set(messageGroup, stalled);
+      if (stalled === undefined) continue;
+      stalled.blocked = Math.max(0, parked.countOf(messageGroup) - 1);
+      survey.stalled.push(stalled);
+      survey.retrying += Number(stalled.isRetrying);
     }
-    return found;
+    return survey;
   }
 
   #ifStalled(offset: number, lease: Lease, nowMs: number): Stalled | undefined {
@@ -92,4 +110,11 @@ export class Stalls {
     // Gateways add an attempt id to every receive request, so a lease without one records a give-back.
     return lease.attemptId === '' || remainingMs === 0 ? remainingMs : undefined;
   }
+}
+
+/** Returns the oldest parked leases that follow no other parked lease of their message groups. */
+function sampleOf(parked: RetryTable, from: number): [number, Lease][] {
+  const sample: [number, Lease][] = [];
+  for (const entry of parked.due(Number.MAX_VALUE, from)) if (sample.push(entry) === sampleSize) break;
+  return sample;
 }

@@ -66,7 +66,7 @@ export class SharedGroupProcessor {
     for (const group of groupsOf(topic)) {
       const consumers = new Map([['', untilMs]]);
       for (const progress of topic.groups.get(group) ?? [])
-        for (const [, { clientId }] of progress?.leases ?? []) consumers.set(clientId, untilMs);
+        for (const [, { clientId }] of progress?.leases.active ?? []) consumers.set(clientId, untilMs);
       this.#consumers.set(group, consumers);
       this.#owners.add(topic, group, this.#context.state.owners.get(topic.config.name, group)?.user ?? '');
     }

@@ -135,10 +135,5 @@ export class TrimProcessor {
 }
 
 function unacknowledgedIn({ progress, from, to }: Overtaken): number {
-  let count = Math.max(0, to - Math.max(from, progress?.next ?? 0));
-  for (const offset of progress?.leases.keys() ?? []) {
-    if (offset >= to) break;
-    if (offset >= from) count += 1;
-  }
-  return count;
+  return Math.max(0, to - Math.max(from, progress?.next ?? 0)) + (progress?.leases.count(from, to) ?? 0);
 }

@@ -161,7 +161,7 @@ export class ArrivalLeases {
     const ahead = queue.ahead.of(queueId);
     if (hasSkipped(progress, ahead, this.#context.unreadable)) return undefined;
     const { next = progress.next, messages } = ahead;
-    const room = this.#context.limits.maxLeasesPerQueue - progress.leased - messages;
+    const room = this.#context.limits.maxLeasesPerQueue - progress.outstanding - messages;
     return { picked: { queueId, picks: [], fresh: [], again: [], progress, fromNext: next, next }, room };
   }
 }

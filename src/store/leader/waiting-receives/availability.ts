@@ -13,6 +13,7 @@ import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picker } from './picker.ts';
 import type { Poll, PollQueue } from './waiting-receives.ts';
 import { hasGroups, type MessageGroups } from './message-groups/message-groups.ts';
+import { leaseRoom } from '../leases/lease-room.ts';
 
 /** How long a stream's receive waits for an ack at the lease limit. A fast consumer reaches that limit in normal operation. */
 const ackWaitMs = 1000;
@@ -60,9 +61,27 @@ export class Availability {
       queue.hasStickyConsumers &&
       topic.groups.get(group)?.some((progress) => hasGroups(topic, progress)) === true
     )
-      return (request) => this.#find(queue, this.#groups.isSticky(request) ? request : undefined);
+      return (request) =>
+        this.#withReserve(
+          queue,
+          request,
+          this.#find(queue, this.#groups.isSticky(request) ? request : undefined),
+        );
     const ready = this.#find(queue, undefined);
-    return () => ready;
+    return (request) => this.#withReserve(queue, request, ready);
+  }
+
+  /** Opens the queues that are at the lease limit to a consumer that holds less than its share of them. */
+  #withReserve(queue: PollQueue, { clientId }: ReceiveRequest, ready: Ready): Ready {
+    if (ready.full.size === 0 || ready.open.size > 0) return ready;
+    const open = [...ready.full].filter((queueId) => {
+      const progress = queue.topic.progress(queue.group, queueId);
+      if (progress === undefined || !queue.isFree(queueId) || queue.isHeld(queueId)) return false;
+      return (
+        !this.#context.parking.isAtQuota(progress) && leaseRoom(this.#context, progress, clientId, 0) > 0
+      );
+    });
+    return open.length === 0 ? ready : { ...ready, open: new Set(open) };
   }
 
   #find(queue: PollQueue, sticky: ReceiveRequest | undefined): Ready {
@@ -72,6 +91,8 @@ export class Availability {
     const growth = growthAhead(topic, group);
     for (let i = 0; i < topic.queueIds.length; i++) {
       const queueId = queueInTurn(queue, i);
+      const progress = topic.progress(group, queueId);
+      if (progress !== undefined) this.#context.parking.review(progress);
       const availability =
         sticky === undefined
           ? this.#availabilityOf(queue, queueId, growth)
@@ -80,7 +101,6 @@ export class Availability {
       ready.isDrained = false;
       if (availability === 'full') {
         ready.full.add(queueId);
-        const progress = topic.progress(group, queueId);
         if (progress !== undefined) this.#context.atLeaseLimit.add(progress);
       } else if (sticky === undefined || (queue.isFree(queueId) && !queue.isHeld(queueId)))
         ready.open.add(queueId);
@@ -98,18 +118,18 @@ export class Availability {
     const { topic, group } = queue;
     const { barriers, limits } = this.#context;
     const progress = topic.progress(group, queueId);
-    const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, leased: 0 };
+    const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, outstanding: 0 };
     const hasNew =
       barriers.openEnd(queue, queueId, growth) > at.next &&
-      at.waiting < limits.selectorWindow &&
       unreadableAt(this.#context, topic, queueId, at.next) === undefined;
-    if (hasNew && at.leased < limits.maxLeasesPerQueue) return 'open';
+    const isBlocked = at.waiting >= limits.selectorWindow;
+    if (hasNew && !isBlocked && at.outstanding < limits.maxLeasesPerQueue) return 'open';
     const hasOld =
       progress !== undefined &&
       (this.#groups.planOf(queue, progress)?.hasMessagesFor(clientId) ??
         this.#picker.hasExpiredLease(topic, progress));
     if (hasOld) return 'open';
-    return hasNew ? 'full' : 'nothing';
+    return this.#withoutRoom(progress, hasNew, isBlocked);
   }
 
   #availabilityOf(
@@ -121,19 +141,23 @@ export class Availability {
     const { topic, group } = queue;
     const progress = topic.progress(group, queueId);
     const inFlight = queue.ahead.of(queueId);
-    const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, leased: 0 };
+    const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, outstanding: 0 };
     const next = inFlight.next ?? at.next;
     const isWorth =
       this.#context.barriers.openEnd(queue, queueId, growth) - next >= leastBehind(inFlight) &&
       unreadableAt(this.#context, topic, queueId, next) === undefined;
-    const hasNew =
-      isWorth &&
-      !hasSkipped(progress, inFlight, this.#context.unreadable) &&
-      at.waiting < this.#context.limits.maxWaitingPerQueue;
-    const isFull = at.leased + inFlight.messages >= this.#context.limits.maxLeasesPerQueue;
-    if (hasNew && !isFull) return 'open';
+    const hasNew = isWorth && !hasSkipped(progress, inFlight, this.#context.unreadable);
+    const isBlocked = at.waiting >= this.#context.limits.maxWaitingPerQueue;
+    const isFull = at.outstanding + inFlight.messages >= this.#context.limits.maxLeasesPerQueue;
+    if (hasNew && !isBlocked && !isFull) return 'open';
     if (this.#mayRedeliver(topic, progress, inFlight)) return 'open';
-    return hasNew ? 'full' : 'nothing';
+    return this.#withoutRoom(progress, hasNew, isBlocked);
+  }
+
+  /** Many blocked messages are normal behind a busy consumer, so a receive fails only if the retry quota keeps them from being parked. */
+  #withoutRoom(progress: QueueProgress | undefined, hasNew: boolean, isBlocked: boolean): 'full' | 'nothing' {
+    const isAtQuota = progress !== undefined && this.#context.parking.isAtQuota(progress);
+    return hasNew && (!isBlocked || isAtQuota) ? 'full' : 'nothing';
   }
 
   #mayRedeliver(topic: TopicState, progress: QueueProgress | undefined, inFlight: QueueAhead): boolean {
@@ -181,11 +205,20 @@ export function queueInTurn({ topic, rotation }: PollQueue, i: number): number {
 }
 
 /** Counts and returns the refusal of a receive that is at the lease limit. */
-export function tooManyLeases({ limits, refusals }: LeaderContext, group: string): Outcome<never> {
+export function tooManyLeases(
+  { limits, refusals, parking }: LeaderContext,
+  { topic, group }: PollQueue,
+): Outcome<never> {
   refusals.count('leases');
-  return refused(
-    'OVERLOADED',
-    `consumer group ${group} has reached the limit of ${limits.maxLeasesPerQueue} unacknowledged messages per queue`,
+  const isAtQuota = topic.groups
+    .get(group)
+    ?.some((progress) => progress !== undefined && parking.isAtQuota(progress));
+  return (
+    (isAtQuota === true ? parking.refusal(group) : undefined) ??
+    refused(
+      'OVERLOADED',
+      `consumer group ${group} has reached the limit of ${limits.maxLeasesPerQueue} unacknowledged messages per queue; acknowledge messages sooner, add queues, or raise limits.leasesPerQueue`,
+    )
   );
 }
 
@@ -220,14 +253,18 @@ export function isStuck(
   queue: PollQueue,
   poll: Poll,
   ready: { open: ReadonlySet<number>; full: ReadonlySet<number> },
-  nowMs: number,
+  { clock, parking }: LeaderContext,
 ): boolean {
   if (poll.retryQueues.length > 0 || ready.full.size === 0) return false;
+  const nowMs = clock();
   const { runBytes, pollMs } = poll.request;
   const untilMs = poll.deadlineMs - pollMs + ackWaitMs;
   if (runBytes !== undefined && pollMs > ackWaitMs && nowMs < untilMs) {
     queue.waiter.wakeAt(untilMs);
     return false;
   }
-  return queue.isQuiescent && ready.open.size === 0;
+  const isParking = queue.topic.groups
+    .get(queue.group)
+    ?.some((progress) => progress !== undefined && parking.isPending(progress));
+  return queue.isQuiescent && ready.open.size === 0 && isParking !== true;
 }

@@ -103,7 +103,7 @@ export function hasSkipped(
   if (ahead.hasSkipped) return true;
   if (progress === undefined || progress.skipped === 0) return false;
   if (unreadable.of(progress.ref).length === 0) return true;
-  for (const [offset, { attempt, messageGroup }] of progress.leases)
+  for (const [offset, { attempt, messageGroup }] of progress.leases.active)
     if (attempt === 0 && messageGroup === noMessageGroup && !unreadable.has(progress.ref, offset))
       return true;
   return false;

@@ -21,6 +21,8 @@ import type { ReceiveRequest } from '../../api.ts';
 import type { GroupPick } from './message-groups/group-pick.ts';
 import { hasGroups, type MessageGroups } from './message-groups/message-groups.ts';
 import { isVisibleTo } from '../../../model/message/recipient.ts';
+import { leaseRoom } from '../leases/lease-room.ts';
+import { dueBatch } from '../leases/due-leases.ts';
 
 const scanStep = 256;
 /**
@@ -51,6 +53,8 @@ export class Picker {
   readonly #reader: QueueReader;
   readonly #redeliveries: Redeliveries;
   readonly #groups: MessageGroups;
+  /** The queues with a backlog of due retries whose next pick prefers new messages. */
+  readonly #freshTurns = new WeakSet<QueueProgress>();
 
   constructor(context: LeaderContext, groups: MessageGroups) {
     this.#context = context;
@@ -76,12 +80,31 @@ export class Picker {
   async pick(poll: Poll, source: Source): Promise<Picked> {
     const picked = nothingOf(poll, source);
     try {
-      await this.#pickAvailable(poll, source, picked);
+      if (this.#isFreshTurn(picked)) await this.#pickOnlyFresh(poll, source, picked);
+      if (picked.next === picked.fromNext) await this.#pickAvailable(poll, source, picked);
     } catch (error) {
       source.allowance.endBeforeUnreadable(error);
     }
     source.groups?.finish(picked);
     return picked;
+  }
+
+  /** A backlog of due retries takes turns with the new messages, which would otherwise wait for all of it. */
+  #isFreshTurn({ progress }: Picked): boolean {
+    if (progress === undefined) return false;
+    const { parked } = progress.leases;
+    if (parked.size < dueBatch || parked.nextDueMs > this.#context.clock()) return false;
+    if (this.#freshTurns.delete(progress)) return true;
+    this.#freshTurns.add(progress);
+    return false;
+  }
+
+  async #pickOnlyFresh(poll: Poll, source: Source, picked: Picked): Promise<void> {
+    const { groups } = source;
+    const remaining = this.#freshRoom(poll, source, picked.progress);
+    if (groups !== undefined) groups.skipsAvailable = true;
+    if (remaining > 0) await this.#pickFresh(poll, { ...source, remaining }, picked);
+    if (groups !== undefined) groups.skipsAvailable = false;
   }
 
   async #pickAvailable(poll: Poll, source: Source, picked: Picked): Promise<void> {
@@ -96,13 +119,14 @@ export class Picker {
         await this.#redeliveries.pick(source, { offsets, step: 1, inRuns: takesRuns(poll, source) }, picked);
     }
     // A new message must not overtake an earlier message of its group that did not fit in the response.
-    const remaining = picked.picks.length < (inOrder?.length ?? 0) ? 0 : this.#freshRoom(source, progress);
+    const remaining =
+      picked.picks.length < (inOrder?.length ?? 0) ? 0 : this.#freshRoom(poll, source, progress);
     if (remaining > 0) await this.#pickFresh(poll, { ...source, remaining }, picked);
   }
 
   /** Returns how many new messages the receive may take from the queue. */
-  #freshRoom({ allowance, ahead }: Source, progress: QueueProgress | undefined): number {
-    const room = this.#context.limits.maxLeasesPerQueue - (progress?.leased ?? 0) - ahead.messages;
+  #freshRoom({ request }: Poll, { allowance, ahead }: Source, progress: QueueProgress | undefined): number {
+    const room = leaseRoom(this.#context, progress, request.clientId, ahead.messages);
     return hasSkipped(progress, ahead, this.#context.unreadable) ? 0 : Math.min(allowance.messages, room);
   }
 
@@ -285,7 +309,7 @@ function inFifoFormat(picked: Picked, skipped: readonly number[], groupOf: Selec
 
 function scanForAttempt({ leases }: QueueProgress, attemptId: string): number[] {
   const offsets: number[] = [];
-  leases.each((offset, lease) => {
+  leases.active.each((offset, lease) => {
     if (lease.attemptId === attemptId) offsets.push(offset);
   });
   return offsets;

@@ -441,8 +441,8 @@ export class ReceiveProcessor {
       const ready = readyFor(poll.request);
       const from = choose(queue, poll, ready.open);
       if (from.length > 0) this.#jobs.start(queue, poll, { from, open: ready.open });
-      else if (poll.request.isDrain !== true && isStuck(queue, poll, ready, this.#context.clock()))
-        this.#table.finish(queue, poll, tooManyLeases(this.#context, queue.group));
+      else if (poll.request.isDrain !== true && isStuck(queue, poll, ready, this.#context))
+        this.#table.finish(queue, poll, tooManyLeases(this.#context, queue));
     }
   }
 

@@ -1,5 +1,5 @@
 import type { LeaderContext } from '../context.ts';
-import { recheckMs } from '../leases/message-order.ts';
+import { recheckMs } from '../leases/due-leases.ts';
 import { barrierRecheckMs } from './passed-barriers.ts';
 import type { PollQueue } from './waiting-receives.ts';
 

@@ -109,7 +109,7 @@ export class FilterChange {
     const [{ clients }, nowMs] = [this.#context, this.#nowMs];
     for (const progress of this.#queues) {
       const held: number[] = [];
-      progress.leases.each((offset, lease) => {
+      progress.leases.active.each((offset, lease) => {
         if (isHeld(lease) && clients.leaseEnd(lease) > nowMs) held.push(offset);
       });
       await this.#scan(progress, held, (_offset, record) => {
@@ -166,7 +166,7 @@ export class FilterChange {
     const aheadMax = Math.ceil(scanLimits.toReport.messages / this.#queues.length);
     const first = Math.max(next, minOffset(this.#topic, this.#context.queues, ref.queueId));
     const ahead = range(first, Math.min(this.#topic.maxOffset(ref.queueId), first + aheadMax));
-    await this.#scan(progress, [...leases.keys(), ...ahead], (offset, record) => {
+    await this.#scan(progress, leases.offsets().concat(ahead), (offset, record) => {
       const lease = leases.get(offset);
       const filter = matchesAny(wanted, record) ? undefined : firstMatch(expired, record);
       if (filter === undefined || progress.isFinished(offset)) return true;

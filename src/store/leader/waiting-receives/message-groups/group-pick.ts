@@ -33,6 +33,8 @@ export function groupOfRecord({ config }: TopicState, record: Buffer): number {
 
 /** Decides which messages of one queue a sticky receive takes. The caller must pass the messages in offset order. */
 export class GroupPick {
+  /** Whether the receive takes only new messages, which must then wait for the available messages of their groups. */
+  skipsAvailable = false;
   readonly #context: LeaderContext;
   readonly #receiver: Receiver;
   readonly #plan: GroupPlan | undefined;
@@ -54,6 +56,7 @@ export class GroupPick {
   admits(messageGroup: number, offset: number): boolean {
     if (messageGroup === noMessageGroup) return true;
     if (this.#plan?.isBlocked(messageGroup, offset) === true) return false;
+    if (this.skipsAvailable && this.#plan?.hasAvailable(messageGroup) === true) return false;
     const consumer = this.#plan?.consumerOf(messageGroup);
     return consumer === undefined ? this.#claim(messageGroup) : consumer === this.#receiver.request.clientId;
   }

@@ -3,7 +3,7 @@ import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { LeaderContext } from '../../context.ts';
 import { maxAttemptsOf } from '../../leases/attempt-limit.ts';
-import { recheckMs } from '../../leases/message-order.ts';
+import { dueBatch, DueLeases, recheckMs } from '../../leases/due-leases.ts';
 
 /** What the leases of one message group allow. */
 interface GroupState {
@@ -25,6 +25,7 @@ export class GroupPlan {
   readonly abandoned: number[] = [];
   readonly #context: LeaderContext;
   readonly #progress: QueueProgress;
+  readonly #due: DueLeases;
   /** The keys are signed, because V8 would allocate a number for each lookup of a hash above 2^31. */
   readonly #groups = new Map<number, GroupState>();
   /** The consumers that can receive an available message. Undefined stands for every consumer. */
@@ -40,10 +41,11 @@ export class GroupPlan {
     this.#changes = progress.leases.changes;
     this.#unreadableVersion = context.unreadable.version;
     this.#nowMs = context.clock();
-    this.#validUntilMs = this.#nowMs + recheckMs;
+    this.#due = new DueLeases(context, { topic, progress, max: dueBatch, isSticky: true }, this.#nowMs);
+    this.#validUntilMs = Math.min(this.#nowMs + recheckMs, this.#due.nextDueMs);
     const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
     let waiting: Lease | undefined;
-    progress.leases.each((offset, lease) => {
+    this.#due.each((offset, lease) => {
       if (context.unreadable.has(progress.ref, offset) && context.clients.leaseEnd(lease) <= this.#nowMs) {
         this.#addUnreadable(offset, lease);
         return;
@@ -82,8 +84,12 @@ export class GroupPlan {
     return this.#recipients.has(undefined) || this.#recipients.has(clientId);
   }
 
+  hasAvailable(messageGroup: number): boolean {
+    return this.#stateOf(messageGroup)?.hasAvailable === true;
+  }
+
   isBlocked(messageGroup: number, offset: number): boolean {
-    return offset >= (this.#groups.get(messageGroup | 0)?.blockedFrom ?? Infinity);
+    return offset >= (this.#stateOf(messageGroup)?.blockedFrom ?? Infinity);
   }
 
   /** Returns the only consumer that may receive the group's messages, or undefined if any consumer may. */
@@ -99,7 +105,7 @@ export class GroupPlan {
     const isOwned = owner !== undefined && this.#context.clients.mayBeAlive(owner, this.#nowMs);
     const group = {
       consumer: isOwned ? owner : undefined,
-      blockedFrom: Infinity,
+      blockedFrom: this.#due.blockedFrom(messageGroup),
       isHeld: false,
       hasAvailable: false,
       hasReturned: false,

@@ -32,7 +32,7 @@ export class OrderedMatches {
   #find(search: Search, nowMs: number, isAvailable: (offset: number) => boolean): number[] {
     const { progress, end } = this.#window;
     const blocked = new Set<number>();
-    progress?.leases.each((offset, { messageGroup, clientId }) => {
+    progress?.leases.active.each((offset, { messageGroup, clientId }) => {
       if (clientId !== '' && this.#window.isLeased(offset, nowMs)) blocked.add(messageGroup);
     });
     const matches = new Set(search.matches);

@@ -13,6 +13,8 @@ import type { GroupPick } from '../message-groups/group-pick.ts';
 import type { MessageGroups } from '../message-groups/message-groups.ts';
 import { isOrdered } from '../../../../model/topics.ts';
 import { OrderedMatches } from './ordered-matches.ts';
+import { leaseRoom } from '../../leases/lease-room.ts';
+import { DueRetries } from './due-retries.ts';
 
 /** How long a full window may stand still before waiting receives are refused. Other consumers may free it in the meantime. */
 const stalledMaxMs = 5000;
@@ -46,6 +48,7 @@ export class QueueSelector {
   readonly #queue: PollQueue;
   readonly #window: SelectorWindow;
   readonly #index: SelectorIndex;
+  readonly #retries: DueRetries;
   readonly #groups: MessageGroups;
   readonly #ordered: OrderedMatches | undefined;
   #stalled = { end: -1, sinceMs: 0 };
@@ -56,6 +59,7 @@ export class QueueSelector {
     this.#queue = queue;
     this.#window = new SelectorWindow(context, queue, queueId, mixed);
     this.#index = new SelectorIndex(context, this.#window, hooks);
+    this.#retries = new DueRetries(context, this.#window);
     this.#ordered = isOrdered(queue.topic.config.type)
       ? new OrderedMatches(this.#window, this.#index)
       : undefined;
@@ -70,42 +74,61 @@ export class QueueSelector {
     const { queueId } = this.#window;
     const { polls, peeks } = this.#queue;
     const search = this.#index.searchOf(selector, polls.size + peeks.size);
+    // A later message must not overtake one that has returned from the retry table.
+    if (this.#index.hasRetests(search)) return this.#continue(search) ?? pending;
     const matches: number[] = [];
     const blocked = search.matches.length > 0 ? this.#collect(search, request, matches, nowMs) : undefined;
+    const resuming = this.#resume(matches, nowMs);
     const expired =
       discards && this.#window.mixed === undefined ? this.#expired(nowMs) : this.#index.findUnwanted();
     if (matches.length + expired.length > 0)
       return this.#mayLease()
         ? { kind: 'selected', queueId, matches, expired, groupOf: this.#index.groupOf }
         : pending;
-    return blocked ?? this.#continue(search) ?? this.#atWindowEnd(search, request, nowMs);
+    return blocked ?? this.#continue(search) ?? resuming ?? this.#atWindowEnd(search, request, nowMs);
+  }
+
+  /** Fetches more due retries only once the receive has reached the new messages, so that the two take turns. */
+  #resume(matches: readonly number[], nowMs: number): Finding | undefined {
+    const isBehind = (matches.at(-1) ?? Infinity) < this.#window.firstNew;
+    return !isBehind && this.#retries.resume(nowMs) ? pending : undefined;
   }
 
   /** Appends the available matches to `matches`. Returns the reason if it had to stop at a match that must not be overtaken. */
   #collect(search: Search, request: ReceiveRequest, matches: number[], nowMs: number): Finding | undefined {
     const { queueId, progress, end } = this.#window;
-    const { ahead, group } = this.#queue;
+    const { ahead } = this.#queue;
     const { messages } = new Allowance(request);
-    const { leased, next } = progress ?? { leased: 0, next: 0 };
-    const room = this.#context.limits.maxLeasesPerQueue - leased - ahead.of(queueId).messages;
+    const next = progress?.next ?? 0;
+    const room = leaseRoom(this.#context, progress, request.clientId, ahead.of(queueId).messages);
     const groups = this.#groups.startPick(this.#queue, queueId, request);
     const inOrder = this.#ordered?.of(search, nowMs, (offset) => this.#isAvailable(offset, nowMs));
     for (const offset of inOrder ?? search.matches) {
       if (offset >= end || matches.length === messages) break;
       if (!this.#isAvailable(offset, nowMs, groups)) continue;
       if (ahead.covers(queueId, offset)) return pending;
-      if (offset >= next && matches.length >= room)
-        return request.isDrain === true
-          ? none
-          : { kind: 'failed', refuse: () => tooManyLeases(this.#context, group) };
+      if (offset >= next && matches.length >= room) return this.#atLeaseLimit(request);
       matches.push(offset);
     }
     return undefined;
   }
 
+  #atLeaseLimit({ isDrain }: ReceiveRequest): Finding {
+    const { progress } = this.#window;
+    if (progress !== undefined && this.#context.parking.isPending(progress)) return pending;
+    return isDrain === true
+      ? none
+      : { kind: 'failed', refuse: () => tooManyLeases(this.#context, this.#queue) };
+  }
+
+  #followsParked(offset: number): boolean {
+    const parked = this.#window.progress?.leases.parked;
+    return parked?.hasMessageGroups === true && parked.firstOf(this.#index.groupOf(offset)) < offset;
+  }
+
   /** Whether an unfinished message may be delivered now. Reports a message that has used all its attempts to `onExhausted`. */
   #isAvailable(offset: number, nowMs: number, groups?: GroupPick): boolean {
-    if (!this.#window.isReadable(offset)) return false;
+    if (!this.#window.isReadable(offset) || this.#followsParked(offset)) return false;
     if (groups?.admits(this.#index.groupOf(offset), offset) === false) return false;
     if (this.#window.isLeased(offset, nowMs) || this.#index.hasExpired(offset, nowMs)) return false;
     const { topic, progress } = this.#window;
@@ -149,7 +172,7 @@ export class QueueSelector {
       };
       return { kind: 'failed', refuse };
     }
-    if (search.next >= this.#window.end) return undefined;
+    if (search.next >= this.#window.end && !this.#index.hasRetests(search)) return undefined;
     this.#index.scan(search);
     return pending;
   }

@@ -28,6 +28,10 @@ export interface Search {
   readonly selector: MessageFilter;
   /** Every unfinished message below this offset has been tested, except those in `omitted`. */
   next: number;
+  /** A search ignores parked messages. It has tested those that became active again up to this lease generation. */
+  generation: number;
+  /** The messages below `next` that must be tested again, because they may have been parked. */
+  retests: number[];
   /** The ranges that were unreadable during a scan. */
   omitted: readonly UnreadableRange[];
   /** The offsets of the matching messages, in ascending order. */
@@ -86,7 +90,15 @@ export class SelectorIndex {
     const known = this.#searches.get(selector);
     const search =
       known === undefined
-        ? { selector, next: 0, omitted: [], matches: [], failure: undefined }
+        ? {
+            selector,
+            next: 0,
+            generation: this.#context.state.generation,
+            retests: [],
+            omitted: [],
+            matches: [],
+            failure: undefined,
+          }
         : this.#rewound(known);
     if (!this.#searches.delete(selector)) this.#evict(waiting + idleSearchesMax);
     this.#searches.set(selector, search);
@@ -113,7 +125,10 @@ export class SelectorIndex {
     }
   }
 
-  readonly groupOf = (offset: number): number => this.#summaries.get(offset)?.messageGroup ?? noMessageGroup;
+  readonly groupOf = (offset: number): number =>
+    this.#summaries.get(offset)?.messageGroup ??
+    this.#window.progress?.leases.get(offset)?.messageGroup ??
+    noMessageGroup;
 
   hasExpired(offset: number, nowMs: number): boolean {
     return (this.#summaries.get(offset)?.expiresAtMs ?? Infinity) <= nowMs;
@@ -143,6 +158,11 @@ export class SelectorIndex {
     return [...this.unwanted].filter((offset) => offset < end);
   }
 
+  /** Whether messages have returned from the retry table that the search has yet to test. */
+  hasRetests({ generation, retests }: Search): boolean {
+    return retests.length > 0 || (this.#window.progress?.leases.resumedGeneration ?? 0) > generation;
+  }
+
   /** Continues a search in the background, and calls `onScanned` when it has advanced or failed. */
   scan(search: Search): void {
     this.#pending.add(search);
@@ -153,7 +173,8 @@ export class SelectorIndex {
     this.#isScanning = true;
     for (const search of this.#pending) {
       try {
-        await this.#advance(search);
+        if (this.hasRetests(search)) await this.#retest(search);
+        if (this.#remainingBytes > 0) await this.#advance(search);
       } catch (error) {
         if (!(error instanceof UnreadableError))
           search.failure = unreadable(this.#window.topic.config.name, error);
@@ -170,15 +191,41 @@ export class SelectorIndex {
     this.#hooks.onScanned();
   }
 
+  async #retest(search: Search): Promise<void> {
+    if (search.retests.length === 0) {
+      search.retests = this.#window.leasedAfter(search.generation, search.next);
+      search.generation = this.#context.state.generation;
+    }
+    const found: number[] = [];
+    let last = Infinity;
+    const test = (offset: number, record: Buffer): boolean => {
+      if (offset < search.next && this.#test(offset, record, search.selector)) found.push(offset);
+      this.#remainingBytes -= Math.max(messageBytesMin, record.length);
+      if (this.#remainingBytes <= 0) last = offset;
+      return this.#remainingBytes > 0;
+    };
+    await this.#reader.each(
+      this.#window,
+      this.#readable(search, search.retests),
+      test,
+      this.#context.unreadable,
+    );
+    search.retests = search.retests.filter((offset) => offset > last);
+    search.matches = [...new Set([...search.matches, ...found])].sort((a, b) => a - b);
+  }
+
+  /** Omits the unreadable messages, and records that the search must return to them. */
+  #readable(search: Search, offsets: number[]): number[] {
+    if (this.#window.unreadable.length === 0) return offsets;
+    search.omitted = [...new Set([...search.omitted, ...this.#window.unreadable])];
+    return offsets.filter((offset) => this.#window.isReadable(offset));
+  }
+
   async #advance(search: Search): Promise<void> {
     const { selector } = search;
     const { end, capacity } = this.#window;
     if (this.#summaries.size > 2 * capacity) this.#forgetFinished();
-    let offsets = this.#window.unfinishedFrom(search.next);
-    if (this.#window.unreadable.length > 0) {
-      search.omitted = [...new Set([...search.omitted, ...this.#window.unreadable])];
-      offsets = offsets.filter((offset) => this.#window.isReadable(offset));
-    }
+    let offsets = this.#readable(search, this.#window.unfinishedFrom(search.next));
     if (selector.correlationId !== undefined) {
       const hash = hashOf(selector.correlationId);
       offsets = offsets.filter((offset) => (this.#summaries.get(offset)?.correlationHash ?? hash) === hash);

@@ -13,7 +13,7 @@ export function memberWindowOf({ limits }: LeaderContext, { config }: TopicState
 }
 
 /**
- * The part of a queue that a consumer group's selective receives search: all messages that have a lease, and as many new
+ * The part of a queue that a consumer group's selective receives search: all messages with an active lease, and as many new
  * messages as may still be skipped. Each skipped message becomes a waiting lease, so the window bounds the replicated state.
  */
 export class SelectorWindow {
@@ -77,7 +77,7 @@ export class SelectorWindow {
 
   /** An upper bound for the number of messages in the window. */
   get capacity(): number {
-    return this.#size + (this.progress?.leases.size ?? 0);
+    return this.#size + (this.progress?.leases.active.size ?? 0);
   }
 
   /** Whether the message has a lease that has not expired. If so, the waiting requests are woken when it does. */
@@ -88,10 +88,10 @@ export class SelectorWindow {
     return endMs > nowMs;
   }
 
-  /** Removes the offsets of finished and deleted messages. */
+  /** Removes the offsets of finished, parked and deleted messages. */
   unfinishedOf(offsets: readonly number[]): number[] {
     const first = this.#firstStored;
-    return offsets.filter((offset) => offset >= first && this.progress?.isFinished(offset) !== true);
+    return offsets.filter((offset) => offset >= first && this.#includes(offset));
   }
 
   /** Lists the window's unfinished messages from an offset on, in ascending order. */
@@ -100,12 +100,28 @@ export class SelectorWindow {
     const { progress } = this;
     let offset = Math.max(from, this.#firstStored);
     // Millions of finished messages can lie between two leases, so iterate over the leases if there are fewer of them.
-    if (progress !== undefined && progress.next - offset > progress.leases.size) {
-      for (const leased of progress.leases.keys()) if (leased >= offset && leased < end) offsets.push(leased);
+    if (progress !== undefined && progress.next - offset > progress.leases.active.size) {
+      for (const leased of progress.leases.active.keys())
+        if (leased >= offset && leased < end) offsets.push(leased);
       offset = progress.next;
     }
-    for (; offset < end; offset++) if (progress?.isFinished(offset) !== true) offsets.push(offset);
+    for (; offset < end; offset++) if (this.#includes(offset)) offsets.push(offset);
     return offsets;
+  }
+
+  /** Lists the messages below `end` whose active leases are newer than a generation. */
+  leasedAfter(generation: number, end: number): number[] {
+    const offsets: number[] = [];
+    this.progress?.leases.active.each((offset, lease) => {
+      if (offset < end && lease.generation > generation) offsets.push(offset);
+    });
+    return this.unfinishedOf(offsets);
+  }
+
+  #includes(offset: number): boolean {
+    const { progress } = this;
+    if (progress === undefined) return true;
+    return offset < progress.next ? progress.leases.active.has(offset) : !progress.isFinished(offset);
   }
 
   /** The end of the messages that may be delivered, which in a FIFO topic can depend on other queues. */

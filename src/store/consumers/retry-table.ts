@@ -1,0 +1,266 @@
+import { crc32 } from 'node:zlib';
+import { assert } from '../../errors/flotilla-error.ts';
+import { noMessageGroup, type Lease } from './lease.ts';
+import { SortedRows, type Block, type Cursor } from './sorted-rows.ts';
+
+/** The positions of a row's fields, in memory and on disk (docs/internals/file-formats.md). The row starts with the offset. */
+const field = {
+  generation: 8,
+  deadlineMs: 16,
+  leasedAtMs: 24,
+  messageGroup: 32,
+  operation: 36,
+  attempt: 40,
+  excused: 44,
+  level: 46,
+  flags: 47,
+} as const;
+export const retryRowBytes = 48;
+/** A `blocked` row follows another row of its message group. */
+const flag = { messageGroup: 1, blocked: 2, operation: 4, crashes: 8, currentCrash: 16 } as const;
+/** Precedes the hash that replaces a parked lease's operation id. */
+const hashed = '#';
+
+/** Whether this operation made the latest change of a lease's deadline. */
+export function isChangedBy({ operationId }: Lease, operation: string): boolean {
+  return (
+    operationId === operation || (operationId.startsWith(hashed) && operationId === hashed + crc32(operation))
+  );
+}
+
+/**
+ * The parked leases of one queue: the messages that wait for a retry, and the later messages of their message groups. A row keeps
+ * the lease's generation and deadline, so its receipt handle stays valid, but it omits the client and attempt ids.
+ */
+export class RetryTable {
+  /** The number of rows with attempt number 0. */
+  undelivered = 0;
+  /** The number of rows that follow another row of their message group. */
+  blocked = 0;
+  /** An upper bound for the deadlines of the extended leases, whose messages a consumer may still be processing. */
+  extendedUntilMs = 0;
+  /** Increases with every change. */
+  version = 0;
+  readonly #rows = new SortedRows(retryRowBytes);
+  /** The (message group, offset) pairs of the rows. This index is derived, and is not stored. */
+  readonly #members = new SortedRows(16);
+  #nextDueMs: number | undefined;
+
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  get hasMessageGroups(): boolean {
+    return this.#members.size > 0;
+  }
+
+  /** The earliest deadline of a row that is not blocked. */
+  get nextDueMs(): number {
+    this.#nextDueMs ??= this.#rows.blocks.reduce((ms, block) => Math.min(ms, dueMsOf(block)), Infinity);
+    return this.#nextDueMs;
+  }
+
+  get(offset: number): Lease | undefined {
+    const row = this.#find(offset);
+    return row && readLease(row.block.view, row.at);
+  }
+
+  /** Returns the lowest offset from `from` on, or infinity. */
+  nextFrom(from: number): number {
+    const row = this.#rows.seek(from);
+    return row?.block.view.getFloat64(row.at, true) ?? Infinity;
+  }
+
+  /** Returns the lowest offset of a message group from `from` on, or infinity. */
+  firstOf(messageGroup: number, from = 0): number {
+    const member = messageGroup === noMessageGroup ? undefined : this.#members.seek(messageGroup, from);
+    if (member?.block.view.getFloat64(member.at, true) !== messageGroup) return Infinity;
+    return member.block.view.getFloat64(member.at + 8, true);
+  }
+
+  count(from: number, to: number): number {
+    return this.#rows.count(from, to);
+  }
+
+  countOf(messageGroup: number): number {
+    return this.#members.count(messageGroup, messageGroup + 1);
+  }
+
+  /** Counts the delivered messages from an offset on whose deadlines have not passed. */
+  countUnexpired(from: number, nowMs: number): number {
+    let count = 0;
+    for (const { view, end } of this.#rows.blocks)
+      for (let at = 0; at < end; at += retryRowBytes)
+        if (view.getFloat64(at + field.deadlineMs, true) > nowMs && view.getFloat64(at, true) >= from)
+          count += Math.sign(view.getUint32(at + field.attempt, true));
+    return count;
+  }
+
+  /** Returns the earliest deadline after `nowMs` of a row that is not blocked. It reads every block that has a due row. */
+  nextDueAfter(nowMs: number): number {
+    if (this.nextDueMs > nowMs) return this.nextDueMs;
+    const of = (block: Block): number => (dueMsOf(block) > nowMs ? dueMsOf(block) : earliest(block, nowMs));
+    return this.#rows.blocks.reduce((ms, block) => Math.min(ms, of(block)), Infinity);
+  }
+
+  /** Yields the rows in [from, to) that are due and not blocked, in offset order. The table must not change meanwhile. */
+  *due(nowMs: number, from = 0, to = Infinity): Generator<[number, Lease]> {
+    const start = this.nextDueMs > nowMs ? undefined : this.#rows.seek(from);
+    if (start === undefined) return;
+    for (const block of this.#rows.blocks.slice(start.index)) {
+      if (dueMsOf(block) > nowMs) continue;
+      const { view, end } = block;
+      for (let at = block === start.block ? start.at : 0; at < end; at += retryRowBytes) {
+        const offset = view.getFloat64(at, true);
+        if (offset >= to) return;
+        if (!has(view, at, flag.blocked) && view.getFloat64(at + field.deadlineMs, true) <= nowMs)
+          yield [offset, readLease(view, at)];
+      }
+    }
+  }
+
+  offsets(): number[] {
+    const offsets: number[] = [];
+    for (const { view, end } of this.#rows.blocks)
+      for (let at = 0; at < end; at += retryRowBytes) offsets.push(view.getFloat64(at, true));
+    return offsets;
+  }
+
+  *[Symbol.iterator](): Generator<[number, Lease]> {
+    for (const { view, end } of this.#rows.blocks)
+      for (let at = 0; at < end; at += retryRowBytes) yield [view.getFloat64(at, true), readLease(view, at)];
+  }
+
+  /** The offset must not have a row yet. */
+  add(offset: number, lease: Lease): void {
+    const first = this.firstOf(lease.messageGroup);
+    const { block, at } = this.#rows.insert(offset, lease.generation);
+    writeLease(block.view, at, lease);
+    this.#index(block.view, at);
+    this.#setBlocked(Math.max(first, offset), true);
+    this.#changed();
+  }
+
+  /** Returns whether the offset had a row. */
+  delete(offset: number): boolean {
+    const row = this.#find(offset);
+    if (row === undefined) return false;
+    const { messageGroup, attempt } = readLease(row.block.view, row.at);
+    const wasBlocked = has(row.block.view, row.at, flag.blocked);
+    this.#rows.remove(row);
+    const member = messageGroup === noMessageGroup ? undefined : this.#members.seek(messageGroup, offset);
+    if (member !== undefined) this.#members.remove(member);
+    if (attempt === 0) this.undelivered -= 1;
+    if (wasBlocked) this.blocked -= 1;
+    else this.#setBlocked(this.firstOf(messageGroup), false);
+    this.#changed();
+    return true;
+  }
+
+  /** Returns the rows as immutable buffers. Replicas may divide them differently, but their concatenations are equal (S11). */
+  capture(): Buffer[] {
+    return this.#rows.capture();
+  }
+
+  /** Appends captured rows. */
+  load(rows: Buffer): void {
+    assert(rows.length % retryRowBytes === 0, `stored retries have ${rows.length} bytes`);
+    for (const { view, end } of this.#rows.append(rows))
+      for (let at = 0; at < end; at += retryRowBytes) this.#index(view, at);
+    this.#changed();
+  }
+
+  #index(view: DataView, at: number): void {
+    if (view.getUint32(at + field.attempt, true) === 0) this.undelivered += 1;
+    if (has(view, at, flag.blocked)) this.blocked += 1;
+    if (has(view, at, flag.operation))
+      this.extendedUntilMs = Math.max(this.extendedUntilMs, view.getFloat64(at + field.deadlineMs, true));
+    if (has(view, at, flag.messageGroup))
+      this.#members.insert(view.getUint32(at + field.messageGroup, true), view.getFloat64(at, true));
+  }
+
+  #find(offset: number): Cursor | undefined {
+    const row = this.#rows.seek(offset);
+    return row?.block.view.getFloat64(row.at, true) === offset ? row : undefined;
+  }
+
+  #setBlocked(offset: number, isBlocked: boolean): void {
+    const row = this.#find(offset);
+    if (row === undefined) return;
+    const [view, at] = [this.#rows.writable(row.block), row.at + field.flags];
+    view.setUint8(at, isBlocked ? view.getUint8(at) | flag.blocked : view.getUint8(at) & ~flag.blocked);
+    this.blocked += isBlocked ? 1 : -1;
+  }
+
+  #changed(): void {
+    this.version += 1;
+    this.#nextDueMs = undefined;
+  }
+}
+
+/** Modifies a copy of captured rows for another broker group, whose offsets or clock differ. */
+export function shiftRows(rows: Buffer, offsets: number, shiftTime: (ms: number) => number): void {
+  const view = new DataView(rows.buffer, rows.byteOffset, rows.length);
+  for (let at = 0; at < rows.length; at += retryRowBytes) {
+    view.setFloat64(at, view.getFloat64(at, true) + offsets, true);
+    for (let time = at + field.deadlineMs; time <= at + field.leasedAtMs; time += 8)
+      view.setFloat64(time, shiftTime(view.getFloat64(time, true)), true);
+  }
+}
+
+function dueMsOf(block: Block): number {
+  return (block.summary ??= earliest(block, -Infinity));
+}
+
+function earliest({ view, end }: Block, afterMs: number): number {
+  let first = Infinity;
+  for (let at = 0; at < end; at += retryRowBytes) {
+    const deadlineMs = view.getFloat64(at + field.deadlineMs, true);
+    if (deadlineMs > afterMs && !has(view, at, flag.blocked)) first = Math.min(first, deadlineMs);
+  }
+  return first;
+}
+
+function has(view: DataView, at: number, bit: number): boolean {
+  return (view.getUint8(at + field.flags) & bit) !== 0;
+}
+
+function writeLease(view: DataView, at: number, lease: Lease): void {
+  const { messageGroup, operationId, crashes } = lease;
+  const { level, excused, isCurrent } = crashes ?? { level: 0, excused: 0, isCurrent: false };
+  view.setFloat64(at + field.deadlineMs, lease.deadlineMs, true);
+  view.setFloat64(at + field.leasedAtMs, lease.leasedAtMs, true);
+  view.setUint32(at + field.messageGroup, messageGroup, true);
+  view.setUint32(at + field.operation, operationId === '' ? 0 : crc32(operationId), true);
+  view.setUint32(at + field.attempt, lease.attempt, true);
+  view.setUint16(at + field.excused, Math.min(0xffff, excused), true);
+  view.setUint8(at + field.level, level);
+  view.setUint8(
+    at + field.flags,
+    (messageGroup === noMessageGroup ? 0 : flag.messageGroup) +
+      (operationId === '' ? 0 : flag.operation) +
+      (crashes === undefined ? 0 : flag.crashes) +
+      (isCurrent ? flag.currentCrash : 0),
+  );
+}
+
+function readLease(view: DataView, at: number): Lease {
+  const isExtended = has(view, at, flag.operation);
+  const lease = {
+    attempt: view.getUint32(at + field.attempt, true),
+    generation: view.getFloat64(at + field.generation, true),
+    deadlineMs: view.getFloat64(at + field.deadlineMs, true),
+    leasedAtMs: view.getFloat64(at + field.leasedAtMs, true),
+    autoRenew: false,
+    doubtful: false,
+    clientId: '',
+    attemptId: '',
+    operationId: isExtended ? hashed + view.getUint32(at + field.operation, true) : '',
+    messageGroup: has(view, at, flag.messageGroup)
+      ? view.getUint32(at + field.messageGroup, true)
+      : noMessageGroup,
+  };
+  if (!has(view, at, flag.crashes)) return lease;
+  const [level, excused] = [view.getUint8(at + field.level), view.getUint16(at + field.excused, true)];
+  return { crashes: { level, excused, isCurrent: has(view, at, flag.currentCrash) }, ...lease };
+}

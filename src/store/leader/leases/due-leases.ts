@@ -1,0 +1,150 @@
+import { isHeld, noMessageGroup, type Lease } from '../../consumers/lease.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import { inOffsetOrder } from '../../consumers/queue-leases.ts';
+import type { RetryTable } from '../../consumers/retry-table.ts';
+import { minOffset } from '../../sources.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import type { LeaderContext } from '../context.ts';
+import { maxAttemptsOf } from './attempt-limit.ts';
+import { usedAttempts } from './suspicion.ts';
+
+/** How long to wait before rechecking a message that is unreadable, or that has used all its attempts but is not dead-lettered yet. */
+export const recheckMs = 1000;
+/** The maximum number of parked leases that one search examines, so that its cost does not depend on how many are due. */
+export const dueBatch = 1024;
+/** How many parked leases of one message group a search examines at least. This exceeds the batch of an official client. */
+const membersMin = 64;
+
+interface Search {
+  readonly topic: TopicState;
+  readonly progress: QueueProgress;
+  /** How many deliverable messages the caller wants. */
+  readonly max: number;
+  /** Whether a consumer may receive more messages of a message group while it holds some. */
+  readonly isSticky?: boolean;
+}
+
+/** Where the searches of a table start, and since when they have found the same first lease there. */
+const rotations = new WeakMap<RetryTable, { from: number; first: number; sinceMs: number }>();
+
+/** The leases that a search for redeliveries considers, in offset order: all active ones, and a batch of the parked ones that are due. */
+export class DueLeases implements Iterable<[number, Lease]> {
+  readonly parked: [number, Lease][] = [];
+  /** The earliest time at which another search may find other parked leases. */
+  nextDueMs: number;
+  readonly #context: LeaderContext;
+  readonly #search: Search;
+  readonly #table: RetryTable;
+  readonly #nowMs: number;
+  readonly #resumedGeneration: number;
+  /** The first omitted offset of each message group in `parked`. */
+  #omitted: Map<number, number> | undefined;
+
+  constructor(context: LeaderContext, search: Search, nowMs: number) {
+    this.#context = context;
+    this.#search = search;
+    this.#table = search.progress.leases.parked;
+    this.#nowMs = nowMs;
+    this.#resumedGeneration = search.progress.leases.resumedGeneration;
+    this.nextDueMs = this.#table.nextDueMs;
+    if (this.nextDueMs <= nowMs) this.#collect();
+  }
+
+  /** Returns the offset from which a message group must wait for a parked lease that this batch omits. */
+  blockedFrom(messageGroup: number): number {
+    // A lease that has become active since the search is in neither table of the caller, and may belong to this group.
+    if (this.#search.progress.leases.resumedGeneration > this.#resumedGeneration) return 0;
+    if (this.#table.size === 0) return Infinity;
+    const omitted = this.#omitted?.get(messageGroup);
+    if (omitted !== undefined) return omitted;
+    const first = this.#table.firstOf(messageGroup);
+    // Like an active lease, an unexpired one blocks even the earlier messages, because a consumer may have extended it.
+    return (this.#table.get(first)?.deadlineMs ?? 0) > this.#nowMs ? 0 : first;
+  }
+
+  [Symbol.iterator](): Iterator<[number, Lease]> {
+    const { active } = this.#search.progress.leases;
+    return this.parked.length === 0 ? active[Symbol.iterator]() : inOffsetOrder(active, this.parked);
+  }
+
+  each(visit: (offset: number, lease: Lease) => void): void {
+    if (this.parked.length === 0) this.#search.progress.leases.active.each(visit);
+    else for (const [offset, lease] of this) visit(offset, lease);
+  }
+
+  #collect(): void {
+    const { progress, max, isSticky } = this.#search;
+    const { room, busy } = this.#survey();
+    this.nextDueMs = this.#nowMs + recheckMs;
+    if (room <= 0) return void this.#context.atLeaseLimit.add(progress);
+    let wanted = Math.min(max, room, dueBatch);
+    let stop: number | undefined;
+    for (const [offset, lease] of this.#dueHeads()) {
+      if (busy.has(lease.messageGroup)) continue;
+      if (wanted <= 0 || this.parked.length >= dueBatch) {
+        stop = offset;
+        break;
+      }
+      wanted -= this.#addGroup(offset, lease, isSticky === true ? membersMin : Math.max(membersMin, wanted));
+    }
+    if (stop === undefined) this.nextDueMs = this.#table.nextDueAfter(this.#nowMs);
+    else if (this.parked.length >= dueBatch) this.#rotate(stop);
+    this.parked.sort(([a], [b]) => a - b);
+  }
+
+  /**
+   * Finds the message groups with an unexpired active lease, and how many parked leases may become active. Retries take at most
+   * half of the lease limit, and may exceed a limit that other messages have reached, so neither kind starves the other.
+   */
+  #survey(): { room: number; busy: Set<number> } {
+    const { clients, limits } = this.#context;
+    const busy = new Set<number>();
+    let [unexpired, retried, isLive] = [0, 0, false];
+    let last: Lease | undefined;
+    this.#search.progress.leases.active.each((_offset, lease) => {
+      if (lease !== last) isLive = clients.leaseEnd(lease) > this.#nowMs;
+      last = lease;
+      if (!isLive) return;
+      unexpired += 1;
+      if (lease.attempt > 1 && isHeld(lease)) retried += 1;
+      if (lease.messageGroup !== noMessageGroup && this.#search.isSticky !== true)
+        busy.add(lease.messageGroup);
+    });
+    const limit = limits.maxLeasesPerQueue;
+    return { room: Math.min(Math.ceil(limit / 2) - retried, 2 * limit + dueBatch - unexpired), busy };
+  }
+
+  *#dueHeads(): Generator<[number, Lease]> {
+    const { topic, progress } = this.#search;
+    const kept = minOffset(topic, this.#context.queues, progress.ref.queueId);
+    const from = Math.max(kept, rotations.get(this.#table)?.from ?? 0);
+    yield* this.#table.due(this.#nowMs, from);
+    if (from > kept) yield* this.#table.due(this.#nowMs, kept, from);
+  }
+
+  /** Adds a due lease and the next ones of its message group. Returns how many of them are deliverable. */
+  #addGroup(first: number, head: Lease, membersMax: number): number {
+    const { messageGroup } = head;
+    let [offset, count, isDue] = [first, 0, true];
+    for (let lease: Lease | undefined = head; lease !== undefined && isDue && count < membersMax; count++) {
+      this.parked.push([offset, lease]);
+      isDue = lease.deadlineMs <= this.#nowMs;
+      offset = this.#table.firstOf(messageGroup, offset + 1);
+      lease = this.#table.get(offset);
+    }
+    (this.#omitted ??= new Map()).set(messageGroup, offset);
+    const { topic, progress } = this.#search;
+    const { state, unreadable } = this.#context;
+    const hasAttempts = usedAttempts(head) < maxAttemptsOf(state, topic, progress.ref.group);
+    return isDue && hasAttempts && !unreadable.has(progress.ref, first) ? count : 0;
+  }
+
+  /** Moves past a full batch that makes no progress, for example because its messages are unreadable. */
+  #rotate(stop: number): void {
+    const first = this.parked[0]?.[0] ?? 0;
+    const last = rotations.get(this.#table);
+    if (last?.first !== first)
+      rotations.set(this.#table, { from: last?.from ?? 0, first, sinceMs: this.#nowMs });
+    else if (this.#nowMs >= last.sinceMs + recheckMs) last.from = stop;
+  }
+}

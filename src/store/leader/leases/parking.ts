@@ -1,0 +1,139 @@
+import type { Refusal } from '../../../errors/outcome.ts';
+import { mark } from '../../../marks/marks.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import { isHeld, noMessageGroup, type Lease } from '../../consumers/lease.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import type { StoreLimits } from '../../limits.ts';
+import { Counts, type Quota } from '../../quota.ts';
+import type { ReplicatedState } from '../../state.ts';
+import { commandWork } from '../command-work.ts';
+import type { Quotas } from '../quotas.ts';
+import type { WorkQueue } from '../work-queue.ts';
+
+/*
+ * Parking (S120). A failed message keeps a lease until its retry, however its protocol reported the failure. Once a queue has a
+ * few such leases, the leader moves them to the queue's `RetryTable`, together with the messages that they block. They then take
+ * little memory, count against `limits.retries` instead of the queue's limits, and are not scanned until they are due (`DueLeases`).
+ *
+ * Parking changes neither a deadline nor a generation, so it may happen late or never. When the quota is used up, the leases stay
+ * active, and the queue's limits eventually pause its first deliveries.
+ */
+
+interface Parts {
+  readonly state: ReplicatedState;
+  readonly limits: StoreLimits;
+  readonly quotas: Quotas;
+  readonly workQueue: WorkQueue;
+  readonly clock: () => number;
+  readonly format: () => number;
+}
+
+const leasesPerCommand = 2048;
+/** Bounds the time to apply one log entry when many queues have full tables, as they may after an upgrade. */
+const inFlightMax = 4 * leasesPerCommand;
+
+export class Parking {
+  readonly #parts: Parts;
+  readonly #quota: Quota;
+  readonly #inFlight = new Counts();
+  readonly #busy = new Set<QueueProgress>();
+  /** The queues that wait for fewer commands in flight. */
+  readonly #deferred = new Set<QueueProgress>();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    const { counts } = parts.state.topics.retries;
+    this.#quota = parts.quotas.track('retries', {
+      total: () => counts.total() + this.#inFlight.total(),
+      of: (group) => counts.of(group) + this.#inFlight.of(group),
+      holders: () => counts.holders(),
+    });
+  }
+
+  /** Whether leases may be about to be parked, so that a receive at a limit should wait instead of failing. */
+  isPending(progress: QueueProgress): boolean {
+    return this.#busy.has(progress) || (this.#isWanted(progress) && this.#quota.room(progress.ref.group) > 0);
+  }
+
+  /** Whether the quota keeps the queue's leases from being parked. */
+  isAtQuota(progress: QueueProgress): boolean {
+    return this.#isWanted(progress) && this.#quota.room(progress.ref.group) <= 0;
+  }
+
+  refusal(group: string): Refusal | undefined {
+    return this.#quota.refusal(group);
+  }
+
+  /** Parks the queue's waiting leases if there may be enough of them. Otherwise it takes constant time. */
+  review(progress: QueueProgress): void {
+    if (!this.#isWanted(progress) || this.#busy.has(progress)) return;
+    if (this.#inFlight.total() >= inFlightMax) return void this.#deferred.add(progress);
+    const { limits, clock } = this.#parts;
+    const room = Math.min(
+      leasesPerCommand,
+      Math.ceil(limits.maxEntryBytes / 64),
+      this.#quota.room(progress.ref.group),
+    );
+    if (room <= 0) return;
+    const entries = findParkable(progress, clock());
+    progress.parkable = Math.max(0, entries.length / 2 - room);
+    // Half of the threshold suffices, so that a few acknowledged leases do not waste the scan.
+    if (entries.length / 2 >= limits.parkingThreshold / 2) this.#park(progress, entries.slice(0, 2 * room));
+  }
+
+  #reviewDeferred(): void {
+    for (const progress of this.#deferred) {
+      if (this.#inFlight.total() >= inFlightMax) return;
+      this.#deferred.delete(progress);
+      const { topic, group, queueId } = progress.ref;
+      if (this.#parts.state.topics.get(topic)?.progress(group, queueId) === progress) this.review(progress);
+    }
+  }
+
+  #isWanted({ parkable }: QueueProgress): boolean {
+    return parkable >= this.#parts.limits.parkingThreshold && this.#parts.format() >= dataFormats.retryTable;
+  }
+
+  #park(progress: QueueProgress, entries: readonly number[]): void {
+    const [{ ref }, count] = [progress, entries.length / 2];
+    const { state, workQueue } = this.#parts;
+    const end = (): void => {
+      this.#busy.delete(progress);
+      this.#inFlight.add(ref.group, -count);
+    };
+    this.#busy.add(progress);
+    this.#inFlight.add(ref.group, count);
+    const work = commandWork({
+      bytes: 256 + entries.length * 8,
+      encode: () => encodeCommand({ kind: 'parkLeases', ...ref, entries }),
+      applied: () => {
+        mark('leasesParked');
+        end();
+        const topic = state.topics.get(ref.topic);
+        if (topic !== undefined) state.touched.add(topic);
+        this.#deferred.add(progress);
+        this.#reviewDeferred();
+      },
+      failed: () => {
+        end();
+        progress.parkable += Math.max(count, this.#parts.limits.parkingThreshold);
+      },
+    });
+    workQueue.submit(work);
+  }
+}
+
+/** Returns the (offset, generation) pairs of the active leases that wait for their deadline, or behind a lease that does. */
+function findParkable({ leases: { active, parked } }: QueueProgress, nowMs: number): number[] {
+  const entries: number[] = [];
+  const delayed = new Set<number>();
+  const waits = (offset: number, { deadlineMs, messageGroup }: Lease): boolean =>
+    deadlineMs > nowMs || delayed.has(messageGroup) || parked.firstOf(messageGroup) < offset;
+  active.each((offset, lease) => {
+    if (lease.autoRenew || isHeld(lease) || !waits(offset, lease)) return;
+    if (lease.messageGroup !== noMessageGroup) delayed.add(lease.messageGroup);
+    entries.push(offset, lease.generation);
+  });
+  return entries;
+}

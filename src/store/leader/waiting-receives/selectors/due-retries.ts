@@ -1,0 +1,72 @@
+import { encodeCommand } from '../../../commands/commands.ts';
+import type { QueueProgress } from '../../../consumers/progress.ts';
+import { commandWork } from '../../command-work.ts';
+import type { LeaderContext } from '../../context.ts';
+import { wakeReceives } from '../../leases/acks.ts';
+import { dueBatch, DueLeases } from '../../leases/due-leases.ts';
+import { isAsSeen } from '../../leases/seen-progress.ts';
+import type { SelectorWindow } from './selector-window.ts';
+
+/** Selectors search only the active leases, so this class makes parked leases active again when they are due. */
+export class DueRetries {
+  readonly #context: LeaderContext;
+  readonly #window: SelectorWindow;
+  #isInFlight = false;
+
+  constructor(context: LeaderContext, window: SelectorWindow) {
+    this.#context = context;
+    this.#window = window;
+  }
+
+  /** Starts to move a batch, and returns whether one is in flight. */
+  resume(nowMs: number): boolean {
+    const { topic, progress } = this.#window;
+    if (this.#isInFlight || progress === undefined || progress.leases.parked.nextDueMs > nowMs)
+      return this.#isInFlight;
+    const max = this.#room(progress, nowMs);
+    const again = new DueLeases(this.#context, { topic, progress, max }, nowMs).parked
+      .filter(([, { deadlineMs }]) => deadlineMs <= nowMs)
+      .flatMap(([offset, { generation, attempt }]) => [offset, generation, attempt]);
+    if (again.length > 0) this.#log(progress, again);
+    return this.#isInFlight;
+  }
+
+  /** The retries that no selector takes stay active, so their number needs a limit. */
+  #room({ leases }: QueueProgress, nowMs: number): number {
+    const { maxLeasesPerQueue, maxEntryBytes } = this.#context.limits;
+    let room = Math.ceil(maxLeasesPerQueue / 2);
+    leases.active.each((_offset, { clientId, leasedAtMs, deadlineMs }) => {
+      if (clientId === '' && leasedAtMs > 0 && deadlineMs <= nowMs) room -= 1;
+    });
+    return Math.min(room, dueBatch, Math.ceil(maxEntryBytes / 128));
+  }
+
+  #log(progress: QueueProgress, again: readonly number[]): void {
+    const [context, { topic }, { ref }] = [this.#context, this.#window, progress];
+    this.#isInFlight = true;
+    const work = commandWork({
+      bytes: 256 + again.length * 8,
+      mayProceed: () =>
+        (this.#isInFlight =
+          !context.resetting.has(progress) &&
+          isAsSeen(context, { ...ref, topic, progress, fromNext: progress.next })),
+      encode: (deadlineMs) => {
+        const span = { fromNext: progress.next, next: progress.next, fresh: [], again, deadlineMs };
+        return encodeCommand({
+          kind: 'lease',
+          ...ref,
+          ...span,
+          autoRenew: false,
+          clientId: '',
+          attemptId: '',
+        });
+      },
+      applied: () => {
+        this.#isInFlight = false;
+        wakeReceives(context, progress);
+      },
+      failed: () => void (this.#isInFlight = false),
+    });
+    context.workQueue.submit(work);
+  }
+}
