@@ -181,6 +181,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     maxDelayMs: values['messages.maxDelay'],
     memoryBudgetBytes: values['memory.budgetBytes'],
     immediateRedeliveries: values['consumerGroups.immediateRedeliveries'],
+    maxLeasesPerQueue: values['limits.leasesPerQueue'],
     reconnectGraceMs: values['consumerGroups.reconnectGrace'],
     ackTimeoutMs: values['consumerGroups.ackTimeout'],
     avoid: values['sends.avoid'],

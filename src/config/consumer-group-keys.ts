@@ -11,6 +11,7 @@ export const neverMs = Number.MAX_SAFE_INTEGER;
 
 export const defaultAckTimeoutMs = 24 * 3_600_000;
 export const defaultReconnectGraceMs = 8000;
+export const defaultLeasesPerQueue = 20_000;
 
 const parse = (text: string): ReturnType<typeof parseDuration> =>
   text === 'never' ? neverMs : parseDuration(text);
@@ -39,6 +40,13 @@ export const consumerGroupKeys = {
       'How long an SDK consumer may take to reconnect before the leader redelivers its messages. With `never`, the leader waits until their leases expire.',
     fallback: show(defaultReconnectGraceMs),
     show,
+  }),
+  'limits.leasesPerQueue': key(z.coerce.number().int().min(1).max(200_000), {
+    type: 'integer',
+    scope: 'group',
+    about:
+      'How many unacknowledged messages of one queue a consumer group may hold, apart from waiting retries.',
+    fallback: String(defaultLeasesPerQueue),
   }),
   'consumerGroups.filterExpiry': key(quantity(parse, ['0s', 'never', '5m or never']), {
     type: 'duration|never',

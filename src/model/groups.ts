@@ -81,6 +81,8 @@ export interface GroupStatus {
   readonly subscriptions: readonly Subscription[];
   /** The queues in which messages are being retried or are overdue. Undefined if a server runs an older release. */
   readonly stalls?: readonly QueueStall[];
+  /** Absent unless a limit pauses the delivery of new messages. */
+  readonly limits?: readonly ReachedLimit[];
 }
 
 /** A delivered message counts as overdue if its consumer has not acknowledged it within this time. */
@@ -109,6 +111,18 @@ export interface QueueStall {
   readonly ageMs: number;
   /** The time until the message may be redelivered. Undefined while a consumer holds it. */
   readonly retryInMs?: number | undefined;
+}
+
+/** A limit that keeps a consumer group from receiving the new messages of a queue. */
+export interface ReachedLimit {
+  readonly topic: string;
+  readonly queueId: number;
+  /** The limit's configuration key: `limits.leasesPerQueue`, or `limits.retries` for that quota or the group's share of it. */
+  readonly key: string;
+}
+
+export function withLimits(limits: readonly ReachedLimit[]): Pick<GroupStatus, 'limits'> {
+  return limits.length > 0 ? { limits } : {};
 }
 
 /** Identifies a consumer group's offsets on one topic. */

@@ -1,5 +1,5 @@
 import { defaultImmediateRedeliveries } from '../model/jms.ts';
-import { defaultReconnectGraceMs } from '../config/consumer-group-keys.ts';
+import { defaultLeasesPerQueue, defaultReconnectGraceMs } from '../config/consumer-group-keys.ts';
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 import { defaultFilterExpiryMs } from '../model/filter/group-filters.ts';
@@ -87,7 +87,7 @@ export const copyRoomBytes = 8192;
 
 export const defaultLimits: StoreLimits = {
   dedupWindow: 1 << 20,
-  maxLeasesPerQueue: 20_000,
+  maxLeasesPerQueue: defaultLeasesPerQueue,
   parkingThreshold: 32,
   maxWaitingPerQueue: 1024,
   selectorWindow: 10_000,

@@ -7,7 +7,16 @@ import {
   type QuotaLimits,
   type QuotaName,
 } from '../config/quotas.ts';
-import { refused, type Refusal } from '../errors/outcome.ts';
+import { refused, type Outcome, type Refusal } from '../errors/outcome.ts';
+
+/** Whether a request was refused because of a limit that frees up by itself, and that an operator can raise. */
+export function isAtLimit(outcome: Outcome<unknown>): boolean {
+  return (
+    outcome.kind === 'refused' &&
+    outcome.code === 'OVERLOADED' &&
+    outcome.message.includes('or raise limits.')
+  );
+}
 
 /** Reports how much of a table is in use. A holder is a user, a topic or a consumer group, and '' is nobody. */
 export interface Meter {

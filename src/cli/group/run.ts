@@ -13,6 +13,7 @@ import {
   editableGroupSettings,
   type GroupSettings,
   type GroupSummary,
+  withLimits,
 } from '../../model/groups.ts';
 import { retriesImmediately } from '../../model/jms.ts';
 import { countsAsLag } from '../../model/resource-key.ts';
@@ -114,8 +115,9 @@ function noteCauses(status: Parameters<typeof lagCauses>[0]): void {
 
 export async function describeGroup(group: string, options: ClusterOptions & OutputOptions): Promise<void> {
   const missing = new MissingGroups();
-  const [{ settings, subscriptions, queues, stalls }, deadLetters] = await withAdmin(options, (admin) =>
-    Promise.all([admin.describeGroup(group, missing.note), countDeadLetters(admin, group)]),
+  const [{ settings, subscriptions, queues, stalls, limits = [] }, deadLetters] = await withAdmin(
+    options,
+    (admin) => Promise.all([admin.describeGroup(group, missing.note), countDeadLetters(admin, group)]),
   );
   const consumed = queues.filter(({ topic }) => countsAsLag(topic, group));
   const lag = consumed.reduce((sum, queue) => sum + queue.lag, 0);
@@ -130,6 +132,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
       queues,
       subscriptions,
       stalls: stalls ?? null,
+      ...withLimits(limits),
       deadLetters,
     };
     printObject(options, { ...status, ...missing.shown }, group);
@@ -146,7 +149,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     for (const { topic, filter, clientId } of subscriptions)
       print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
     if (stalls === undefined && lag > 0) note(stallsUnknown);
-    noteCauses({ group, settings, queues, subscriptions, stalls: stalls ?? [] });
+    noteCauses({ group, settings, queues, subscriptions, limits, stalls: stalls ?? [] });
   }
   printList(options, {
     // Scripts read the number of pending dead letters from the dead-letter topic's row, so only the table omits it.

@@ -20,6 +20,7 @@ import {
   type GroupStatus,
   type GroupSummary,
   type ResetQueue,
+  withLimits,
 } from '../../model/groups.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
 import {
@@ -141,10 +142,16 @@ export class AdminClient implements Disposable {
 
   async describeGroup(group: string, onMissing?: OnMissing): Promise<GroupStatus> {
     const pendingCall = this.#callParts('DescribeGroup', { group }, onMissing);
-    const { missing: _missing, knowsStalls, stalls: reported, ...response } = await pendingCall;
+    const { missing: _missing, knowsStalls, stalls: reported, limits, ...response } = await pendingCall;
     const queues = response.queues.map(queueFrom).toSorted(byPlace);
     const stalls = reported.map(({ _retryInMs, ...stall }) => stall);
-    return { ...response, settings: settingsFrom(response.settings), queues, ...(knowsStalls && { stalls }) };
+    return {
+      ...response,
+      settings: settingsFrom(response.settings),
+      queues,
+      ...(knowsStalls && { stalls }),
+      ...withLimits(limits),
+    };
   }
 
   async listGroups(onMissing?: OnMissing): Promise<readonly GroupSummary[]> {

@@ -1,10 +1,10 @@
 import { count, several, span } from '../../model/figures.ts';
-import type { GroupStatus, QueueStall } from '../../model/groups.ts';
+import { type GroupStatus, type QueueStall, type ReachedLimit } from '../../model/groups.ts';
 import { countsAsLag, groupOfRetries } from '../../model/resource-key.ts';
 
 /** One reason why a consumer group is behind on a topic. */
 export interface LagCause {
-  readonly kind: 'paused' | 'noConsumer' | 'blocked' | 'retries' | 'overdue' | 'slow';
+  readonly kind: 'paused' | 'noConsumer' | 'limit' | 'blocked' | 'retries' | 'overdue' | 'slow';
   readonly topic: string;
   /** What is wrong, as one or more sentences. */
   readonly what: string;
@@ -38,7 +38,14 @@ const toleratedSeconds = 5;
  * @param ratesOf returns a topic's current rates. Without them, slow consumers cannot be detected.
  */
 export function lagCauses(
-  { group, queues, subscriptions, stalls, settings }: Omit<GroupStatus, 'settings'> & Partial<GroupStatus>,
+  {
+    group,
+    queues,
+    subscriptions,
+    stalls,
+    settings,
+    limits = [],
+  }: Omit<GroupStatus, 'settings'> & Partial<GroupStatus>,
   ratesOf: (topic: string) => TopicRates | undefined = () => undefined,
 ): readonly LagCause[] {
   const backlogs = new Map<string, Backlog>();
@@ -56,7 +63,9 @@ export function lagCauses(
       // A consumer that holds leases may not have contacted a new leader yet.
       if (!isConsumed && leased === 0) return [noConsumer(topic, lag)];
       if (groupOfRetries(topic) !== undefined) return [classicRetries(topic, lag)];
-      const causes = [blocked(own), retries(own), overdue(own)].filter((cause) => cause !== undefined);
+      const causes = [atLimit(topic, limits), blocked(own), retries(own), overdue(own)].filter(
+        (cause) => cause !== undefined,
+      );
       const unexplained = lag - sum(own, 'retrying') - sum(own, 'overdue') - sum(own, 'blocked');
       // A blocked message group can stop a whole queue, which would look like slow consumers.
       const isBlocked = causes.some(({ kind }) => kind === 'blocked');
@@ -97,6 +106,26 @@ function classicRetries(topic: string, lag: number): LagCause {
     topic,
     what: `Classic consumers failed to process ${several(lag, 'message')}, now due for a retry in ${topic}.`,
     next: "find the error in the consumers' logs, and fix the handler",
+  };
+}
+
+function atLimit(topic: string, limits: readonly ReachedLimit[]): LagCause | undefined {
+  const own = limits.filter((limit) => limit.topic === topic);
+  if (own.length === 0) return undefined;
+  const [reason, next] = own.some(({ key }) => key === 'limits.retries')
+    ? [
+        'too many messages wait for a retry',
+        'fix the failing consumers, or raise limits.retries and limits.retriesPerGroup',
+      ]
+    : [
+        'the consumers hold too many unacknowledged messages',
+        'acknowledge messages sooner, add queues, or raise limits.leasesPerQueue',
+      ];
+  return {
+    kind: 'limit',
+    topic,
+    what: `New messages wait in ${several(own.length, 'queue')} of ${topic}, because ${reason}.`,
+    next,
   };
 }
 

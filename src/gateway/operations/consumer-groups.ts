@@ -37,6 +37,8 @@ import {
   maximumLag,
   type QueueStall,
   type Subscription,
+  type ReachedLimit,
+  withLimits,
 } from '../../model/groups.ts';
 import type { ByUser } from '../../model/quotas.ts';
 
@@ -84,6 +86,10 @@ const queueStall = struct<QueueStall>({
   retryInMs: maybeNumber,
 });
 const queueStalls = optionalTail(listOf(queueStall), null);
+const reachedLimits = optionalTail(
+  listOf(struct<ReachedLimit>({ topic: text, queueId: varint, key: text })),
+  undefined,
+);
 
 export const describeGroup: Operation<string, GroupStatus> = {
   name: 'describeGroup',
@@ -98,6 +104,7 @@ export const describeGroup: Operation<string, GroupStatus> = {
         settings: first.settings,
         queues: parts.flatMap(({ queues }) => queues),
         subscriptions: parts.flatMap(({ subscriptions }) => subscriptions),
+        ...withLimits(parts.flatMap(({ limits = [] }) => limits)),
         ...(parts.every(({ stalls }) => stalls !== undefined) && {
           stalls: parts.flatMap(({ stalls = [] }) => stalls),
         }),
@@ -107,12 +114,13 @@ export const describeGroup: Operation<string, GroupStatus> = {
   changes: false,
   request: text,
   result: {
-    write(writer, { group, queues, subscriptions, settings, stalls = null }) {
+    write(writer, { group, queues, subscriptions, settings, stalls = null, limits }) {
       groupQueues.write(writer.string(group), queues);
       groupSubscriptions.write(writer, subscriptions);
       settingsCodec.write(writer, settings);
       for (const { lag } of queues) writer.varint(lag);
       queueStalls.write(writer, stalls);
+      reachedLimits.write(writer, limits);
     },
     read(reader, brokerGroup) {
       const group = reader.string();
@@ -125,7 +133,8 @@ export const describeGroup: Operation<string, GroupStatus> = {
         lag: reader.remaining === 0 ? maximumLag(queue) : reader.varint(),
       }));
       const stalls = queueStalls.read(reader, brokerGroup);
-      return { group, queues, subscriptions, settings, ...(stalls && { stalls }) };
+      const limits = withLimits(reachedLimits.read(reader, brokerGroup) ?? []);
+      return { group, queues, subscriptions, settings, ...(stalls && { stalls }), ...limits };
     },
   },
   run: ({ consumerGroups }, group, reply) => consumerGroups.describe(group, reply),

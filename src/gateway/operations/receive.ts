@@ -14,7 +14,7 @@ import type {
 } from '../../store/api.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { messagesIn } from '../../store/messages/runs.ts';
-import { DecodeError, type Reader } from '../../bytes/bytes.ts';
+import { DecodeError, Reader, Writer } from '../../bytes/bytes.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
 import { hasCause } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -32,6 +32,7 @@ import {
   varint,
   whole,
   wholeNumber,
+  nullable,
 } from './codecs.ts';
 import { smallRequestBytes, type Operation } from './operation.ts';
 import { receivedRecords } from './records.ts';
@@ -308,6 +309,44 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
   },
   result: numbers,
   run: ({ giveBacks }, request, reply) => giveBacks.giveBack(request, reply),
+};
+
+/** The maximum number of messages in one `giveBackBatch`. */
+export const giveBackBatchMax = 1024;
+
+/** Several runs of one queue. The first run's keys route the request. */
+export interface GiveBackBatch extends Pick<GiveBackRequest, 'group' | 'topic' | 'handle'> {
+  readonly runs: readonly GiveBackRequest[];
+}
+
+/** Returns the result of `giveBackLeases` for each run, or null for a run that the gateway must send on its own. */
+export const giveBackBatch: Operation<GiveBackBatch, readonly (readonly number[] | null)[]> = {
+  name: 'giveBackBatch',
+  code: 240,
+  since: dataFormats.retryTable,
+  route: ofHandle,
+  changes: true,
+  request: {
+    write(writer, { runs }) {
+      writer.varint(runs.length);
+      for (const run of runs) {
+        const inner = new Writer();
+        giveBackLeases.request.write(inner, run, dataFormats.retryTable);
+        writer.bytes(inner.finish());
+      }
+    },
+    read(reader, brokerGroup) {
+      const runs = Array.from({ length: reader.count(1) }, () =>
+        giveBackLeases.request.read(new Reader(reader.bytes()), brokerGroup),
+      );
+      const [first] = runs;
+      if (first === undefined || runs.reduce((sum, { count }) => sum + count, 0) > giveBackBatchMax)
+        throw new DecodeError(`a batch must give back 1 to ${giveBackBatchMax} messages`);
+      return { group: first.group, topic: first.topic, handle: first.handle, runs };
+    },
+  },
+  result: listOf(nullable(numbers)),
+  run: ({ giveBacks }, { runs }, reply) => giveBacks.giveBackBatch(runs, reply),
 };
 
 /** Ends the leases of a client that has lost its rights. */

@@ -18,6 +18,7 @@ import { limits } from '../validate/limits.ts';
 import { receive } from '../operations/receive.ts';
 import { formatOf } from '../../model/cluster.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
+import { isAtLimit } from '../../store/quota.ts';
 
 type Failure = Exclude<Outcome<never>, { kind: 'done' }>;
 
@@ -58,6 +59,8 @@ export interface FeedHost {
    * call `giveBack` with any messages that it could not send.
    */
   readonly deliver: (batch: Batch, giveBack: (lost: readonly Delivery[]) => void) => number;
+  /** Called whenever a receive is refused because of a configured limit. The feed keeps retrying. */
+  readonly atLimit?: (reason: string) => void;
   /** Called when a receive call fails and a retry through this gateway would not help. */
   readonly failed: (failure: Refusal) => void;
   readonly threw: (error: unknown) => void;
@@ -312,6 +315,7 @@ export class Feed {
     this.#flows = false;
     this.#batches.unused(number);
     if (signal.aborted) return;
+    if (isAtLimit(failure)) this.#host.atLimit?.(failure.message);
     if (isFinal(failure) || this.#isCutOff(failure)) this.#host.failed(failure);
     else await delay(this.#backend.clock, pauseMs, signal);
   }

@@ -18,7 +18,7 @@ import { authorize, type Rights } from '../access/rights.ts';
 import type { Unwatch } from '../access/rights-watcher.ts';
 import { detachedLimits, operationLimits, type CallLimits } from '../call-limits.ts';
 import { findTopic, type GatewayState } from '../gateway-state.ts';
-import { changeEach, giveBackRun } from '../operations/give-back-run.ts';
+import { changeEach } from '../operations/give-back-run.ts';
 import type { Operation } from '../operations/operation.ts';
 import {
   ack,
@@ -41,6 +41,7 @@ import { Feed, type FeedHost, type FeedOptions } from './feed.ts';
 import { longPoll, withAttemptId, type PollCall, type Polled } from './long-poll.ts';
 import { filterAdvice } from '../../model/filter/group-filters.ts';
 import { filterWarnings } from '../operations/offsets.ts';
+import { GiveBackBatcher } from './give-back-batcher.ts';
 
 export interface PollOptions {
   readonly clientId: string;
@@ -80,6 +81,7 @@ export class Subscription {
   readonly group: string;
   readonly #state: GatewayState;
   readonly #rights: Rights;
+  #giveBacks: GiveBackBatcher | undefined;
 
   constructor(state: GatewayState, rights: Rights, { topic, group }: Keys) {
     this.#state = state;
@@ -254,7 +256,10 @@ export class Subscription {
   ): Promise<Outcome<readonly number[]>> {
     const checked = this.authorize() ?? validated(() => checkInvisibleTime(run.invisibleMs, 0));
     return checked.kind === 'done'
-      ? giveBackRun(this.#state.backend, { ...run, ...this.#keys() }, callLimits)
+      ? (this.#giveBacks ??= new GiveBackBatcher(this.#state.backend)).giveBack(
+          { ...run, ...this.#keys() },
+          callLimits,
+        )
       : checked;
   }
 

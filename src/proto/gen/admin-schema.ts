@@ -383,6 +383,7 @@ export const adminMessages = {
     { name: 'missing', number: 5, type: 'string', label: 'repeated' },
     { name: 'stalls', number: 6, type: 'QueueStall', label: 'repeated' },
     { name: 'knowsStalls', number: 7, type: 'bool', label: 'single' },
+    { name: 'limits', number: 8, type: 'ReachedLimit', label: 'repeated' },
   ],
   QueueStall: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },
@@ -396,6 +397,11 @@ export const adminMessages = {
     { name: 'clientId', number: 9, type: 'string', label: 'single' },
     { name: 'ageMs', number: 10, type: 'uint64', label: 'single' },
     { name: 'retryInMs', number: 11, type: 'uint64', label: 'optional' },
+  ],
+  ReachedLimit: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'queueId', number: 2, type: 'uint32', label: 'single' },
+    { name: 'key', number: 3, type: 'string', label: 'single' },
   ],
   GroupSettings: [
     { name: 'maxAttempts', number: 1, type: 'uint32', label: 'single' },

@@ -16,7 +16,7 @@ import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
 import type { Stalls } from './leases/stalls.ts';
 import { migrationGroup } from './decommission/dead-letter-migrator.ts';
 import { noFormat, noVersions, notLeader } from './refusals.ts';
-import { type GroupSettings, type GroupStatus, type GroupPart, settingsProblem } from '../../model/groups.ts';
+import { type GroupSettings, type GroupStatus, type GroupPart, settingsProblem, withLimits } from '../../model/groups.ts';
 import type { ByUser } from '../../model/quotas.ts';
 import { QuotaAdmission } from './quota-admission.ts';
 
@@ -64,6 +64,7 @@ export class ConsumerGroupProcessor {
         queues: topics.flatMap((topic) => groupQueues(this.#context, topic, group)),
         subscriptions,
         stalls: topics.flatMap((topic) => this.#stalls.of(topic, group)),
+        ...withLimits(topics.flatMap((topic) => this.#stalls.limitsOf(topic, group))),
       });
     });
   }

@@ -1,4 +1,4 @@
-import { done, mapDone } from '../../errors/outcome.ts';
+import { done, mapDone, type Outcome } from '../../errors/outcome.ts';
 import { isUnreadable } from '../../model/archive.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { GiveBackRequest, Reply } from '../api.ts';
@@ -10,7 +10,7 @@ import { isHosted } from '../consumers/lease-limits.ts';
 import { addNumber } from '../../model/number-ranges.ts';
 import type { Lease, QueueProgress } from '../consumers/progress.ts';
 import type { TopicState } from '../topics/topics.ts';
-import { commandWork } from './command-work.ts';
+import { addRecord } from './command-work.ts';
 import type { LeaderContext } from './context.ts';
 import { usedAttempts } from './leases/suspicion.ts';
 import type { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
@@ -20,6 +20,7 @@ import { maxAttemptsOf } from './leases/attempt-limit.ts';
 import { releaseAll, type LeaseOwner } from './leases/release-all.ts';
 import { isAsSeen } from './leases/seen-progress.ts';
 import type { Stalls } from './leases/stalls.ts';
+import { groupBy } from '../../model/group-by.ts';
 
 /** Consecutive messages that were leased together. */
 interface Run {
@@ -30,10 +31,15 @@ interface Run {
   readonly count: number;
 }
 
-interface Terms {
+/** A give-back that has passed its checks. */
+interface Planned extends Run {
   readonly invisibleMs: number;
   /** How much to subtract from each message's attempt number: 1 if the delivery does not count as an attempt, otherwise 0. */
   readonly refund: number;
+  /** Set after the last attempt. Waiting for the lease to expire would lose the consumer's error text. */
+  readonly deadLetter: Parameters<DeadLetterProcessor['move']>[1] | undefined;
+  /** Receives the index ranges of the messages whose leases have already ended. */
+  readonly lost: number[];
 }
 
 /**
@@ -57,15 +63,40 @@ export class GiveBackProcessor {
    * index, count) pairs. The indexes are relative to the request's first message.
    */
   giveBack(request: GiveBackRequest, reply: Reply<readonly number[]>): void {
-    const handle = parseHandle(request.handle);
-    const topic = this.#context.state.topics.get(request.topic);
-    const progress = handle === undefined ? undefined : topic?.progress(request.group, handle.queueId);
-    const problem = this.#context.closed ? notLeader : checkInvisible(request.invisibleMs);
-    const isOurs = this.#context.relocation.owns(request.topic, handle);
-    if (problem !== undefined) reply(problem);
-    else if (!isOurs || topic === undefined || progress === undefined) reply(deadHandle);
-    else if (this.#context.resetting.has(progress)) reply(overloaded);
-    else this.#take({ topic, progress, handle, count: request.count }, request, reply);
+    const outcome = this.#check(request);
+    if (outcome.kind !== 'done') return reply(outcome);
+    const run = this.#plan(outcome.value, request);
+    const log = (): void => this.#log(run, [run], (logged) => reply(mapDone(logged, () => run.lost)));
+    if (run.deadLetter === undefined) return log();
+    const { topic, progress, handle } = run;
+    const mayProceed = (now: Lease): boolean => isLive(now, handle, this.#context.clock());
+    const message = { topic, progress, offset: handle.offset, generation: handle.generation, mayProceed };
+    // An unreadable message is dead-lettered later, as an expired lease without attempts.
+    return this.#deadLetters.move(message, run.deadLetter, (moved) =>
+      isUnreadable(moved) ? log() : reply(mapDone(moved, () => [])),
+    );
+  }
+
+  /**
+   * Gives back several runs of one queue, with one command per retry delay. The reply has the result of `giveBack` for each run, or
+   * null if the run needs a request of its own, because it is refused or becomes a dead letter.
+   */
+  giveBackBatch(
+    requests: readonly GiveBackRequest[],
+    reply: Reply<readonly (readonly number[] | null)[]>,
+  ): void {
+    let first: Run | undefined;
+    const planned = requests.map((request) => {
+      const outcome = this.#check(request);
+      if (outcome.kind !== 'done' || outcome.value.progress !== (first ??= outcome.value).progress)
+        return undefined;
+      const run = this.#plan(outcome.value, request);
+      return run.deadLetter === undefined ? run : undefined;
+    });
+    const results = planned.map((run) => run?.lost ?? null);
+    const runs = planned.filter((run) => run !== undefined);
+    if (runs[0] === undefined) reply(done(results));
+    else this.#log(runs[0], runs, (logged) => reply(mapDone(logged, () => results)));
   }
 
   releaseAll(owner: LeaseOwner, reply: Reply<null>): void {
@@ -73,39 +104,40 @@ export class GiveBackProcessor {
     else releaseAll(this.#context, owner, reply);
   }
 
-  #take(run: Run, request: GiveBackRequest, reply: Reply<readonly number[]>): void {
-    const { state, clock, format } = this.#context;
-    const { topic, progress, handle, count } = run;
+  #check(request: GiveBackRequest): Outcome<Run> {
+    const handle = parseHandle(request.handle);
+    const topic = this.#context.state.topics.get(request.topic);
+    const progress = handle === undefined ? undefined : topic?.progress(request.group, handle.queueId);
+    const problem = this.#context.closed ? notLeader : checkInvisible(request.invisibleMs);
+    const isOurs = this.#context.relocation.owns(request.topic, handle);
+    if (problem !== undefined) return problem;
+    if (!isOurs || topic === undefined || progress === undefined) return deadHandle;
+    return this.#context.resetting.has(progress)
+      ? overloaded
+      : done({ topic, progress, handle, count: request.count });
+  }
+
+  #plan(run: Run, request: GiveBackRequest): Planned {
+    const { state, format } = this.#context;
+    const { topic, progress, count } = run;
     const { group, isUntouched, isByPolicy, error = '' } = request;
     this.#stalls.recordError(progress, error);
-    const { offset, generation } = handle;
     const hasDied = request.hasDied === true && format() >= dataFormats.crashes;
     const attempts = this.#usedAttempts(run, hasDied);
-    // If this was the last attempt, dead-letter the message now. Waiting for the lease to expire would lose the consumer's error
-    // text.
     const isLast = count === 1 && error !== '' && attempts >= maxAttemptsOf(state, topic, group);
     const invisibleMs =
       isByPolicy === true
         ? policyDelayMs(this.#context, run, Math.max(1, attempts), request)
         : request.invisibleMs;
     const refund = isUntouched === true && !hasDied && format() >= dataFormats.releases ? 1 : 0;
-    if (!isLast) return this.#log(run, { invisibleMs, refund }, reply);
-    const message = {
-      topic,
-      progress,
-      offset,
-      generation,
-      mayProceed: (now: Lease) => isLive(now, handle, clock()),
+    const reason = hasDied ? 'crashed' : 'exhausted';
+    return {
+      invisibleMs,
+      refund,
+      deadLetter: isLast ? { attempts, reason, error } : undefined,
+      lost: [],
+      ...run,
     };
-    // An unreadable message is dead-lettered later, as an expired lease without attempts.
-    return this.#deadLetters.move(
-      message,
-      { attempts, reason: hasDied ? 'crashed' : 'exhausted', error },
-      (outcome) =>
-        isUnreadable(outcome)
-          ? this.#log(run, { invisibleMs, refund }, reply)
-          : reply(mapDone(outcome, () => [])),
-    );
   }
 
   /** Returns how many attempts the run's first message has used, after recording the crash if its consumer has died. */
@@ -117,26 +149,29 @@ export class GiveBackProcessor {
     return usedAttempts(crashes.latest(lease));
   }
 
-  #log(run: Run, terms: Terms, reply: Reply<readonly number[]>): void {
-    const { topic, progress, count } = run;
-    const lost: number[] = [];
-    const work = commandWork({
-      bytes: 256 + count * 16,
-      mayProceed: (draft) => {
-        const isSeen = isAsSeen(this.#context, { ...progress.ref, topic, progress, fromNext: progress.next });
-        if (isSeen) this.#context.crashes.retryRefused(draft, progress, run.handle.offset, count);
-        else reply(deadHandle);
-        return isSeen;
+  #log({ topic, progress }: Run, runs: readonly Planned[], reply: Reply<null>): void {
+    const context = this.#context;
+    const byDelay = groupBy(runs, ({ invisibleMs }) => invisibleMs);
+    context.workQueue.submit({
+      bytes: runs.reduce((sum, { count }) => sum + count * 16, 256 * byDelay.size),
+      emit: (draft) => {
+        if (!isAsSeen(context, { ...progress.ref, topic, progress, fromNext: progress.next })) {
+          reply(deadHandle);
+          return false;
+        }
+        for (const { handle, count } of runs)
+          context.crashes.retryRefused(draft, progress, handle.offset, count);
+        for (const [invisibleMs, equal] of byDelay)
+          addRecord(draft, encodeAgain(progress, equal, draft.nowMs, invisibleMs));
+        return true;
       },
-      encode: (nowMs) => encodeAgain(run, { nowMs, ...terms }, lost),
       applied: () => {
-        if (terms.invisibleMs === 0) wakeReceives(this.#context, progress);
-        else this.#context.parking.review(progress);
-        reply(done(lost));
+        if (byDelay.has(0)) wakeReceives(context, progress);
+        context.parking.review(progress);
+        reply(done(null));
       },
       failed: reply,
     });
-    this.#context.workQueue.submit(work);
   }
 }
 
@@ -157,22 +192,24 @@ function policyDelayMs(
 }
 
 function encodeAgain(
-  { progress, handle, count }: Run,
-  { nowMs, invisibleMs, refund }: Terms & { readonly nowMs: number },
-  lost: number[],
+  progress: QueueProgress,
+  runs: readonly Planned[],
+  nowMs: number,
+  invisibleMs: number,
 ): Buffer {
   const again: number[] = [];
   let clientId = '';
-  for (let index = 0; index < count; index += 1) {
-    const offset = handle.offset + index;
-    const lease = progress.leases.get(offset);
-    if (lease === undefined || !isLive(lease, handle, nowMs)) {
-      addNumber(lost, index);
-      continue;
+  for (const { handle, count, refund, lost } of runs.toSorted((a, b) => a.handle.offset - b.handle.offset))
+    for (let index = 0; index < count; index += 1) {
+      const offset = handle.offset + index;
+      const lease = progress.leases.get(offset);
+      if (lease === undefined || !isLive(lease, handle, nowMs)) {
+        addNumber(lost, index);
+        continue;
+      }
+      again.push(offset, lease.generation, Math.max(0, lease.attempt - refund));
+      ({ clientId } = lease);
     }
-    again.push(offset, lease.generation, Math.max(0, lease.attempt - refund));
-    ({ clientId } = lease);
-  }
   // The consumer group's next offset stays the same, because no new message is leased.
   const { ref, next } = progress;
   const span = { fromNext: next, next, fresh: [], again, deadlineMs: nowMs + invisibleMs };

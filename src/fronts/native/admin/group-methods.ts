@@ -58,6 +58,7 @@ export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
             ...(retryInMs !== undefined && { retryInMs }),
           })),
           knowsStalls: status.stalls !== undefined,
+          limits: [...(status.limits ?? [])],
           missing,
         }));
       },

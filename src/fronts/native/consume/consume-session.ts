@@ -74,6 +74,8 @@ const sharedTicks = 4;
 const silentTicksMax = 7;
 const resumeIdCharsMax = 64;
 const operationMs = 10_000;
+/** The minimum interval between warnings that a limit pauses the stream's deliveries. */
+const limitWarningMs = 60_000;
 const nothing: ConsumeResponse = { deliveries: [], settled: [] };
 
 /**
@@ -239,10 +241,17 @@ export class ConsumeSession {
   }
 
   #feedHost(subscription: Subscription): FeedHost {
+    let warnedMs = -Infinity;
     return {
       takesLargeBatches: true,
       isFull: () => this.#responses.isFull || this.#deps.caller.clients.unread.isFull(this.#call.getPeer()),
       deliver: (batch, giveBack) => this.#deliver(subscription, batch, giveBack),
+      atLimit: (warning) => {
+        const nowMs = subscription.clock.monotonicMs();
+        if (nowMs < warnedMs + limitWarningMs || this.#isEnded) return;
+        warnedMs = nowMs;
+        this.#responses.send({ ...nothing, warning });
+      },
       failed: (failure) => this.#fail(failure),
       threw: (error) => this.#failInternally(error),
     };

@@ -12,7 +12,7 @@ const handleCharsMax = 512;
 const tooMany = `a request may settle at most ${packLimits.messages} messages`;
 const nothingLost: SettledRun = { lost: [], handles: [] };
 
-/** Forwards settlements (acks, nacks and other lease changes) to the leaders. The acks of one request are sent as one batch. */
+/** Forwards settlements (acks, nacks and other lease changes) to the leaders. The acks and the nacks of one request are sent in batches. */
 export class StreamSettler {
   readonly #subscription: Subscription;
 
@@ -41,7 +41,7 @@ export class StreamSettler {
       else {
         const change = (): Promise<Settled[]> =>
           this.#change(settlement, callLimits).then((outcome) => [{ sequence, outcome }]);
-        // Each change is a separate request to the leader, so a long list must not start in one turn of the event loop.
+        // Each change but a give-back is a separate request to the leader, so a long list must not start in one turn of the event loop.
         if (results.push(after(turn, change)) % weightPerTurn === 0) turn = after(turn, nextTurn);
       }
     }

@@ -1,4 +1,4 @@
-import { overdueMs, type QueueStall } from '../../../model/groups.ts';
+import { overdueMs, type QueueStall, type ReachedLimit } from '../../../model/groups.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import { noMessageGroup } from '../../consumers/lease.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
@@ -45,6 +45,22 @@ export class Stalls {
     return topic.queueIds.flatMap((queueId) => {
       const progress = topic.progress(group, queueId);
       return (progress && this.#describe(topic, progress)) ?? [];
+    });
+  }
+
+  /** Lists the queues whose new messages wait because of the lease limit or the retry quota. */
+  limitsOf(topic: TopicState, group: string): ReachedLimit[] {
+    const { limits, parking } = this.#context;
+    return topic.queueIds.flatMap((queueId) => {
+      const progress = topic.progress(group, queueId);
+      if (progress === undefined || progress.next >= topic.maxOffset(queueId)) return [];
+      const isAtQuota = parking.isAtQuota(progress);
+      const isPaused =
+        progress.outstanding >= limits.maxLeasesPerQueue ||
+        (isAtQuota && progress.waiting >= limits.maxWaitingPerQueue);
+      return isPaused
+        ? { topic: topic.config.name, queueId, key: isAtQuota ? 'limits.retries' : 'limits.leasesPerQueue' }
+        : [];
     });
   }
 

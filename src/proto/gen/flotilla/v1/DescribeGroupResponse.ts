@@ -4,6 +4,7 @@ import type { GroupQueue as _flotilla_v1_GroupQueue, GroupQueue__Output as _flot
 import type { GroupSubscription as _flotilla_v1_GroupSubscription, GroupSubscription__Output as _flotilla_v1_GroupSubscription__Output } from '../../flotilla/v1/GroupSubscription.ts';
 import type { GroupSettings as _flotilla_v1_GroupSettings, GroupSettings__Output as _flotilla_v1_GroupSettings__Output } from '../../flotilla/v1/GroupSettings.ts';
 import type { QueueStall as _flotilla_v1_QueueStall, QueueStall__Output as _flotilla_v1_QueueStall__Output } from '../../flotilla/v1/QueueStall.ts';
+import type { ReachedLimit as _flotilla_v1_ReachedLimit, ReachedLimit__Output as _flotilla_v1_ReachedLimit__Output } from '../../flotilla/v1/ReachedLimit.ts';
 
 export interface DescribeGroupResponse {
   'group'?: (string);
@@ -22,6 +23,7 @@ export interface DescribeGroupResponse {
    * False if `stalls` is unknown, because the server or a leader runs an older release.
    */
   'knowsStalls'?: (boolean);
+  'limits'?: (_flotilla_v1_ReachedLimit)[];
 }
 
 export interface DescribeGroupResponse__Output {
@@ -41,4 +43,5 @@ export interface DescribeGroupResponse__Output {
    * False if `stalls` is unknown, because the server or a leader runs an older release.
    */
   'knowsStalls': (boolean);
+  'limits': (_flotilla_v1_ReachedLimit__Output)[];
 }
