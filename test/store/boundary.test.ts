@@ -173,7 +173,7 @@ test('the floor ends the leases of dropped messages, and a group resumes at the 
     world.session.receives.receive(receiveRequest({ batchSize: 3 }), reply),
   );
   t.is(deliveries.length, 3);
-  t.deepEqual([...(progress?.leases.keys() ?? [])], [20, 21, 22]);
+  t.deepEqual([...(progress?.leases.offsets() ?? [])], [20, 21, 22]);
   t.is(progress?.committed, 20);
   queues.floor = 40;
   t.deepEqual(

@@ -271,7 +271,7 @@ test('a consumer that reconnects keeps its messages', async (t) => {
 
 const progressOf = (world: World) =>
   (world.store.state.topics.get(ref.topic)?.groups.get(ref.group) ?? []).filter((one) => one !== undefined);
-const leasesOf = (all: readonly QueueProgress[]) => all.flatMap(({ leases }) => [...leases.values()]);
+const leasesOf = (all: readonly QueueProgress[]) => all.flatMap(({ leases }) => [...leases.active.values()]);
 
 test('messages that are redelivered together after a crash share one lease per queue', async (t) => {
   await using world = await open({ maxAttempts: 17, jobs: 20 });
@@ -317,8 +317,8 @@ test('the leader scans each queue once when many consumers die together', async 
   }
   let scans = 0;
   for (const { leases } of progressOf(world)) {
-    const each = leases.each.bind(leases);
-    leases.each = (visit) => {
+    const each = leases.active.each.bind(leases);
+    leases.active.each = (visit) => {
       scans += 1;
       each(visit);
     };

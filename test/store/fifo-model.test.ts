@@ -267,12 +267,13 @@ class Model {
   }
 }
 
-for (const [maxWaitingPerQueue, maxAttempts] of [
+for (const [maxWaitingPerQueue, maxAttempts, parkingThreshold = defaultLimits.parkingThreshold] of [
   [defaultLimits.maxWaitingPerQueue, 1000],
   [2, 1000],
   [2, 2],
+  [2, 3, 1],
 ] as const) {
-  const title = `${maxWaitingPerQueue} may wait, ${maxAttempts} attempts`;
+  const title = `${maxWaitingPerQueue} may wait, ${maxAttempts} attempts, parking from ${parkingThreshold}`;
   test(`messages of a message group are never overtaken while queues are added; ${title}`, async (t) => {
     t.log(`seed ${seed}`);
     let delivered = 0;
@@ -280,7 +281,7 @@ for (const [maxWaitingPerQueue, maxAttempts] of [
     let grown = 0;
     await fc.assert(
       fc.asyncProperty(steps, fc.boolean(), async (plan, drains) => {
-        await using world = await World.open({ maxWaitingPerQueue });
+        await using world = await World.open({ maxWaitingPerQueue, parkingThreshold });
         await world.value((reply) => world.session.topics.create(ordered, reply));
         const settings = { ...defaultGroupSettings, maxAttempts };
         await world.value((reply) =>

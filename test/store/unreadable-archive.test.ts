@@ -126,7 +126,7 @@ for (const fault of faults) {
     for (let attempt = 0; attempt < defaultGroupSettings.maxAttempts; attempt++) await abandonAll(world);
     const repair = breakArchive(world, fault);
     const leased = (): number[] => [
-      ...(world.store.state.topics.get(keys.topic)?.progress(keys.group, 0)?.leases.keys() ?? []),
+      ...(world.store.state.topics.get(keys.topic)?.progress(keys.group, 0)?.leases.offsets() ?? []),
     ];
     await receive(world);
     t.deepEqual(leased(), [0]);

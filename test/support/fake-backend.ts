@@ -233,6 +233,10 @@ export class FakeBackend implements ClusterBackend {
     return Promise.resolve(refused('UNSUPPORTED', 'one by one'));
   }
 
+  giveBackBatch(): Promise<Outcome<never>> {
+    return this.giveBackLeases();
+  }
+
   changeInvisible(request: { handle: string; invisibleMs: number }): Promise<Outcome<string>> {
     const failure = this.failures.get('changeInvisible');
     if (failure !== undefined) return Promise.resolve(failure);

@@ -8,6 +8,7 @@ import { atLeast, moment } from './words.ts';
 const headings: Readonly<Record<ShownCause['kind'], string>> = {
   paused: 'Paused',
   noConsumer: 'No consumer',
+  limit: 'Limit reached',
   blocked: 'Blocked message group',
   retries: 'Failing handler',
   overdue: 'Overdue messages',
@@ -72,7 +73,7 @@ function causeItem(cause: ShownCause, context: Context): Markup {
 
 function remedyLink({ kind, topic }: ShownCause, { group, mayChange }: Context): Content {
   const name = encodeURIComponent(group);
-  if (kind === 'slow' || kind === 'overdue')
+  if (kind === 'slow' || kind === 'overdue' || kind === 'limit')
     return markup`<a href="/clients?group=${name}">Show the consumers</a>`;
   if (!mayChange) return undefined;
   if (kind === 'paused') return markup`<a href="/groups/${name}/resume">Resume</a>`;

@@ -32,7 +32,7 @@ import {
   varint,
   whole,
   wholeNumber,
-  nullable,
+  optional,
 } from './codecs.ts';
 import { smallRequestBytes, type Operation } from './operation.ts';
 import { receivedRecords } from './records.ts';
@@ -311,16 +311,13 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
   run: ({ giveBacks }, request, reply) => giveBacks.giveBack(request, reply),
 };
 
-/** The maximum number of messages in one `giveBackBatch`. */
-export const giveBackBatchMax = 1024;
-
 /** Several runs of one queue. The first run's keys route the request. */
 export interface GiveBackBatch extends Pick<GiveBackRequest, 'group' | 'topic' | 'handle'> {
   readonly runs: readonly GiveBackRequest[];
 }
 
-/** Returns the result of `giveBackLeases` for each run, or null for a run that the gateway must send on its own. */
-export const giveBackBatch: Operation<GiveBackBatch, readonly (readonly number[] | null)[]> = {
+/** Returns the result of `giveBackLeases` for each run, or undefined for a run that the gateway must send on its own. */
+export const giveBackBatch: Operation<GiveBackBatch, readonly (readonly number[] | undefined)[]> = {
   name: 'giveBackBatch',
   code: 240,
   since: dataFormats.retryTable,
@@ -340,12 +337,12 @@ export const giveBackBatch: Operation<GiveBackBatch, readonly (readonly number[]
         giveBackLeases.request.read(new Reader(reader.bytes()), brokerGroup),
       );
       const [first] = runs;
-      if (first === undefined || runs.reduce((sum, { count }) => sum + count, 0) > giveBackBatchMax)
-        throw new DecodeError(`a batch must give back 1 to ${giveBackBatchMax} messages`);
+      if (first === undefined || runs.reduce((sum, { count }) => sum + count, 0) > leaseLimits.giveBackBatch)
+        throw new DecodeError(`a batch must give back 1 to ${leaseLimits.giveBackBatch} messages`);
       return { group: first.group, topic: first.topic, handle: first.handle, runs };
     },
   },
-  result: listOf(nullable(numbers)),
+  result: listOf(optional(numbers)),
   run: ({ giveBacks }, { runs }, reply) => giveBacks.giveBackBatch(runs, reply),
 };
 

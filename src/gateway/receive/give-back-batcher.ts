@@ -4,10 +4,11 @@ import { parseHandle } from '../../store/consumers/handle.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { giveBackRun } from '../operations/give-back-run.ts';
-import { giveBackBatch, giveBackBatchMax } from '../operations/receive.ts';
+import { giveBackBatch } from '../operations/receive.ts';
+import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 
 type Backend = Pick<ClusterBackend, 'call' | 'clock'>;
-type Results = Outcome<readonly (readonly number[] | null)[]>;
+type Results = Outcome<readonly (readonly number[] | undefined)[]>;
 
 interface Batch {
   readonly runs: GiveBackRequest[];
@@ -32,15 +33,15 @@ export class GiveBackBatcher {
     const outcome = await batch.results;
     if (outcome.kind === 'unknown') return outcome;
     // After a refusal, for example by an older leader, each run gets its own result.
-    const lost = outcome.kind === 'done' ? outcome.value[index] : null;
-    return lost === null || lost === undefined ? giveBackRun(this.#backend, run, limits) : done(lost);
+    const lost = outcome.kind === 'done' ? outcome.value[index] : undefined;
+    return lost === undefined ? giveBackRun(this.#backend, run, limits) : done(lost);
   }
 
   #batchFor({ group, topic, handle, count }: GiveBackRequest, limits: CallLimits): Batch {
     const { brokerGroup, queueId } = parseHandle(handle) ?? {};
     const key = `${brokerGroup}/${queueId}`;
     const open = this.#open.get(key);
-    if (open !== undefined && open.messages + count <= giveBackBatchMax) return open;
+    if (open !== undefined && open.messages + count <= leaseLimits.giveBackBatch) return open;
     const runs: GiveBackRequest[] = [];
     const send = (): Results | Promise<Results> => {
       this.#open.delete(key);

@@ -35,6 +35,8 @@ export const leaseLimits = {
   invisibleMaxMs: 12 * 3_600_000,
   /** The maximum number of clients for which a broker group's leader renews leases. */
   clients: 250_000,
+  /** The maximum number of messages whose give-backs a gateway combines into one request. */
+  giveBackBatch: 1024,
   /** The maximum number of owned message groups per consumer group and queue. Changing it requires a new data format. */
   ownedGroups: 50_000,
 } as const;

@@ -21,6 +21,16 @@ const flag = { messageGroup: 1, blocked: 2, operation: 4, crashes: 8, currentCra
 /** Precedes the hash that replaces a parked lease's operation id. */
 const hashed = '#';
 
+/** Lets searches and counts skip a block. */
+interface Summary {
+  /** The earliest deadline of a row that is not blocked. */
+  readonly dueMs: number;
+  /** The number of rows with an attempt, and the range of their deadlines. */
+  delivered: number;
+  firstMs: number;
+  lastMs: number;
+}
+
 /** Whether this operation made the latest change of a lease's deadline. */
 export function isChangedBy({ operationId }: Lease, operation: string): boolean {
   return (
@@ -41,7 +51,7 @@ export class RetryTable {
   extendedUntilMs = 0;
   /** Increases with every change. */
   version = 0;
-  readonly #rows = new SortedRows(retryRowBytes);
+  readonly #rows = new SortedRows<Summary>(retryRowBytes);
   /** The (message group, offset) pairs of the rows. This index is derived, and is not stored. */
   readonly #members = new SortedRows(16);
   #nextDueMs: number | undefined;
@@ -89,17 +99,22 @@ export class RetryTable {
   /** Counts the delivered messages from an offset on whose deadlines have not passed. */
   countUnexpired(from: number, nowMs: number): number {
     let count = 0;
-    for (const { view, end } of this.#rows.blocks)
-      for (let at = 0; at < end; at += retryRowBytes)
-        if (view.getFloat64(at + field.deadlineMs, true) > nowMs && view.getFloat64(at, true) >= from)
-          count += Math.sign(view.getUint32(at + field.attempt, true));
+    for (const block of this.#rows.blocks) {
+      const [{ view, end }, { delivered, firstMs, lastMs }] = [block, summaryOf(block)];
+      if (firstMs > nowMs && view.getFloat64(0, true) >= from) count += delivered;
+      else if (lastMs > nowMs)
+        for (let at = 0; at < end; at += retryRowBytes)
+          if (view.getFloat64(at + field.deadlineMs, true) > nowMs && view.getFloat64(at, true) >= from)
+            count += Math.sign(view.getUint32(at + field.attempt, true));
+    }
     return count;
   }
 
   /** Returns the earliest deadline after `nowMs` of a row that is not blocked. It reads every block that has a due row. */
   nextDueAfter(nowMs: number): number {
     if (this.nextDueMs > nowMs) return this.nextDueMs;
-    const of = (block: Block): number => (dueMsOf(block) > nowMs ? dueMsOf(block) : earliest(block, nowMs));
+    const of = (block: Block<Summary>): number =>
+      dueMsOf(block) > nowMs ? dueMsOf(block) : earliest(block, nowMs);
     return this.#rows.blocks.reduce((ms, block) => Math.min(ms, of(block)), Infinity);
   }
 
@@ -179,7 +194,7 @@ export class RetryTable {
       this.#members.insert(view.getUint32(at + field.messageGroup, true), view.getFloat64(at, true));
   }
 
-  #find(offset: number): Cursor | undefined {
+  #find(offset: number): Cursor<Summary> | undefined {
     const row = this.#rows.seek(offset);
     return row?.block.view.getFloat64(row.at, true) === offset ? row : undefined;
   }
@@ -208,11 +223,24 @@ export function shiftRows(rows: Buffer, offsets: number, shiftTime: (ms: number)
   }
 }
 
-function dueMsOf(block: Block): number {
-  return (block.summary ??= earliest(block, -Infinity));
+function dueMsOf(block: Block<Summary>): number {
+  return summaryOf(block).dueMs;
 }
 
-function earliest({ view, end }: Block, afterMs: number): number {
+function summaryOf(block: Block<Summary>): Summary {
+  if (block.summary !== undefined) return block.summary;
+  const summary = { dueMs: earliest(block, -Infinity), delivered: 0, firstMs: Infinity, lastMs: -Infinity };
+  for (let at = 0; at < block.end; at += retryRowBytes) {
+    if (block.view.getUint32(at + field.attempt, true) === 0) continue;
+    const deadlineMs = block.view.getFloat64(at + field.deadlineMs, true);
+    summary.delivered += 1;
+    summary.firstMs = Math.min(summary.firstMs, deadlineMs);
+    summary.lastMs = Math.max(summary.lastMs, deadlineMs);
+  }
+  return (block.summary = summary);
+}
+
+function earliest({ view, end }: Block<Summary>, afterMs: number): number {
   let first = Infinity;
   for (let at = 0; at < end; at += retryRowBytes) {
     const deadlineMs = view.getFloat64(at + field.deadlineMs, true);

@@ -3,7 +3,7 @@ import { buggify } from '../../marks/buggify.ts';
 const blockRows = 256;
 
 /** Consecutive rows in one allocation. */
-export interface Block {
+export interface Block<Summary> {
   /** The rows, followed by spare capacity. */
   view: DataView;
   /** The number of bytes in use. */
@@ -11,12 +11,12 @@ export interface Block {
   /** The rows as a snapshot has captured them. While this is set, the block must be copied before a change. */
   captured: Buffer | undefined;
   /** A value that the table's owner has derived from the rows. Every change resets it. */
-  summary: number | undefined;
+  summary: Summary | undefined;
 }
 
 /** The position of a row, which is valid until a row is inserted or removed. */
-export interface Cursor {
-  readonly block: Block;
+export interface Cursor<Summary> {
+  readonly block: Block<Summary>;
   readonly index: number;
   /** The row's first byte in the block. */
   readonly at: number;
@@ -26,9 +26,9 @@ export interface Cursor {
  * A sorted table of fixed-size rows, like the leaves of a B-tree. Each row starts with its key, which is a pair of f64 values.
  * A change copies at most one block, and the garbage collector sees a few objects per block instead of one per row.
  */
-export class SortedRows {
+export class SortedRows<Summary = never> {
   /** No block is empty. */
-  readonly blocks: Block[] = [];
+  readonly blocks: Block<Summary>[] = [];
   size = 0;
   readonly #width: number;
 
@@ -38,7 +38,7 @@ export class SortedRows {
   }
 
   /** Finds the first row whose key is at least (major, minor). */
-  seek(major: number, minor = -Infinity): Cursor | undefined {
+  seek(major: number, minor = -Infinity): Cursor<Summary> | undefined {
     const [blocks, width] = [this.blocks, this.#width];
     // Most lookups are for new messages, which follow all rows.
     if (this.#endsBelow(blocks.length - 1, major, minor)) return undefined;
@@ -60,7 +60,7 @@ export class SortedRows {
   }
 
   /** Adds a row with a new key. The caller must write its other fields. */
-  insert(major: number, minor: number): Cursor {
+  insert(major: number, minor: number): Cursor<Summary> {
     const width = this.#width;
     const next = this.seek(major, minor);
     const cursor = next === undefined ? this.#atEnd() : this.#withRoom(next);
@@ -76,7 +76,7 @@ export class SortedRows {
     return cursor;
   }
 
-  remove({ block, index, at }: Cursor): void {
+  remove({ block, index, at }: Cursor<Summary>): void {
     bytesOf(this.writable(block)).copyWithin(at, at + this.#width, block.end);
     block.end -= this.#width;
     this.size -= 1;
@@ -85,7 +85,7 @@ export class SortedRows {
   }
 
   /** Returns the block's rows for a change that keeps their keys. */
-  writable(block: Block): DataView {
+  writable(block: Block<Summary>): DataView {
     if (block.captured !== undefined) reallocate(block, block.view.byteLength);
     block.summary = undefined;
     return block.view;
@@ -97,7 +97,7 @@ export class SortedRows {
   }
 
   /** Copies encoded rows to the end of the table, and returns their blocks. */
-  append(rows: Uint8Array): Block[] {
+  append(rows: Uint8Array): Block<Summary>[] {
     const [first, step] = [this.blocks.length, blockRows * this.#width];
     for (let at = 0; at < rows.length; at += step) this.blocks.push(blockOf(rows.subarray(at, at + step)));
     this.size += rows.length / this.#width;
@@ -109,29 +109,33 @@ export class SortedRows {
     return block === undefined || isBelow(block.view, block.end - this.#width, major, minor);
   }
 
-  #isFull({ end }: Block): boolean {
+  #isFull({ end }: Block<Summary>): boolean {
     return end === blockRows * this.#width || (end > this.#width && buggify('smallRetryBlock'));
   }
 
   /** Appending never splits a block, so rows that arrive in order fill their blocks. */
-  #atEnd(): Cursor {
+  #atEnd(): Cursor<Summary> {
     let block = this.blocks.at(-1);
-    if (block === undefined || this.#isFull(block)) this.blocks.push((block = blockOf(new Uint8Array())));
+    if (block === undefined || this.#isFull(block))
+      this.blocks.push((block = blockOf<Summary>(new Uint8Array())));
     return { block, index: this.blocks.length - 1, at: block.end };
   }
 
-  #withRoom(cursor: Cursor): Cursor {
+  #withRoom(cursor: Cursor<Summary>): Cursor<Summary> {
     const { block, index, at } = cursor;
     if (!this.#isFull(block)) return cursor;
     const half = Math.floor(block.end / this.#width / 2) * this.#width;
     const bytes = bytesOf(block.view);
-    const [lower, upper] = [blockOf(bytes.subarray(0, half)), blockOf(bytes.subarray(half, block.end))];
+    const [lower, upper] = [
+      blockOf<Summary>(bytes.subarray(0, half)),
+      blockOf<Summary>(bytes.subarray(half, block.end)),
+    ];
     this.blocks.splice(index, 1, lower, upper);
     return at < half ? { block: lower, index, at } : { block: upper, index: index + 1, at: at - half };
   }
 
   /** Frees a block's spare capacity, and merges it into its predecessor if both are small. */
-  #shrink(block: Block, index: number): void {
+  #shrink(block: Block<Summary>, index: number): void {
     const previous = this.blocks[index - 1];
     if (previous === undefined || previous.end + block.end > (blockRows / 2) * this.#width)
       return reallocate(block, block.end);
@@ -160,12 +164,12 @@ function bytesOf({ buffer }: DataView): Uint8Array {
   return new Uint8Array(buffer);
 }
 
-function blockOf(rows: Uint8Array): Block {
+function blockOf<Summary>(rows: Uint8Array): Block<Summary> {
   const view = new DataView(new Uint8Array(rows).buffer);
   return { view, end: rows.length, captured: undefined, summary: undefined };
 }
 
-function reallocate(block: Block, capacity: number): void {
+function reallocate(block: Block<unknown>, capacity: number): void {
   const bytes = new Uint8Array(capacity);
   bytes.set(bytesOf(block.view).subarray(0, block.end));
   block.view = new DataView(bytes.buffer);

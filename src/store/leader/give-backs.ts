@@ -79,11 +79,11 @@ export class GiveBackProcessor {
 
   /**
    * Gives back several runs of one queue, with one command per retry delay. The reply has the result of `giveBack` for each run, or
-   * null if the run needs a request of its own, because it is refused or becomes a dead letter.
+   * undefined if the run needs a request of its own, because it is refused or becomes a dead letter.
    */
   giveBackBatch(
     requests: readonly GiveBackRequest[],
-    reply: Reply<readonly (readonly number[] | null)[]>,
+    reply: Reply<readonly (readonly number[] | undefined)[]>,
   ): void {
     let first: Run | undefined;
     const planned = requests.map((request) => {
@@ -93,7 +93,7 @@ export class GiveBackProcessor {
       const run = this.#plan(outcome.value, request);
       return run.deadLetter === undefined ? run : undefined;
     });
-    const results = planned.map((run) => run?.lost ?? null);
+    const results = planned.map((run) => run?.lost);
     const runs = planned.filter((run) => run !== undefined);
     if (runs[0] === undefined) reply(done(results));
     else this.#log(runs[0], runs, (logged) => reply(mapDone(logged, () => results)));

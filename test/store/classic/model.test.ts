@@ -229,7 +229,7 @@ function checkProgress(world: World): void {
       .filter((each) => each !== undefined)) {
       const offsets = [
         one.baseOffset(ref.queueId) - 1,
-        ...leases.keys(),
+        ...leases.offsets(),
         next,
         one.maxOffset(ref.queueId) + 1,
       ];

@@ -88,7 +88,7 @@ test('gRPC consumers get the remaining retries as later attempts of the original
   await commit(world, 1, 0, retryTopic);
   await stopClassic(world);
   await pass(world, 1000);
-  t.deepEqual([...(progressOf(world)?.leases.keys() ?? [])], [1, 3]);
+  t.deepEqual([...(progressOf(world)?.leases.offsets() ?? [])], [1, 3]);
   t.is(progressOf(world, 0, retryTopic)?.committed, 3);
   const deliveries = await receive(world);
   t.deepEqual([received(deliveries), deliveries.map(({ attempt }) => attempt)], ['bd', [3, 3]]);

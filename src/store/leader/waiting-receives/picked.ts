@@ -36,6 +36,8 @@ export interface Picked {
 
 /** The messages that a selective receive should take from one queue. */
 export interface Selected {
+  /** The new messages below this offset are skipped even if no later message is taken. */
+  readonly skipTo?: number;
   readonly queueId: number;
   /** The offsets of the messages to deliver, in ascending order. */
   readonly matches: readonly number[];

@@ -131,7 +131,11 @@ export class Picker {
   }
 
   /** Picks the messages that were selected for a selective receive. The other new messages before them are recorded as skipped. */
-  async pickSelected(poll: Poll, source: Source, { matches, expired, groupOf }: Selected): Promise<Picked> {
+  async pickSelected(
+    poll: Poll,
+    source: Source,
+    { matches, expired, groupOf, skipTo = 0 }: Selected,
+  ): Promise<Picked> {
     const picked = nothingOf(poll, source);
     const { progress, fromNext } = picked;
     const start = Math.max(fromNext, minOffset(source.topic, this.#context.queues, source.queueId));
@@ -149,7 +153,7 @@ export class Picker {
         picked,
       );
     const taken = [...numbersOf(picked.fresh), ...expired.filter((offset) => offset >= start)];
-    const skipped = advancePast(picked, start, taken);
+    const skipped = advancePast(picked, start, taken, skipTo);
     if (isOrdered(source.topic.config.type)) return inFifoFormat(picked, skipped, groupOf);
     if (skipped.length > 0) picked.skipped = skipped;
     for (const offset of numbersOf([...picked.fresh, ...skipped]))
@@ -285,15 +289,19 @@ function takesRuns({ request }: Poll, { topic, groups }: Source): boolean {
   return request.runBytes !== undefined && groups === undefined && !isOrdered(topic.config.type);
 }
 
-/** Moves `picked.next` from `start` past the taken offsets, and returns the ranges of the unfinished messages between them. */
-function advancePast(picked: Picked, start: number, taken: readonly number[]): number[] {
+/** Moves `picked.next` from `start` past the taken offsets and at least to `skipTo`, and returns the ranges of the unfinished messages between them. */
+function advancePast(picked: Picked, start: number, taken: readonly number[], skipTo: number): number[] {
   const skipped: number[] = [];
   picked.next = start;
+  const skipUntil = (end: number): void => {
+    for (; picked.next < end; picked.next++)
+      if (picked.progress?.finishedAhead?.has(picked.next) !== true) addNumber(skipped, picked.next);
+  };
   for (const offset of taken.toSorted((a, b) => a - b)) {
-    for (let passed = picked.next; passed < offset; passed++)
-      if (picked.progress?.finishedAhead?.has(passed) !== true) addNumber(skipped, passed);
+    skipUntil(offset);
     picked.next = offset + 1;
   }
+  skipUntil(skipTo);
   return skipped;
 }
 

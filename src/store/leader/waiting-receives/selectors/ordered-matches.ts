@@ -1,5 +1,6 @@
 import type { Search, SelectorIndex } from './selector-index.ts';
 import type { SelectorWindow } from './selector-window.ts';
+import { isHeld } from '../../../consumers/lease.ts';
 
 /** How long a search that found nothing is not repeated while the leases stay unchanged. They can still expire. */
 const recheckMs = 200;
@@ -27,6 +28,23 @@ export class OrderedMatches {
     const found = this.#find(search, nowMs, isAvailable);
     if (found.length === 0) this.#fruitless.set(search, { state, untilMs: nowMs + recheckMs });
     return found;
+  }
+
+  /** Whether a new message of the window follows a retry of its group, so that the leader can park it once it is skipped. */
+  hasParkable(nowMs: number): boolean {
+    const { progress, firstNew, end } = this.#window;
+    if (progress === undefined) return false;
+    const { active, parked } = progress.leases;
+    const delayed = new Set<number>();
+    active.each((_offset, lease) => {
+      if (lease.deadlineMs > nowMs && !isHeld(lease)) delayed.add(lease.messageGroup);
+    });
+    if (delayed.size + parked.size === 0) return false;
+    for (let offset = firstNew; offset < end; offset++) {
+      const messageGroup = this.#index.groupOf(offset);
+      if (delayed.has(messageGroup) || parked.firstOf(messageGroup) < offset) return true;
+    }
+    return false;
   }
 
   #find(search: Search, nowMs: number, isAvailable: (offset: number) => boolean): number[] {

@@ -85,7 +85,7 @@ export class QueueSelector {
       return this.#mayLease()
         ? { kind: 'selected', queueId, matches, expired, groupOf: this.#index.groupOf }
         : pending;
-    return blocked ?? this.#continue(search) ?? resuming ?? this.#atWindowEnd(search, request, nowMs);
+    return blocked ?? this.#continue(search) ?? this.#afterSearch(search, request, nowMs, resuming);
   }
 
   /** Fetches more due retries only once the receive has reached the new messages, so that the two take turns. */
@@ -175,6 +175,22 @@ export class QueueSelector {
     if (search.next >= this.#window.end && !this.#index.hasRetests(search)) return undefined;
     this.#index.scan(search);
     return pending;
+  }
+
+  /** Skips a full window whose FIFO messages wait behind retries, because parking them moves the window on. */
+  #afterSearch(
+    search: Search,
+    request: ReceiveRequest,
+    nowMs: number,
+    resuming: Finding | undefined,
+  ): Finding {
+    const { queueId, isFull, end, mixed } = this.#window;
+    if (!isFull || mixed === undefined || this.#ordered?.hasParkable(nowMs) !== true)
+      return resuming ?? this.#atWindowEnd(search, request, nowMs);
+    const { groupOf } = this.#index;
+    return this.#mayLease()
+      ? { kind: 'selected', queueId, matches: [], expired: [], groupOf, skipTo: end }
+      : pending;
   }
 
   #atWindowEnd({ matches }: Search, { pollMs, topic, group }: ReceiveRequest, nowMs: number): Finding {

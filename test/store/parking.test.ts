@@ -1,0 +1,301 @@
+import test from 'ava';
+import { defaultQuotas } from '../../src/config/quotas.ts';
+import { lagCauses } from '../../src/client/admin/lag-causes.ts';
+import { assert } from '../../src/errors/flotilla-error.ts';
+import { defaultGroupSettings, type GroupStatus } from '../../src/model/groups.ts';
+import type { AckResult, Delivery, ReceiveRequest } from '../../src/store/api.ts';
+import { RetryRows } from '../../src/store/checkpoint/retry-rows.ts';
+import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
+import { hostedPrefix } from '../../src/store/consumers/lease-limits.ts';
+import { exportProgress, importProgress } from '../../src/store/consumers/progress-transfer.ts';
+import type { QueueProgress } from '../../src/store/consumers/progress.ts';
+import { noQueues } from '../../src/store/replay/no-queues.ts';
+import { ReplicatedState } from '../../src/store/state.ts';
+import type { StoreOptions } from '../../src/store/store.ts';
+import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
+
+const keys = { group: 'workers', topic: plain.name };
+const retryMs = 600_000;
+const dedupWindow = 64;
+type Change = Partial<ReceiveRequest>;
+
+/** One queue and its consumer. The message `a.1` belongs to the message group `a`. */
+class Queue implements AsyncDisposable {
+  readonly world: World;
+  readonly #type: 'NORMAL' | 'FIFO';
+  readonly #consumer: Change;
+  #receives = 0;
+
+  constructor(world: World, type: 'NORMAL' | 'FIFO', consumer: Change) {
+    this.world = world;
+    this.#type = type;
+    this.#consumer = consumer;
+  }
+
+  get progress(): QueueProgress {
+    const progress = this.world.store.state.topics.get(plain.name)?.progress(keys.group, 0);
+    assert(progress !== undefined, 'no progress');
+    return progress;
+  }
+
+  async send(ids: readonly string[]): Promise<void> {
+    const specs = ids.map((id) => ({
+      id,
+      tag: 'a',
+      ...(this.#type === 'FIFO' && { type: 2, messageGroup: id.split('.')[0] ?? '' }),
+    }));
+    await this.world.value((reply) => this.world.session.sends.send(sendGroup(...specs), reply));
+  }
+
+  receive(change: Change = {}): Promise<readonly Delivery[]> {
+    const request = receiveRequest({ attemptId: `r${this.#receives++}`, ...this.#consumer, ...change });
+    return this.world.value((reply) => this.world.session.receives.receive(request, reply));
+  }
+
+  ack(deliveries: readonly { handle: string }[]): Promise<AckResult> {
+    const entries = deliveries.map(({ handle }) => ({ handle, messageId: '' }));
+    return this.world.value((reply) => this.world.session.acks.ack({ entries, ...keys }, reply));
+  }
+
+  giveBack(deliveries: readonly { handle: string }[], error = ''): Promise<unknown> {
+    const runs = deliveries.map(({ handle }) => ({ handle, count: 1, invisibleMs: retryMs, error, ...keys }));
+    return this.world.value((reply) => this.world.session.giveBacks.giveBackBatch(runs, reply));
+  }
+
+  extend(handle: string): Promise<string> {
+    const request = { handle, invisibleMs: retryMs, operationId: `op-${handle}`, ...keys };
+    return this.world.value((reply) => this.world.session.acks.changeInvisible(request, reply));
+  }
+
+  /** Sends messages of different message groups, and fails each of them once. */
+  async fail(count: number): Promise<void> {
+    await this.send(names('old', count));
+    for (let batch = await this.receive(); batch.length > 0; batch = await this.receive())
+      await this.giveBack(batch);
+  }
+
+  async drain(): Promise<string[]> {
+    const ids: string[] = [];
+    for (let batch = await this.receive(); batch.length > 0; batch = await this.receive()) {
+      ids.push(...idsOf(batch));
+      await this.ack(batch);
+    }
+    return ids;
+  }
+
+  describe(): Promise<GroupStatus> {
+    return this.world.value((reply) => this.world.session.consumerGroups.describe(keys.group, reply));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.world[Symbol.asyncDispose]();
+  }
+}
+
+async function open(
+  type: 'NORMAL' | 'FIFO',
+  options: Partial<StoreOptions> = {},
+  consumer: Change = {},
+): Promise<Queue> {
+  const world = await World.open({ maxLeasesPerQueue: 128, dedupWindow, ...options });
+  await world.value((reply) => world.session.topics.create({ ...plain, type, queues: 1 }, reply));
+  return new Queue(world, type, consumer);
+}
+
+const names = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => prefix + i);
+const idsOf = (deliveries: readonly Delivery[]): string[] => deliveries.map(({ record }) => bodyOf(record));
+const imageOf = (state: ReplicatedState): Buffer => Buffer.concat(encodeImage(state));
+
+const sticky = { clientId: `${hostedPrefix}c/1`, autoRenew: true };
+const tagged = { filter: { kind: 'tag', expression: 'a' } } as const;
+
+for (const [name, type, consumer] of [
+  ['an ordinary consumer', 'NORMAL', {}],
+  ['a selector', 'NORMAL', { ...tagged, isSelective: true }],
+  ['a FIFO consumer', 'FIFO', {}],
+  ['a sticky consumer', 'FIFO', sticky],
+  ['one of several FIFO filters', 'FIFO', tagged],
+] as const) {
+  const start = async (options: Partial<StoreOptions> = {}): Promise<Queue> => {
+    const queue = await open(type, options, consumer);
+    if (consumer === tagged)
+      await queue.receive({ clientId: 'c2', filter: { kind: 'tag', expression: 'b' } });
+    return queue;
+  };
+
+  test(`${name} gets new messages beside waiting retries without examining them, and beside due ones`, async (t) => {
+    await using queue = await start({ filterExpiryMs: 2 * retryMs });
+    await queue.fail(1280);
+    const { parked, active } = queue.progress.leases;
+    t.deepEqual([parked.size, active.size], [1280, 0]);
+    let lookups = 0;
+    const get = parked.get.bind(parked);
+    parked.get = (offset) => {
+      lookups += 1;
+      return get(offset);
+    };
+    parked[Symbol.iterator] = () => t.fail('scanned the parked leases');
+    await queue.send(['new']);
+    t.deepEqual(await queue.drain(), ['new']);
+    t.true(lookups < 10, `${lookups} lookups`);
+    Reflect.deleteProperty(parked, Symbol.iterator);
+    queue.world.nowMs += retryMs - 1;
+    t.deepEqual(await queue.drain(), []);
+    queue.world.nowMs += 1;
+    await queue.send(['old1279.1', 'urgent']);
+    const ids = await queue.drain();
+    t.true(ids.indexOf('urgent') < 100, `at ${ids.indexOf('urgent')}`);
+    t.true(type === 'NORMAL' || ids.indexOf('old1279') < ids.indexOf('old1279.1'));
+    t.deepEqual(ids.toSorted(), [...names('old', 1280), 'old1279.1', 'urgent'].toSorted());
+    t.is(queue.world.store.state.topics.retries.counts.total(), 0);
+  });
+
+  if (type === 'FIFO')
+    test(`${name} passes any number of messages behind a retry, and later gets them in order`, async (t) => {
+      await using queue = await start({
+        maxWaitingPerQueue: 40,
+        selectorWindow: 40,
+        filterExpiryMs: 2 * retryMs,
+      });
+      await queue.send([...names('a.', 300), 'b.0']);
+      await queue.giveBack(await queue.receive({ batchSize: 1 }));
+      t.deepEqual(idsOf(await queue.receive({ pollMs: 5000, invisibleMs: 2 * retryMs, autoRenew: false })), [
+        'b.0',
+      ]);
+      t.like((await queue.describe()).stalls, [{ retrying: 1, blocked: 299, offset: 0, retryInMs: retryMs }]);
+      queue.world.nowMs += retryMs;
+      t.deepEqual(await queue.drain(), names('a.', 300));
+    });
+}
+
+test('the handle of an extended lease stays valid while it is parked, also under a new leader', async (t) => {
+  await using queue = await open('NORMAL');
+  await queue.send(names('m', 32));
+  const deliveries = await queue.receive();
+  const handles: string[] = [];
+  for (const { handle } of deliveries) handles.push(await queue.extend(handle));
+  t.is(queue.progress.leases.parked.size, 32);
+  queue.world.elect();
+  const [first = '', second = ''] = handles;
+  t.is(await queue.extend(deliveries[0]?.handle ?? ''), first, 'a retry of the extension');
+  const third = await queue.extend(second);
+  t.deepEqual(await queue.ack([first, second, third].map((handle) => ({ handle }))), ['ok', 'invalid', 'ok']);
+  t.is(queue.progress.committed, 2);
+  t.like((await queue.describe()).queues, [{ lag: 30, leased: 30 }]);
+});
+
+test('a full lease table of format 7 is parked after the upgrade', async (t) => {
+  await using queue = await open('NORMAL');
+  queue.world.format = 7;
+  await t.throwsAsync(queue.fail(130), { message: /raise limits.leasesPerQueue/ });
+  t.is(queue.progress.leases.parked.size, 0);
+  await queue.world.store.checkpoint(queue.world.log.last);
+  queue.world.store = await queue.world.reopened();
+  queue.world.format = 8;
+  queue.world.elect();
+  t.deepEqual(idsOf(await queue.receive({ pollMs: 5000 })), ['old128', 'old129']);
+  queue.world.nowMs += retryMs;
+  t.deepEqual((await queue.drain()).toSorted(), names('old', 130).toSorted());
+});
+
+test('limits.retriesPerGroup pauses only its consumer group, which learns why, and leaves the rest of limits.retries', async (t) => {
+  await using queue = await open('NORMAL', { quotas: { ...defaultQuotas, retries: 200 } });
+  await t.throwsAsync(queue.fail(400), { message: /maximum of 160 .* raise limits.retriesPerGroup/ });
+  t.deepEqual(queue.world.session.quotas.ratios('retries'), [
+    ['', 0.8],
+    ['workers', 1],
+  ]);
+  t.regex(lagCauses(await queue.describe())[0]?.what ?? '', /too many messages wait for a retry/);
+  t.is((await queue.receive({ group: 'others' })).length, 32);
+  queue.world.nowMs += retryMs;
+  t.is(new Set(await queue.drain()).size, 400);
+});
+
+test('a consumer that holds the whole lease limit does not starve the others', async (t) => {
+  await using queue = await open('NORMAL');
+  await queue.send(names('m', 300));
+  for (let i = 0; i < 4; i++) t.is((await queue.receive()).length, 32);
+  t.is((await queue.receive({ clientId: 'c2' })).length, 16);
+  t.is((await queue.receive({ clientId: 'c3' })).length, 14);
+  await t.throwsAsync(queue.receive(), { message: /OVERLOADED/ });
+  t.deepEqual((await queue.describe()).limits, [
+    { topic: plain.name, queueId: 0, key: 'limits.leasesPerQueue' },
+  ]);
+});
+
+test('checkpoints, images and transfers keep parked leases, and a checkpoint writes only changed blocks', async (t) => {
+  await using queue = await open('FIFO');
+  const { world } = queue;
+  await queue.fail(1024);
+  world.nowMs += retryMs;
+  for (let round = 0; round < 2; round++) {
+    await world.store.checkpoint(world.log.last);
+    await queue.ack(await queue.receive());
+    await world.store.checkpoint(world.log.last);
+    const image = imageOf(world.store.state);
+    const copy = new ReplicatedState(noQueues, dedupWindow);
+    decodeImage(image, copy);
+    world.store = await world.reopened();
+    world.elect();
+    t.true(imageOf(copy).equals(image));
+    t.deepEqual(
+      [...queue.progress.leases],
+      [...(copy.topics.get(plain.name)?.progress(keys.group, 0)?.leases ?? [])],
+    );
+  }
+  const moved = importProgress(exportProgress(queue.progress, 500)).leases;
+  t.deepEqual([moved.size, moved.parked.nextDueMs], [960, world.nowMs + 500]);
+  const rows = new RetryRows();
+  const writes = (whole: boolean): string[] =>
+    Array.from(rows.capture(world.store.state.topics, whole), ({ type }) => type);
+  t.is(writes(true).length, 4);
+  await queue.receive();
+  t.deepEqual(writes(false), ['del', 'put']);
+  world.nowMs += retryMs;
+  await world.value((reply) =>
+    world.session.consumerGroups.change({ kind: 'delete', group: keys.group }, reply),
+  );
+  t.deepEqual(writes(false), ['del', 'del', 'del', 'del']);
+  t.is(world.store.state.topics.retries.counts.total(), 0);
+});
+
+test('a reset ends parked leases without listing them', async (t) => {
+  await using queue = await open('NORMAL');
+  await queue.fail(640);
+  const positions = [{ queueId: 0, queueOffset: 639 }];
+  await queue.world.value((reply) =>
+    queue.world.session.resets.reset({ positions, dryRun: false, ...keys }, reply),
+  );
+  t.true((queue.world.log.batches.at(-1)?.bytes ?? Infinity) < 500);
+  queue.world.nowMs += retryMs;
+  t.deepEqual(await queue.drain(), ['old639']);
+});
+
+test('parked messages without attempts become dead letters', async (t) => {
+  await using queue = await open('NORMAL');
+  const { world } = queue;
+  await queue.fail(64);
+  const settings = { ...defaultGroupSettings, maxAttempts: 1 };
+  await world.value((reply) =>
+    world.session.consumerGroups.change({ kind: 'set', group: keys.group, settings }, reply),
+  );
+  world.nowMs += retryMs;
+  for (let i = 0; i < 4; i++) t.deepEqual(await queue.receive(), []);
+  t.is(queue.progress.committed, 64);
+  await queue.send(['last']);
+  t.deepEqual(
+    await queue.giveBack(await queue.receive(), 'failed'),
+    [undefined],
+    'a batch leaves a dead letter to the gateway',
+  );
+});
+
+test('a batch of give-backs is one command, and reports each lost lease', async (t) => {
+  await using queue = await open('NORMAL');
+  await queue.send(names('m', 3));
+  const deliveries = await queue.receive();
+  await queue.ack(deliveries.slice(1, 2));
+  t.deepEqual(await queue.giveBack([...deliveries, { handle: 'nonsense' }]), [[], [0, 1], [], undefined]);
+  t.is(queue.world.log.batches.at(-1)?.recordCount, 1);
+});
