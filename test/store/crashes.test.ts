@@ -317,7 +317,7 @@ test('the leader scans each queue once when many consumers die together', async 
   }
   let scans = 0;
   for (const { leases } of progressOf(world)) {
-    const each = leases.active.each.bind(leases);
+    const each = leases.active.each.bind(leases.active);
     leases.active.each = (visit) => {
       scans += 1;
       each(visit);

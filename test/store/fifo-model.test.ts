@@ -323,7 +323,7 @@ async function sameElsewhere(world: World): Promise<void> {
 function waitingOf({ topics }: ReplicatedState): string {
   const counts: number[] = [];
   for (const progress of topics.get(ordered.name)?.groups.get('workers') ?? []) {
-    const found = [...(progress?.leases.values() ?? [])].filter(({ attempt }) => attempt === 0).length;
+    const found = [...(progress?.leases.active.values() ?? [])].filter(({ attempt }) => attempt === 0).length;
     if (progress !== undefined && progress.waiting !== found)
       throw new Error(`${progress.waiting} for ${found} waiting`);
     counts.push(found);

@@ -15,7 +15,10 @@ test('a lease table behaves like a map that is sorted by offset', (t) => {
       for (let offset = first; offset < first + count; offset++)
         if (action < 40) model.set(offset, lease);
         else model.delete(offset);
-      if (action === 99) for (const map of [table, model]) map.clear();
+      if (action === 99) {
+        table.delete(base, 700);
+        model.clear();
+      }
       const probe = base + random(700);
       let end = probe;
       while (end < probe + count && model.get(end) === model.get(probe)) end += 1;
