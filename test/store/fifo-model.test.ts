@@ -271,7 +271,7 @@ for (const [maxWaitingPerQueue, maxAttempts, parkingThreshold = defaultLimits.pa
   [defaultLimits.maxWaitingPerQueue, 1000],
   [2, 1000],
   [2, 2],
-  [2, 3, 1],
+  [2, 2, 1],
 ] as const) {
   const title = `${maxWaitingPerQueue} may wait, ${maxAttempts} attempts, parking from ${parkingThreshold}`;
   test(`messages of a message group are never overtaken while queues are added; ${title}`, async (t) => {

@@ -116,6 +116,13 @@ export type LeasingCommand =
   | ClearParkedCommand
   | ChangeInvisibleCommand;
 
+/** Whether a command only keeps the leader's records, so that searches and traces ignore it. */
+export function isBookkeeping(command: {
+  readonly kind: string;
+}): command is RecordCrashCommand | ParkLeasesCommand | ClearParkedCommand {
+  return command.kind === 'recordCrash' || command.kind === 'parkLeases' || command.kind === 'clearParked';
+}
+
 /** Visits the leases that a command lists. A single offset counts as a range of one. */
 export function forEachRange(
   { kind, entries }: AckCommand | AckRangesCommand | DoubtLeasesCommand | ParkLeasesCommand,

@@ -88,7 +88,7 @@ export function createContext(
     reads,
     settingsSync,
     quotas,
-    parking: new Parking({ state, limits, quotas, workQueue, clock, format }),
+    parking: new Parking({ state, limits, quotas, workQueue, wakeups, clock, format }),
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, elapsedMs),
     unreadable: new UnreadableRanges(queues, elapsedMs, (topic) => wakeups.wakeTopic(topic)),

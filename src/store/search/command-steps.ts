@@ -5,7 +5,13 @@ import type { TraceStep } from '../../model/message-trace.ts';
 import { hasNumber } from '../../model/number-ranges.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { decodeCommand, hasSubject, type Command } from '../commands/commands.ts';
-import { forEachRange, type FifoLeaseCommand, type LeaseCommand, type QueueRef } from '../commands/leases.ts';
+import {
+  isBookkeeping,
+  forEachRange,
+  type FifoLeaseCommand,
+  type LeaseCommand,
+  type QueueRef,
+} from '../commands/leases.ts';
 import type { RestoreCommand } from '../commands/restores.ts';
 
 /** One step in a message's trace, such as a delivery or an ack, as derived from a command in the log. */
@@ -62,12 +68,9 @@ export class CommandSteps {
       case 'setOffset':
         return offsetStep(command, this.#message);
       case 'reopen':
-      case 'recordCrash':
-      case 'parkLeases':
-      case 'clearParked':
         return undefined;
       default:
-        if (!names(command, this.#message)) return undefined;
+        if (isBookkeeping(command) || !names(command, this.#message)) return undefined;
         if (command.kind === 'doubtLeases') return { step: 'doubted', group };
         return { step: isReset(entry, command) ? 'reset' : 'acknowledged', group };
     }

@@ -4,7 +4,7 @@ import { packRecord } from '../../model/message/pack/layout.ts';
 import type { TopicIndex } from '../../model/topics.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { decodeCommand, type Command } from '../commands/commands.ts';
-import { forEachRange, type QueueRef } from '../commands/leases.ts';
+import { isBookkeeping, forEachRange, type QueueRef } from '../commands/leases.ts';
 import {
   hashesOfRun,
   idHash,
@@ -139,12 +139,9 @@ function hashesOfCommand(command: Command): readonly number[] {
     case 'recoverSkipped':
     case 'finishOffsets':
     case 'forgetFinished':
-    case 'recordCrash':
-    case 'parkLeases':
-    case 'clearParked':
       return [];
     default:
-      return 'queueId' in command ? hashesOfQueueCommand(command) : [];
+      return 'queueId' in command && !isBookkeeping(command) ? hashesOfQueueCommand(command) : [];
   }
 }
 

@@ -10,6 +10,7 @@ import type { ReplicatedState } from '../../state.ts';
 import { commandWork } from '../command-work.ts';
 import type { Quotas } from '../quotas.ts';
 import type { WorkQueue } from '../work-queue.ts';
+import type { Wakeups } from '../scheduling/wakeups.ts';
 
 /*
  * Parking (S120). A failed message keeps a lease until its retry, however its protocol reported the failure. Once a queue has a
@@ -25,11 +26,14 @@ interface Parts {
   readonly limits: StoreLimits;
   readonly quotas: Quotas;
   readonly workQueue: WorkQueue;
+  readonly wakeups: Wakeups;
   readonly clock: () => number;
   readonly format: () => number;
 }
 
 const leasesPerCommand = 2048;
+/** Roughly how many waiting retries may stay active in all queues together. */
+const unparkedMax = 100_000;
 /** Bounds the time to apply one log entry when many queues have full tables, as they may after an upgrade. */
 const inFlightMax = 4 * leasesPerCommand;
 
@@ -79,7 +83,7 @@ export class Parking {
     const entries = findParkable(progress, clock());
     progress.parkable = Math.max(0, entries.length / 2 - room);
     // Half of the threshold suffices, so that a few acknowledged leases do not waste the scan.
-    if (entries.length / 2 >= limits.parkingThreshold / 2) this.#park(progress, entries.slice(0, 2 * room));
+    if (entries.length / 2 >= this.#threshold / 2) this.#park(progress, entries.slice(0, 2 * room));
   }
 
   #reviewDeferred(): void {
@@ -91,8 +95,14 @@ export class Parking {
     }
   }
 
+  /** The threshold falls when many queues have leases, because their few retries each can add up to millions. */
+  get #threshold(): number {
+    const { limits, state } = this.#parts;
+    return Math.min(limits.parkingThreshold, Math.max(4, unparkedMax / state.topics.leased.size));
+  }
+
   #isWanted({ parkable }: QueueProgress): boolean {
-    return parkable >= this.#parts.limits.parkingThreshold && this.#parts.format() >= dataFormats.retryTable;
+    return parkable > 0 && parkable >= this.#threshold && this.#parts.format() >= dataFormats.retryTable;
   }
 
   #park(progress: QueueProgress, entries: readonly number[]): void {
@@ -118,6 +128,8 @@ export class Parking {
       failed: () => {
         end();
         progress.parkable += Math.max(count, this.#parts.limits.parkingThreshold);
+        for (const waiting of [progress, ...this.#deferred]) this.#parts.wakeups.wakeConsumers(waiting.ref);
+        this.#deferred.clear();
       },
     });
     workQueue.submit(work);

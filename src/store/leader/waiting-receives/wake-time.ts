@@ -14,6 +14,8 @@ export function wakeTimeOf(context: LeaderContext, queue: PollQueue, nowMs: numb
     // An expired lease remains if no waiting request may take it. Its message may still have to be dead-lettered.
     const { nextExpiryMs } = progress;
     atMs = Math.min(atMs, nextExpiryMs > nowMs ? nextExpiryMs : nowMs + recheckMs);
+    // Other topics and consumer groups can free the retry quota.
+    if (context.parking.isAtQuota(progress)) atMs = Math.min(atMs, nowMs + recheckMs);
   }
   return atMs;
 }

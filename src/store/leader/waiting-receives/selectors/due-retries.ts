@@ -3,7 +3,7 @@ import type { QueueProgress } from '../../../consumers/progress.ts';
 import { commandWork } from '../../command-work.ts';
 import type { LeaderContext } from '../../context.ts';
 import { wakeReceives } from '../../leases/acks.ts';
-import { dueBatch, DueLeases } from '../../leases/due-leases.ts';
+import { dueBatch, DueLeases, recheckMs } from '../../leases/due-leases.ts';
 import { isAsSeen } from '../../leases/seen-progress.ts';
 import type { SelectorWindow } from './selector-window.ts';
 
@@ -20,11 +20,13 @@ export class DueRetries {
 
   /** Starts to move a batch, and returns whether one is in flight. */
   resume(nowMs: number): boolean {
-    const { topic, progress } = this.#window;
-    if (this.#isInFlight || progress === undefined || progress.leases.parked.nextDueMs > nowMs)
+    const { topic, progress, waiter } = this.#window;
+    if (this.#isInFlight || progress === undefined || progress.leases.parked.size === 0)
       return this.#isInFlight;
-    const max = this.#room(progress, nowMs);
-    const again = new DueLeases(this.#context, { topic, progress, max }, nowMs).parked
+    const max = progress.leases.parked.nextDueMs > nowMs ? 0 : this.#room(progress, nowMs);
+    const due = new DueLeases(this.#context, { topic, progress, max }, nowMs);
+    waiter.wakeAt(due.parked.length > 0 ? Math.min(due.nextDueMs, nowMs + recheckMs) : due.nextDueMs);
+    const again = due.parked
       .filter(([, { deadlineMs }]) => deadlineMs <= nowMs)
       .flatMap(([offset, { generation, attempt }]) => [offset, generation, attempt]);
     if (again.length > 0) this.#log(progress, again);
