@@ -15,6 +15,7 @@ import { queueFiles } from './queue-files.ts';
 import { restartLarge } from './restart-large.ts';
 import { jmsSend } from './jms-send.ts';
 import { kafka } from './kafka.ts';
+import { manyRetries } from './many-retries.ts';
 import { manyTopics } from './many-topics.ts';
 import { mqttFleet } from './mqtt-fleet.ts';
 import { mqttLatency } from './mqtt-latency.ts';
@@ -69,6 +70,7 @@ export const cases: readonly BenchCase[] = [
   failoverKill,
   failoverPause,
   scaleOut,
+  manyRetries,
   manyTopics,
   dashboard,
   restart,

@@ -259,4 +259,28 @@ export const consumptionMutants: readonly Mutant[] = [
     old: 'await forwarder.dryRun();',
     new: '',
   },
+  {
+    bug: '-',
+    name: 'new FIFO message overtakes a parked retry',
+    rule: 'S120',
+    file: 'src/store/leader/leases/message-order.ts',
+    old: 'if (offset < Infinity) this.#blocked.add(messageGroup);',
+    new: 'if (offset < 0) this.#blocked.add(messageGroup);',
+  },
+  {
+    bug: '-',
+    name: 'change of a parked lease alters a captured snapshot',
+    rule: 'S120',
+    file: 'src/store/consumers/sorted-rows.ts',
+    old: 'if (block.captured !== undefined) reallocate(block, block.view.byteLength);',
+    new: 'block.captured = undefined;',
+  },
+  {
+    bug: '-',
+    name: 'message stays blocked after the parked retry before it has ended',
+    rule: 'S120',
+    file: 'src/store/consumers/retry-table.ts',
+    old: 'else this.#setBlocked(this.firstOf(messageGroup), false);',
+    new: '',
+  },
 ];

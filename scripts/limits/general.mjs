@@ -160,7 +160,8 @@ export const generalSections = [
       [
         store,
         {
-          maxLeasesPerQueue: 'Unacknowledged messages per consumer group and queue',
+          maxLeasesPerQueue:
+            'Unacknowledged messages per consumer group and queue, without retries (`limits.leasesPerQueue`)',
           maxWaitingPerQueue: 'Blocked FIFO messages per consumer group and queue, at which delivery pauses',
         },
       ],

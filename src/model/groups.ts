@@ -105,7 +105,7 @@ export interface QueueStall {
   readonly error: string;
   readonly offset: number;
   readonly attempt: number;
-  /** The client that received the message last. */
+  /** The client that received the message last, or '' if the message is one of many waiting retries. */
   readonly clientId: string;
   /** The time since the message was last delivered or given back. */
   readonly ageMs: number;
