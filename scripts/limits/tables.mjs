@@ -25,7 +25,9 @@ const exhaustive = [
     store,
     [
       'selectorWindow',
-      'maxEntryBytes', 'sweepSliceItems',
+      'maxEntryBytes',
+      'sweepSliceItems',
+      'parkingThreshold',
       'firstCheckMs',
       'checkIntervalMs',
       'avoid',

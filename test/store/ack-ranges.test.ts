@@ -104,7 +104,7 @@ test("at the lease limit, a stream's receive waits one second for an ack", async
   t.like(served.outcomes, [{ kind: 'done', value: [{ attempt: 1 }] }]);
   const refused = poll();
   world.nowMs += 1000;
-  world.session.receives.tick();
+  world.session.tick();
   t.like(refused.outcomes, [{ code: 'OVERLOADED' }]);
 });
 
@@ -120,7 +120,8 @@ interface Step {
 
 /** Returns every response, and the leases after each step. Without `hasRanges`, each message has its own ack or check request. */
 async function play(steps: readonly Step[], hasRanges: boolean): Promise<string[]> {
-  await using world = await open(4, 100);
+  // The older format cannot park leases, so its generations would differ.
+  await using world = await open(4, 100, { parkingThreshold: Infinity });
   if (!hasRanges) world.format = dataFormats.ackRanges - 1;
   const held = [...(await receive(world, { batchSize: 150 }))];
   const states: string[] = [];

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import test from 'ava';
-import * as fc from 'fast-check';
+import * as fc from '../support/fast-check.ts';
 import { neverDelivered, noMessageGroup, type Lease } from '../../src/store/consumers/lease.ts';
 import { RetryTable } from '../../src/store/consumers/retry-table.ts';
 import { seed } from '../support/seed.ts';
