@@ -140,4 +140,13 @@ export const placementMutants: readonly Mutant[] = [
     old: '!(isRetired || this.#leader.remains.isOver)',
     new: '!(isRetired && this.#leader.remains.isOver)',
   },
+  {
+    bug: '-',
+    name: 'a change of broker groups leaves settled topics in place',
+    test: 'test/broker/changed-topics.test.ts',
+    rule: 'docs/internals/architecture.md',
+    file: 'src/broker/reconcilers/unsettled-topics.ts',
+    old: 'brokerGroups === this.#synced.brokerGroups &&',
+    new: 'this.#synced.brokerGroups.length > 0 &&',
+  },
 ];

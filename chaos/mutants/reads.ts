@@ -210,4 +210,22 @@ export const readMutants: readonly Mutant[] = [
     old: 'timeMs += passedMs * (aheadMs > 0 && aheadMs < slewMsMax ? slewRate : 1);',
     new: 'timeMs += aheadMs > 0 && aheadMs < slewMsMax ? passedMs * slewRate * 0 : 0;',
   },
+  {
+    bug: '-',
+    name: 'a lag time is reused after the backlog has advanced',
+    test: 'test/broker/consumer-lag.test.ts',
+    rule: 'docs/reference/consumers.md',
+    file: 'src/store/leader/backlogs/lag-times.ts',
+    old: 'oldest.committed === committedSum',
+    new: 'oldest.committed <= committedSum',
+  },
+  {
+    bug: '-',
+    name: "a page includes rows beyond another leader's page",
+    test: 'test/gateway/admin/pages.test.ts',
+    rule: 'docs/internals/architecture.md',
+    file: 'src/gateway/admin/listing.ts',
+    old: '.slice(0, listPageSize)',
+    new: '.slice(0)',
+  },
 ];

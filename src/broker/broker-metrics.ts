@@ -12,6 +12,7 @@ import { membersWithLag } from './members/member-lag.ts';
 import type { Replica } from './replica/replica.ts';
 import { observeArchive } from './archive/archive-metrics.ts';
 import { observeUsage } from './storage/usage/usage-metrics.ts';
+import { BackgroundValue } from '../runtime/background-value.ts';
 
 interface BrokerParts {
   readonly replica: Replica<GrpcTransport>;
@@ -69,10 +70,10 @@ function observeRaft(metrics: Metrics, { replica, clock }: BrokerParts): void {
 function observeStandbys(metrics: Metrics, { replica, clock }: BrokerParts): void {
   const { node, transport, log, self, time } = replica;
   let standbys: readonly GroupMember[] = [];
+  const sources = { node, transport, log, self, time, clock };
+  const members = new BackgroundValue(clock, () => membersWithLag(log.identity.groupId, sources));
   metrics.beforeScrape(async () => {
-    const sources = { node, transport, log, self, time, clock };
-    const group =
-      node.soft.role === 'leader' ? await membersWithLag(log.identity.groupId, sources) : undefined;
+    const group = node.soft.role === 'leader' ? await members.read() : undefined;
     standbys = group?.members.filter(({ isStandby }) => isStandby) ?? [];
   });
   const samples = (valueOf: (standby: GroupMember) => number): Sample[] =>
@@ -113,13 +114,16 @@ function observeTraffic(metrics: Metrics, { replica, clock, maxSeries }: BrokerP
   const { traffic } = replica.store;
   const { topics, consumers } = traffic;
   const lag = new ConsumerLag({ clock, ownMax: maxSeries });
-  metrics.beforeScrape(async () => {
+  let topicsVersion = -1;
+  metrics.beforeScrape(() => {
+    const { version, live } = replica.store.state.topics;
     // Drop the counters of topics that were deleted while another broker was the leader.
-    traffic.keepTopics((topic) => replica.store.state.topics.live.has(topic));
+    if (version !== topicsVersion) traffic.keepTopics((topic) => live.has(topic));
+    topicsVersion = version;
     topics.settle(maxSeries);
-    consumers.settle(maxSeries);
-    await lag.refresh(replica.leader === undefined ? undefined : replica.store);
   });
+  metrics.beforeScrape(() => consumers.settle(maxSeries));
+  metrics.beforeScrape(() => lag.refresh(replica.store, replica.leader));
   metrics.observe('flotilla_messages_in_total', () => topics.samples('messages'));
   metrics.observe('flotilla_bytes_in_total', () => topics.samples('bytes'));
   metrics.observe('flotilla_sends_elsewhere_total', () =>
@@ -129,10 +133,10 @@ function observeTraffic(metrics: Metrics, { replica, clock, maxSeries }: BrokerP
   metrics.observe('flotilla_bytes_out_total', () => consumers.samples('bytes'));
   metrics.observe('flotilla_messages_redelivered_total', () => consumers.samples('redelivered'));
   metrics.observe('flotilla_messages_dead_lettered_total', () => consumers.samples('deadLettered'));
-  metrics.observe('flotilla_consumer_lag_messages', () => lag.messages());
-  metrics.observe('flotilla_consumer_lag_seconds', () => lag.seconds());
+  metrics.observe('flotilla_consumer_lag_messages', () => lag.samples('messages'));
+  metrics.observe('flotilla_consumer_lag_seconds', () => lag.samples('seconds'));
   metrics.observe('flotilla_consumer_paused', () => lag.paused());
-  metrics.observe('flotilla_consumer_inflight_messages', () => lag.inFlight());
+  metrics.observe('flotilla_consumer_inflight_messages', () => lag.samples('inFlight'));
   metrics.observe('flotilla_metrics_left_out', () => [
     [{ of: 'topics' }, topics.leftOut],
     [{ of: 'consumers' }, consumers.leftOut],

@@ -8,6 +8,7 @@ import { systemClock, type Clock } from '../runtime/clock.ts';
 import { NameServerClientLists } from './name-server-clients.ts';
 import type { Replica } from './replica/replica.ts';
 import { TopicSizeCounter } from './topic-sizes.ts';
+import { namesInPage } from '../model/list-page.ts';
 
 interface InventoryParts {
   readonly clock: Clock;
@@ -33,15 +34,17 @@ export function localInventory(
   );
   stack.use(counter);
   return {
-    topicSizes: async () => {
-      const { topics, isCounting } = await counter.sizes();
-      const held = new Map(replica.usage?.heldTopics()?.map((one) => [one.topic, { held: one }]));
+    topicSizes: async (page, isListed) => {
+      const table = store.state.topics;
+      // All pages of a listing share the count that the first page starts.
+      if (page === null || page.after === '') await counter.update();
+      const wanted = namesInPage(table.live.keys(), page, isListed).flatMap((name) => table.get(name) ?? []);
+      const { topics, isCounting } = counter.sizesOf(wanted);
       return {
-        topics: topics.map((size) => ({
-          ...size,
-          ...held.get(size.name),
-          archivedBytes: store.state.archive.bytesOf([size.name]),
-        })),
+        topics: topics.map((size) => {
+          const held = replica.usage?.heldBy(size.name);
+          return { archivedBytes: store.state.archive.bytesOf([size.name]), ...size, ...(held && { held }) };
+        }),
         isCounting,
       };
     },

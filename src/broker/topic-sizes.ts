@@ -2,7 +2,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { OffsetRange, QueueName } from '../commitlog/queue-files/queue-file.ts';
 import type { QueueFiles } from '../commitlog/queue-files/queue-files.ts';
 import type { StoredSizes } from '../gateway/admin/local-replica.ts';
-import { delay, type Clock } from '../runtime/clock.ts';
+import { waitAtMost } from '../runtime/background-value.ts';
+import type { Clock } from '../runtime/clock.ts';
 import { minOffset, type QueueIndex } from '../store/sources.ts';
 import type { TopicState } from '../store/topics/topics.ts';
 
@@ -57,17 +58,15 @@ export class TopicSizeCounter implements AsyncDisposable {
     this.#onFailed = onFailed;
   }
 
-  /** Updates the sizes and returns them. If the count takes long, it continues in the background and some sizes are unknown. */
-  readonly sizes = async (): Promise<StoredSizes> => {
+  /** Updates the sizes. If the count takes long, it continues in the background and some sizes are unknown. */
+  async update(): Promise<void> {
     this.#running ??= this.#countAll().finally(() => (this.#running = undefined));
-    const waiting = new AbortController();
-    const isCounting = await Promise.race([
-      this.#running.then(() => false),
-      delay(this.#clock, waitMs, waiting.signal).then(() => true),
-    ]);
-    waiting.abort();
+    await waitAtMost(this.#clock, waitMs, this.#running);
+  }
+
+  sizesOf(wanted: readonly TopicState[]): StoredSizes {
     const oldestMs = this.#clock.monotonicMs() - staleMs;
-    const topics = [...this.#store.state.topics.all()]
+    const topics = wanted
       .filter((topic) => !topic.deleted)
       .map((topic) => {
         const { name } = topic.config;
@@ -76,8 +75,8 @@ export class TopicSizeCounter implements AsyncDisposable {
           ? { name }
           : { name, messages: total.messages, bytes: total.bytes };
       });
-    return { topics, isCounting };
-  };
+    return { topics, isCounting: this.#running !== undefined };
+  }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
@@ -86,6 +85,7 @@ export class TopicSizeCounter implements AsyncDisposable {
 
   async #countAll(): Promise<void> {
     for (const topic of this.#store.state.topics.all()) {
+      await this.#pace();
       if (this.#isClosed) return;
       if (topic.deleted) this.#counted.delete(topic);
       else await this.#count(topic).catch((error: unknown) => this.#onFailed(error, topic.config.name));

@@ -25,7 +25,7 @@ const deadLettersPerPage = 50;
 async function showGroups(visit: Visit): Promise<Page | Download> {
   const { groups: all, silent } = await readGroups(visit);
   const query = listQuery(visit.query, '-lag');
-  const rows = sortedGroups(all, query);
+  const rows = await sortedGroups(all, query);
   if (visit.query.get('as') === 'csv')
     return groupsFile(await withConsumers(visit.link, rows, silent), silent);
   const page = paged(rows, query.page);

@@ -21,6 +21,7 @@ import type { OpenConnections } from './clients/open-connections.ts';
 import type { EarlyConsumers } from './receive/early-consumers.ts';
 import { Rejected } from './validate/rejected.ts';
 import { topicInView } from './view/topics.ts';
+import type { ListPage } from '../model/list-page.ts';
 
 /** The NameServers that a broker registers with. They serve clients too. */
 export interface NameServerClients {
@@ -41,7 +42,7 @@ export interface LocalProcess {
   readonly members?: MemberService;
   readonly history?: LocalHistory;
   readonly pull?: LocalPull;
-  readonly topicSizes?: () => Promise<StoredSizes>;
+  readonly topicSizes?: (page: ListPage | null, isListed: (topic: string) => boolean) => Promise<StoredSizes>;
   /** A broker's effective configuration, with secrets hidden. */
   readonly settings?: () => readonly Setting[];
   readonly nameServers?: NameServerClients;

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { assert } from '../errors/flotilla-error.ts';
 import { catalog, type MetricName } from './catalog.ts';
 import { DurationHistogram } from './duration-histogram.ts';
@@ -53,7 +54,10 @@ export class Metrics {
 
   /** Renders all metrics in the Prometheus text format. */
   async render(): Promise<string> {
-    for (const prepare of this.#preparations) await prepare();
+    for (const prepare of this.#preparations) {
+      await prepare();
+      await nextTurn();
+    }
     const lines: string[] = [];
     for (const [name, read] of this.#readers) {
       const { help, kind } = catalog[name];

@@ -18,6 +18,8 @@ interface Tally<Field extends string> {
    * growth of the `busy` counter since the previous scrape.
    */
   heat: number;
+  /** Whether `counts` may differ from `scraped`. */
+  isDirty: boolean;
 }
 
 interface TalliesOptions<Field extends string> {
@@ -49,6 +51,8 @@ function scoreOf({ heat, base }: Tally<string>): number {
 export class Tallies<Field extends string> {
   readonly #options: TalliesOptions<Field>;
   readonly #all = new Map<string, Tally<Field>>();
+  /** The items that have their own time series. */
+  readonly #own = new Set<Tally<Field>>();
   readonly #rest: Counts<Field>;
 
   constructor(options: TalliesOptions<Field>) {
@@ -57,7 +61,7 @@ export class Tallies<Field extends string> {
   }
 
   /**
-   * Returns the counters of one item, such as a topic, for the caller to increment.
+   * Returns the counters of one item, such as a topic, for the caller to increment at once.
    * @param values the label values that identify the item
    */
   of(...values: readonly string[]): Counts<Field> {
@@ -66,9 +70,10 @@ export class Tallies<Field extends string> {
     if (tally === undefined) {
       const { labels: names, zero } = this.#options;
       const labels = Object.fromEntries(names.map((name, at) => [name, values[at] ?? '']));
-      tally = { labels, counts: { ...zero }, scraped: zero, base: undefined, heat: 0 };
+      tally = { labels, counts: { ...zero }, scraped: zero, base: undefined, heat: 0, isDirty: true };
       this.#all.set(key, tally);
     }
+    tally.isDirty = true;
     return tally.counts;
   }
 
@@ -84,7 +89,11 @@ export class Tallies<Field extends string> {
 
   /** Drops the counters of every item for which `exists` returns false. */
   keep(exists: (labels: Labels) => boolean): void {
-    for (const [key, { labels }] of this.#all) if (!exists(labels)) this.#all.delete(key);
+    this.#all.forEach((tally, key) => {
+      if (exists(tally.labels)) return;
+      this.#all.delete(key);
+      this.#own.delete(tally);
+    });
   }
 
   /**
@@ -94,14 +103,16 @@ export class Tallies<Field extends string> {
   settle(ownMax: number): void {
     const { busy } = this.#options;
     for (const tally of this.#all.values())
-      tally.heat = tally.heat * cooling + tally.counts[busy] - tally.scraped[busy];
+      tally.heat = tally.heat * cooling + (tally.isDirty ? tally.counts[busy] - tally.scraped[busy] : 0);
     const enough = this.#scoreOf(ownMax);
-    let remaining = ownMax;
+    this.#own.clear();
     for (const tally of this.#all.values()) {
-      const isOwn = remaining > 0 && scoreOf(tally) >= enough;
-      if (isOwn) remaining -= 1;
+      const isOwn = this.#own.size < ownMax && scoreOf(tally) >= enough;
+      if (isOwn) this.#own.add(tally);
       if (isOwn) tally.base ??= this.#begin(tally);
       else tally.base = undefined;
+      if (!tally.isDirty) continue;
+      tally.isDirty = false;
       if (tally.base === undefined) this.#addToRest(tally);
       tally.scraped = { ...tally.counts };
     }
@@ -110,8 +121,10 @@ export class Tallies<Field extends string> {
   /** Returns the activity score that an item (such as a topic) needs in order to be among the `place` busiest items. */
   #scoreOf(place: number): number {
     if (this.#all.size <= place) return -Infinity;
-    const scores = Float64Array.from(this.#all.values(), scoreOf).sort();
-    return scores[scores.length - place] ?? Infinity;
+    const scores = new Float64Array(this.#all.size);
+    let at = 0;
+    for (const tally of this.#all.values()) scores[at++] = scoreOf(tally);
+    return scores.sort()[scores.length - place] ?? Infinity;
   }
 
   /**
@@ -131,14 +144,12 @@ export class Tallies<Field extends string> {
 
   /** The number of items that have no time series of their own and are aggregated under the label `(others)`. */
   get leftOut(): number {
-    let count = 0;
-    for (const { base } of this.#all.values()) if (base === undefined) count += 1;
-    return count;
+    return this.#all.size - this.#own.size;
   }
 
   /** Yields one sample of the counter `field` for each time series. The values are those recorded by the last call to `settle`. */
   *samples(field: Field): Generator<Sample> {
-    for (const { labels, scraped, base } of this.#all.values())
+    for (const { labels, scraped, base } of this.#own)
       if (base !== undefined) yield [labels, scraped[field] - base[field]];
     if (this.#rest[field] === 0 && this.leftOut === 0) return;
     yield [Object.fromEntries(this.#options.labels.map((name) => [name, others])), this.#rest[field]];

@@ -4,6 +4,7 @@ import type { Traffic } from './traffic.ts';
 type Counts = Readonly<Record<string, number>>;
 
 const tickMs = 10_000;
+const countersPerTurn = 512;
 /** Each window is sampled every `ticks` ticks, and spans `steps` such intervals plus the time since the last sample. */
 const windows = {
   tenSeconds: { ticks: 1, steps: 1 },
@@ -34,13 +35,16 @@ export class TrafficHistory implements Disposable {
   readonly traffic: Traffic;
   /** The totals at the last two local midnights. They are zero if the process started later. */
   midnights: { readonly today: Traffic['total']; readonly yesterday: Traffic['total'] };
-  readonly #clock: Pick<Clock, 'every' | 'monotonicMs' | 'wallMs'>;
+  readonly #clock: Pick<Clock, 'every' | 'monotonicMs' | 'wallMs' | 'soon'>;
   readonly #timer: Disposable;
   readonly #windows = new Map<string, Window>();
+  /** The counters that the current sample has not copied yet, and the windows to which it adds them. */
+  #unsampled = new Set<Counts>();
+  #due: readonly Window[] = [];
   #ticks = 0;
   #day: string;
 
-  constructor(traffic: Traffic, clock: Pick<Clock, 'every' | 'monotonicMs' | 'wallMs'>) {
+  constructor(traffic: Traffic, clock: Pick<Clock, 'every' | 'monotonicMs' | 'wallMs' | 'soon'>) {
     this.traffic = traffic;
     this.#clock = clock;
     this.midnights = { today: { ...traffic.total }, yesterday: { ...traffic.total } };
@@ -57,6 +61,7 @@ export class TrafficHistory implements Disposable {
     field: Field,
     name: WindowName,
   ): Growth {
+    this.#copy(counts);
     const window = this.#windows.get(name);
     const samples = window?.samples.get(counts) ?? [];
     const before = samples.length === window?.timesMs.length ? samples[0]?.[field] : 0;
@@ -67,17 +72,30 @@ export class TrafficHistory implements Disposable {
 
   #sample(): void {
     const { total, topics, consumers } = this.traffic;
-    const due = [...this.#windows.values()].filter(({ ticks }) => this.#ticks % ticks === 0);
+    for (const counts of this.#unsampled) this.#copy(counts);
+    this.#due = [...this.#windows.values()].filter(({ ticks }) => this.#ticks % ticks === 0);
     this.#ticks += 1;
-    for (const { timesMs, steps } of due) append(timesMs, this.#clock.monotonicMs(), steps);
-    for (const counts of [total, ...topics, ...consumers]) {
-      const copy = this.#copyOf(counts);
-      for (const { samples, steps } of due)
-        samples.set(counts, append(samples.get(counts) ?? [], copy, steps));
-    }
+    for (const { timesMs, steps } of this.#due) append(timesMs, this.#clock.monotonicMs(), steps);
+    this.#unsampled = new Set<Counts>([total, ...topics, ...consumers]);
+    this.#copySome();
     const day = new Date(this.#clock.wallMs()).toDateString();
     if (day !== this.#day) this.midnights = { today: { ...total }, yesterday: this.midnights.today };
     this.#day = day;
+  }
+
+  #copySome(): void {
+    let copied = 0;
+    for (const counts of this.#unsampled) {
+      if (++copied > countersPerTurn) return this.#clock.soon(() => this.#copySome());
+      this.#copy(counts);
+    }
+  }
+
+  #copy(counts: Counts): void {
+    if (!this.#unsampled.delete(counts)) return;
+    const copy = this.#copyOf(counts);
+    for (const { samples, steps } of this.#due)
+      samples.set(counts, append(samples.get(counts) ?? [], copy, steps));
   }
 
   /** Idle counters share one copy among all their samples. */

@@ -69,6 +69,7 @@ export const dataFormats = {
   willGrace: 8,
   rearchive: 8,
   indexJournal: 8,
+  listPages: 8,
   crashes: 8,
   settingsOwners: 8,
   retryTable: 8,

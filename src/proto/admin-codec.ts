@@ -155,7 +155,8 @@ export function decodeMessage(type: string, reader: Reader): object {
       lists.get(field.name)?.push(...packed(reader));
     else lists.get(field.name)?.push(readValue(reader, field.type));
   }
-  return { ...message, ...Object.fromEntries(lists) };
+  lists.forEach((list, name) => (message[name] = list));
+  return message;
 }
 
 const defaults: ReadonlyMap<string, unknown> = new Map<string, unknown>([

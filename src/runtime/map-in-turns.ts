@@ -1,4 +1,4 @@
-import { systemClock } from './clock.ts';
+import { systemClock, type Clock } from './clock.ts';
 
 /** How much of one request is processed in one turn of the event loop. A small message weighs about 1. */
 export const weightPerTurn = 4096;
@@ -21,4 +21,21 @@ export function mapInTurns<Item, Result>(
     results.push(convert(item));
   }
   return results;
+}
+
+/** Visits the items, and yields to the event loop during a long list. A short list is visited synchronously. */
+export async function forEachInTurns<Item>(
+  items: Iterable<Item>,
+  weightOf: (item: Item) => number,
+  visit: (item: Item) => void,
+  clock: Pick<Clock, 'soon'> = systemClock,
+): Promise<void> {
+  let weight = 0;
+  for (const item of items) {
+    visit(item);
+    weight += weightOf(item);
+    if (weight < weightPerTurn) continue;
+    weight = 0;
+    await new Promise<void>((resolve) => clock.soon(resolve));
+  }
 }

@@ -25,18 +25,23 @@ export async function runPaced<T>(steps: Steps<T>, pace: Pace): Promise<T> {
 const itemsPerStep = 512;
 
 /** Sorts by the UTF-16 code units of unique keys, because a locale's order could differ between machines. */
-export function* sortInSteps<T>(items: readonly T[], keyOf: (item: T) => string): Steps<T[]> {
-  if (items.length <= itemsPerStep) return items.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+export function sortInSteps<T>(items: readonly T[], keyOf: (item: T) => string): Steps<T[]> {
+  return mergeSort(items, (a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+}
+
+/** Like `items.toSorted`. */
+export function* mergeSort<T>(items: readonly T[], compare: (a: T, b: T) => number): Steps<T[]> {
+  if (items.length <= itemsPerStep) return items.toSorted(compare);
   const middle = items.length >>> 1;
-  const left = yield* sortInSteps(items.slice(0, middle), keyOf);
-  const right = yield* sortInSteps(items.slice(middle), keyOf);
+  const left = yield* mergeSort(items.slice(0, middle), compare);
+  const right = yield* mergeSort(items.slice(middle), compare);
   const merged: T[] = [];
   for (let i = 0, j = 0; ;) {
     if (merged.length % itemsPerStep === 0) yield;
     const a = left[i];
     const b = right[j];
     if (a === undefined || b === undefined) return merged.concat(left.slice(i), right.slice(j));
-    const isLeft = keyOf(a) < keyOf(b);
+    const isLeft = compare(a, b) <= 0;
     merged.push(isLeft ? a : b);
     if (isLeft) i += 1;
     else j += 1;

@@ -68,8 +68,9 @@ export interface QueueIndex {
 
 /** Returns the offset of the first readable message in a queue, or the queue's end if there is none. */
 export function minOffset(topic: TopicState, queues: Pick<QueueIndex, 'minOffset'>, queueId: number): number {
-  if (topic.keepsBelowFloor) return topic.firstOffset(queueId);
-  const kept = Math.max(topic.firstOffset(queueId), queues.minOffset(topic.config.name, queueId));
+  const first = topic.firstOffset(queueId);
+  if (topic.keepsBelowFloor || first === topic.maxOffset(queueId)) return first;
+  const kept = Math.max(first, queues.minOffset(topic.config.name, queueId));
   return Math.min(kept, topic.maxOffset(queueId));
 }
 

@@ -31,6 +31,11 @@ class Packs {
     this.counter = new TopicSizeCounter(store, this.clock, (_, topic) => void this.failures.push(topic));
   }
 
+  async sizes(): Promise<ReturnType<TopicSizeCounter['sizesOf']>> {
+    await this.counter.update();
+    return this.counter.sizesOf(this.topics);
+  }
+
   grow(packs: number): void {
     for (const topic of this.topics) topic.advance(0, packs * 7);
   }
@@ -47,9 +52,7 @@ class Packs {
 test('a size follows sends and retention exactly, and only new index entries are read', async (t) => {
   const packs = new Packs(1, 10_000);
   const expect = async (kept: number): Promise<void> =>
-    void t.deepEqual((await packs.counter.sizes()).topics, [
-      { name: 't0', messages: kept * 7, bytes: kept * 100 },
-    ]);
+    void t.deepEqual((await packs.sizes()).topics, [{ name: 't0', messages: kept * 7, bytes: kept * 100 }]);
   await expect(10_000);
   packs.grow(10_010);
   await expect(10_010);
@@ -68,12 +71,12 @@ test('a slow count reports unknown sizes and continues in the background', async
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
   packs.gate = () => released;
-  const early = packs.counter.sizes();
+  const early = packs.sizes();
   packs.clock.advance(250);
   t.true((await early).isCounting);
   t.deepEqual((await early).topics[0], { name: 't0' });
   release();
-  const { topics, isCounting } = await packs.counter.sizes();
+  const { topics, isCounting } = await packs.sizes();
   t.false(isCounting);
   t.is(topics.filter(({ bytes }) => bytes === 200).length, 10_000);
 });
@@ -81,10 +84,7 @@ test('a slow count reports unknown sizes and continues in the background', async
 test('an unreadable index leaves only its own topic unknown', async (t) => {
   const packs = new Packs(2, 1);
   packs.gate = (topic) => (topic === 't0' ? Promise.reject(new Error('damaged')) : Promise.resolve());
-  t.deepEqual((await packs.counter.sizes()).topics, [
-    { name: 't0' },
-    { name: 't1', messages: 7, bytes: 100 },
-  ]);
+  t.deepEqual((await packs.sizes()).topics, [{ name: 't0' }, { name: 't1', messages: 7, bytes: 100 }]);
   t.deepEqual(packs.failures, ['t0']);
 });
 
@@ -96,6 +96,6 @@ test('the retained part of the queue files counts without being read', async (t)
     topic.keepsBelowFloor = true;
     topic.trim([{ queueId: 0, offset: 35 }]);
   }
-  t.deepEqual((await packs.counter.sizes()).topics, [{ name: 't0', messages: 49, bytes: 700 }]);
+  t.deepEqual((await packs.sizes()).topics, [{ name: 't0', messages: 49, bytes: 700 }]);
   t.is(packs.unitsRead, 14);
 });

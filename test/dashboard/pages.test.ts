@@ -92,7 +92,7 @@ class SharingBackend extends FakeBackend {
     return { clusterName, groups: groups.flatMap((group) => [group, { ...group, name: 'g1' }]) };
   }
 
-  override topicTotals = (brokerGroup = ''): Promise<Outcome<readonly TopicTotal[]>> => {
+  override topicTotals = ({ brokerGroup } = { brokerGroup: '' }): Promise<Outcome<readonly TopicTotal[]>> => {
     if (this.silent.has(brokerGroup)) return Promise.resolve(refused('NO_LEADER', 'no leader'));
     const groups = [{ group: 'billing', lag: brokerGroup === 'g0' ? 30 : 4 }];
     return Promise.resolve(done([{ name: 'clicks', sent: 1000, stored: 500, groups }]));

@@ -18,19 +18,22 @@ const options = {
   name: (row: Row) => row.name,
 };
 
-test('2,000 rows are searched, sorted and paginated, and unknown values always sort last', (t) => {
+test('2,000 rows are searched, sorted and paginated, and unknown values always sort last', async (t) => {
   const query = (text: string): Parameters<typeof sorted>[1] => listQuery(new URLSearchParams(text), 'name');
-  const down = sorted(rows, query('sort=-lag'), options);
+  const down = await sorted(rows, query('sort=-lag'), options);
   t.deepEqual(
     [down[0]?.lag, down[0]?.name, down.at(-5)?.lag, down.at(-1)?.lag],
     [99, 'topic-1099', 0, undefined],
   );
   t.deepEqual(
-    [sorted(rows, query('sort=lag'), options)[0]?.lag, sorted(rows, query('sort=lag'), options).at(-1)?.lag],
+    [
+      (await sorted(rows, query('sort=lag'), options))[0]?.lag,
+      (await sorted(rows, query('sort=lag'), options)).at(-1)?.lag,
+    ],
     [0, undefined],
   );
-  t.is(sorted(rows, query('find=TOPIC-199'), options).length, 11);
-  t.is(sorted(rows, query('sort=constructor'), options).length, 2000);
+  t.is((await sorted(rows, query('find=TOPIC-199'), options)).length, 11);
+  t.is((await sorted(rows, query('sort=constructor'), options)).length, 2000);
   const last = paged(down, query('page=999').page);
   t.deepEqual([last.page, last.pages, last.total, last.rows.length], [40, 40, 2000, 50]);
   t.deepEqual([paged([], 3).page, query('page=-1').page, query('page=x').page], [1, 1, 1]);

@@ -34,3 +34,13 @@ test('the totals are recorded when the date changes', (t) => {
   clock.advance(10_000);
   t.like(history.midnights, { yesterday: { stored: 3 }, today: { stored: 7 } });
 });
+
+test('a counter has the right growth while a long sample is in progress', (t) => {
+  const [traffic, clock] = [new Traffic(), new FakeClock()];
+  for (let i = 0; i < 2000; i++) traffic.stored({ topic: `t${i}`, count: 5, records }, 1);
+  using history = new TrafficHistory(traffic, clock);
+  t.is(history.growth(traffic.topics.of('t1999'), 'messages', 'minute').sum, 0);
+  clock.advance(1000);
+  traffic.stored({ topic: 't1998', count: 2, records }, 1);
+  t.is(history.growth(traffic.topics.of('t1998'), 'messages', 'minute').sum, 2);
+});

@@ -5,14 +5,14 @@ import { SeriesTable } from '../../src/broker/time-series/series-table.ts';
 import type { BrokerGroupInfo, BrokerInfo, ClusterView } from '../../src/model/cluster.ts';
 import type { BrokerHistory } from '../../src/model/history.ts';
 
-test('a full table keeps the most active subjects, and reports the others as unknown', (t) => {
+test('a full table keeps the most active subjects, and reports the others as unknown', async (t) => {
   const table = new SeriesTable<'lag'>(['lag'], 1, ({ lag }) => lag);
-  const record = (step: number, lags: Record<string, number>): void =>
+  const record = (step: number, lags: Record<string, number>): Promise<void> =>
     table.record(step, new Map(Object.entries(lags).map(([name, lag]) => [name, { lag }])));
   const values = (name: string): number[] => [...table.ring(name, 'lag').subarray(0, 4)];
-  record(0, {});
-  record(1, { a: 10 });
-  record(2, { a: 10, b: 15 });
+  await record(0, {});
+  await record(1, { a: 10 });
+  await record(2, { a: 10, b: 15 });
   t.deepEqual(
     [values('a'), values('b')],
     [
@@ -20,7 +20,7 @@ test('a full table keeps the most active subjects, and reports the others as unk
       [0, 0, NaN, 0],
     ],
   );
-  record(3, { b: 25 });
+  await record(3, { b: 25 });
   t.deepEqual(
     [values('a'), values('b')],
     [
@@ -28,7 +28,7 @@ test('a full table keeps the most active subjects, and reports the others as unk
       [0, 0, NaN, 25],
     ],
   );
-  for (let step = 4; step < 364; step++) record(step, {});
+  for (let step = 4; step < 364; step++) await record(step, {});
   t.false(table.has('b'), 'a subject that was idle for an hour frees its row');
 });
 

@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { Tallies } from '../../src/metrics/tallies.ts';
-import { consumerBacklogs, type ConsumerBacklog } from '../../src/store/queues/backlog.ts';
+import { scrapedLag } from './scraped-lag.ts';
 import type { AckResult, Delivery } from '../../src/store/api.ts';
 import { later, plain, receiveRequest, sendGroup, World } from './support.ts';
 
@@ -18,12 +18,6 @@ const receive = (world: World, batchSize = 32) =>
   world.value<readonly Delivery[]>((reply) =>
     world.session.receives.receive(receiveRequest({ batchSize }), reply),
   );
-
-async function backlogs(world: World): Promise<ConsumerBacklog[]> {
-  const found: ConsumerBacklog[] = [];
-  for await (const backlog of consumerBacklogs(world.store)) found.push(backlog);
-  return found;
-}
 
 /** Returns the scraped values of one counter, by label values. */
 function scraped<Field extends string>(tallies: Tallies<Field>, field: Field): Record<string, number> {
@@ -82,32 +76,32 @@ test('deliveries are counted per consumer group, with redeliveries and dead lett
 test('the oldest message across all queues determines how far a group is behind', async (t) => {
   await using world = await World.open();
   await world.value((reply) => world.session.topics.create({ ...plain, queues: 3 }, reply));
-  const startMs = world.nowMs;
   await receive(world);
   for (const id of ['a', 'b', 'c', 'd']) {
     await send(world, id);
     world.nowMs += 1000;
   }
-  t.like((await backlogs(world))[0], { messages: 4, oldestMs: startMs });
+  t.like((await scrapedLag(world))[0], { messages: 4, seconds: 4 });
 });
 
 test('a backlog reports the age of its oldest message, even if that is only on disk', async (t) => {
   await using world = await open();
-  const startMs = world.nowMs;
   await send(world, 'a');
   world.nowMs += 5000;
   await send(world, 'b', 'c');
   const [first] = await receive(world, 1);
   const place = { topic: 'orders', group: 'workers' };
-  t.deepEqual(await backlogs(world), [{ ...place, messages: 3, inFlight: 1, oldestMs: startMs }]);
+  t.deepEqual(await scrapedLag(world), [{ ...place, messages: 3, inFlight: 1, seconds: 5 }]);
   await world.value<AckResult>((reply) =>
     world.session.acks.ack(
       { group: 'workers', topic: 'orders', entries: [{ handle: first?.handle ?? '', messageId: '' }] },
       reply,
     ),
   );
+  world.nowMs += 2000;
   world.log.cold = true;
-  t.deepEqual(await backlogs(world), [{ ...place, messages: 2, inFlight: 0, oldestMs: startMs + 5000 }]);
+  t.deepEqual(await scrapedLag(world), [{ ...place, messages: 2, inFlight: 0, seconds: 2 }]);
+  world.elect();
   world.log.damaged = true;
-  t.deepEqual(await backlogs(world), [{ ...place, messages: 2, inFlight: 0, oldestMs: undefined }]);
+  t.deepEqual(await scrapedLag(world), [{ ...place, messages: 2, inFlight: 0 }]);
 });

@@ -15,6 +15,7 @@ import { report } from './report.ts';
 import { Samples } from './samples.ts';
 import { TrafficSample, backlogKey } from './traffic-sample.ts';
 import { anyError, Tasks, type TaskDeps } from '../../runtime/tasks.ts';
+import { forEachInTurns } from '../../runtime/map-in-turns.ts';
 
 export interface RecorderDeps extends ViewSource, BrokerSources, TaskDeps {
   readonly broker: string;
@@ -22,9 +23,6 @@ export interface RecorderDeps extends ViewSource, BrokerSources, TaskDeps {
   /** Returns the broker's role, or `none` if its replica may be behind the broker group. */
   readonly source: () => keyof typeof sampleSource;
 }
-
-/** The number of topics that a sample reads before it yields to the event loop. */
-const topicsPerTurn = 256;
 
 /**
  * Records the last hour of rates, latency and lag. Every broker samples its own replica, so a follower has the history when the
@@ -114,16 +112,19 @@ export class HistoryRecorder implements Disposable {
       elapsedMs / 1000,
       (topic, group) => groups.has(group) || backlogs.has(backlogKey(topic, group)),
     );
-    let taken = 0;
-    for (const topic of store.state.topics.all()) {
-      traffic.take(topic);
-      if (++taken % topicsPerTurn === 0) await new Promise<void>((resolve) => clock.soon(resolve));
-      if (this.#tasks.signal.aborted) return;
-    }
-    if (source !== sampleSource.none) await this.#ages.addTo(traffic, store, clock.wallMs());
+    await forEachInTurns(
+      store.state.topics.all(),
+      (topic) => 4 + topic.groups.size * (4 + topic.queueIds.length),
+      (topic) => {
+        if (!this.#tasks.signal.aborted) traffic.take(topic);
+      },
+      clock,
+    );
+    if (this.#tasks.signal.aborted) return;
+    if (source !== sampleSource.none) await this.#ages.addTo(traffic, store, clock);
     // Record an invalid sample as empty, so that its rates do not decide which topics keep their history.
     const recorded = source === sampleSource.none ? new TrafficSample(store.queues, 1) : traffic;
-    this.#samples.record(step, { source, traffic: recorded, broker });
+    await this.#samples.record(step, { source, traffic: recorded, broker }, clock);
     this.#lastStep = step;
     this.#noteBrokerGroups(step);
   }

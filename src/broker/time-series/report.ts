@@ -39,11 +39,15 @@ export function report(
 ): Pick<BrokerHistory, 'sources' | 'series' | 'unlistedLag'> {
   const { steps, rights } = request;
   const sources = Uint8Array.from(steps, (step) => samples.sourceOf(step) ?? sampleSource.none);
+  const indexes = steps.map(ringIndex);
   const copy = (
     ring: Float32Array,
-    isValid = (step: number): boolean => Boolean(samples.sourceOf(step)),
-  ): Float32Array =>
-    Float32Array.from(steps, (step) => (isValid(step) ? (ring[ringIndex(step)] ?? NaN) : NaN));
+    isValid = (_step: number, at: number): boolean => Boolean(sources[at]),
+  ): Float32Array => {
+    const values = new Float32Array(steps.length);
+    steps.forEach((step, at) => (values[at] = isValid(step, at) ? (ring[indexes[at] ?? 0] ?? NaN) : NaN));
+    return values;
+  };
   const rings = ringsOf(samples, request);
   const parts = rings.parts
     .map(([name, ring]) => ({ name, values: copy(ring) }))

@@ -7,6 +7,7 @@ import {
   type TrafficMeasure,
 } from '../../model/history.ts';
 import type { TrafficSample } from './traffic-sample.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 /** How many topics, consumer groups and backlogs (a consumer group on one topic) have a history. Together they take 5.1 MiB. */
 export const subjectsMax = { topics: 400, groups: 200, backlogs: 500 } as const;
@@ -38,14 +39,16 @@ export class Samples {
   readonly #steps = new Float64Array(historySteps).fill(NaN);
   readonly #sources = new Uint8Array(historySteps);
 
-  record(step: number, { source, traffic, broker }: Sample): void {
-    this.#steps[ringIndex(step)] = step;
+  async record(step: number, { source, traffic, broker }: Sample, clock: Clock): Promise<void> {
+    // Readers must not see a sample that is only partly written.
+    this.#steps[ringIndex(step)] = NaN;
     this.#sources[ringIndex(step)] = source;
-    this.total.record(step, new Map([['', traffic.total]]));
-    this.topics.record(step, traffic.topics);
-    this.groups.record(step, traffic.groups);
-    this.backlogs.record(step, traffic.backlogs);
-    this.broker.record(step, new Map([['', broker]]));
+    await this.total.record(step, new Map([['', traffic.total]]), clock);
+    await this.topics.record(step, traffic.topics, clock);
+    await this.groups.record(step, traffic.groups, clock);
+    await this.backlogs.record(step, traffic.backlogs, clock);
+    await this.broker.record(step, new Map([['', broker]]), clock);
+    this.#steps[ringIndex(step)] = step;
   }
 
   /** Returns the `sampleSource` of a step, or undefined if the broker took no sample. */

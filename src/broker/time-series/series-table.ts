@@ -1,7 +1,17 @@
 import { historySteps } from '../../model/history.ts';
+import { Top } from '../../model/top.ts';
+import { forEachInTurns } from '../../runtime/map-in-turns.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 /** The values of one subject, such as a topic, in one sample. NaN is an unknown value. */
 export type Values<Measure extends string> = Readonly<Record<Measure, number>>;
+
+type Entry<Measure extends string> = readonly [name: string, values: Values<Measure>];
+
+interface Candidate {
+  readonly name: string;
+  readonly score: number;
+}
 
 interface Row {
   /** One ring of `historySteps` values for each measure. */
@@ -63,7 +73,7 @@ export class SeriesTable<Measure extends string> {
   }
 
   /** Stores one sample. @param active the subjects that have a nonzero value */
-  record(step: number, active: ReadonlyMap<string, Values<Measure>>): void {
+  async record(step: number, active: ReadonlyMap<string, Values<Measure>>, clock?: Clock): Promise<void> {
     const index = ringIndex(step);
     for (const [name, row] of this.#rows) {
       const values = active.get(name);
@@ -71,14 +81,21 @@ export class SeriesTable<Measure extends string> {
       row.idleSamples = values === undefined ? row.idleSamples + 1 : 0;
       if (row.idleSamples >= historySteps) this.#rows.delete(name);
     }
-    this.#admit(active);
+    const candidates = new Top<Candidate>(this.#rowsMax, (a, b) => b.score - a.score);
+    const rank = ([name, values]: Entry<Measure>): void => {
+      if (!this.#rows.has(name)) candidates.add({ name, score: this.#activityOf(values) });
+    };
+    await forEachInTurns(active, () => 1, rank, clock);
+    this.#admit(candidates.sorted());
     this.#write(this.#unlisted, index, undefined);
     for (const [name, { cells }] of this.#rows) this.#write(cells, index, active.get(name));
-    for (const [name, values] of active) {
-      if (this.#rows.has(name)) continue;
-      for (const [at, measure] of this.#measures.entries())
+    const markUnknown = ([name, values]: Entry<Measure>): void => {
+      if (this.#rows.has(name)) return;
+      this.#measures.forEach((measure, at) => {
         if (values[measure] !== 0) this.#unlisted[at * historySteps + index] = NaN;
-    }
+      });
+    };
+    await forEachInTurns(active, () => 1, markUnknown, clock);
   }
 
   #write(cells: Float32Array, index: number, values: Values<Measure> | undefined): void {
@@ -87,15 +104,12 @@ export class SeriesTable<Measure extends string> {
   }
 
   /** Gives rows to the most active subjects that have none, and evicts much less active subjects if the table is full. */
-  #admit(active: ReadonlyMap<string, Values<Measure>>): void {
-    const candidates: { readonly name: string; readonly score: number }[] = [];
-    for (const [name, values] of active)
-      if (!this.#rows.has(name)) candidates.push({ name, score: this.#activityOf(values) });
+  #admit(candidates: readonly Candidate[]): void {
     if (candidates.length === 0) return;
     const evictable = [...this.#rows].sort(([, a], [, b]) => b.score - a.score);
     // The evictions below say nothing about the candidates, so their rows start from the unlisted values as they are now.
     const past = this.#unlisted.slice();
-    for (const { name, score } of candidates.sort((a, b) => b.score - a.score)) {
+    for (const { name, score } of candidates) {
       let cells: Float32Array;
       if (this.#rows.size < this.#rowsMax) cells = new Float32Array(past.length);
       else {

@@ -1,4 +1,4 @@
-import { combined, trafficMeasures, type TrafficMeasure } from '../../model/history.ts';
+import { combined, type TrafficMeasure } from '../../model/history.ts';
 import { countsAsLag, groupOfDeadLetters, groupOfRetries } from '../../model/resource-key.ts';
 import { unacknowledged } from '../../store/queues/backlog.ts';
 import type { QueueIndex } from '../../store/sources.ts';
@@ -102,15 +102,22 @@ export class TrafficSample {
   #list(backlog: Backlog, values: GroupValues, sent: number): void {
     const { topic, group, lag } = backlog;
     if (sent > 0) valuesIn(this.groups, group).sent += sent;
-    if (values.consumed + values.redelivered + lag > 0) this.add(backlog, values);
+    if (values.consumed + values.redelivered + lag > 0)
+      for (const sum of this.#sumsOf(backlog)) {
+        sum.consumed += values.consumed;
+        sum.redelivered += values.redelivered;
+        sum.lag += lag;
+      }
     if (lag > 0) this.backlogs.set(backlogKey(topic.config.name, group), backlog);
   }
 
-  /** Adds the values of a consumer group on one topic to the topic, to the consumer group and to the total. */
-  add({ topic, group }: Pick<Backlog, 'topic' | 'group'>, values: Partial<TrafficValues>): void {
-    for (const sum of [this.total, valuesIn(this.topics, topic.config.name), valuesIn(this.groups, group)])
-      for (const measure of trafficMeasures)
-        sum[measure] = combined(measure, sum[measure], values[measure] ?? 0);
+  /** @param seconds the age of the backlog's oldest message, or NaN if it is unknown */
+  addAge(backlog: Backlog, seconds: number): void {
+    for (const sum of this.#sumsOf(backlog)) sum.lagSeconds = combined('lagSeconds', sum.lagSeconds, seconds);
+  }
+
+  #sumsOf({ topic, group }: Backlog): readonly TrafficValues[] {
+    return [this.total, valuesIn(this.topics, topic.config.name), valuesIn(this.groups, group)];
   }
 
   /** @param owner the consumer group that owns the topic, if it is a dead-letter or retry topic */

@@ -53,6 +53,7 @@ import type { SpreadMode } from '../../model/placement.ts';
 import { withAliases } from '../../model/queue-aliases.ts';
 import { changedValues, formatToStore } from '../../model/setting-table.ts';
 import { retryKindOf } from './retry-kinds.ts';
+import { allRows, pagesOf } from './pages.ts';
 
 export type { AdminClientOptions } from './admin-calls.ts';
 /** Runs `use` with a client that applies the given abort signal and timeout. */
@@ -61,7 +62,7 @@ export type CallAdmin = <T>(
   use: (client: AdminClient) => Promise<T>,
 ) => Promise<T>;
 type OnMissing = PartialOptions['onMissing'];
-type PartialMethodName = 'DescribeTopic' | 'ListTopics' | 'DescribeGroup' | 'ListGroups' | 'ListDeadLetters';
+type PartialMethodName = 'DescribeTopic' | 'DescribeGroup' | 'ListDeadLetters';
 
 /**
  * The client for `flotilla.v1.Admin`. A failed call throws a `FlotillaError`. Its code is the server's error code, UNREACHABLE if
@@ -130,14 +131,20 @@ export class AdminClient implements Disposable {
     return { config: topicFrom(topic), pending, expired, queues: withAliases(queues, aliases) };
   }
 
-  async listTopics(onMissing?: OnMissing): Promise<readonly TopicConfig[]> {
-    const response = await this.#callParts('ListTopics', {}, onMissing);
-    return response.topics.map(topicFrom);
+  listTopics(onMissing?: OnMissing): Promise<readonly TopicConfig[]> {
+    return allRows(
+      (page) => this.call('ListTopics', { page, partial: onMissing !== undefined }),
+      ({ topics }) => topics.map(topicFrom),
+      onMissing,
+    );
   }
 
   /** Returns one broker group's message counts per topic. Fails with UNSUPPORTED if the leader is too old (data format 1). */
-  async topicTotals(brokerGroup: string): Promise<readonly TopicTotal[]> {
-    return (await this.call('TopicTotals', { brokerGroup })).topics;
+  topicTotals(brokerGroup: string): Promise<readonly TopicTotal[]> {
+    return allRows(
+      (page) => this.call('TopicTotals', { brokerGroup, page }),
+      ({ topics }) => topics,
+    );
   }
 
   async describeGroup(group: string, onMissing?: OnMissing): Promise<GroupStatus> {
@@ -154,8 +161,12 @@ export class AdminClient implements Disposable {
     };
   }
 
-  async listGroups(onMissing?: OnMissing): Promise<readonly GroupSummary[]> {
-    return (await this.#callParts('ListGroups', {}, onMissing)).groups;
+  listGroups(onMissing?: OnMissing): Promise<readonly GroupSummary[]> {
+    return allRows(
+      (page) => this.call('ListGroups', { page, partial: onMissing !== undefined }),
+      ({ groups }) => groups,
+      onMissing,
+    );
   }
 
   async setGroup(group: string, settings: GroupSettings): Promise<void> {
@@ -203,15 +214,28 @@ export class AdminClient implements Disposable {
 
   /** Returns the state of the cluster as seen by the broker or NameServer that responds. */
   async clusterStatus(): Promise<ClusterView> {
-    const response = await this.call('ClusterStatus', {});
-    const groups = response.groups.map(({ leader, topics, format, mode, ...group }) => ({
-      ...group,
-      leader: leader === '' ? undefined : leader,
-      topics: new Map(topics.map((topic) => [topic.name, topicFrom(topic)])),
-      format: Math.max(format, dataFormats.first),
-      mode: modeFrom(mode),
-    }));
-    return { clusterName: response.clusterName, groups };
+    const groups = new Map<
+      string,
+      ClusterView['groups'][number] & { readonly topics: Map<string, TopicConfig> }
+    >();
+    let clusterName = '';
+    for await (const response of pagesOf((page) => this.call('ClusterStatus', { page }))) {
+      ({ clusterName } = response);
+      for (const { leader, topics, format, mode, ...group } of response.groups) {
+        const before = groups.get(group.name);
+        const configs = before?.topics ?? new Map<string, TopicConfig>();
+        for (const topic of topics) configs.set(topic.name, topicFrom(topic));
+        groups.set(group.name, {
+          ...group,
+          leader: leader === '' ? undefined : leader,
+          topics: configs,
+          hasUnknownTopics: group.hasUnknownTopics || before?.hasUnknownTopics === true,
+          format: Math.max(format, dataFormats.first),
+          mode: modeFrom(mode),
+        });
+      }
+    }
+    return { clusterName, groups: [...groups.values()] };
   }
 
   /** Declares a broker group permanently lost, so that it is no longer reported as missing. Also succeeds for an unknown name. */

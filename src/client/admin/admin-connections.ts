@@ -5,6 +5,7 @@ import { LinkedSignal } from '../../net/aborts.ts';
 import { explainRefusal, Reauthentication } from '../wire/credentials/reauthentication.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
 import type { AdminClient, AdminClientOptions } from './admin-client.ts';
+import { afterAllNames } from '../../model/list-page.ts';
 
 const discoverMs = 1000;
 const discoveredMax = 9;
@@ -108,7 +109,7 @@ export class AdminConnections implements Disposable {
     this.#isDiscovering = true;
     const view = await client
       .within({ timeoutMs: discoverMs })
-      .clusterStatus()
+      .call('ClusterStatus', { page: { after: afterAllNames } })
       .catch(() => undefined);
     const live = view?.groups.flatMap(({ brokers }) => brokers.filter((broker) => broker.live)) ?? [];
     const others = live

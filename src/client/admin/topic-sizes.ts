@@ -2,11 +2,11 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { TopicHolding } from '../../model/disk-usage.ts';
 import { groupBy } from '../../model/group-by.ts';
-import type { AdminResponse } from '../../proto/admin-codec.ts';
 import type { AdminClient } from './admin-client.ts';
 import type { QueryBroker } from './facts.ts';
 import { missingText, requireGroups, Survey } from './survey.ts';
 import type { MissingPart, TopicSize, TopicSizes } from './types/inventory.ts';
+import { pagesOf } from './pages.ts';
 
 interface SizeQuery {
   /** The only topic to measure. @default all topics */
@@ -58,7 +58,7 @@ export async function readTopicSizes(
 }
 
 /** Queries the leader, whose data is the newest. If it fails, a follower responds instead, so no majority is needed. */
-async function sizesIn(
+export async function sizesIn(
   group: BrokerGroupInfo,
   ask: QueryBroker,
   { topic, waitMs }: SizeQuery,
@@ -66,8 +66,15 @@ async function sizesIn(
   const { name: brokerGroup, leader } = group;
   const untilMs = performance.now() + waitMs;
   const survey = new Survey(ask);
-  const measure = (broker: AdminClient): Promise<AdminResponse<'TopicSizes'>> =>
-    broker.call('TopicSizes', { topic });
+  const measure = async (broker: AdminClient): Promise<{ topics: GroupSize[]; isCounting: boolean }> => {
+    const topics: GroupSize[] = [];
+    let isCounting = false;
+    for await (const response of pagesOf((page) => broker.call('TopicSizes', { topic, page }))) {
+      for (const size of response.topics) topics.push({ brokerGroup, ...size });
+      isCounting ||= response.isCounting;
+    }
+    return { topics, isCounting };
+  };
   const brokers = survey
     .brokersOf(group)
     .toSorted(
@@ -79,7 +86,7 @@ async function sizesIn(
     while (response?.isCounting === true && response.topics.some(isUnknown) && performance.now() < untilMs)
       response = await survey.of(broker, measure);
     if (response === undefined) continue;
-    const sizes = response.topics.map((size) => ({ ...size, brokerGroup }));
+    const sizes = response.topics;
     if (!sizes.some(isUnknown)) return { sizes };
     const reason = response.isCounting
       ? `is still counting its messages on ${broker.name}`

@@ -126,12 +126,12 @@ function searchText(client: ConnectedClient): string {
   ].join('\n');
 }
 
-export function clientsPage(
+export async function clientsPage(
   { clients, missing }: ClientList,
   filter: ClientFilter,
   query: ListQuery,
   mayClose = false,
-): Page {
+): Promise<Page> {
   const { topic, group } = filter;
   const flags = [
     topic === undefined ? '' : command` --topic ${topic}`,
@@ -148,7 +148,7 @@ export function clientsPage(
     main: markup`<h1>Clients</h1>
 ${(topic ?? group) !== undefined && markup`<p>Only clients${scope} are listed. <a href="/clients">Show all clients</a></p>`}
 ${missingServers(missing, 'Clients may be missing')}
-<div id="clients">${listTable(paged(sorted(clients, query, { keys, name: searchText }), query.page), {
+<div id="clients">${listTable(paged(await sorted(clients, query, { keys, name: searchText }), query.page), {
       columns: columnsOf(clients, mayClose),
       id: ({ id, protocol, user, subject }) =>
         encodeURIComponent(`${protocol} ${sessionOwner(user, subject || undefined)} ${id}`),
@@ -171,6 +171,6 @@ export function disconnectPage({ server, address }: ConnectionName): Page {
   };
 }
 
-export function clientsFile({ clients }: ClientList, query: ListQuery): Download {
-  return exported(sorted(clients, query, { keys, name: searchText }), columnsOf(clients), 'clients');
+export async function clientsFile({ clients }: ClientList, query: ListQuery): Promise<Download> {
+  return exported(await sorted(clients, query, { keys, name: searchText }), columnsOf(clients), 'clients');
 }

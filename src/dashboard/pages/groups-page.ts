@@ -105,7 +105,7 @@ function withoutBacklog({
 export function sortedGroups(
   groups: readonly ConsumerGroupPicture[],
   query: ListQuery,
-): readonly ConsumerGroupPicture[] {
+): Promise<readonly ConsumerGroupPicture[]> {
   return sorted(groups, query, { keys, name: namesOf });
 }
 
@@ -130,7 +130,10 @@ ${listTable(listing, {
   };
 }
 
-export function groupsFile(groups: readonly ConsumerGroupPicture[], silent: readonly string[]): Download {
+export function groupsFile(
+  groups: readonly ConsumerGroupPicture[],
+  silent: readonly string[],
+): Promise<Download> {
   return exported(groups, columnsOf(silent), 'consumer-groups');
 }
 

@@ -5,6 +5,7 @@ import { csvOf } from './csv.ts';
 import type { Download } from '../download.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { atLeast, known } from './words.ts';
+import { mapRows } from '../read/rows.ts';
 
 export interface Column<T> {
   readonly header: string;
@@ -117,12 +118,16 @@ ${total > 0 && markup`<p class="pages">${atLeast(several(total, noun), isPartial
 }
 
 /** Exports all rows as a CSV file. */
-export function exported<T>(rows: readonly T[], columns: readonly Column<T>[], name: string): Download {
+export async function exported<T>(
+  rows: readonly T[],
+  columns: readonly Column<T>[],
+  name: string,
+): Promise<Download> {
   const textOf = ({ value, isLowerBound }: Column<T>, row: T): string => {
     const present = value(row);
     return present === undefined ? '' : `${isLowerBound?.(row) === true ? '≥ ' : ''}${present}`;
   };
-  const lines = rows.map((row) => columns.map((column) => textOf(column, row)));
-  const body = csvOf([columns.map(({ header }) => header), ...lines]);
+  const lines = await mapRows(rows, (row) => csvOf([columns.map((column) => textOf(column, row))]));
+  const body = csvOf([columns.map(({ header }) => header)]) + lines.join('');
   return { fileName: `${name}.csv`, type: 'text/csv; charset=utf-8', body };
 }

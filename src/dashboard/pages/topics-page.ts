@@ -115,7 +115,7 @@ function worstGroup({ config, traffic }: TopicPicture): Content {
 }
 
 /** Filters and sorts the topics. Internal topics are listed only on request or in search results. */
-function listed(topics: readonly TopicPicture[], query: ListQuery): readonly TopicPicture[] {
+function listed(topics: readonly TopicPicture[], query: ListQuery): Promise<readonly TopicPicture[]> {
   const showsAll = query.find !== '' || query.kept?.['internal'] === 'show';
   const name = (topic: TopicPicture): string => `${nameOf(topic)}\n${destinationName(nameOf(topic))}`;
   return sorted(showsAll ? topics : topics.filter((topic) => !isInternal(topic)), query, { keys, name });
@@ -128,8 +128,12 @@ function internalSwitch(topics: readonly TopicPicture[], query: ListQuery): Cont
   return markup`<p class="line"><a href="${hrefOf(query, { internal: verb.toLowerCase() })}">${verb} ${several(internal, 'internal topic')}</a></p>`;
 }
 
-export function topicsPage({ topics, silent }: TopicList, query: ListQuery, mayChange: boolean): Page {
-  const rows = listed(topics, query);
+export async function topicsPage(
+  { topics, silent }: TopicList,
+  query: ListQuery,
+  mayChange: boolean,
+): Promise<Page> {
+  const rows = await listed(topics, query);
   return {
     title: 'Topics',
     commands: ['flotilla topic ls', 'flotilla topic sizes'],
@@ -146,8 +150,8 @@ ${listTable(paged(rows, query.page), {
   };
 }
 
-export function topicsFile({ topics }: TopicList, query: ListQuery): Download {
-  return exported(listed(topics, query), columns, 'topics');
+export async function topicsFile({ topics }: TopicList, query: ListQuery): Promise<Download> {
+  return exported(await listed(topics, query), columns, 'topics');
 }
 
 export function topicPage(topic: TopicDetails, mayChange: boolean, history: HistorySection): Page {

@@ -38,11 +38,11 @@ interface Options {
   readonly rejected: RejectedForm | undefined;
 }
 
-export function usersPage(
+export async function usersPage(
   { users, fileAdministrator }: Accounts,
   { query, mayChange, rejected }: Options,
-): Page {
-  const rows = paged(sorted(users, query, { keys, name: nameOf }), query.page);
+): Promise<Page> {
+  const rows = paged(await sorted(users, query, { keys, name: nameOf }), query.page);
   return {
     title: 'Users',
     commands,
@@ -62,8 +62,8 @@ ${checkbox('administrator', 'Administrator', draft.has('administrator'))}${check
 <p class="next">The name is the user’s access key. The next page shows the generated secret key once.</p></section>`;
 }
 
-export function usersFile(users: readonly UserInfo[], query: ListQuery): Download {
-  return exported(sorted(users, query, { keys, name: nameOf }), columns, 'users');
+export async function usersFile(users: readonly UserInfo[], query: ListQuery): Promise<Download> {
+  return exported(await sorted(users, query, { keys, name: nameOf }), columns, 'users');
 }
 
 /** @param user the visitor, who is not an administrator, or undefined if authentication is disabled */

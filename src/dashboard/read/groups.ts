@@ -1,4 +1,4 @@
-import { groupBy } from '../../model/group-by.ts';
+import type { GroupSummary } from '../../model/groups.ts';
 import { deadLetterKey } from '../../model/resource-key.ts';
 import type { ConsumerGroupList, ConsumerGroupPicture } from '../model.ts';
 import type { Visit } from '../visit.ts';
@@ -7,6 +7,7 @@ import { countDeadLetters, deadLettersOf } from './dead-letter-counts.ts';
 import { hasConsumers } from './diagnosis.ts';
 import { requireBrokers } from './topics.ts';
 import { sumOf, type TrafficByTopic } from './traffic.ts';
+import { forEachRow, mapRows } from './rows.ts';
 
 type Figures = Omit<ConsumerGroupPicture, 'deadLetters' | 'topicNames' | 'isPaused'>;
 type GroupListSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
@@ -27,29 +28,31 @@ export async function readGroups(sources: GroupListSources): Promise<ConsumerGro
     countDeadLetters(link),
     link.traffic(view.groups),
   ]);
-  const lagTimes = new Map(summaries.map(({ group, lagMs }) => [group, lagMs] as const));
-  const sums = sumByGroup(topics, lagTimes);
+  const byName = new Map<string, GroupSummary>();
+  await forEachRow(summaries, (summary) => byName.set(summary.group, summary));
+  const sums = await sumByGroup(topics, byName);
   if (silent.length === 0) {
-    const lags = new Map(Array.from(sums, ([group, { lag = 0 }]) => [group, lag]));
+    const lags = new Map<string, number>();
+    await forEachRow(sums.values(), ({ group, lag = 0 }) => lags.set(group, lag));
     memory.lags.note(user, lags, performance.now());
-    // A deleted consumer group keeps its progress on its dead-letter topic, so the brokers still list it.
-    const existing = summaries.filter(
-      ({ group, configured }) => configured || counts.byGroup.has(group) || !topics.has(deadLetterKey(group)),
-    );
-    for (const { group, topics: consumed } of existing)
-      if (consumed === 0 && !sums.has(group)) sums.set(group, withoutTopics(group));
+    await forEachRow(summaries, ({ group, configured, topics: consumed }) => {
+      if (consumed > 0 || sums.has(group)) return;
+      // A deleted consumer group keeps its progress on its dead-letter topic, so the brokers still list it.
+      if (configured || counts.byGroup.has(group) || !topics.has(deadLetterKey(group)))
+        sums.set(group, withoutTopics(group));
+    });
   }
   const before = silent.length === 0 ? [] : [...(memory.lags.of(user)?.value.keys() ?? [])];
-  for (const group of [...before, ...counts.byGroup.keys()])
+  await forEachRow([...before, ...counts.byGroup.keys()], (group) => {
     if (!sums.has(group)) sums.set(group, withUnknownFigures(group));
+  });
   const known = { ...counts, isComplete: counts.isComplete && silent.length === 0 };
-  const topicNames = topicsByGroup(topics);
-  const paused = new Set(summaries.filter((one) => one.paused === true).map(({ group }) => group));
-  const groups = Array.from(sums, ([group, figures]) => ({
-    ...figures,
+  const topicNames = await topicsByGroup(topics);
+  const groups = await mapRows(sums, ([group, figures]) => ({
     deadLetters: deadLettersOf(known, group),
     topicNames: topicNames.get(group) ?? [],
-    isPaused: paused.has(group),
+    isPaused: byName.get(group)?.paused === true,
+    ...figures,
   }));
   return { groups, silent };
 }
@@ -70,27 +73,34 @@ export async function withConsumers(
     if (results.every((result) => result === undefined)) break;
     found.push(...results);
   }
-  return rows.map((row, at) => ({ ...row, hasConsumers: found[at] }));
+  return mapRows(rows.entries(), ([at, row]) => ({ ...row, hasConsumers: found[at] }));
 }
 
-export function topicsByGroup(topics: TrafficByTopic): ReadonlyMap<string, readonly string[]> {
-  const pairs = [...topics].flatMap(([topic, { groups }]) => groups.map(({ group }) => ({ group, topic })));
-  const byGroup = groupBy(pairs, ({ group }) => group);
-  return new Map(Array.from(byGroup, ([group, own]) => [group, own.map(({ topic }) => topic)]));
+export async function topicsByGroup(topics: TrafficByTopic): Promise<ReadonlyMap<string, readonly string[]>> {
+  const byGroup = new Map<string, string[]>();
+  await forEachRow(topics, ([topic, { groups }]) => {
+    for (const { group } of groups) {
+      const names = byGroup.get(group);
+      if (names === undefined) byGroup.set(group, [topic]);
+      else names.push(topic);
+    }
+  });
+  return byGroup;
 }
 
-function sumByGroup(
+async function sumByGroup(
   topics: TrafficByTopic,
-  lagTimes: ReadonlyMap<string, number | undefined>,
-): Map<string, Figures> {
+  summaries: ReadonlyMap<string, GroupSummary>,
+): Promise<Map<string, Figures>> {
   const sums = new Map<string, Figures>();
-  for (const { inRate, groups } of topics.values())
+  await forEachRow(topics.values(), ({ inRate, groups }) => {
     for (const { group, lag, outRate } of groups) {
       const lagGrowth = inRate === undefined || outRate === undefined ? undefined : inRate - outRate;
-      const part = { group, lag, lagMs: lagTimes.get(group), outRate, lagGrowth, topics: 1 };
+      const part = { group, lag, lagMs: summaries.get(group)?.lagMs, outRate, lagGrowth, topics: 1 };
       const sum = sums.get(group);
       sums.set(group, sum === undefined ? part : added(sum, part));
     }
+  });
   return sums;
 }
 

@@ -2,6 +2,7 @@ import type { GroupSummary } from '../../model/groups.ts';
 import { historyStepMs, seriesOf, type History } from '../../model/history.ts';
 import type { Visit } from '../visit.ts';
 import { topicsByGroup } from './groups.ts';
+import { mapRows, sortRows } from './rows.ts';
 
 /** The lag must rise in two consecutive intervals of this length, so that a single burst is not reported. */
 const intervalMs = 20_000;
@@ -33,10 +34,14 @@ export async function readLaggingGroups(
     link.cluster.listGroups(() => undefined).catch(() => []),
     pendingHistory,
   ]);
-  const lagging = summaries.filter((summary) => isFallingBehind(summary, history));
+  const lagging = await mapRows(summaries, (summary) =>
+    isFallingBehind(summary, history) ? summary : undefined,
+  );
   if (lagging.length === 0) return [];
-  const topics = topicsByGroup((await link.traffic(view.groups)).topics);
-  return lagging
-    .map((summary) => ({ ...summary, topicNames: topics.get(summary.group) ?? [] }))
-    .toSorted((a, b) => (b.lagMs ?? 0) - (a.lagMs ?? 0));
+  const topics = await topicsByGroup((await link.traffic(view.groups)).topics);
+  const rows = await mapRows(lagging, (summary) => ({
+    topicNames: topics.get(summary.group) ?? [],
+    ...summary,
+  }));
+  return sortRows(rows, (a, b) => (b.lagMs ?? 0) - (a.lagMs ?? 0));
 }

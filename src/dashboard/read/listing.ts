@@ -1,4 +1,5 @@
 import type { Listing } from '../model.ts';
+import { mapRows, sortRows } from './rows.ts';
 
 const rowsPerPage = 50;
 
@@ -38,17 +39,18 @@ export function listQuery(
 }
 
 /** Filters and sorts the rows. */
-export function sorted<T>(
+export async function sorted<T>(
   rows: readonly T[],
   { find, sort, isDescending }: ListQuery,
   { keys, name }: { readonly keys: SortKeys<T>; readonly name: (row: T) => string },
-): readonly T[] {
+): Promise<readonly T[]> {
   const wanted = find.toLowerCase();
   const keyOf = Object.hasOwn(keys, sort) ? keys[sort] : undefined;
-  const found = rows
-    .filter((row) => name(row).toLowerCase().includes(wanted))
-    .map((row) => ({ row, key: keyOf?.(row), name: name(row) }));
-  found.sort((a, b) => {
+  const matches = await mapRows(rows, (row) => {
+    const text = name(row);
+    return text.toLowerCase().includes(wanted) ? { row, key: keyOf?.(row), name: text } : undefined;
+  });
+  const found = await sortRows(matches, (a, b) => {
     if (a.key === undefined || b.key === undefined)
       return Number(a.key === undefined) - Number(b.key === undefined) || compare(a.name, b.name);
     return (isDescending ? -1 : 1) * compare(a.key, b.key) || compare(a.name, b.name);

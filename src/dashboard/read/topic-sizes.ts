@@ -1,9 +1,9 @@
-import { readTopicSizes } from '../../client/admin/topic-sizes.ts';
-import type { TopicSize } from '../../client/admin/types/inventory.ts';
+import { sizesIn } from '../../client/admin/topic-sizes.ts';
 import type { QueryBroker } from '../../client/admin/facts.ts';
 import { LinkedSignal } from '../../net/aborts.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
+import { forEachRow } from './rows.ts';
 
 /** The minimum interval between two measurements of a broker group. */
 const refreshMs = 1000;
@@ -13,7 +13,7 @@ const staleMs = 15_000;
 const waitMs = 400;
 
 interface Measurement {
-  readonly sizes: ReadonlyMap<string, TopicSize>;
+  readonly sizes: ReadonlyMap<string, number | undefined>;
   readonly atMs: number;
 }
 
@@ -36,7 +36,7 @@ export class RecentSizes {
     await Promise.race([measured, delay(systemClock, waitMs, waiting.signal)]);
     waiting.abort();
     const recent = new Map([...this.#latest].filter(([, { atMs }]) => performance.now() - atMs < staleMs));
-    return (topic, brokerGroup) => recent.get(brokerGroup)?.sizes.get(topic)?.bytes;
+    return (topic, brokerGroup) => recent.get(brokerGroup)?.sizes.get(topic);
   }
 
   async #refresh(group: BrokerGroupInfo): Promise<void> {
@@ -49,8 +49,9 @@ export class RecentSizes {
 
   async #measure(group: BrokerGroupInfo): Promise<void> {
     // After a failure, the sizes are shown as unknown. The page's other requests report the cause.
-    const { topics } = await readTopicSizes([group], this.#ask, { waitMs: 0 }).catch(() => ({ topics: [] }));
-    const sizes = new Map(topics.map((size) => [size.name, size]));
+    const measured = await sizesIn(group, this.#ask, { waitMs: 0 }).catch(() => undefined);
+    const sizes = new Map<string, number | undefined>();
+    await forEachRow(measured?.sizes ?? [], ({ name, bytes }) => sizes.set(name, bytes));
     this.#latest.set(group.name, { sizes, atMs: performance.now() });
   }
 }

@@ -7,6 +7,7 @@ import type { ClusterLink } from './cluster-link.ts';
 import { configIn, newestTopics, placementPicture } from './placements.ts';
 import type { BytesOf } from './topic-sizes.ts';
 import type { SharedTraffic } from './traffic.ts';
+import { mapRows } from './rows.ts';
 
 /**
  * Lists the topics that the visitor may see. A topic's message counts and rates are unknown if no leader that hosts the topic
@@ -17,7 +18,7 @@ export async function readTopics(link: ClusterLink): Promise<TopicList> {
   requireBrokers(groups);
   const [traffic, bytesOf] = await Promise.all([link.traffic(groups), link.sizes(groups)]);
   return {
-    topics: newestTopics(groups).map((config) => pictureOf(config, groups, traffic, bytesOf)),
+    topics: await mapRows(newestTopics(groups), (config) => pictureOf(config, groups, traffic, bytesOf)),
     silent: groups.filter((group) => group.hasUnknownTopics === true).map(({ name }) => name),
   };
 }

@@ -4,6 +4,7 @@ import { countsAsLag } from '../../model/resource-key.ts';
 import type { TopicTotal } from '../../model/topics.ts';
 import type { GroupTraffic, TopicTraffic } from '../model.ts';
 import { missesMax } from './recent-facts.ts';
+import { forEachRow } from './rows.ts';
 
 type Totals = ReadonlyMap<string, TopicTotal>;
 /** The message counts and rates of each topic, keyed by topic name. */
@@ -22,7 +23,7 @@ interface Snapshot {
   readonly totals: Totals;
 }
 
-/** The time window over which send and consumption rates are averaged. */
+/** The time window over which send and consumption rates are averaged. It grows with the pause, so that it spans two polls. */
 const windowMs = 10_000;
 /**
  * The minimum pause between two polls of a leader. The pause grows by one millisecond for each topic in the leader's response, so
@@ -82,10 +83,11 @@ export class Traffic {
   async ofAll(brokerGroups: readonly string[], signal?: AbortSignal): Promise<SharedTraffic> {
     const parts = await Promise.all(brokerGroups.map((name) => unlessAborted(this.of(name), signal)));
     const topics = new Map<string, TopicTraffic>();
-    for (const [name, part] of parts.flatMap((known) => [...(known ?? [])])) {
-      const others = topics.get(name);
-      topics.set(name, others === undefined ? part : added(others, part));
-    }
+    for (const known of parts)
+      await forEachRow(known ?? [], ([name, part]) => {
+        const others = topics.get(name);
+        topics.set(name, others === undefined ? part : added(others, part));
+      });
     return { topics, silent: brokerGroups.filter((_name, at) => parts[at] === undefined) };
   }
 
@@ -97,10 +99,15 @@ export class Traffic {
     state.untilMs = atMs + pauseMs + (list?.length ?? 0);
     if (list === undefined) return state.misses < missesMax ? state.lastResponse : undefined;
     state.misses = 0;
-    const totals = new Map(list.map((total) => [total.name, total]));
-    const recent = state.snapshots.filter((snapshot) => atMs - snapshot.atMs < windowMs);
+    const totals = new Map<string, TopicTotal>();
+    const traffic = new Map<string, TopicTraffic>();
+    const recent = state.snapshots.filter((snapshot) => atMs - snapshot.atMs < windowMs + 2 * list.length);
+    await forEachRow(list, (total) => {
+      totals.set(total.name, total);
+      traffic.set(total.name, trafficOf(total, recent, atMs));
+    });
     state.snapshots = [...recent, { atMs, totals }];
-    state.lastResponse = new Map(list.map((total) => [total.name, trafficOf(total, recent, atMs)]));
+    state.lastResponse = traffic;
     return state.lastResponse;
   }
 }
@@ -113,8 +120,9 @@ function trafficOf(total: TopicTotal, recent: readonly Snapshot[], atMs: number)
     old === undefined || seconds === 0 ? undefined : Math.max(0, messages / seconds);
   const sent = total.sent - (old?.sent ?? 0);
   const consumers = total.groups.filter(({ group }) => countsAsLag(total.name, group));
+  const oldLags = new Map(old?.groups.map(({ group, lag }) => [group, lag]));
   const groups = consumers.map(({ group, lag }): GroupTraffic => {
-    const oldLag = old?.groups.find((known) => known.group === group)?.lag;
+    const oldLag = oldLags.get(group);
     return { group, lag, outRate: oldLag === undefined ? undefined : rate(sent - (lag - oldLag)) };
   });
   return { stored: total.stored, inRate: rate(sent), groups: groups.toSorted((a, b) => b.lag - a.lag) };

@@ -32,13 +32,15 @@ import {
 } from '../operations/consumer-groups.ts';
 import { listDeadLetters, readDeadLetters, redrive, redriveOne } from '../operations/dead-letters.ts';
 import { deleteOffsets } from '../operations/offsets.ts';
-import type { Operation, Placed } from '../operations/operation.ts';
+import type { Placed } from '../operations/operation.ts';
 import { groupKey, writtenName } from '../validate/names.ts';
 import { validated } from '../validate/rejected.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { groupsWith } from '../view/topics.ts';
 import { askParts, sentTo, type Parts } from './parts.ts';
 import { byUser } from '../../model/quotas.ts';
+import type { ListPage } from '../../model/list-page.ts';
+import { listVisible, type Listed } from './listing.ts';
 
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
 export type GroupQueries = Pick<
@@ -81,12 +83,35 @@ export class GroupAdmin {
     }));
   }
 
-  list(partial: boolean, limits: CallLimits): Promise<Outcome<Parts<readonly GroupSummary[]>>> {
-    return this.#listVisible(listGroups, partial, limits);
+  list(
+    partial: boolean,
+    limits: CallLimits,
+    page: ListPage | null = null,
+  ): Promise<Outcome<Listed<GroupSummary>>> {
+    return listVisible<GroupSummary>(
+      {
+        view: this.#backend.view,
+        fetch: (request) => askParts(this.#backend, { operation: listGroups, request, partial }, limits),
+        nameOf: ({ group }) => group,
+        maySee: (group) => maySeeGroup(this.#rights, group),
+      },
+      page,
+    );
   }
 
-  listDeadLetters(partial: boolean, limits: CallLimits): Promise<Outcome<Parts<readonly DeadLetterQueue[]>>> {
-    return this.#listVisible(listDeadLetters, partial, limits);
+  async listDeadLetters(
+    partial: boolean,
+    limits: CallLimits,
+  ): Promise<Outcome<Parts<readonly DeadLetterQueue[]>>> {
+    const parts = await askParts(
+      this.#backend,
+      { operation: listDeadLetters, request: null, partial },
+      limits,
+    );
+    return mapDone(parts, ({ value, missing }) => ({
+      value: value.filter(({ group }) => maySeeGroup(this.#rights, group)),
+      missing,
+    }));
   }
 
   /** Reads pending dead letters. They contain message bodies, so the caller needs the right `sub` on the dead-letter topic. */
@@ -179,18 +204,6 @@ export class GroupAdmin {
       this.#authorize(groupOfDeadLetters(topic) ?? topic) ??
       (to === '' ? undefined : authorize(this.#rights, 'pub', 'topic', to))
     );
-  }
-
-  async #listVisible<T extends { readonly group: string }>(
-    operation: Operation<null, readonly T[]>,
-    partial: boolean,
-    limits: CallLimits,
-  ): Promise<Outcome<Parts<readonly T[]>>> {
-    const parts = await askParts(this.#backend, { operation, request: null, partial }, limits);
-    return mapDone(parts, ({ value, missing }) => ({
-      value: value.filter(({ group }) => maySeeGroup(this.#rights, group)),
-      missing,
-    }));
   }
 
   #authorize(group: string): Refusal | undefined {

@@ -12,6 +12,7 @@ import { noReplica, type StoredSizes } from './local-replica.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import type { ClientListing } from '../clients/client-registry.ts';
+import { pageAfter, type ListPage } from '../../model/list-page.ts';
 
 /** An empty field matches every client. */
 type Filter = Readonly<Record<'topic' | 'group', string>>;
@@ -64,16 +65,24 @@ export class Inventory {
    * Returns the sizes of the topics on which the caller has a right.
    * @param topic the only topic to return, or '' for all topics
    */
-  async topicSizes(topic: string): Promise<Outcome<StoredSizes>> {
+  async topicSizes(
+    topic: string,
+    page: ListPage | null = null,
+  ): Promise<Outcome<StoredSizes & { readonly nextPage: ListPage | null }>> {
     const { topicSizes } = this.#state.local;
     if (topicSizes === undefined) return noReplica;
     const maySee = (name: string): boolean => maySeeTopic(this.#rights, name);
     const refusal =
       topic === '' || maySee(topic) ? undefined : authorize(this.#rights, 'sub', 'topic', topic);
     if (refusal !== undefined) return refusal;
-    const { topics, isCounting } = await topicSizes();
-    const wanted = topics.filter(({ name }) => (topic === '' ? maySee(name) : name === topic));
-    return done({ topics: wanted.map((size) => visibleSize(size, this.#rights)), isCounting });
+    const { topics, isCounting } = await topicSizes(page, (name) =>
+      topic === '' ? maySee(name) : name === topic,
+    );
+    const nextPage = pageAfter(
+      topics.map(({ name }) => name),
+      page,
+    );
+    return done({ topics: topics.map((size) => visibleSize(size, this.#rights)), isCounting, nextPage });
   }
 
   /** Returns the broker's configuration, in which secrets are already hidden. Requires an administrator. */

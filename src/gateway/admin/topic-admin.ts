@@ -26,6 +26,8 @@ import { describeRestore } from '../operations/restores.ts';
 import type { TopicRestoreRequest } from './restore/plan.ts';
 import { TopicRestore, type RestoreStatus } from './restore/topic-restore.ts';
 import { coversPlacement, defaultType, matchExisting, readyForDefaultType } from './topic-creation.ts';
+import { namesInPage, pageAfter, type ListPage } from '../../model/list-page.ts';
+import { listVisible, type Listed } from './listing.ts';
 
 /** The latest time that a `Date` can hold. */
 const timeMaxMs = 8.64e15;
@@ -231,33 +233,57 @@ export class TopicAdmin {
     return done(ranges);
   }
 
-  async list(partial: boolean, limits: CallLimits): Promise<Outcome<Parts<readonly TopicConfig[]>>> {
-    const parts = await askParts(this.#backend, { operation: listTopics, request: null, partial }, limits);
-    return mapDone(parts, ({ value, missing }) => ({
-      value: value.filter(({ name }) => this.#maySee(name)),
-      missing,
-    }));
-  }
-
-  async totals(brokerGroup: string, limits: CallLimits): Promise<Outcome<readonly TopicTotal[]>> {
-    return mapDone(await this.#backend.call(topicTotals, brokerGroup, limits), (topics) =>
-      topics
-        .filter(({ name }) => this.#maySee(name))
-        .map((total) => ({
-          ...total,
-          groups: total.groups.filter(({ group }) => maySeeGroup(this.#rights, group)),
-        })),
+  list(
+    partial: boolean,
+    limits: CallLimits,
+    page: ListPage | null = null,
+  ): Promise<Outcome<Listed<TopicConfig>>> {
+    return this.#listVisible(page, (request) =>
+      askParts(this.#backend, { operation: listTopics, request, partial }, limits),
     );
   }
 
-  /** Returns the cluster view with only the topics that the caller may see. */
-  visibleView(): ClusterView {
+  totals(
+    brokerGroup: string,
+    limits: CallLimits,
+    wanted: ListPage | null = null,
+  ): Promise<Outcome<Listed<TopicTotal>>> {
+    return this.#listVisible(wanted, async (page) =>
+      mapDone(await this.#backend.call(topicTotals, { brokerGroup, page }, limits), (topics) => ({
+        value: topics.map((total) => ({
+          ...total,
+          groups: total.groups.filter(({ group }) => maySeeGroup(this.#rights, group)),
+        })),
+        missing: [],
+      })),
+    );
+  }
+
+  /** Returns the cluster view with only those topics of the page that the caller may see. */
+  visibleView(page: ListPage | null): { readonly view: ClusterView; readonly nextPage: ListPage | null } {
     const { view } = this.#backend;
+    const visible = view.groups.flatMap(({ topics }) =>
+      namesInPage(topics.keys(), page, (name) => this.#maySee(name)),
+    );
+    const names = namesInPage(new Set(visible), page);
     const groups = view.groups.map((group) => ({
       ...group,
-      topics: new Map([...group.topics].filter(([name]) => this.#maySee(name))),
+      topics: new Map(
+        names.flatMap((name) => group.topics.get(name) ?? []).map((topic) => [topic.name, topic]),
+      ),
     }));
-    return { ...view, groups };
+    return { view: { ...view, groups }, nextPage: pageAfter(names, page) };
+  }
+
+  #listVisible<Row extends { readonly name: string }>(
+    page: ListPage | null,
+    fetch: (page: ListPage | null) => Promise<Outcome<Parts<readonly Row[]>>>,
+  ): Promise<Outcome<Listed<Row>>> {
+    const { view } = this.#backend;
+    return listVisible(
+      { view, fetch, nameOf: ({ name }) => name, maySee: (name) => this.#maySee(name) },
+      page,
+    );
   }
 
   #authorize(topic: string): Refusal | undefined {

@@ -6,6 +6,7 @@ import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import type { QueuePosition } from '../../proto/read-wire.ts';
 import type { Codec } from './operation.ts';
 import { byUser, type ByUser } from '../../model/quotas.ts';
+import type { ListPage } from '../../model/list-page.ts';
 
 export const nothing: Codec<null> = constant(null);
 
@@ -77,6 +78,8 @@ export const idHash = validated(bytes, ({ length }) => {
 
 export const queuePositions = listOf<QueuePosition>(struct({ queueId: varint, queueOffset: varint }));
 
+/** Only a leader with `dataFormats.listPages` accepts a page. */
+export const listPage: Codec<ListPage | null> = optionalTail(struct<ListPage>({ after: text }), null);
 export const filterCodec = struct<FilterExpression>({
   kind: enumOf(['tag', 'sql', 'mqtt', 'jms', 'destination']),
   expression: text,

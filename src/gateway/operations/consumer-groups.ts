@@ -7,12 +7,12 @@ import {
   type GroupChange,
 } from '../../store/settings/group-settings.ts';
 import {
+  listPage,
   asLogged,
   enumOf,
   flag,
   listOf,
   maybeNumber,
-  nothing,
   optionalTail,
   queuePositions,
   struct,
@@ -41,6 +41,7 @@ import {
   withLimits,
 } from '../../model/groups.ts';
 import type { ByUser } from '../../model/quotas.ts';
+import type { ListPage } from '../../model/list-page.ts';
 
 const settingsCodec = asLogged(writeSettings, readSettings);
 
@@ -159,7 +160,7 @@ const groupParts = listOf<Omit<GroupPart, 'shared' | 'lagMs'>>({
   },
 });
 
-export const listGroups: Operation<null, readonly GroupPart[]> = {
+export const listGroups: Operation<ListPage | null, readonly GroupPart[]> = {
   name: 'listGroups',
   code: 23,
   route: {
@@ -175,7 +176,7 @@ export const listGroups: Operation<null, readonly GroupPart[]> = {
     },
   },
   changes: false,
-  request: nothing,
+  request: listPage,
   /**
    * The result consists of three lists: the consumer groups, the lag of each in ms, and the multi-group topics of each. The
    * gateway needs the third list to count each multi-group topic only once when it merges results. Brokers that support only data
@@ -191,7 +192,7 @@ export const listGroups: Operation<null, readonly GroupPart[]> = {
     read(reader, brokerGroup) {
       const parts = groupParts.read(reader, brokerGroup).map((part): GroupPart => {
         const time = reader.remaining === 0 ? 0 : reader.varint();
-        return time === 0 ? part : { ...part, lagMs: time - 1 };
+        return time === 0 ? part : { lagMs: time - 1, ...part };
       });
       const shared = new Map<number, readonly string[]>();
       while (reader.remaining > 0) shared.set(reader.varint(), texts.read(reader, brokerGroup));
@@ -201,7 +202,7 @@ export const listGroups: Operation<null, readonly GroupPart[]> = {
       });
     },
   },
-  run: ({ consumerGroups }, _nothing, reply) => consumerGroups.list(reply),
+  run: ({ consumerGroups }, page, reply) => consumerGroups.list(reply, page),
 };
 
 export const resetGroup: Operation<GroupReset, readonly ResetQueue[]> = {

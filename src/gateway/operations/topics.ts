@@ -15,7 +15,7 @@ import {
 } from '../../store/codecs/topics.ts';
 import { readPlacement, versionOf, writePlacement, type Placement } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { asLogged, listOf, nothing, struct, text, u32, u64, varint, withUser } from './codecs.ts';
+import { listPage, asLogged, listOf, nothing, struct, text, u32, u64, varint, withUser } from './codecs.ts';
 import type { Codec, Operation } from './operation.ts';
 import {
   changedTopic,
@@ -28,6 +28,7 @@ import {
 import type { ByUser } from '../../model/quotas.ts';
 import { aliasesOf, withAliases } from '../../model/queue-aliases.ts';
 import { readAliases, writeAliases } from '../../store/codecs/queue-ends.ts';
+import type { ListPage } from '../../model/list-page.ts';
 
 const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastTopic };
 const topicChange = asLogged(writeTopicChange, readTopicChange);
@@ -129,7 +130,7 @@ function joinedStatus(parts: readonly TopicStatus[], name: string): TopicStatus 
 
 const topicList = listOf<TopicConfig>({ write: writeTopic, read: readTopic });
 
-export const listTopics: Operation<null, readonly TopicConfig[]> = {
+export const listTopics: Operation<ListPage | null, readonly TopicConfig[]> = {
   name: 'listTopics',
   code: 9,
   route: {
@@ -140,7 +141,7 @@ export const listTopics: Operation<null, readonly TopicConfig[]> = {
     },
   },
   changes: false,
-  request: nothing,
+  request: listPage,
   /**
    * The result lists the topics, then their index settings, then their placements. Older brokers neither send nor expect the last
    * two lists.
@@ -164,18 +165,21 @@ export const listTopics: Operation<null, readonly TopicConfig[]> = {
       });
     },
   },
-  run: ({ topics }, _nothing, reply) => topics.list(reply),
+  run: ({ topics }, page, reply) => topics.list(reply, page),
 };
 
 const groupLags = listOf<TopicTotal['groups'][number]>(struct({ group: text, lag: varint }));
 
-export const topicTotals: Operation<string, readonly TopicTotal[]> = {
+export const topicTotals: Operation<
+  { readonly brokerGroup: string; readonly page: ListPage | null },
+  readonly TopicTotal[]
+> = {
   name: 'topicTotals',
   code: 33,
   since: dataFormats.packs,
-  route: { to: 'broker group', brokerGroup: (group) => group },
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: false,
-  request: text,
+  request: struct({ brokerGroup: text, page: listPage }),
   result: listOf(struct({ name: text, sent: varint, stored: varint, groups: groupLags })),
-  run: ({ topics }, _group, reply) => topics.totals(reply),
+  run: ({ topics }, { page }, reply) => topics.totals(reply, page),
 };

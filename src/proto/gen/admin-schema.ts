@@ -333,19 +333,26 @@ export const adminMessages = {
     { name: 'minOffset', number: 2, type: 'uint64', label: 'single' },
     { name: 'maxOffset', number: 3, type: 'uint64', label: 'single' },
   ],
+  ListPage: [
+    { name: 'after', number: 1, type: 'string', label: 'single' },
+  ],
   ListTopicsRequest: [
     { name: 'partial', number: 1, type: 'bool', label: 'single' },
+    { name: 'page', number: 2, type: 'ListPage', label: 'single' },
   ],
   ListTopicsResponse: [
     { name: 'topics', number: 1, type: 'TopicSettings', label: 'repeated' },
     { name: 'missing', number: 2, type: 'string', label: 'repeated' },
+    { name: 'nextPage', number: 3, type: 'ListPage', label: 'single' },
   ],
   TopicSizesRequest: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'page', number: 2, type: 'ListPage', label: 'single' },
   ],
   TopicSizesResponse: [
     { name: 'topics', number: 1, type: 'TopicSize', label: 'repeated' },
     { name: 'isCounting', number: 2, type: 'bool', label: 'single' },
+    { name: 'nextPage', number: 3, type: 'ListPage', label: 'single' },
   ],
   TopicSize: [
     { name: 'name', number: 1, type: 'string', label: 'single' },
@@ -356,9 +363,11 @@ export const adminMessages = {
   ],
   TopicTotalsRequest: [
     { name: 'brokerGroup', number: 1, type: 'string', label: 'single' },
+    { name: 'page', number: 2, type: 'ListPage', label: 'single' },
   ],
   TopicTotalsResponse: [
     { name: 'topics', number: 1, type: 'TopicTotal', label: 'repeated' },
+    { name: 'nextPage', number: 2, type: 'ListPage', label: 'single' },
   ],
   TopicTotal: [
     { name: 'name', number: 1, type: 'string', label: 'single' },
@@ -419,10 +428,12 @@ export const adminMessages = {
   ],
   ListGroupsRequest: [
     { name: 'partial', number: 1, type: 'bool', label: 'single' },
+    { name: 'page', number: 2, type: 'ListPage', label: 'single' },
   ],
   ListGroupsResponse: [
     { name: 'groups', number: 1, type: 'GroupSummary', label: 'repeated' },
     { name: 'missing', number: 2, type: 'string', label: 'repeated' },
+    { name: 'nextPage', number: 3, type: 'ListPage', label: 'single' },
   ],
   GroupSummary: [
     { name: 'group', number: 1, type: 'string', label: 'single' },
@@ -546,10 +557,13 @@ export const adminMessages = {
     { name: 'leased', number: 5, type: 'uint32', label: 'single' },
     { name: 'lag', number: 6, type: 'uint64', label: 'optional' },
   ],
-  ClusterStatusRequest: [],
+  ClusterStatusRequest: [
+    { name: 'page', number: 1, type: 'ListPage', label: 'single' },
+  ],
   ClusterStatusResponse: [
     { name: 'clusterName', number: 1, type: 'string', label: 'single' },
     { name: 'groups', number: 2, type: 'BrokerGroup', label: 'repeated' },
+    { name: 'nextPage', number: 3, type: 'ListPage', label: 'single' },
   ],
   BrokerGroup: [
     { name: 'name', number: 1, type: 'string', label: 'single' },

@@ -29,13 +29,12 @@ export function readAuditRecord(reader: Reader): AuditRecord {
   const { subject = '', ...details } = Object.fromEntries(
     Array.from({ length: reader.count(2) }, () => [reader.string(), reader.string()] as const),
   );
-  return {
-    ...head,
+  return Object.assign(head, {
     subject,
     details,
     outcome: pick(auditOutcomes, reader.u8()),
     code: reader.string(),
     reason: reader.string(),
     suppressed: reader.varint(),
-  };
+  });
 }

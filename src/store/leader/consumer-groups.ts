@@ -1,9 +1,9 @@
 import { clientIdOf } from '../../model/client-key.ts';
-import { countsAsLag, retryKey } from '../../model/resource-key.ts';
+import { retryKey } from '../../model/resource-key.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
-import { lagMs } from '../queues/backlog.ts';
+import type { ListPage } from '../../model/list-page.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { changeNeedsLifecycleFormat, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf, recordOf } from '../settings/groups.ts';
@@ -14,21 +14,17 @@ import { offsetsKey } from './deletions.ts';
 import { groupLag, groupQueues, subscriptionsOf } from './group-queues.ts';
 import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
 import type { Stalls } from './leases/stalls.ts';
-import { migrationGroup } from './decommission/dead-letter-migrator.ts';
+import { listGroups, type ListingParts } from './group-listing.ts';
 import { noFormat, noVersions, notLeader } from './refusals.ts';
 import { type GroupSettings, type GroupStatus, type GroupPart, settingsProblem, withLimits } from '../../model/groups.ts';
 import type { ByUser } from '../../model/quotas.ts';
 import { QuotaAdmission } from './quota-admission.ts';
 
 const groupPattern = /^[%|a-zA-Z0-9_-]{1,255}$/;
-/** How many consumer groups `list` processes before it yields to the event loop, so that a long list does not block other requests. */
-const groupsPerTurn = 64;
 
-interface Parts {
+interface Parts extends ListingParts {
   readonly receives: ReceiveProcessor;
   readonly stalls: Stalls;
-  /** Yields to the event loop and then calls its argument. */
-  readonly soon: (run: () => void) => void;
 }
 
 /** Handles changes to consumer groups and queries about them. */
@@ -38,13 +34,13 @@ export class ConsumerGroupProcessor {
   readonly #context: LeaderContext;
   readonly #receives: ReceiveProcessor;
   readonly #stalls: Stalls;
-  readonly #soon: (run: () => void) => void;
+  readonly #listing: ListingParts;
 
-  constructor(context: LeaderContext, { receives, stalls, soon }: Parts) {
+  constructor(context: LeaderContext, { receives, stalls, ...listing }: Parts) {
     this.#context = context;
     this.#receives = receives;
     this.#stalls = stalls;
-    this.#soon = soon;
+    this.#listing = listing;
   }
 
   describe(group: string, reply: Reply<GroupStatus>): void {
@@ -203,54 +199,11 @@ export class ConsumerGroupProcessor {
     return refused('CHANGE_REFUSED', text);
   }
 
-  /** Lists the consumer groups that have progress on a topic, their own settings or classic clients. */
-  list(reply: Reply<readonly GroupPart[]>): void {
-    const addTimes = (outcome: Outcome<readonly GroupPart[]>): void => {
-      if (outcome.kind === 'done') void this.#addLagTimes(outcome.value, reply);
+  list(reply: Reply<readonly GroupPart[]>, page: ListPage | null = null): void {
+    const onConfirmed = (outcome: Outcome<null>): void => {
+      if (outcome.kind === 'done') void listGroups(this.#context, this.#listing, page).then(reply);
       else reply(outcome);
     };
-    this.#context.settingsSync.read<readonly GroupPart[]>(addTimes, () => {
-      const { topics, groups } = this.#context.state;
-      const names = new Set([
-        ...topics.consumers(),
-        ...groups.configured.keys(),
-        ...this.#context.classicClients.groups('consumer'),
-      ]);
-      names.delete(migrationGroup);
-      return done([...names].toSorted().map((group) => this.#summary(group)));
-    });
-  }
-
-  async #addLagTimes(parts: readonly GroupPart[], reply: Reply<readonly GroupPart[]>): Promise<void> {
-    const { state, time } = this.#context;
-    const timed: GroupPart[] = [];
-    for (const part of parts) {
-      const consumed = { group: part.group, topics: state.topics.topicsOf(part.group) };
-      timed.push({ ...part, lagMs: await lagMs(this.#context, consumed, time.storeMs()) });
-      if (timed.length % groupsPerTurn === 0) await new Promise<void>(this.#soon);
-    }
-    reply(done(timed));
-  }
-
-  #summary(group: string): GroupPart {
-    const { topics, groups } = this.#context.state;
-    const consumed = topics.topicsOf(group).filter(({ config }) => countsAsLag(config.name, group));
-    let lag = 0;
-    let leased = 0;
-    for (const topic of consumed)
-      for (const queue of groupQueues(this.#context, topic, group)) {
-        lag += queue.lag;
-        leased += queue.leased;
-      }
-    const shared = consumed.filter(({ config }) => config.placement !== undefined);
-    return {
-      group,
-      configured: groups.configured.has(group),
-      ...(groups.isPaused(group) && { paused: true }),
-      topics: consumed.length,
-      lag,
-      leased,
-      ...(shared.length === 0 ? {} : { shared: shared.map(({ config }) => config.name) }),
-    };
+    this.#context.settingsSync.read(onConfirmed, () => done(null));
   }
 }

@@ -1,5 +1,5 @@
 import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
-import { unacknowledged } from '../queues/backlog.ts';
+import { backlogOf, unacknowledged } from '../queues/backlog.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import { minOffset } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
@@ -24,8 +24,7 @@ export function groupQueues(context: LeaderContext, topic: TopicState, group: st
 
 /** Counts the messages of a topic that the consumer group has not acknowledged. */
 export function groupLag({ queues }: LeaderContext, topic: TopicState, group: string): number {
-  if (!topic.groups.has(group)) return 0;
-  return topic.queueIds.reduce((sum, queueId) => sum + unacknowledged(queues, topic, { group, queueId }), 0);
+  return topic.groups.has(group) ? backlogOf(queues, topic, group) : 0;
 }
 
 /**

@@ -61,6 +61,7 @@ import type { Processor } from './processor.ts';
 import { createContext } from './create-context.ts';
 import { RestoreProcessor } from './restore/restores.ts';
 import { FilterProblems } from './filter-problems.ts';
+import { LagTimes } from './backlogs/lag-times.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
 export interface LeaderRequest<Req, Res> extends Routed<Req> {
@@ -111,6 +112,7 @@ export class Leader implements BrokerGroupLeader {
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
   readonly consumerGroups: ConsumerGroupProcessor;
+  readonly lagTimes: LagTimes;
   readonly offsetDeletions: OffsetDeletions;
   readonly idleExpiry: IdleExpiry;
   readonly pendingDeadLetters: PendingDeadLetters;
@@ -175,11 +177,9 @@ export class Leader implements BrokerGroupLeader {
     this.giveBacks = new GiveBackProcessor(this.#context, this.deadLetters, stalls);
     const exhausted = new ExhaustedLeases(this.#context, this.deadLetters);
     this.#context.onExhausted = (...message) => exhausted.found(...message);
-    this.consumerGroups = new ConsumerGroupProcessor(this.#context, {
-      receives: this.receives,
-      stalls,
-      soon: options.soon,
-    });
+    this.lagTimes = new LagTimes(this.#context, options.soon);
+    const listing = { lagTimes: this.lagTimes, soon: options.soon };
+    this.consumerGroups = new ConsumerGroupProcessor(this.#context, { ...processors, ...listing, stalls });
     this.offsetDeletions = new OffsetDeletions(this.#context, this);
     this.idleExpiry = new IdleExpiry(this.#context, this);
     this.pendingDeadLetters = new PendingDeadLetters(this.#context);
@@ -234,6 +234,7 @@ export class Leader implements BrokerGroupLeader {
       new Tombstones(this.#context),
       this.#doubtfulLeases,
       this.history,
+      this.lagTimes,
       this.#context.reads,
       this.settingsSync,
       this.time,

@@ -13,7 +13,7 @@ import {
   isExpiredTopic,
   resourceKey,
 } from '../../model/resource-key.ts';
-import { unacknowledged } from '../queues/backlog.ts';
+import { backlogOf } from '../queues/backlog.ts';
 import { minOffset } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { commandWork } from './command-work.ts';
@@ -37,6 +37,7 @@ import { QuotaAdmission } from './quota-admission.ts';
 import { groupOwning, type ByUser } from '../../model/quotas.ts';
 import { withAliases } from '../../model/queue-aliases.ts';
 import { valuesOf, valuesProblem } from '../../model/setting-table.ts';
+import { namesInPage, type ListPage } from '../../model/list-page.ts';
 
 const topicPattern = /^[%|a-zA-Z0-9_-]+$/;
 const defaultSettings = valuesOf(topicSettings, (setting) => setting.default);
@@ -182,11 +183,9 @@ export class TopicProcessor {
     return count;
   }
 
-  totals(reply: Reply<readonly TopicTotal[]>): void {
+  totals(reply: Reply<readonly TopicTotal[]>, page: ListPage | null = null): void {
     this.#context.reads.read(reply, () => {
-      const { topics, relocations } = this.#context.state;
-      const live = [...relocations.visible(topics.live).keys()].map((name) => topics.get(name));
-      return done(live.filter((topic) => topic !== undefined).map((topic) => this.#total(topic)));
+      return done(this.#listed(page).map((topic) => this.#total(topic)));
     });
   }
 
@@ -205,14 +204,20 @@ export class TopicProcessor {
       stored: sent - sum((queueId) => minOffset(topic, queues, queueId)),
       groups: [...topic.groups.keys()].map((group) => ({
         group,
-        lag: sum((queueId) => unacknowledged(queues, topic, { group, queueId })),
+        lag: backlogOf(queues, topic, group),
       })),
     };
   }
 
-  list(reply: Reply<readonly TopicConfig[]>): void {
+  list(reply: Reply<readonly TopicConfig[]>, page: ListPage | null = null): void {
+    this.#context.reads.read(reply, () => done(this.#listed(page).map(({ routed }) => routed)));
+  }
+
+  #listed(page: ListPage | null): readonly TopicState[] {
     const { topics, relocations } = this.#context.state;
-    this.#context.reads.read(reply, () => done([...relocations.visible(topics.live).values()]));
+    return namesInPage(relocations.visible(topics.live).keys(), page).flatMap(
+      (name) => topics.get(name) ?? [],
+    );
   }
 }
 

@@ -3,10 +3,10 @@ import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
-import { isOptionalQueue } from '../topics/implicit-queue.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { firstUnconsumed } from './unconsumed.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
+import type { TopicConfig } from '../../model/topics.ts';
 
 /** Counts the retained messages of a queue that the consumer group has not acknowledged. */
 export function unacknowledged(
@@ -29,76 +29,24 @@ function leasedFrom(progress: QueueProgress | undefined, from: number): number {
   return progress.leases.size - progress.leases.count(0, from);
 }
 
-/** A consumer group's backlog on a topic. */
-export interface ConsumerBacklog {
-  readonly topic: string;
-  readonly group: string;
-  /** The number of unacknowledged messages. */
-  readonly messages: number;
-  /** How many of the unacknowledged messages have been delivered. */
-  readonly inFlight: number;
-  /**
-   * When the oldest unacknowledged message was stored, in ms since 1970. Undefined if there is no backlog, or if the oldest
-   * message cannot be read.
-   */
-  readonly oldestMs: number | undefined;
-  /** Set for an optional JMS queue, whose messages are not late because no consumer is expected. */
-  readonly isOptional?: true;
+/** Counts the retained messages of a topic that the consumer group has not acknowledged. */
+export function backlogOf(queues: QueueIndex, topic: TopicState, group: string): number {
+  let sum = 0;
+  for (const queueId of topic.queueIds) sum += unacknowledged(queues, topic, { group, queueId });
+  return sum;
+}
+
+/** Sums the offsets of a consumer group's first unacknowledged messages. The sum changes when one is acknowledged or deleted. */
+export function committedSum(queues: QueueIndex, topic: TopicState, group: string): number {
+  let sum = 0;
+  for (const queueId of topic.queueIds)
+    sum += Math.max(topic.progress(group, queueId)?.committed ?? 0, minOffset(topic, queues, queueId));
+  return sum;
 }
 
 interface Sources {
-  readonly queues: QueueIndex;
+  readonly queues: Pick<QueueIndex, 'read' | 'minOffset'>;
   readonly log: RecordReader;
-}
-
-/** Yields the backlog of every consumer group on every topic. Dead-letter topics are skipped, because they need not be consumed. */
-export async function* consumerBacklogs(
-  store: Sources & { readonly state: Pick<ReplicatedState, 'topics'> },
-): AsyncGenerator<ConsumerBacklog> {
-  for (const topic of store.state.topics.all()) {
-    const { name } = topic.config;
-    if (topic.deleted || groupOfDeadLetters(name) !== undefined) continue;
-    // Abandoned consumer groups often have equal offsets, so they share one read.
-    const oldestAt = new Map<string, number | undefined>();
-    for (const [group, byQueue] of topic.groups) {
-      let [messages, inFlight] = [0, 0];
-      for (const queueId of topic.queueIds) {
-        messages += unacknowledged(store.queues, topic, { group, queueId });
-        inFlight += byQueue[queueId - topic.firstQueue]?.leased ?? 0;
-      }
-      const offsets = byQueue.map((progress) => progress?.committed).join();
-      if (messages > 0 && !oldestAt.has(offsets))
-        oldestAt.set(offsets, await oldestOf(store, [topic], group));
-      yield {
-        topic: name,
-        group,
-        messages,
-        inFlight,
-        oldestMs: oldestAt.get(offsets),
-        ...(isOptionalQueue(topic, group) && { isOptional: true }),
-      };
-    }
-  }
-}
-
-/**
- * Returns the age of a consumer group's oldest unacknowledged message, ignoring dead letters and optional JMS queues. Returns 0 if
- * there is no backlog, and undefined if the message cannot be read.
- */
-export async function lagMs(
-  store: Sources,
-  { group, topics }: { readonly group: string; readonly topics: readonly TopicState[] },
-  nowMs: number,
-): Promise<number | undefined> {
-  const behind = topics.filter(
-    (topic) =>
-      groupOfDeadLetters(topic.config.name) === undefined &&
-      !isOptionalQueue(topic, group) &&
-      topic.queueIds.some((queueId) => unacknowledged(store.queues, topic, { group, queueId }) > 0),
-  );
-  if (behind.length === 0) return 0;
-  const oldestMs = await oldestOf(store, behind, group);
-  return oldestMs === undefined ? undefined : Math.max(0, nowMs - oldestMs);
 }
 
 /**
@@ -107,17 +55,16 @@ export async function lagMs(
  */
 export async function oldestOf(
   store: Sources,
-  topics: readonly TopicState[],
+  topic: TopicState,
   group: string,
 ): Promise<number | undefined> {
   let first: QueueUnits | undefined;
   try {
-    for (const topic of topics)
-      for (const queueId of topic.queueIds) {
-        const units = await firstUnconsumed(store, topic, { group, queueId });
-        if (units === undefined || units.count === 0) continue;
-        if (first === undefined || units.recordOffset(0) < first.recordOffset(0)) first = units;
-      }
+    for (const queueId of topic.queueIds) {
+      const units = await firstUnconsumed(store, topic, { group, queueId });
+      if (units === undefined || units.count === 0) continue;
+      if (first === undefined || units.recordOffset(0) < first.recordOffset(0)) first = units;
+    }
     const record = first && (await firstRecord(store.log, first));
     return record && messageView.storeTimestampMs(record, 0);
   } catch {
@@ -138,16 +85,19 @@ export function deadLetterQueues(parts: {
   readonly queues: QueueIndex;
 }): DeadLetterQueue[] {
   const found: DeadLetterQueue[] = [];
-  for (const topic of parts.state.topics.all()) {
-    const group = topic.deleted ? undefined : groupOfDeadLetters(topic.config.name);
-    if (group === undefined) continue;
+  for (const topic of parts.state.topics.where(isDeadLetterTopic)) {
+    const group = groupOfDeadLetters(topic.config.name) ?? '';
     for (const queueId of topic.queueIds) {
       const kept = minOffset(topic, parts.queues, queueId);
       const from = Math.max(kept, topic.progress(group, queueId)?.committed ?? 0);
       const left = unacknowledged(parts.queues, topic, { group, queueId });
-      const place = { brokerGroup: parts.groupName, group, topic: topic.config.name, queueId };
-      found.push({ ...place, from, end: topic.maxOffset(queueId), left });
+      const end = topic.maxOffset(queueId);
+      found.push({ brokerGroup: parts.groupName, group, topic: topic.config.name, queueId, from, end, left });
     }
   }
   return found;
+}
+
+export function isDeadLetterTopic({ name }: TopicConfig): boolean {
+  return groupOfDeadLetters(name) !== undefined;
 }

@@ -77,7 +77,7 @@ async function isVerified(
 
 /** Returns the ConsumeQueue entry of the consumer group's first unacknowledged message, or undefined if it has no backlog. */
 export function firstUnconsumed(
-  store: { readonly queues: QueueIndex },
+  store: { readonly queues: Pick<QueueIndex, 'read' | 'minOffset'> },
   topic: TopicState,
   { group, queueId }: { readonly group: string; readonly queueId: number },
 ): Promise<QueueUnits | undefined> {
@@ -85,7 +85,7 @@ export function firstUnconsumed(
 }
 
 async function firstFrom(
-  { queues }: { readonly queues: QueueIndex },
+  { queues }: { readonly queues: Pick<QueueIndex, 'read' | 'minOffset'> },
   topic: TopicState,
   { queueId, offset }: { readonly queueId: number; readonly offset: number },
 ): Promise<QueueUnits | undefined> {

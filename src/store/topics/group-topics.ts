@@ -14,6 +14,10 @@ export class GroupTopics {
     return this.#groups.keys();
   }
 
+  has(group: string): boolean {
+    return this.#groups.has(group);
+  }
+
   topicsOf(group: string): readonly TopicState[] {
     return [...this.#mapOf(group).keys()];
   }

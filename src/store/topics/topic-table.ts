@@ -152,6 +152,10 @@ export class TopicTable {
     return this.#groups.groups();
   }
 
+  isConsumer(group: string): boolean {
+    return this.#groups.has(group);
+  }
+
   topicsOf(group: string): readonly TopicState[] {
     return this.#guarded(this.#groups.topicsOf(group));
   }

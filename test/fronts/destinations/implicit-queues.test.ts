@@ -2,7 +2,8 @@ import test, { type ExecutionContext } from 'ava';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
-import { consumerBacklogs, lagMs } from '../../../src/store/queues/backlog.ts';
+import type { GroupPart } from '../../../src/model/groups.ts';
+import { scrapedLag } from '../../store/scraped-lag.ts';
 import { holdersOf } from '../../../src/store/retention/holders.ts';
 import { plain } from '../../store/support.ts';
 import { within } from '../../support/wait.ts';
@@ -23,8 +24,13 @@ async function setUp(t: ExecutionContext) {
     front,
     world,
     app: await front.connect(),
-    isLate: async () =>
-      (await lagMs(store, { group, topics: store.state.topics.topicsOf(group) }, world.nowMs + 1000)) !== 0,
+    isLate: async () => {
+      world.nowMs += 1000;
+      const listed = await world.value<readonly GroupPart[]>((reply) =>
+        world.session.consumerGroups.list(reply),
+      );
+      return listed.some((one) => one.group === group && one.lagMs !== 0);
+    },
     isHeld: () =>
       store.state.topics
         .topicsOf(group)
@@ -42,7 +48,7 @@ test('an address that only subscribers read refuses no send and has no lag time,
   world.elect();
   for (const text of numbered(5)) await app.send('orders', text);
   t.deepEqual([await isLate(), isHeld()], [false, false]);
-  t.like((await consumerBacklogs(world.store).next()).value, { group, messages: 6, isOptional: true });
+  t.like((await scrapedLag(world))[0], { group, messages: 6, seconds: 0 });
   t.deepEqual(await (await app.open('/queue/orders')).drain(), ['seen', ...numbered(5)]);
   t.deepEqual([await isLate(), isHeld()], [true, true]);
 });

@@ -219,7 +219,7 @@ export class FakeLeader implements BrokerGroupLeader {
       );
   }
 
-  topicTotals(_group: string, reply: api.Reply<readonly TopicTotal[]>): void {
+  topicTotals(_request: unknown, reply: api.Reply<readonly TopicTotal[]>): void {
     const groups = [{ group: 'c', lag: 2 }];
     this.#respond(
       reply,

@@ -2,9 +2,11 @@ import { deadLetterQueues } from '../../../store/queues/backlog.ts';
 import { deadLetterRetentionOf } from '../../../store/retention/holders.ts';
 import { QueueProbe } from '../../../store/retention/queue-probe.ts';
 import type { Store } from '../../../store/store.ts';
+import { nextTurn } from '../../../runtime/map-in-turns.ts';
 
 /** A dead letter is about to expire after this fraction of its retention. */
 const warningShare = 0.9;
+const queuesPerTurn = 128;
 
 /** Counts the pending dead letters that retention will delete soon. */
 export class ExpiringDeadLetters {
@@ -29,6 +31,7 @@ export class ExpiringDeadLetters {
       probes.set(`${queueId} ${name}`, probe);
       const end = await probe.offsetAfter(nowMs - retentionMs * warningShare, 'unread', state.timeline);
       count += Math.min(left, Math.max(0, end - from));
+      if (probes.size % queuesPerTurn === 0) await nextTurn();
     }
     this.#probes = probes;
     return count;

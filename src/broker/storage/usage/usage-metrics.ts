@@ -8,6 +8,7 @@ import type { Store } from '../../../store/store.ts';
 import { ExpiringDeadLetters } from './expiring-dead-letters.ts';
 import type { UsageMonitor } from './usage-monitor.ts';
 import { quotaNames } from '../../../config/quotas.ts';
+import { BackgroundValue } from '../../../runtime/background-value.ts';
 
 interface UsageParts {
   readonly replica: {
@@ -22,11 +23,11 @@ interface UsageParts {
 export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: UsageParts): void {
   const letters = new ExpiringDeadLetters(replica.store);
   let usage: DiskUsage | undefined;
-  let expiring = 0;
+  const count = new BackgroundValue(clock, () => letters.count(clock.wallMs()));
+  let expiring: number | undefined;
   metrics.beforeScrape(async () => {
     usage = replica.usage?.report(Infinity);
-    // A disk error must not fail the scrape. The read path reports it.
-    expiring = replica.leader === undefined ? 0 : await letters.count(clock.wallMs()).catch(() => expiring);
+    expiring = replica.leader === undefined ? 0 : await count.read();
   });
   metrics.observe('flotilla_disk_held_bytes', () => heldSamples(usage?.topics ?? [], maxSeries));
   metrics.observe('flotilla_disk_cleanup_bytes', () => usage?.cleanupBytes ?? []);
@@ -40,7 +41,7 @@ export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: Us
   metrics.observe('flotilla_messages_discarded_total', () =>
     discardReasons.map((reason): Sample => [{ reason }, replica.store.discards.countOf(reason)]),
   );
-  metrics.observe('flotilla_dead_letters_expiring', () => expiring);
+  metrics.observe('flotilla_dead_letters_expiring', () => expiring ?? []);
   metrics.observe('flotilla_quota_used_ratio', () =>
     quotaNames.flatMap(
       (table) =>

@@ -15,12 +15,15 @@ import {
   type FailureHandler,
   type TaskDeps,
 } from '../../../runtime/tasks.ts';
+import type { Holding } from '../../../store/leader/backlogs/holdings.ts';
 
 const tickMs = 1000;
 /** The pause between two surveys grows with the number of topics and consumer groups, so that their cost per second stays small. */
 const pausePerTopicMs = 1;
 const pausePerGroupMs = 0.2;
 const listedMax = 20;
+/** With more topics than this, a report uses the results of the last survey instead of measuring topics itself. */
+const measuredMax = 256;
 
 interface UsageDeps extends TaskDeps {
   readonly replica: {
@@ -58,16 +61,31 @@ export class UsageMonitor implements AsyncDisposable {
   heldTopics(): readonly TopicHolding[] | undefined {
     const isolation = this.#isolation;
     if (isolation === undefined) return undefined;
+    const held: TopicHolding[] = [];
+    isolation.holdings.topics.forEach((surveyed, topic) => {
+      const holding = this.#describe(isolation, topic, surveyed);
+      if (holding !== undefined) held.push(holding);
+    });
+    return held.sort((a, b) => b.bytes - a.bytes);
+  }
+
+  /** Like `heldTopics`, for one topic. */
+  heldBy(name: string): TopicHolding | undefined {
+    const [isolation, topic] = [this.#isolation, this.#deps.replica.store.state.topics.get(name)];
+    if (isolation === undefined || topic === undefined) return undefined;
+    const surveyed = isolation.holdings.topics.get(topic);
+    return surveyed && this.#describe(isolation, topic, surveyed);
+  }
+
+  #describe(isolation: Isolation, topic: TopicState, surveyed: Holding): TopicHolding | undefined {
+    if (topic.deleted) return undefined;
     const { holdings } = isolation;
-    return [...holdings.topics.keys()]
-      .flatMap((topic) => {
-        if (topic.deleted) return [];
-        const { bytes, unreadBytes, holder } = holdings.recent(topic, 2 * this.#pauseMs);
-        if (holder === undefined) return [];
-        const isRefused = isolation.culpritFor(topic) === topic;
-        return [{ topic: topic.config.name, ...holder, bytes: bytes > 0 ? bytes : unreadBytes, isRefused }];
-      })
-      .sort((a, b) => b.bytes - a.bytes);
+    const measures = holdings.topics.size <= measuredMax;
+    const { bytes, unreadBytes, holder } = measures ? holdings.recent(topic, 2 * this.#pauseMs) : surveyed;
+    if (holder === undefined) return undefined;
+    const isRefused = isolation.isCulprit(topic, measures ? 0 : Infinity);
+    const { kind, name } = holder;
+    return { topic: topic.config.name, kind, name, bytes: bytes > 0 ? bytes : unreadBytes, isRefused };
   }
 
   report(topicsMax: number = listedMax): DiskUsage {

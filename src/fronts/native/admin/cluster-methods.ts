@@ -11,6 +11,7 @@ import { historyMessage } from '../../../proto/history-wire.ts';
 import type { ReadLogRequest__Output } from '../../../proto/gen/flotilla/v1/ReadLogRequest.ts';
 import type { RelocateArchiveRequest__Output } from '../../../proto/gen/flotilla/v1/RelocateArchiveRequest.ts';
 import type { AdminHandlers } from './handlers.ts';
+import type { ListPage } from '../../../model/list-page.ts';
 
 type ClusterMethod =
   | 'ClusterStatus'
@@ -26,7 +27,10 @@ type ClusterMethod =
 
 export function clusterMethods(gateway: Gateway): AdminHandlers<ClusterMethod> {
   return {
-    ClusterStatus: unaryMethod(gateway, ({ topics }) => done(clusterStatus(topics.visibleView()))),
+    ClusterStatus: unaryMethod(gateway, ({ topics }, { page }: { page: ListPage | null }) => {
+      const { view, nextPage } = topics.visibleView(page);
+      return done({ nextPage, ...clusterStatus(view) });
+    }),
     ForgetBrokerGroup: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>
       change.cluster({ action: 'cluster.forget', kind: 'broker-group', name }, limits, (admin) =>
         empty(admin.forgetBrokerGroup(name, limits)),

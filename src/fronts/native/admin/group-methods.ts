@@ -24,6 +24,7 @@ import type { ResetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/R
 import type { SetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/SetGroupRequest.ts';
 import type { AdminHandlers } from './handlers.ts';
 import { isForOwnGroup } from '../../../model/dead-letters.ts';
+import type { ListGroupsRequest__Output } from '../../../proto/gen/flotilla/v1/ListGroupsRequest.ts';
 
 type GroupMethod =
   | 'DescribeGroup'
@@ -63,8 +64,13 @@ export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
         }));
       },
     ),
-    ListGroups: unaryMethod(gateway, async ({ groups }, { partial }: { partial: boolean }, limits) =>
-      mapDone(await groups.list(partial, limits), ({ value, missing }) => ({ groups: value, missing })),
+    ListGroups: unaryMethod(
+      gateway,
+      async ({ groups }, { partial, page }: ListGroupsRequest__Output, limits) =>
+        mapDone(await groups.list(partial, limits, page), ({ value, ...rest }) => ({
+          groups: value,
+          ...rest,
+        })),
     ),
     SetGroup: unaryMethod(gateway, ({ change }, { group, settings }: SetGroupRequest__Output, limits) => {
       const details = settings === null ? {} : auditDetails(settings);

@@ -30,8 +30,8 @@ export function inventoryMethods(gateway: Gateway): AdminHandlers<InventoryMetho
         return mapDone(outcome, (existed) => ({ existed }));
       },
     ),
-    TopicSizes: unaryMethod(gateway, ({ inventory }, { topic }: TopicSizesRequest__Output) =>
-      inventory.topicSizes(topic),
+    TopicSizes: unaryMethod(gateway, ({ inventory }, { topic, page }: TopicSizesRequest__Output) =>
+      inventory.topicSizes(topic, page),
     ),
     BrokerConfig: unaryMethod(gateway, ({ inventory }) =>
       mapDone(inventory.settings(), (settings) => ({ settings })),

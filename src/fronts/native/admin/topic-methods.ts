@@ -13,6 +13,7 @@ import type { RestoreTopicRequest__Output } from '../../../proto/gen/flotilla/v1
 import { aliasesOf } from '../../../model/queue-aliases.ts';
 import type { AdminHandlers } from './handlers.ts';
 import { valuesForJson } from '../../../model/setting-table.ts';
+import type { TopicTotalsRequest__Output } from '../../../proto/gen/flotilla/v1/TopicTotalsRequest.ts';
 
 type TopicMethod =
   | 'CreateTopic'
@@ -124,14 +125,22 @@ export function topicMethods(gateway: Gateway): AdminHandlers<TopicMethod> {
         );
       },
     ),
-    ListTopics: unaryMethod(gateway, async ({ topics }, { partial }: ListTopicsRequest__Output, limits) =>
-      mapDone(await topics.list(partial, limits), ({ value, missing }) => ({
-        topics: value.map(topicMessage),
-        missing,
-      })),
+    ListTopics: unaryMethod(
+      gateway,
+      async ({ topics }, { partial, page }: ListTopicsRequest__Output, limits) =>
+        mapDone(await topics.list(partial, limits, page), ({ value, missing, nextPage }) => ({
+          nextPage,
+          topics: value.map(topicMessage),
+          missing,
+        })),
     ),
-    TopicTotals: unaryMethod(gateway, async (caller, { brokerGroup }: { brokerGroup: string }, limits) =>
-      mapDone(await caller.topics.totals(brokerGroup, limits), (topics) => ({ topics })),
+    TopicTotals: unaryMethod(
+      gateway,
+      async (caller, { brokerGroup, page }: TopicTotalsRequest__Output, limits) =>
+        mapDone(await caller.topics.totals(brokerGroup, limits, page), ({ value, nextPage }) => ({
+          topics: value,
+          nextPage,
+        })),
     ),
   };
 }

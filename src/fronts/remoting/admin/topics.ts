@@ -41,7 +41,7 @@ export async function getTopicConfigs({ caller, brokerGroup }: BrokerCall): Prom
     caller.topics.list(true, limits),
     caller.topics.totals(brokerGroup, limits),
   ]);
-  const names = new Set(unwrap(own).map(({ name }) => name));
+  const names = new Set(unwrap(own).value.map(({ name }) => name));
   const configs = unwrap(all).value.filter(({ name }) => names.has(name));
   return jsonResponse({
     dataVersion,

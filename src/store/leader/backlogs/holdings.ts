@@ -89,7 +89,7 @@ export class Holdings {
         ? 0
         : (before.releasedBytes + Math.max(0, before.bytes + appended - before.appended - holding.bytes)) *
           Math.exp((before.atMs - atMs) / releaseWindowMs);
-    const measured = { ...holding, releasedBytes, atMs, index: state.appliedIndex, appended, grownBytes: 0 };
+    const measured = { releasedBytes, atMs, index: state.appliedIndex, appended, grownBytes: 0, ...holding };
     this.#subtract(topic);
     this.#topics.set(topic, measured);
     if (groupOfDeadLetters(topic.config.name) !== undefined) this.#deadLetterTopics.add(topic);

@@ -74,7 +74,7 @@ export class Isolation {
 
   /** Returns the topic because of which sends to `topic` are refused: the topic itself, or a dead-letter topic that it feeds. */
   culpritFor(topic: TopicState, queuedBytes = 0): TopicState | undefined {
-    if (this.#allowance === Infinity || this.#context.format() < dataFormats.diskIsolation) return undefined;
+    if (!this.#isActive) return undefined;
     if (this.#exceeds(topic, queuedBytes)) return topic;
     return this.#flooded.find(
       (letters) =>
@@ -82,6 +82,15 @@ export class Isolation {
         topic.groups.has(groupOfDeadLetters(letters.config.name) ?? '') &&
         this.#exceeds(letters, 0),
     );
+  }
+
+  /** Whether sends are refused because of the topic, according to a measurement that may be `maxAgeMs` old. */
+  isCulprit(topic: TopicState, maxAgeMs: number): boolean {
+    return this.#isActive && this.#exceeds(topic, 0, maxAgeMs);
+  }
+
+  get #isActive(): boolean {
+    return this.#allowance !== Infinity && this.#context.format() >= dataFormats.diskIsolation;
   }
 
   /** A topic gets another grace period only after its holders have released all that they held during the previous one. */
@@ -94,8 +103,8 @@ export class Isolation {
     return true;
   }
 
-  #exceeds(topic: TopicState, queuedBytes: number): boolean {
-    const { bytes: held, releasedBytes } = this.holdings.recent(topic);
+  #exceeds(topic: TopicState, queuedBytes: number, maxAgeMs = 0): boolean {
+    const { bytes: held, releasedBytes } = this.holdings.recent(topic, maxAgeMs);
     // A backlog that the consumers clear within seconds is not the cause.
     const transientBytes = Math.min(releasedBytes, (this.#disk.roomBytes - this.#disk.cleanupBytes) / 2);
     return held > transientBytes && held + queuedBytes > this.#allowance;

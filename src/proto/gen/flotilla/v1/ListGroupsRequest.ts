@@ -1,10 +1,13 @@
 // Original file: proto/flotilla/v1/admin.proto
 
+import type { ListPage as _flotilla_v1_ListPage, ListPage__Output as _flotilla_v1_ListPage__Output } from '../../flotilla/v1/ListPage.ts';
 
 export interface ListGroupsRequest {
   'partial'?: (boolean);
+  'page'?: (_flotilla_v1_ListPage | null);
 }
 
 export interface ListGroupsRequest__Output {
   'partial': (boolean);
+  'page': (_flotilla_v1_ListPage__Output | null);
 }

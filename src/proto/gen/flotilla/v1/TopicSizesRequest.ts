@@ -1,11 +1,13 @@
 // Original file: proto/flotilla/v1/admin.proto
 
+import type { ListPage as _flotilla_v1_ListPage, ListPage__Output as _flotilla_v1_ListPage__Output } from '../../flotilla/v1/ListPage.ts';
 
 export interface TopicSizesRequest {
   /**
    * Empty for all topics on which the caller has a right.
    */
   'topic'?: (string);
+  'page'?: (_flotilla_v1_ListPage | null);
 }
 
 export interface TopicSizesRequest__Output {
@@ -13,4 +15,5 @@ export interface TopicSizesRequest__Output {
    * Empty for all topics on which the caller has a right.
    */
   'topic': (string);
+  'page': (_flotilla_v1_ListPage__Output | null);
 }

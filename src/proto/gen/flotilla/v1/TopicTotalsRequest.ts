@@ -1,10 +1,13 @@
 // Original file: proto/flotilla/v1/admin.proto
 
+import type { ListPage as _flotilla_v1_ListPage, ListPage__Output as _flotilla_v1_ListPage__Output } from '../../flotilla/v1/ListPage.ts';
 
 export interface TopicTotalsRequest {
   'brokerGroup'?: (string);
+  'page'?: (_flotilla_v1_ListPage | null);
 }
 
 export interface TopicTotalsRequest__Output {
   'brokerGroup': (string);
+  'page': (_flotilla_v1_ListPage__Output | null);
 }
