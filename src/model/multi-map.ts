@@ -13,6 +13,10 @@ export class MultiMap<K, V> {
     return this.#sets.keys();
   }
 
+  *values(): Generator<V> {
+    for (const values of this.#sets.values()) yield* values;
+  }
+
   has(key: K): boolean {
     return this.#sets.has(key);
   }

@@ -101,6 +101,18 @@ test('long polls that expire together end in slices, without further ticks', asy
   t.is(ended, 24);
 });
 
+test('a leader that resigns refuses its long polls in slices', async (t) => {
+  await using world = await worldOf(8, { sweepSliceItems: 5 });
+  const kinds: string[] = [];
+  for (const wait of Object.values(waits))
+    for (const name of names(8)) wait(world, name, '', ({ kind }) => kinds.push(kind));
+  await world.settle();
+  world.session.resign();
+  t.is(kinds.length, 15);
+  await world.settle();
+  t.deepEqual(kinds, names(24).fill('refused'));
+});
+
 for (const isInherited of [false, true])
   test(`a shutdown wakes only the queues of the client's ${isInherited ? 'inherited' : 'new'} leases`, async (t) => {
     await using world = await worldOf(20, { sweepSliceItems: 8 });

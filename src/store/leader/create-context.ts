@@ -46,10 +46,8 @@ export function createContext(
   const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
   const slicing: Slicing = {
     sliceItems: limits.sweepSliceItems,
-    soon: (run) =>
-      options.soon(() => {
-        if (!context.closed) run();
-      }),
+    soon: options.soon,
+    isClosed: () => context.closed,
   };
   const timers = new TimerWheel(clock, slicing);
   const wakeups = new Wakeups({

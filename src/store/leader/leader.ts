@@ -308,7 +308,7 @@ export class Leader implements BrokerGroupLeader {
     for (const processor of this.processors) processor.tick?.();
   }
 
-  /** Ends the session when leadership is lost. Every open request gets a reply, and the session does nothing afterwards. */
+  /** Ends the session when leadership is lost. Every open request gets a reply, which for long polls may take several slices. */
   resign(): void {
     if (this.#context.closed) return;
     this.#context.closed = true;

@@ -16,6 +16,7 @@ import { MultiMap } from '../../model/multi-map.ts';
 import type { ByUser } from '../../model/quotas.ts';
 import { Timer } from './scheduling/timer-wheel.ts';
 import { WaitQuota } from './scheduling/wait-quota.ts';
+import { sweepAfterClose } from './scheduling/sweep.ts';
 
 /** For this long after the newest log entry, the leader assumes that more writes will follow. */
 const writingMs = 1000;
@@ -77,8 +78,7 @@ export class MessageReads {
   }
 
   resign(): void {
-    for (const topic of this.#waiting.keys())
-      for (const read of this.#waiting.get(topic)) this.#finish(read, notLeader);
+    sweepAfterClose(this.#context.slicing, this.#waiting.values(), (read) => this.#finish(read, notLeader));
   }
 
   #timeOut(read: Read): void {
@@ -91,7 +91,7 @@ export class MessageReads {
     if (!this.#waiting.delete(read.topic, read)) return;
     this.#context.timers.clear(read.timer);
     this.#quota.add(read.request, -1);
-    read.reply(outcome);
+    read.reply(this.#context.closed ? notLeader : outcome);
   }
 
   #problem(request: ReadMessagesRequest, topic: TopicState | undefined): Outcome<never> | undefined {

@@ -15,6 +15,7 @@ import { classicRefusal } from './write-commands.ts';
 import type { ByUser } from '../../../model/quotas.ts';
 import { barrierRecheckMs } from '../waiting-receives/passed-barriers.ts';
 import { PullTable, type Pull, type PullGroup } from './pull-table.ts';
+import { sweepAfterClose } from '../scheduling/sweep.ts';
 
 /** Serves the pulls of classic consumers. A pull reads one queue by offset and changes no state. */
 export class PullProcessor {
@@ -63,7 +64,9 @@ export class PullProcessor {
   }
 
   resign(): void {
-    for (const pull of this.#parked.all()) if (this.#parked.remove(pull)) pull.reply(notLeader);
+    sweepAfterClose(this.#context.slicing, this.#parked.all(), (pull) => {
+      if (this.#parked.remove(pull)) pull.reply(notLeader);
+    });
   }
 
   /** Serves the pulls that need not wait any longer, and returns whether there were any. */

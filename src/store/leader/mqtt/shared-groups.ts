@@ -45,6 +45,8 @@ export class SharedGroupProcessor {
   readonly #changes = new Map<string, Promise<unknown>>();
   readonly #owners = new ShareOwners();
   readonly #quota: Quota;
+  /** No consumer counts as gone before this time. */
+  #silentAtMs = 0;
   #sweepAtMs: number;
   /** The topics whose groups without a consumer are being advanced. */
   readonly #advancing = new Set<TopicState>();
@@ -109,8 +111,7 @@ export class SharedGroupProcessor {
 
   tick(): void {
     const nowMs = this.#context.elapsedMs();
-    for (const [group, consumers] of this.#consumers)
-      for (const [consumer, untilMs] of consumers) if (untilMs <= nowMs) this.#remove(group, consumer);
+    if (nowMs >= this.#silentAtMs) this.#removeSilent(nowMs);
     if (nowMs < this.#sweepAtMs) return;
     this.#sweepAtMs = nowMs + sweepMs;
     this.#owners.prune(this.#consumers);
@@ -203,6 +204,15 @@ export class SharedGroupProcessor {
       }
     }
     return filters;
+  }
+
+  #removeSilent(nowMs: number): void {
+    this.#silentAtMs = nowMs + sharedLimits.silenceMs;
+    for (const [group, consumers] of this.#consumers)
+      for (const [consumer, untilMs] of consumers) {
+        if (untilMs <= nowMs) this.#remove(group, consumer);
+        else this.#silentAtMs = Math.min(this.#silentAtMs, untilMs);
+      }
   }
 
   #inSequence(group: string, run: () => Promise<void>): void {

@@ -1,8 +1,10 @@
 /** How a leader session divides long loops. It counts items instead of time, so that the simulation stays deterministic. */
 export interface Slicing {
   readonly sliceItems: number;
-  /** Calls its argument in a later turn of the event loop, unless the session has ended by then. */
+  /** Calls its argument in a later turn of the event loop. */
   readonly soon: (run: () => void) => void;
+  /** Whether the session has ended, which stops its sweeps. */
+  readonly isClosed?: () => boolean;
 }
 
 /** Visits a collection in slices, and yields to the event loop between them. The collection may change in the meantime. */
@@ -20,11 +22,11 @@ export class Sweep {
 
   /** Visits the first slice at once. A pass that is still running is abandoned. */
   start<T>(items: Iterable<T>, visit: (item: T) => void, onEnd?: () => void): void {
-    const { sliceItems, soon } = this.#slicing;
+    const { sliceItems, soon, isClosed } = this.#slicing;
     const iterator = items[Symbol.iterator]();
     const runSlice = (): void => {
       for (let count = 0; this.#current === iterator; count++) {
-        if (count === sliceItems) return soon(runSlice);
+        if (count === sliceItems) return soon(resume);
         const next = iterator.next();
         if (next.done === true) {
           this.#current = undefined;
@@ -32,7 +34,19 @@ export class Sweep {
         } else visit(next.value);
       }
     };
+    const resume = (): void => {
+      if (isClosed?.() !== true) runSlice();
+    };
     this.#current = iterator;
     runSlice();
   }
+}
+
+/** Visits a collection in slices although the session has ended, as is necessary to refuse its waiting requests. */
+export function sweepAfterClose<T>(
+  { sliceItems, soon }: Slicing,
+  items: Iterable<T>,
+  visit: (item: T) => void,
+): void {
+  new Sweep({ sliceItems, soon }).start(items, visit);
 }

@@ -56,8 +56,8 @@ export class PollTable {
     return [...this.#byGroup.get(group)];
   }
 
-  all(): PollQueue[] {
-    return [...this.#queues.values()].flatMap((byGroup) => [...byGroup.values()]);
+  *all(): Generator<Parked> {
+    for (const queue of this.#byGroup.values()) yield* queue.parked.values();
   }
 
   refusal(request: ReceiveRequest): Refusal | undefined {

@@ -38,7 +38,7 @@ import { MessageGroups } from './message-groups/message-groups.ts';
 import { FilterRegistry } from './filters/filter-registry.ts';
 import { PollTable } from './poll-table.ts';
 import { wakeTimeOf } from './wake-time.ts';
-import { Sweep } from '../scheduling/sweep.ts';
+import { Sweep, sweepAfterClose } from '../scheduling/sweep.ts';
 
 /** How often the leader forgets inactive clients. */
 const pruneMs = 60_000;
@@ -316,8 +316,6 @@ export class ReceiveProcessor {
   #begin(queue: PollQueue): void {
     // A reset in progress sets the start offsets instead.
     if (queue.reserved.size > 0) return;
-    // During resignation, `resign` refuses the receives, after those with a lease in flight have got an unknown outcome.
-    if (this.#context.closed) return;
     queue.hasUnrecordedFilters = true;
     const end = this.#suspend(queue);
     this.#context.workQueue.submit(admittedBegin(this.#context, queue, userOf(queue.lastClientId), end));
@@ -342,7 +340,7 @@ export class ReceiveProcessor {
       this.#recordWaiting(queue);
     queue.hasOutdatedFilters = groupFilters.isOutdated(queue);
     if (queue.hasOutdatedFilters) {
-      if (queue.isQuiescent && !this.#context.closed) void groupFilters.change(queue, this.#suspend(queue));
+      if (queue.isQuiescent) void groupFilters.change(queue, this.#suspend(queue));
       return false;
     }
     const mixed = groupFilters.mixedOf(queue);
@@ -418,6 +416,8 @@ export class ReceiveProcessor {
   }
 
   #serve(queue: PollQueue, { polls, peeks }: Candidates): void {
+    // During resignation, `resign` refuses the receives, after those with a lease in flight have got an unknown outcome.
+    if (this.#context.closed) return;
     if (queue.detectSpread(this.#context.clock))
       for (const parked of queue.parked.values()) this.#table.schedule(parked);
     if (!queue.isAwaited || queue.beginning) return;
@@ -539,6 +539,9 @@ export class ReceiveProcessor {
   }
 
   resign(): void {
-    for (const queue of this.#table.all()) this.#endAll(queue, notLeader);
+    sweepAfterClose(this.#context.slicing, this.#table.all(), ({ queue, waiting }) => {
+      if (waiting instanceof Poll) this.#table.finish(queue, waiting, notLeader);
+      else this.#table.endPeek(queue, waiting, notLeader);
+    });
   }
 }
