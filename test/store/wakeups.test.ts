@@ -2,11 +2,15 @@ import test from 'ava';
 import { readQuotas } from '../../src/config/quota-keys.ts';
 import { clientKey } from '../../src/model/client-key.ts';
 import { defaultGroupSettings } from '../../src/model/groups.ts';
-import type { Reply } from '../../src/store/api.ts';
+import type { Delivery, Reply } from '../../src/store/api.ts';
 import { Timer, TimerWheel } from '../../src/store/leader/scheduling/timer-wheel.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
 import { pass, pullRequest } from './classic/support.ts';
 import { plain, receiveRequest, sendGroup, World } from './support.ts';
+import { requestOf, sendOf } from './message-groups/support.ts';
+import { keys } from './selectors/support.ts';
+import { Reader, Writer } from '../../src/bytes/bytes.ts';
+import { pull } from '../../src/gateway/operations/classic-queues.ts';
 
 const pollMs = 30_000;
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `t${i}`);
@@ -168,6 +172,31 @@ for (const isLost of [false, true])
     t.like(waiting, [{ value: [{ attempt: 1 }] }]);
     t.deepEqual(missed, isLost ? ['workers'] : []);
   });
+
+test('a selective receive gets a message group whose owner has fallen silent', async (t) => {
+  await using world = await World.open();
+  const { topics, sends, receives, acks } = world.session;
+  await world.value((reply) => topics.create({ ...plain, name: keys.topic, queues: 1 }, reply));
+  await world.value((reply) => sends.send(sendOf(world, 'a1'), reply));
+  const held = await world.value<readonly Delivery[]>((reply) => receives.receive(requestOf('owner'), reply));
+  await world.value((reply) => acks.ack({ ...keys, entries: held }, reply));
+  await world.value((reply) => sends.send(sendOf(world, 'a2'), reply));
+  const filter = { kind: 'jms', expression: "text = 'a2'" } as const;
+  const waiting = receive(world, requestOf('other', { filter, pollMs, isSelective: true, isDrain: false }));
+  for (let i = 0; i < 3; i++) await pass(world, 1000);
+  t.is(waiting.length, 0);
+  await pass(world, 8000);
+  t.like(waiting, [{ value: [{ attempt: 1 }] }]);
+});
+
+test('a forwarded pull names its user from data format 8 on', (t) => {
+  const forwarded = (format: number): unknown => {
+    const writer = new Writer();
+    pull.request.write(writer, { user: 'ann', brokerGroup: 'g0', ...pullRequest() }, format);
+    return pull.request.read(new Reader(writer.finish()), 'g0').user;
+  };
+  t.deepEqual([7, 8].map(forwarded), [undefined, 'ann']);
+});
 
 test('a new leader examines only one slice of the topics before it yields', async (t) => {
   await using world = await worldOf(50, { sweepSliceItems: 5 });

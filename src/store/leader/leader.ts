@@ -4,7 +4,6 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
 import type { Reply } from '../api.ts';
-import { leaseLimits } from '../consumers/lease-limits.ts';
 import { AccessProcessor } from './access.ts';
 import { DeviceProcessor } from './devices.ts';
 import { AuditProcessor } from './audit.ts';
@@ -202,10 +201,7 @@ export class Leader implements BrokerGroupLeader {
     this.sessions = new SessionProcessors(this.#context, this.sends, this.history.store.pause);
     this.sharedGroups = new SharedGroupProcessor(this.#context, this);
     this.consumerGroups.onDeleted = (group) => this.classic.retries.groupDeleted(group);
-    this.#doubtfulLeases = new DoubtfulLeases(
-      this.#context,
-      options.ledUntilMs - leaseLimits.lostResponsesMs,
-    );
+    this.#doubtfulLeases = new DoubtfulLeases(this.#context, options.ledUntilMs);
     this.processors = [
       // The work queue resigns first, so that receives with a lease command in flight get an unknown outcome. The remaining
       // receives have leased nothing, so `receives` can refuse them.

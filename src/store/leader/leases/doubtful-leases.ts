@@ -1,6 +1,6 @@
 import { encodeCommand } from '../../commands/commands.ts';
 import type { DoubtLeasesCommand } from '../../commands/leases.ts';
-import { confirmsLeases } from '../../consumers/lease-limits.ts';
+import { confirmsLeases, leaseLimits } from '../../consumers/lease-limits.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
@@ -28,10 +28,11 @@ export class DoubtfulLeases {
   readonly #unlogged: DoubtLeasesCommand[] = [];
 
   /**
-   * @param fromMs the start of the period in which the previous leader's receive responses may have been lost; existing leases
-   * that were granted at or after this time are no longer renewed
+   * @param ledUntilMs when the previous leader was last active. Its last receive responses may have been lost, so the leases that
+   * it granted shortly before are no longer renewed.
    */
-  constructor(context: LeaderContext, fromMs: number) {
+  constructor(context: LeaderContext, ledUntilMs: number) {
+    const fromMs = ledUntilMs - leaseLimits.lostResponsesMs;
     this.#context = context;
     const { topics, generation: newest } = context.state;
     this.#scan(topics.leased, ({ leasedAtMs, generation }) => leasedAtMs >= fromMs && generation <= newest);

@@ -94,6 +94,7 @@ export class FilterRegistry {
       ? members.record(request.clientId, request.filter, filter)
       : members.record(request.clientId, noFilter.source, noFilter);
     if (members.size > 1) this.#watch(entry);
+    if (members.hasChanged) queue.waiter.wake();
     if (isRecorded) return undefined;
     const { filters, totalChars } = groupFilterLimits;
     return refused(

@@ -45,7 +45,10 @@ export class MessageGroups {
     const known = this.#plans.get(progress);
     const plan = known?.isCurrent === true ? known : new GroupPlan(this.#context, topic, progress);
     if (plan !== known) this.#plans.set(progress, plan);
-    if (progress.leases.size > 0) waiter.wakeAt(plan.validUntilMs);
+    // A selector leaves the new messages of other owners without a lease, and an owner can fall silent at any time.
+    const mayWaitForOwner =
+      progress.owners !== undefined && progress.next < topic.maxOffset(progress.ref.queueId);
+    if (progress.leases.size > 0 || mayWaitForOwner) waiter.wakeAt(plan.validUntilMs);
     return plan;
   }
 
