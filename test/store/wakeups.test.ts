@@ -179,7 +179,9 @@ test('a selective receive gets a message group whose owner has fallen silent', a
   await world.value((reply) => topics.create({ ...plain, name: keys.topic, queues: 1 }, reply));
   await world.value((reply) => sends.send(sendOf(world, 'a1'), reply));
   const held = await world.value<readonly Delivery[]>((reply) => receives.receive(requestOf('owner'), reply));
-  await world.value((reply) => acks.ack({ ...keys, entries: held }, reply));
+  await world.value((reply) =>
+    acks.ack({ ...keys, entries: held.map(({ handle }) => ({ handle, messageId: '' })) }, reply),
+  );
   await world.value((reply) => sends.send(sendOf(world, 'a2'), reply));
   const filter = { kind: 'jms', expression: "text = 'a2'" } as const;
   const waiting = receive(world, requestOf('other', { filter, pollMs, isSelective: true, isDrain: false }));
