@@ -19,6 +19,7 @@ interface Flags {
   readonly durability: 'fsync' | 'page-cache';
   readonly dataDir?: string;
   readonly disk: number;
+  readonly delays: number;
   readonly profileDir?: string;
 }
 
@@ -42,6 +43,7 @@ const program = new Command('bench')
       .argParser(size)
       .default(10 * 2 ** 30, '10GiB'),
   )
+  .option('--delays <n>', 'how many messages the many-delays case keeps pending', positive, 2_000_000)
   .option('--profile-dir <dir>', 'directory in which each broker writes a CPU profile on exit')
   .action(main);
 
@@ -89,7 +91,14 @@ async function measure(chosen: readonly BenchCase[], flags: Flags, folder: strin
       await Promise.race([warmUp(rig), interrupted()]);
       warm = true;
     }
-    results.push(...(await attempt(one, rig, { earlier: results, diskBytes: flags.disk, brokerEnv })));
+    results.push(
+      ...(await attempt(one, rig, {
+        earlier: results,
+        diskBytes: flags.disk,
+        delays: Math.ceil(flags.delays),
+        brokerEnv,
+      })),
+    );
   }
   return results;
 }

@@ -16,6 +16,7 @@ import { restartLarge } from './restart-large.ts';
 import { jmsSend } from './jms-send.ts';
 import { kafka } from './kafka.ts';
 import { manyRetries } from './many-retries.ts';
+import { manyDelays } from './many-delays.ts';
 import { manyTopics } from './many-topics.ts';
 import { mqttFleet } from './mqtt-fleet.ts';
 import { mqttLatency } from './mqtt-latency.ts';
@@ -72,6 +73,7 @@ export const cases: readonly BenchCase[] = [
   scaleOut,
   manyRetries,
   manyTopics,
+  manyDelays,
   dashboard,
   restart,
   restartLarge,

@@ -10,6 +10,8 @@ export interface CaseContext {
   readonly earlier: readonly CaseResult[];
   /** How much disk space a case may fill with messages and their indexes. */
   readonly diskBytes: number;
+  /** How many delayed messages a case may keep pending. */
+  readonly delays: number;
   /** The environment for brokers that a case starts itself, so that `--profile-dir` applies to them. */
   readonly brokerEnv: Readonly<Record<string, string>>;
 }

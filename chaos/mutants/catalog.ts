@@ -17,6 +17,7 @@ import { replicationMutants } from './replication.ts';
 import { sessionMutants } from './sessions.ts';
 import { slabMutants } from './slabs.ts';
 import { transactionMutants } from './transactions.ts';
+import { delayMutants } from './delays.ts';
 
 export const mutants: readonly Mutant[] = [
   ...durabilityMutants,
@@ -30,6 +31,7 @@ export const mutants: readonly Mutant[] = [
   ...consumptionMutants,
   ...clientIdMutants,
   ...transactionMutants,
+  ...delayMutants,
   ...packMutants,
   ...snapshotMutants,
   ...queueFileMutants,

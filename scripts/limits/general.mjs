@@ -118,7 +118,7 @@ export const generalSections = [
           maxResumedBytes: 'Total size of the sessions that one request resumes',
           maxDevices: '[MQTT devices](../mqtt.md#devices)',
           maxRulesPerUser: 'Access rules per user',
-          maxPendingDelays: 'Pending delayed messages per broker group',
+          maxPendingDelays: '[Delayed messages in memory](messages.md#delayed-messages) per broker group',
           dedupWindow: 'Message ids per broker group for [deduplication](resources.md#deduplication-window)',
           maxPendingBytes: "Requests that wait for a leader's log; less than half per topic",
           maxParkedPolls: "Brokers' own long polls of each kind at a leader",

@@ -28,6 +28,7 @@ const exhaustive = [
       'maxEntryBytes',
       'sweepSliceItems',
       'parkingThreshold',
+      'delayPaging',
       'firstCheckMs',
       'checkIntervalMs',
       'avoid',

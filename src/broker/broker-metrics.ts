@@ -147,7 +147,7 @@ function observeTraffic(metrics: Metrics, { replica, clock, maxSeries }: BrokerP
 function observeMessages(metrics: Metrics, { replica, clients }: BrokerParts): void {
   const { store } = replica;
   metrics.observe('flotilla_topics', () => store.topics.size);
-  metrics.observe('flotilla_delayed_messages', () => store.state.delays.size);
+  metrics.observe('flotilla_delayed_messages', () => store.state.delayed.size);
   metrics.observe('flotilla_dead_letters', () =>
     deadLetterQueues(store).reduce((sum, { left }) => sum + left, 0),
   );

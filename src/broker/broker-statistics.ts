@@ -25,7 +25,7 @@ export function brokerStatistics(
         startPosition: log.floor.end,
         endPosition: log.stats.endPosition,
         oldestMs: oldest?.storeTimestampMs,
-        delayedMessages: store.state.delays.size,
+        delayedMessages: store.state.delayed.size,
       };
     },
     [Symbol.dispose]: () => history[Symbol.dispose](),

@@ -67,7 +67,7 @@ export class TopicSizeCounter implements AsyncDisposable {
   sizesOf(wanted: readonly TopicState[]): StoredSizes {
     const oldestMs = this.#clock.monotonicMs() - staleMs;
     const topics = wanted
-      .filter((topic) => !topic.deleted)
+      .filter((topic) => !topic.deleted && !topic.isInternal)
       .map((topic) => {
         const { name } = topic.config;
         const total = this.#counted.get(topic)?.total;
@@ -87,7 +87,7 @@ export class TopicSizeCounter implements AsyncDisposable {
     for (const topic of this.#store.state.topics.all()) {
       await this.#pace();
       if (this.#isClosed) return;
-      if (topic.deleted) this.#counted.delete(topic);
+      if (topic.deleted || topic.isInternal) this.#counted.delete(topic);
       else await this.#count(topic).catch((error: unknown) => this.#onFailed(error, topic.config.name));
     }
   }

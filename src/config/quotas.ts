@@ -40,6 +40,14 @@ const specs = {
     advice: 'fix the failing consumers',
     code: 'OVERLOADED',
   },
+  delays: {
+    max: 64_000_000,
+    ceiling: 10_000_000_000,
+    per: 'Topic',
+    noun: 'pending delayed messages',
+    advice: 'use shorter delays',
+    code: 'OVERLOADED',
+  },
   transactions: {
     max: 327_680,
     per: 'Topic',

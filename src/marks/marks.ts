@@ -102,6 +102,7 @@ export const markNames = [
   'sendLeftToOthers',
   'gateHeldBack',
   'waitingCarried',
+  'delaysPagedIn',
   // leases
   'leaseFollowed',
   'rangeAcknowledged',

@@ -31,3 +31,6 @@ export interface DelayedRecords {
 export function compareDue(a: DuePlace, b: DuePlace): number {
   return a.dueMs - b.dueMs || a.number - b.number;
 }
+
+/** The internal topic that stores pages of delayed messages. Clients cannot name it, because their topics have no dots. */
+export const pageTopic = 'delayed.pages';

@@ -4,6 +4,17 @@ import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 import { defaultFilterExpiryMs } from '../model/filter/group-filters.ts';
 
+/** When the leader moves delayed messages between the table in memory and pages on disk. Replicas need not agree on it. */
+export interface DelayPaging {
+  /** The size of the table at which paging out starts. */
+  readonly tableMessages: number;
+  /** How many of the messages that are due soon stay in the table. */
+  readonly nearMessages: number;
+  readonly pageMessages: number;
+  /** How long before its first delivery time a page is loaded. */
+  readonly lookaheadMs: number;
+}
+
 /** The limits of the store. A request that would exceed a limit is refused, never queued indefinitely. */
 export interface StoreLimits {
   /**
@@ -40,8 +51,9 @@ export interface StoreLimits {
   readonly maxParkedPolls: number;
   /** How many timers, topics or queues the leader visits before it yields to the event loop. @default 256 */
   readonly sweepSliceItems: number;
-  /** The maximum number of pending delayed messages. Each uses 64 bytes of memory. @default 1,048,576 */
+  /** The maximum number of delayed messages in memory, where each uses about 72 bytes. @default 1,048,576 */
   readonly maxPendingDelays: number;
+  readonly delayPaging: DelayPaging;
   /**
    * The time from the start of a transaction until the broker first asks a producer for the outcome. A message can override this
    * time.
@@ -98,6 +110,7 @@ export const defaultLimits: StoreLimits = {
   maxParkedPolls: 10_000,
   sweepSliceItems: 256,
   maxPendingDelays: 1 << 20,
+  delayPaging: { tableMessages: 3 << 17, nearMessages: 1 << 17, pageMessages: 1024, lookaheadMs: 10_000 },
   firstCheckMs: 6000,
   checkIntervalMs: 30_000,
   maxChecks: 15,

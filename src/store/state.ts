@@ -45,6 +45,8 @@ import { Timeline } from './timeline.ts';
 import { OwnerTable } from './owners/owner-table.ts';
 import type { OwnerCommand } from './commands/owners.ts';
 import { applyRestoreCommand } from './apply-restore-command.ts';
+import { DelayedMessages } from './delay-pages/delayed-messages.ts';
+import { pageTopic } from '../model/delayed-messages.ts';
 
 /**
  * The replicated state, which is a pure function of the log. The same log entries must produce the same state on every replica,
@@ -65,7 +67,9 @@ export class ReplicatedState {
   readonly retained = new RetainedTable();
   readonly clientEvents = new EventJournal();
   readonly ids: SharedWindow;
-  /** The delayed messages that have not been delivered yet. */
+  /** All delayed messages that have not been delivered yet. */
+  readonly delayed: DelayedMessages;
+  /** The part of `delayed` that is in memory. */
   readonly delays = new PendingMessages();
   readonly transactions = new OpenTransactions();
   readonly #queues: QueueIndex;
@@ -92,6 +96,7 @@ export class ReplicatedState {
   constructor(queues: QueueIndex, dedupWindow: number) {
     this.#queues = queues;
     this.ids = new SharedWindow(dedupWindow);
+    this.delayed = new DelayedMessages(this.delays, this.ids);
   }
 
   /** Whether queue files keep the readable messages below the floor, which is the case from the first `moveFloor` on. */
@@ -188,7 +193,15 @@ export class ReplicatedState {
   #applyDelayed(batch: BatchInfo, at: number, bytes: number): void {
     const { data, offset } = batch;
     const position = offset + at;
+    if (this.delayed.isPagedIn(position)) return;
     const waits = this.delays.find(data, at + messageRecord.idHash);
+    // A producer may have reused the id while its page was being loaded.
+    if (
+      waits >= 0 &&
+      !this.delays.isCopy(waits, bytes, messageView.queueOffset(data, at)) &&
+      this.topics.get(pageTopic) !== undefined
+    )
+      return;
     if (waits >= 0) return this.delays.move(waits, position);
     const topic = messageView.topic(data, at);
     assert(this.topics.get(topic) !== undefined, `I25 delayed message of the unknown topic ${topic}`);
@@ -264,7 +277,8 @@ export class ReplicatedState {
     this.floor = { index: toIndex(index), position };
     if (kind === 'moveFloor') this.topics.keepBelowFloor();
     else this.#queues.advanceFloor(position);
-    for (const topic of this.topics.filter(({ growths }) => growths.length > 0)) if (topic.forgetGrowths(position)) this.dirtyTopics.add(topic);
+    for (const topic of this.topics.filter(({ growths }) => growths.length > 0))
+      if (topic.forgetGrowths(position)) this.dirtyTopics.add(topic);
   }
 
   #runCommand(command: Command, batch: BatchInfo, at: number): void {
@@ -282,11 +296,17 @@ export class ReplicatedState {
     else if (hasSubject(command, 'archive')) this.archive.apply(command);
     else if (hasSubject(command, 'settings')) this.#applySettings(command);
     else if (hasSubject(command, 'floor')) this.#applyRetention(command);
-    else if (hasSubject(command, 'pending')) applyPendingCommand(this, command);
+    else if (hasSubject(command, 'pending', 'delayPages')) this.#applyPending(command, batch, at);
     else if (hasSubject(command, 'classic')) this.#applyClassic(command);
     else if (hasSubject(command, 'clientEvents')) this.clientEvents.apply(command, batch);
     else if (hasSubject(command, 'sessions', 'sweeps')) this.#applySessions(command, nowMs);
     else this.#changeTopic(command, batch.offset + at, nowMs);
+  }
+
+  #applyPending(command: Commands['pending' | 'delayPages'], batch: BatchInfo, at: number): void {
+    if (hasSubject(command, 'pending')) applyPendingCommand(this, command);
+    else this.delayed.apply(command, batch, at);
+    if (command.kind === 'carried') this.delayed.forgetPaged(command.idHash);
   }
 
   #applySessions(command: Commands['sessions' | 'sweeps'], nowMs: number): void {
@@ -380,7 +400,7 @@ export class ReplicatedState {
     for (const progress of this.topics.delete(name)) this.dirtyProgress.add(progress);
     topic.deletedMs = deletedMs;
     rememberDeletion(this.ids, name);
-    this.delays.removeTopic(name);
+    this.delayed.removeTopic(name);
     this.transactions.messages.removeTopic(name);
     this.sessions.removeTopic(name);
     this.retained.removeTopic(name);

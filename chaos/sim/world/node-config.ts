@@ -59,6 +59,9 @@ export async function noLock(): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: async () => undefined };
 }
 
+/** A few delayed messages are enough to fill pages in several time buckets. */
+const delayPaging = { tableMessages: 4, nearMessages: 2, pageMessages: 2, lookaheadMs: 400 };
+
 export function replicaConfig(options: NodeOptions): Parameters<typeof Replica.open>[0] {
   const { id, group, site, members, addresses, electionTimeoutMs, heartbeatIntervalMs, readMode } = options;
   const { join, preferredLeader, segmentBytes, cacheBytes, retention, dedupWindow } = options;
@@ -80,7 +83,7 @@ export function replicaConfig(options: NodeOptions): Parameters<typeof Replica.o
       scrubBytesPerSecond: 2 << 20,
     },
     archive: options.archive?.settings,
-    limits: { sweepSliceItems: 2, parkingThreshold: 1, ...(dedupWindow !== undefined && { dedupWindow }) },
+    limits: { delayPaging, sweepSliceItems: 2, parkingThreshold: 1, ...(dedupWindow !== undefined && { dedupWindow }) },
     sabotage: options.sabotage,
     members: [...addresses()]
       .filter(([name]) => name === id || members.includes(name))

@@ -7,6 +7,7 @@ import { TopicState } from '../../../src/store/topics/topics.ts';
 import { classOf, takeCensus, type Census } from './census.ts';
 import { dedupWindow } from './plan.ts';
 import type { LiveReplica } from './world.ts';
+import { pageTopic } from '../../../src/model/delayed-messages.ts';
 
 /**
  * A year creates and abandons more than this many topics, consumer groups, clients, sessions, locks and segments, so a collection
@@ -17,6 +18,7 @@ const elementsMax = 32;
 /** The collections that may be larger, with the fixed size or the limit that the product gives them. */
 const limits: Readonly<Record<string, number>> = {
   'TopicTable.#all': tombstoneLimits.kept + elementsMax,
+  'IdTable.#shards': 256,
   'StartOffsets.#offsets': 4096,
   // An expired consumer group keeps its settings.
   'GroupTable.#configured': defaultLimits.quotas.groupSettings,
@@ -44,8 +46,15 @@ const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;
 
 /** Checks every table of the replicated state, after everything temporary has expired (C49). */
 export function checkTables({ store: { state, queues }, self }: LiveReplica): void {
-  const pending = state.delays.bytes + state.transactions.messages.bytes;
+  const pending = state.delayed.size + state.delayed.pages.size + state.transactions.messages.bytes;
   assert(pending === 0, `${self.id} still has delayed messages or open transactions (C49)`);
+  const pages = state.topics.get(pageTopic);
+  const used = pages?.queueIds.filter((queueId) => pages.maxOffset(queueId) > 0) ?? [];
+  assert(used.length > 0, 'no delayed message has been paged out (S101)');
+  assert(
+    used.every((queueId) => pages?.firstOffset(queueId) === pages?.maxOffset(queueId)),
+    `${self.id} still has pages of delayed messages (S102)`,
+  );
   const ids = state.ids.end - state.ids.first;
   assert(ids <= dedupWindow, `${self.id} remembers ${ids} message ids (C49)`);
   const excess = excessOf(

@@ -100,7 +100,8 @@ export class Workload {
       () => client.send('offers', { bodyBytes: 8000, properties: { JMSExpiration: String(soonMs) } }),
       () => client.send('payments', { half: true }),
       async () => {
-        for (const id of await client.send('reminders', { deliveryMs: soonMs })) this.#reminders.add(id);
+        for (const id of await client.send('reminders', { count: 3, deliveryMs: soonMs }))
+          this.#reminders.add(id);
         await this.#receiveReminders();
       },
     ];

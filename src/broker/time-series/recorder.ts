@@ -116,7 +116,7 @@ export class HistoryRecorder implements Disposable {
       store.state.topics.all(),
       (topic) => 4 + topic.groups.size * (4 + topic.queueIds.length),
       (topic) => {
-        if (!this.#tasks.signal.aborted) traffic.take(topic);
+        if (!this.#tasks.signal.aborted && !topic.isInternal) traffic.take(topic);
       },
       clock,
     );

@@ -20,6 +20,7 @@ import type { SyncedRecord, SyncedRecords } from '../settings/synced-records.ts'
 import { readProgress } from './topic-image.ts';
 import { progressLayouts, restoreSharedRow, topicWrites, writeOf, type CapturedWrites, type ProgressLayout } from './topic-rows.ts';
 import { retryPrefix, RetryRows } from './retry-rows.ts';
+import { captureBlocks } from '../delays-and-transactions/table-image.ts';
 
 const formatVersion = 5;
 const metaKey = 'meta';
@@ -170,8 +171,7 @@ export class StateFile implements AsyncDisposable {
   /** Reads all stored values, and returns whether their checksums are correct. */
   async verify(pace: (bytes: number) => Promise<void>): Promise<boolean> {
     try {
-      for await (const [key, value] of this.#db.entries(allKeys))
-        await pace(key.length + value.length);
+      for await (const [key, value] of this.#db.entries(allKeys)) await pace(key.length + value.length);
       return true;
     } catch (error) {
       if (FlotillaError.is(error, 'DATA_CORRUPT')) return false;
@@ -187,7 +187,9 @@ export class StateFile implements AsyncDisposable {
     const layout = sharesRows ? progressLayouts.shared : progressLayouts.single;
     const outdated = this.#layout === layout ? undefined : this.#layout;
     this.#layout = layout;
-    const deletedTopics = [...state.dirtyTopics].filter(({ deleted }) => deleted).map(({ config }) => config.name);
+    const deletedTopics = [...state.dirtyTopics]
+      .filter(({ deleted }) => deleted)
+      .map(({ config }) => config.name);
     const capture = new Capture();
     const capturing = { capture, whole };
     const tables = [
@@ -199,7 +201,7 @@ export class StateFile implements AsyncDisposable {
       lockWrites(capturing, state),
       auditWrites(whole, state),
       ...rowTables(state).map(([prefix, table]) => rowWrites(whole, prefix, table)),
-      slotWrites(whole, slotPrefixes.delays, state.delays),
+      delayWrites(capturing, state),
       slotWrites(whole, slotPrefixes.transactions, state.transactions),
       this.#idWrites(capturing, state),
       counterWrites(state),
@@ -214,7 +216,8 @@ export class StateFile implements AsyncDisposable {
   /** Writes a snapshot. Once the promise resolves, the snapshot survives a power loss. */
   async write({ replaces, writes }: StateSnapshot): Promise<void> {
     const old: StateWrite[] = [];
-    if (replaces !== undefined) for await (const [key] of this.#db.entries(replaces)) old.push({ type: 'del', key });
+    if (replaces !== undefined)
+      for await (const [key] of this.#db.entries(replaces)) old.push({ type: 'del', key });
     await this.#db.write(concat(old, await writes));
   }
 
@@ -224,7 +227,9 @@ export class StateFile implements AsyncDisposable {
     );
     const firstBlock = Math.floor(ids.first / blockIds);
     const evicted: StateWrite[] = [];
-    if (!whole) for (let block = this.#firstBlock; block < firstBlock; block++) evicted.push({ type: 'del', key: blockKey(block) });
+    if (!whole)
+      for (let block = this.#firstBlock; block < firstBlock; block++)
+        evicted.push({ type: 'del', key: blockKey(block) });
     this.#firstBlock = firstBlock;
     this.#storedIds = Math.floor(ids.end / blockIds) * blockIds;
     return concat(added, evicted);
@@ -283,7 +288,9 @@ function lockWrites({ capture, whole }: Capturing, { locks }: ReplicatedState): 
 }
 
 function auditWrites(whole: boolean, { audit }: ReplicatedState): CapturedWrites {
-  return take(audit.dirty, whole ? audit.all.keys() : undefined).map((key) => writeOf(`a/${key}`, audit.all.get(key)));
+  return take(audit.dirty, whole ? audit.all.keys() : undefined).map((key) =>
+    writeOf(`a/${key}`, audit.all.get(key)),
+  );
 }
 
 /** Rows are immutable and already encoded, so capturing them only copies references. */
@@ -296,7 +303,8 @@ function rowWrites(whole: boolean, prefix: string, { encoded, dirty }: EncodedRo
 function counterWrites(state: ReplicatedState): CapturedWrites {
   const { sessions, timeline } = state;
   const writes = [writeOf(metaKey, encodeMeta(state))];
-  if (sessions.lastEpoch > 0) writes.push(writeOf(epochKey, new Writer().varint(sessions.lastEpoch).finish()));
+  if (sessions.lastEpoch > 0)
+    writes.push(writeOf(epochKey, new Writer().varint(sessions.lastEpoch).finish()));
   if (!timeline.isEmpty) writes.push(writeOf(timelineKey, timeline.encode()));
   return writes;
 }
@@ -326,8 +334,19 @@ function slotWrites(whole: boolean, prefix: string, table: SlotTable): CapturedW
   if (whole) for (let slot = 0; slot < end; slot += blockSlots) dirtyBlocks.add(slot / blockSlots);
   return take(dirtyBlocks).map((block) => {
     const from = block * blockSlots;
-    return writeOf(slotsKey(prefix, block), from < end ? table.encode(from, Math.min(from + blockSlots, end)) : undefined);
+    return writeOf(
+      slotsKey(prefix, block),
+      from < end ? table.encode(from, Math.min(from + blockSlots, end)) : undefined,
+    );
   });
+}
+
+/** Like `slotWrites`, but encodes each block only when its write is needed. */
+function delayWrites({ whole, capture }: Capturing, { delays }: ReplicatedState): CapturedWrites {
+  if (whole)
+    for (let slot = 0; slot < delays.end; slot += blockSlots) delays.dirtyBlocks.add(slot / blockSlots);
+  const [blocks, encode] = [take(delays.dirtyBlocks), captureBlocks(delays, capture)];
+  return onDemand(blocks, (block) => writeOf(slotsKey(slotPrefixes.delays, block), encode(block)));
 }
 
 function rangeOf(prefix: string): { gte: string; lt: string } {

@@ -15,6 +15,7 @@ import { Capture } from '../copy-on-write.ts';
 import { ImageWriter, type ImageSection } from './image-writer.ts';
 import { readTopicSection, topicSection } from './topic-image.ts';
 import { readRetrySection, retrySection } from './retry-rows.ts';
+import { captureTable } from '../delays-and-transactions/table-image.ts';
 
 const firstVersion = 4;
 /** The encoding version of a state image that includes the table of broker groups. Data format 3 introduced that table. */
@@ -27,6 +28,8 @@ const auditVersion = 7;
 const sessionsVersion = 8;
 /** The encoding version of a state image that also includes sweep offsets and saved messages (data format 7). */
 const sweepsVersion = 9;
+/** The encoding version of a state image that also includes pages of delayed messages (data format 8). */
+const pagesVersion = 10;
 /** A flag in the version byte. If it is set, the topic table's own fields follow that byte (data format 7). */
 const retentionFlag = 0x80;
 /** A flag in the version byte. If it is set, the clock corrections follow the topic table's fields (data format 7). */
@@ -56,7 +59,7 @@ export function captureImage(state: ReplicatedState): Steps<readonly Buffer[]> {
     version >= locksVersion && mapSection(state.locks.all, encodeLock),
     version >= auditVersion && mapSection(state.audit.all, (data) => data),
     version >= sessionsVersion && rowSection(state, version),
-    rawSection(prefixed(delays.encode(0, delays.end))),
+    tableSection(captureTable(delays, capture)),
     rawSection(prefixed(transactions.encode(0, transactions.end))),
     rawSection(ids.captureImage(capture)),
   ];
@@ -70,6 +73,7 @@ export function encodeImage(state: ReplicatedState): readonly Buffer[] {
 
 /** Returns the oldest version that can hold the state, so that older releases can read the image until a newer data format is in use. */
 function versionOf(state: ReplicatedState): number {
+  if (state.delayed.pages.size + state.delayed.paged.size > 0) return pagesVersion;
   if (hasSweeps(state)) return sweepsVersion;
   if (hasSessionRows(state)) return sessionsVersion;
   if (state.audit.all.size > 0) return auditVersion;
@@ -87,6 +91,14 @@ function prefixed(data: Buffer): readonly Buffer[] {
   return [new Writer().varint(data.length).finish(), data];
 }
 
+function tableSection(steps: ReturnType<typeof captureTable>): ImageSection {
+  return function* (image) {
+    const [head, columns] = yield* steps;
+    image.row().varint(head.length + columns.length);
+    yield* rawSection([head, columns])(image);
+  };
+}
+
 function rawSection(parts: Iterable<Buffer>): ImageSection {
   return function* (image) {
     for (const part of parts) yield image.raw(part);
@@ -94,7 +106,10 @@ function rawSection(parts: Iterable<Buffer>): ImageSection {
 }
 
 /** Captures immutable records, which the image lists by name. */
-function recordSection<R extends { readonly name: string }>(records: readonly R[], encode: (record: R) => Buffer): ImageSection {
+function recordSection<R extends { readonly name: string }>(
+  records: readonly R[],
+  encode: (record: R) => Buffer,
+): ImageSection {
   return function* (image) {
     image.row().varint(records.length);
     for (const record of yield* sortInSteps(records, ({ name }) => name)) yield image.bytes(encode(record));
@@ -114,7 +129,9 @@ function mapSection<V>(map: ReadonlyMap<string, V>, encode: (value: V) => Buffer
 /** Captures the row tables, whose rows are immutable and already encoded. */
 function rowSection(state: ReplicatedState, version: number): ImageSection {
   const { lastEpoch } = state.sessions;
-  const tables = rowTables(state, version >= sweepsVersion).map(([, { encoded }]) => encoded.slice());
+  const tables = rowTables(state, version >= sweepsVersion, version >= pagesVersion).map(([, { encoded }]) =>
+    encoded.slice(),
+  );
   return function* (image) {
     image.row().varint(lastEpoch);
     for (const rows of tables) {
@@ -126,7 +143,7 @@ function rowSection(state: ReplicatedState, version: number): ImageSection {
 
 function* readRowSection(reader: Reader, state: ReplicatedState, version: number): Steps {
   state.sessions.lastEpoch = reader.varint();
-  for (const [, table] of rowTables(state, version >= sweepsVersion))
+  for (const [, table] of rowTables(state, version >= sweepsVersion, version >= pagesVersion))
     for (let row = reader.bytes(); row.length > 0; row = reader.bytes()) yield table.restore(row);
 }
 
@@ -141,7 +158,7 @@ function writeHeader(writer: Writer, version: number, { topics, timeline }: Repl
 function readHeader(reader: Reader, state: Pick<ReplicatedState, 'topics' | 'timeline'>): number {
   const byte = reader.u8();
   const version = byte & ~(retentionFlag | timelineFlag | retriesFlag);
-  const isKnown = version >= firstVersion && version <= sweepsVersion;
+  const isKnown = version >= firstVersion && version <= pagesVersion;
   assert(isKnown, `state image has the unknown version ${byte}`);
   if (byte >= retentionFlag) state.topics.readRetention(reader);
   if ((byte & timelineFlag) !== 0) state.timeline = Timeline.decode(reader.bytes());
@@ -187,11 +204,12 @@ export function* loadImage(image: Buffer, state: ReplicatedState): Steps {
   if ((image.readUInt8(0) & retriesFlag) !== 0) yield* readRetrySection(reader, state.topics);
   yield* readList(reader, (data) => state.access.restore(decodeUserRecord(data)));
   yield* readList(reader, (data) => state.groups.restore(decodeGroup(data)));
-  if (version >= brokerGroupsVersion) yield* readList(reader, (data) => state.brokerGroups.restore(decodeBrokerGroup(data)));
+  if (version >= brokerGroupsVersion)
+    yield* readList(reader, (data) => state.brokerGroups.restore(decodeBrokerGroup(data)));
   if (version >= locksVersion) yield* readList(reader, (data) => state.locks.restore(data));
   if (version >= auditVersion) yield* readList(reader, (data) => void state.audit.restore(data));
   if (version >= sessionsVersion) yield* readRowSection(reader, state, version);
-  state.delays.load(0, reader.bytes());
+  yield* state.delays.loadInSteps(0, reader.bytes());
   state.transactions.load(0, reader.bytes());
   yield* state.ids.loadImage(first, end, reader.raw(reader.remaining));
 }

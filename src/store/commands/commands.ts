@@ -18,6 +18,7 @@ import { readSweepCommand, writeSweepCommand, type SweepCommand } from './sweeps
 import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topics.ts';
 import { readOwnerCommand, writeOwner, type OwnerCommand } from './owners.ts';
 import { readRestoreCommand, writeRestoreCommand, type RestoreCommand } from './restores.ts';
+import { readPageCommand, writePageCommand, type PageCommand } from './delay-pages.ts';
 
 /** The commands of each subject. The file with the subject's name defines and encodes them. */
 export interface Commands {
@@ -30,6 +31,7 @@ export interface Commands {
   readonly relocations: RelocationCommand;
   readonly restores: RestoreCommand;
   readonly pending: PendingCommand;
+  readonly delayPages: PageCommand;
   readonly classic: ClassicCommand;
   readonly clientEvents: ClientEventCommand;
   readonly clock: ClockCommand;
@@ -128,6 +130,9 @@ export const commandKinds: KindTable = {
   recordCrash: { code: 150, subject: 'leases' },
   parkLeases: { code: 151, subject: 'leases' },
   clearParked: { code: 152, subject: 'leases' },
+  pageOut: { code: 170, subject: 'delayPages' },
+  pageIn: { code: 171, subject: 'delayPages' },
+  recallPaged: { code: 172, subject: 'delayPages' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)
@@ -150,6 +155,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   relocations: { write: writeRelocationCommand, read: readRelocationCommand },
   restores: { write: writeRestoreCommand, read: readRestoreCommand },
   pending: { write: writePendingCommand, read: readPendingCommand },
+  delayPages: { write: writePageCommand, read: readPageCommand },
   classic: { write: writeClassicCommand, read: readClassicCommand },
   clientEvents: { write: writeClientEvent, read: readClientEvent },
   clock: { write: writeClockCommand, read: readClockCommand },

@@ -3,6 +3,8 @@ import { Reader, Writer } from '../../bytes/bytes.ts';
 import { DueOrder } from './due-order.ts';
 import { IdTable } from './id-table.ts';
 import { Slots } from './slots.ts';
+import { CopyOnWrite } from '../copy-on-write.ts';
+import { runAtOnce, type Steps } from '../../runtime/steps.ts';
 
 const initialCapacity = 1024;
 /** The number of table slots in a block. A checkpoint stores the table of pending messages as one database entry per block. */
@@ -26,7 +28,7 @@ interface PendingMessage {
 
 /**
  * A table of the messages that wait for their delivery time or for a transaction outcome. The table is part of the replicated
- * state. Each message occupies a slot, which is an index into several typed arrays. A message therefore takes 64 bytes and needs
+ * state. Each message occupies a slot, which is an index into several typed arrays. A message therefore takes about 72 bytes and needs
  * no object. Slots are allocated deterministically, so equal states encode to equal bytes on all replicas.
  */
 export class PendingMessages {
@@ -55,6 +57,7 @@ export class PendingMessages {
    * slots.
    */
   readonly dirtyBlocks = new Set<number>();
+  readonly blocks = new CopyOnWrite<number>();
 
   get size(): number {
     return this.#size;
@@ -125,26 +128,31 @@ export class PendingMessages {
    * Adds a message and returns its table slot. The message's 16-byte id hash starts at `data[at]`. The caller must not add a
    * message twice.
    */
-  add(data: Buffer, at: number, message: PendingMessage): number {
+  add(data: Buffer, at: number, message: PendingMessage, number = message.position): number {
     const slot = this.#slots.lowestFree();
+    this.#beforeChange(slot);
     for (let i = 0; i < 4; i++) this.#reserve(slot)[slot * 4 + i] = data.readUInt32LE(at + i * 4);
-    this.#fill(slot, message, message.position);
-    this.dirtyBlocks.add(Math.floor(slot / blockSlots));
+    this.#fill(slot, message, number);
     return slot;
+  }
+
+  /** Whether a record with this size and delivery time can replace the message's record. */
+  isCopy(slot: number, bytes: number, dueMs: number): boolean {
+    return this.bytesAt(slot) === bytes && (this.dueAt(slot) === dueMs || this.#migrating.has(slot));
   }
 
   /** Updates the message's CommitLog position after its record has been rewritten later in the log. */
   move(slot: number, position: number): void {
+    this.#beforeChange(slot);
     this.#positions[slot] = position;
-    this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
   /** Changes the message's due time. The message becomes due at the new time even if `take` has already returned it. */
   reschedule(slot: number, dueMs: number): void {
+    this.#beforeChange(slot);
     this.takeAt(slot);
     this.#due[slot] = dueMs;
     this.#order.add(this.#topics[slot] ?? 0, slot);
-    this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
   /**
@@ -152,10 +160,10 @@ export class PendingMessages {
    * in the topic's placement.
    */
   migrate(slot: number, part: number): void {
+    this.#beforeChange(slot);
     this.takeAt(slot);
     this.#due[slot] = -1 - part;
     this.#migrating.add(slot);
-    this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
   /**
@@ -168,6 +176,7 @@ export class PendingMessages {
 
   remove(slot: number): void {
     assert(this.#slots.has(slot), 'a pending message was removed twice');
+    this.#beforeChange(slot);
     this.#ids.unlink(slot);
     this.takeAt(slot);
     this.#migrating.delete(slot);
@@ -180,12 +189,15 @@ export class PendingMessages {
       this.#freeNames.push(topic);
     }
     // Zero the freed slot, because the encoding represents a free slot as zeros.
-    for (const column of [this.#due, this.#numbers, this.#positions, this.#bytes, this.#topics])
-      column[slot] = 0;
-    this.#words.fill(0, slot * 4, slot * 4 + 4);
+    this.#due[slot] =
+      this.#numbers[slot] =
+      this.#positions[slot] =
+      this.#bytes[slot] =
+      this.#topics[slot] =
+        0;
+    for (let i = 0; i < 4; i++) this.#words[slot * 4 + i] = 0;
     this.#slots.free(slot);
     this.#size -= 1;
-    this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
   removeTopic(topic: string): void {
@@ -271,12 +283,17 @@ export class PendingMessages {
 
   /** Restores messages from the output of `encode` into the table slots that start at `from`. Those slots must be free. */
   load(from: number, data: Buffer): void {
+    runAtOnce(this.loadInSteps(from, data));
+  }
+
+  *loadInSteps(from: number, data: Buffer): Steps {
     const reader = new Reader(data);
     const count = reader.varint();
     const names = Array.from({ length: reader.varint() }, () => reader.string());
     const columns = reader.raw(reader.remaining);
     assert(columns.length === count * 48, `a block of ${count} pending messages has the wrong length`);
     for (let i = 0; i < count; i++) {
+      if (i % blockSlots === 0) yield;
       const bytes = columns.readUInt32LE(count * 24 + i * 4);
       if (bytes === 0) continue;
       const topic = names[columns.readUInt32LE(count * 28 + i * 4)];
@@ -288,6 +305,12 @@ export class PendingMessages {
       const message = { topic, dueMs: columns.readDoubleLE(i * 8), position, bytes };
       this.#fill(from + i, message, columns.readDoubleLE(count * 8 + i * 8));
     }
+  }
+
+  #beforeChange(slot: number): void {
+    const block = Math.floor(slot / blockSlots);
+    this.blocks.beforeChange(block);
+    this.dirtyBlocks.add(block);
   }
 
   #fill(slot: number, { topic, dueMs, position, bytes }: PendingMessage, number: number): void {

@@ -184,15 +184,15 @@ export class Leader implements BrokerGroupLeader {
     this.pendingDeadLetters = new PendingDeadLetters(this.#context);
     this.redrives = new RedriveProcessor(this.#context, processors, this.pendingDeadLetters);
     this.resets = new ResetProcessor(this.#context, this.receives);
-    this.#delays = new DelayProcessor(this.#context, this.sends);
+    this.#delays = new DelayProcessor(this.#context, this.sends, this.history.store.pause);
     this.recalls = new RecallProcessor(this.#delays.pending);
     this.transactions = new TransactionProcessor(this.#context, this.sends);
     const { pending } = this.transactions;
     const expiries = new ExpiryProcessor(this.#context, { pending, topics: this.topics });
     this.checks = new CheckProcessor(this.#context, { pending, expiries });
     const kinds = [this.#delays.pending, pending];
-    this.migrations = new MigrationProcessor(this.#context, { ...processors, kinds });
-    this.relocationSource = new RelocationSource(this.#context, this, kinds);
+    this.migrations = new MigrationProcessor(this.#context, { ...processors, kinds, delays: this.#delays });
+    this.relocationSource = new RelocationSource(this.#context, this, kinds, this.#delays);
     this.relocationTarget = new RelocationTarget(this.#context, this);
     this.letters = new DeadLetterMigrator(this.#context, processors);
     this.restores = new RestoreProcessor(this.sends);
@@ -293,7 +293,7 @@ export class Leader implements BrokerGroupLeader {
     this.#context.workQueue.applied(index);
     this.#delays.applied();
     const { touched } = this.#context.state;
-    const topics = [...touched];
+    const topics = [...touched].filter(({ isInternal }) => !isInternal);
     touched.clear();
     for (const topic of topics) for (const processor of this.#wakeable) processor.wake?.(topic);
   }
@@ -321,11 +321,11 @@ export class Leader implements BrokerGroupLeader {
     return undefined;
   }
   /**
-   * Copies the delayed and uncommitted messages below a CommitLog position to the end of the log. Replies with false if some
+   * Moves the delayed and uncommitted messages below a CommitLog position to pages or to the end of the log. Replies with false if some
    * remain below the position. Only retention calls this method.
    */
   storePendingAgain(below: number, reply: (done: boolean) => void): void {
-    this.#delays.pending.storeAgain(below, (isStored) => {
+    this.#delays.evacuate(below, (isStored) => {
       if (isStored) this.transactions.pending.storeAgain(below, reply);
       else reply(false);
     });

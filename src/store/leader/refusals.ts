@@ -61,11 +61,6 @@ export function pinnedTopic(name: string, change: string): Outcome<never> {
   );
 }
 
-export function tooManyPending(type: 'DELAY' | 'TRANSACTION', most: number): Outcome<never> {
-  const what = type === 'DELAY' ? 'delayed messages' : 'open transactions';
-  return refused('OVERLOADED', `the broker group has reached its maximum of ${most} ${what}`);
-}
-
 export function lastOpen(name: string): Outcome<never> {
   const next = 'start another group, or reopen one with flotilla cluster undrain';
   return refused(

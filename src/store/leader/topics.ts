@@ -163,8 +163,8 @@ export class TopicProcessor {
       minOffset: minOffset(topic, this.#context.queues, queueId),
       maxOffset: topic.maxOffset(queueId),
     }));
-    const { delays, transactions } = this.#context.state;
-    const pending = delays.countOf(config.name) + transactions.messages.countOf(config.name);
+    const { delayed, transactions } = this.#context.state;
+    const pending = delayed.countOf(config.name) + transactions.messages.countOf(config.name);
     return {
       config,
       pending,

@@ -189,7 +189,10 @@ export class DedupWindow {
     assert(found !== undefined, `the dedup window has no column ${at}`);
     const { column, width } = found;
     // The ring may wrap around, in which case the rest comes from its start.
-    return Buffer.concat([column.subarray((from & (this.#capacity - 1)) * width), column], (to - from) * width);
+    return Buffer.concat(
+      [column.subarray((from & (this.#capacity - 1)) * width), column],
+      (to - from) * width,
+    );
   }
 
   /** Fills an empty window from the output of `captureImage`. The ids get the sequence numbers [first, end). */
@@ -283,7 +286,8 @@ export class DedupWindow {
     const oldMask = this.#capacity - 1;
     const linked = new Uint8Array(this.#capacity);
     for (const entry of this.#table) if (entry > 0) linked[entry - 1] = 1;
-    this.#capacity *= 2;
+    // Relinking half a million ids would stall the event loop, so a large window skips the last doublings.
+    this.#capacity = Math.min(this.#max, this.#capacity * (this.#capacity < 1 << 17 ? 2 : 8));
     this.#words = new Uint32Array(this.#capacity * 4);
     this.#queueIds = new Uint32Array(this.#capacity);
     this.#queueOffsets = new Float64Array(this.#capacity);

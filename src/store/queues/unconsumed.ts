@@ -34,7 +34,7 @@ export async function oldestUnconsumed(
   let oldest: OldestUnconsumed = { position: Number.MAX_SAFE_INTEGER, group: '', topic: '' };
   const reader = new QueueReader(store);
   for (const topic of store.state.topics.all()) {
-    if (topic.deleted || topic.config.unconsumed === 'drop') continue;
+    if (topic.deleted || topic.isInternal || topic.config.unconsumed === 'drop') continue;
     for (const { group, queueId, offset } of readersOf(store, topic)) {
       const units = await firstFrom(store, topic, { queueId, offset });
       if (units === undefined) continue;

@@ -9,9 +9,10 @@ import type { PendingMessages } from '../delays-and-transactions/pending-message
 import { applyItems, topicTables, type TransferredState } from './state-items.ts';
 import { activatePart, applyInheritCommand, emptyPart, inheritingFrom, isPart, stagePart } from './parts.ts';
 import type { TopicState } from '../topics/topics.ts';
+import type { DelayedMessages } from '../delay-pages/delayed-messages.ts';
 
 interface State extends TransferredState {
-  readonly delays: PendingMessages;
+  readonly delayed: DelayedMessages;
   readonly transactions: { readonly messages: PendingMessages };
   deleteTopic(name: string): void;
 }
@@ -98,6 +99,6 @@ function clearStaged(state: State, topic: string): void {
   for (const group of state.topics.get(topic)?.groups.keys() ?? [])
     applyOffsetsCommand(state, { kind: 'deleteOffsets', topic, group });
   for (const [, table] of topicTables(state)) table.removeTopic(topic);
-  state.delays.removeTopic(topic);
+  state.delayed.removeTopic(topic);
   state.transactions.messages.removeTopic(topic);
 }

@@ -54,7 +54,7 @@ export class ReleasePlanner {
   /** Returns the topics that have something to trim. Calls must not overlap. */
   async plan(limits: ReleaseLimits): Promise<readonly TopicRelease[]> {
     const { archive } = this.#hooks;
-    const topics = [...this.#store.state.topics.all()];
+    const topics = [...this.#store.state.topics.all()].filter(({ isInternal }) => !isInternal);
     const archived = topics.filter((topic) => archive?.holds(topic) === true);
     // A topic's probes must not run in two passes at once, even if the topic has left the archive since.
     const skipped = new Set([...archived, ...(this.#archivedPass?.topics ?? [])]);

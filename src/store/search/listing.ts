@@ -19,6 +19,7 @@ import {
 } from './hashes.ts';
 import { listLevels } from './key-levels.ts';
 import { listKeys, listPackedKeys, messageStart, type Listing, type RecordList } from './message-keys.ts';
+import { entriesOf, isPage } from '../delay-pages/page-records.ts';
 
 const lastNumber = 0xffffffff;
 
@@ -40,6 +41,7 @@ export function listEntry(entry: BatchInfo, settings: IndexSettings, list: Recor
   let at: number = batchHeader.bytes;
   for (let left = recordCount; left > 0; left -= 1) {
     if (data[at + recordPrefix.kind] === recordKind.command) listCommand(listing, at, topics);
+    else if (isPage(data, at)) listPage(listing, at, topics);
     else {
       const index = topics.indexAt(at);
       if (index !== 'off') listMessage(listing, at);
@@ -100,6 +102,12 @@ function listCommand({ data, offset, list }: Listing, at: number, topics: Listed
   for (const hash of hashesOfCommand(command)) list.add(hash, offset + at);
 }
 
+/** Indexes the delayed messages of a page under the page's position. */
+function listPage({ data, view, offset, list }: Listing, start: number, topics: ListedTopics): void {
+  for (const { at } of entriesOf(data, start))
+    if (topics.indexAt(at) !== 'off') listMessage({ data, view, offset: offset + start - at, list }, at);
+}
+
 function listMessage(listing: Listing, at: number): void {
   const { data, view, offset, list } = listing;
   const kind = data[at + recordPrefix.kind];
@@ -127,12 +135,8 @@ function hashesOfPackedIds(data: Buffer, view: DataView, at: number): readonly n
 }
 
 function hashesOfCommand(command: Command): readonly number[] {
+  if ('idHash' in command) return [waitingHash(viewOf(command.idHash))];
   switch (command.kind) {
-    case 'recall':
-    case 'rollback':
-    case 'carry':
-    case 'carried':
-      return [waitingHash(viewOf(command.idHash))];
     case 'checked':
       return command.entries.map(({ idHash: key }) => waitingHash(viewOf(key)));
     case 'reopen':

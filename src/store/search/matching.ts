@@ -8,6 +8,7 @@ import { hasTopic, hasKey } from '../../model/message/record-fields.ts';
 import { PackedRecords } from '../messages/packed-records.ts';
 import { idHash, producerName, runHashes, viewOf, viewOfText } from './hashes.ts';
 import { systemTag } from '../../model/message/fields.ts';
+import { entriesOf, isInternal, isPage } from '../delay-pages/page-records.ts';
 
 /** Matches the id of a message in a pack: `01`, followed by the producer's id and the message's sequence number, both in hex. */
 const packedIdPattern = /^01[0-9A-F]{32}$/;
@@ -21,7 +22,7 @@ export function idHashes(messageId: string): readonly number[] {
 }
 
 /**
- * A message that matches a search. `record` holds only this message. `index` is the message's index in its pack, or 0 if the
+ * A message that matches a search. `record` holds only this message. `index` is the message's index in its pack or page, or 0 if the
  * message is not packed.
  */
 export interface Match {
@@ -63,6 +64,13 @@ export class Matcher {
    * command.
    */
   in(data: Buffer, at: number): readonly Match[] {
+    if (!isPage(data, at)) return this.#inRecord(data, at);
+    return entriesOf(data, at).flatMap((entry) =>
+      this.#inRecord(data, entry.at).map(({ record }) => ({ record, index: entry.index })),
+    );
+  }
+
+  #inRecord(data: Buffer, at: number): readonly Match[] {
     const kind = data[at + recordPrefix.kind];
     const isSingle = kind === recordKind.message || kind === recordKind.delayed || kind === recordKind.half;
     if ((!isSingle && kind !== recordKind.pack) || !this.#isOfTopic(data, at)) return [];
@@ -110,7 +118,7 @@ export class Matcher {
   }
 
   #isOfTopic(data: Buffer, at: number): boolean {
-    return this.#topic === undefined || hasTopic(data, at, this.#topic);
+    return this.#topic === undefined ? !isInternal(data, at) : hasTopic(data, at, this.#topic);
   }
 
   #hasId(data: Buffer, at: number): boolean {

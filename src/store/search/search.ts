@@ -18,8 +18,12 @@ import { ContentFilter } from './content-filter.ts';
 import { keyHash, topicHash, viewOfText } from './hashes.ts';
 import type { LogFinder } from './log-finder.ts';
 import type { LogHistory } from './log-history.ts';
-import { idHashes, Matcher } from './matching.ts';
+import { idHashes, Matcher, type Match } from './matching.ts';
 import { TopicWalk } from './topic-walk.ts';
+import { isPage } from '../delay-pages/page-records.ts';
+import type { Page } from '../delay-pages/page-table.ts';
+import { pagedRecords } from '../delay-pages/topic-pages.ts';
+import { readPage } from '../queues/read-page.ts';
 
 /** The parts of the store that a search uses. */
 export interface SearchedStore {
@@ -123,25 +127,68 @@ export class Search {
   }
 
   /** Scans the topic's queues. Returns the place at which to continue, or undefined if the search is complete. */
-  async #readQueues({ low, high, start }: Range): Promise<LogPlace | undefined> {
-    const { state, queues, log, pause } = this.#store;
-    const { topic: name, order } = this.#wanted;
-    const topic = state.topics.get(name);
-    if (topic === undefined) return undefined;
-    const walk = new TopicWalk(queues, topic, order);
+  async #readQueues(range: Range): Promise<LogPlace | undefined> {
+    const walk = await this.#beginWalk(range.start);
+    return walk && this.#walk(walk, range);
+  }
+
+  async #beginWalk(start: LogPlace): Promise<TopicWalk | undefined> {
+    const topic = this.#store.state.topics.get(this.#wanted.topic);
+    const walk = topic && new TopicWalk(this.#store.queues, topic, this.#wanted.order);
+    await walk?.begin(start);
+    return walk;
+  }
+
+  /** Like `#readQueues`, but also scans the pages of delayed messages. Like the messages of a pack, those of a page share its position. */
+  async #readFiles(range: Range): Promise<LogPlace | undefined> {
+    const walk = await this.#beginWalk(range.start);
+    if (walk === undefined) return undefined;
+    const step = this.#wanted.order === 'newest' ? -1 : 1;
+    const pages = this.#store.state.delayed
+      .pagesOf(this.#wanted.topic)
+      .filter(({ position }) => position >= range.low && position < range.high)
+      .sort((a, b) => step * (a.position - b.position));
+    let { start } = range;
+    for (const page of pages) {
+      const before = { ...range, start, ...(step > 0 ? { high: page.position } : { low: page.position }) };
+      const stop = (await this.#walk(walk, before)) ?? (await this.#readPage(page, start));
+      if (stop !== undefined) return stop;
+      start = { position: page.position + step, passed: 0 };
+    }
+    return this.#walk(walk, { ...range, start });
+  }
+
+  async #readPage(page: Page, start: LogPlace): Promise<LogPlace | undefined> {
+    const { position } = page;
+    const passed = position === start.position ? start.passed : 0;
+    if (this.#mustStop()) return { position, passed };
+    await this.#store.pause();
+    const data = await readPage(this.#store, page);
+    for (const { record, index } of data === undefined ? [] : pagedRecords(page, data, this.#wanted.topic)) {
+      if (index < passed) continue;
+      if (this.#mustStop()) return { position, passed: index };
+      this.#examine(this.#matching(record), { position, passed: index + 1 });
+    }
+    // A page without any message of the topic must also count towards the scan's limits.
+    this.#scanned += 1;
+    return undefined;
+  }
+
+  async #walk(walk: TopicWalk, { low, high, start }: Range): Promise<LogPlace | undefined> {
+    const { queues, log, pause } = this.#store;
+    const { order } = this.#wanted;
     const reader = new QueueReader({
       log: new ScanCache(log, order === 'newest' ? readBehindBytes : 0),
       queues,
     });
     let place = start;
     let pauseAtBytes = stepBytes;
-    await walk.begin(start);
     for (
       let position = walk.place;
       position !== undefined && position >= low && position < high;
       position = walk.place
     ) {
-      if (this.#mustStop) return place;
+      if (this.#mustStop()) return place;
       place = { position, passed: position === place.position ? place.passed + 1 : 1 };
       const { tagHash } = walk;
       const mayMatch = this.#matcher.mayHave(tagHash) && this.#content.mayMatch(tagHash);
@@ -164,7 +211,7 @@ export class Search {
   async #lookUp(range: Range, { from }: ScanStart): Promise<LogPlace | undefined> {
     const floor = this.#store.state.floor.position;
     if (range.low >= floor) return this.#readLog(range);
-    if (range.high <= floor) return this.#readQueues(range);
+    if (range.high <= floor) return this.#readFiles(range);
     const below = { ...range, high: floor };
     const above = { ...range, low: floor };
     // Most lookups by id are for a recent message, and must not wait for a scan of a long retention.
@@ -173,7 +220,7 @@ export class Search {
     if (this.#wanted.order === 'newest') {
       const next = await this.#readLog(above);
       if (next !== undefined || isFound()) return next;
-      return this.#readQueues({ ...below, start: { position: floor - 1, passed: 0 } });
+      return this.#readFiles({ ...below, start: { position: floor - 1, passed: 0 } });
     }
     if (hasId && from.position === 0) {
       const next = await this.#readLog(above);
@@ -181,7 +228,7 @@ export class Search {
       // The scan must examine at least one message, or its cursor would restart the search.
       this.#scanned = 0;
     }
-    return (await this.#readQueues(below)) ?? this.#readLog(above);
+    return (await this.#readFiles(below)) ?? this.#readLog(above);
   }
 
   /** Reads the records that the message index lists. Returns the place at which to continue, or undefined if the search is complete. */
@@ -197,12 +244,14 @@ export class Search {
       const position = entry.offset + at;
       const passed = position === start.position ? start.passed : 0;
       const matches = this.#matcher.in(entry.data, at);
-      const ordered = isBackward
-        ? matches.toReversed().map(({ record }, index) => ({ record, index }))
-        : matches;
-      for (const { record, index } of ordered) {
-        if (index < passed || !this.#isCurrent(record, position)) continue;
-        if (this.#mustStop) {
+      for (const [i, match] of (isBackward ? matches.toReversed() : matches).entries()) {
+        const [{ record }, index] = [match, isBackward ? i : match.index];
+        if (index < passed) continue;
+        if (
+          !(isPage(entry.data, at) ? this.#isPaged(match, entry.data, at) : this.#isCurrent(record, position))
+        )
+          continue;
+        if (this.#mustStop()) {
           stop = { position, passed: index };
           return false;
         }
@@ -242,8 +291,18 @@ export class Search {
     return slot >= 0 && waiting.positionAt(slot) === position;
   }
 
+  /** Whether a message that was found in the page at `data[at]` is still pending there. */
+  #isPaged({ record, index }: Match, data: Buffer, at: number): boolean {
+    const { delayed } = this.#store.state;
+    const page = delayed.pages.at({
+      queueId: messageView.queueId(data, at),
+      offset: messageView.queueOffset(data, at),
+    });
+    return page !== undefined && delayed.isPending(page, { topic: messageView.topic(record, 0), index });
+  }
+
   /** Whether the response is full or the scan has reached a limit. Every response examines at least one message. */
-  get #mustStop(): boolean {
+  #mustStop(): boolean {
     this.#signal.throwIfAborted();
     if (this.#found.length >= this.#wanted.max || this.#foundBytes >= searchLimits.responseBytes) return true;
     if (this.#scanned >= searchLimits.lookedAt || this.#content.bytes >= searchLimits.readBytes) return true;

@@ -87,9 +87,19 @@ export class Trace {
       position,
       brokerGroup: this.#store.groupName,
       ...noDetails,
-      ...queuedMessage({ topic, record }),
+      ...(messageView.isMessage(record, 0)
+        ? queuedMessage({ topic, record })
+        : {
+            step: 'delayed',
+            untilMs: messageView.queueOffset(record, 0),
+            topic,
+            queueId: undefined,
+            queueOffset: undefined,
+          }),
     }));
-    const consumption = found.flatMap(({ record }) => this.#consumptionOf({ topic, record }));
+    const consumption = found.flatMap(({ record }) =>
+      messageView.isMessage(record, 0) ? this.#consumptionOf({ topic, record }) : [],
+    );
     return { steps, consumption, gaps };
   }
 
@@ -156,7 +166,8 @@ export class Trace {
   async #waited(copy: Copy): Promise<void> {
     const key = idKeyOf(copy.record);
     await this.#follow(copy, [waitingHash(viewOf(key))], (command) => {
-      if (command.kind === 'recall' && command.idHash.equals(key)) return { step: 'recalled', group: '' };
+      if ((command.kind === 'recall' || command.kind === 'recallPaged') && command.idHash.equals(key))
+        return { step: 'recalled', group: '' };
       if (command.kind === 'rollback' && command.idHash.equals(key))
         return { step: command.expired ? 'expired' : 'rolledBack', group: '' };
       const isChecked =

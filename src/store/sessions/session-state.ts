@@ -17,6 +17,7 @@ export interface SessionState {
   readonly devices: Rows;
   readonly relocations: Rows & { readonly transfers: Rows };
   readonly archive: ArchiveTable;
+  readonly delayed: { readonly pages: Rows; readonly paged: Rows };
   readonly ids: SharedWindow;
 }
 
@@ -32,8 +33,9 @@ export function applySessionCommand(state: SessionState, command: SessionCommand
 
 /** Returns the tables in the order of the state image, each with the prefix of its keys in the checkpoint. */
 export function rowTables(
-  { sessions, retained, owners, devices, relocations, archive }: SessionState,
+  { sessions, retained, owners, devices, relocations, archive, delayed }: SessionState,
   withSweeps = true,
+  withPages = true,
 ): readonly (readonly [string, EncodedRows])[] {
   const sweeps = [
     ['o', sessions.saved.sweeps],
@@ -51,6 +53,12 @@ export function rowTables(
     ['r', retained],
     ['n', sessions.pinned],
     ...(withSweeps ? sweeps : []),
+    ...(withPages
+      ? ([
+          ['D', delayed.pages],
+          ['E', delayed.paged],
+        ] as const)
+      : []),
   ];
 }
 

@@ -62,7 +62,7 @@ export class TopicTable {
     for (const topic of this.#all.values()) topic.keepsBelowFloor = true;
   }
 
-  /** The configurations of the topics that are not deleted. */
+  /** The configurations of the topics that are neither deleted nor internal. */
   get live(): ReadonlyMap<string, TopicConfig> {
     return this.#live;
   }
@@ -366,7 +366,8 @@ export class TopicTable {
     this.#addProgress(topic, progress);
   }
 
-  #setLive({ routed }: TopicState): void {
+  #setLive({ routed, isInternal }: TopicState): void {
+    if (isInternal) return;
     this.#live.set(routed.name, routed);
     this.onChanged(routed.name);
   }

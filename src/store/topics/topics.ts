@@ -31,6 +31,7 @@ import {
   type RestoreProgress,
 } from '../../model/topic-restore.ts';
 import { TopicGroups } from './topic-groups.ts';
+import { pageTopic } from '../../model/delayed-messages.ts';
 
 const noParts: ReadonlyMap<number, number[]> = new Map();
 
@@ -232,6 +233,11 @@ export class TopicState {
     const at = queueId - this.firstQueue;
     if (start > this.maxOffset(queueId)) [this.#base[at], this.#max[at]] = [start, start];
     this.#trimmed[at] = Math.max(start, this.firstOffset(queueId));
+  }
+
+  /** Whether this is the topic of the delayed messages' pages. It is stored like any other, but is never listed or routed. */
+  get isInternal(): boolean {
+    return this.config.name === pageTopic;
   }
 
   get inheritance(): Inheritance {

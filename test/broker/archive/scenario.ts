@@ -14,6 +14,8 @@ import { ArchiveFolder } from '../../../src/commitlog/archive/folder.ts';
 import { surveyHistory } from '../../../src/commitlog/archive/survey.ts';
 import { verifyHistory } from '../../../src/commitlog/archive/verify.ts';
 import { assert } from '../../../src/errors/flotilla-error.ts';
+import type { RestoreContext } from '../../../src/broker/archive/restore/replay.ts';
+import { SimClock } from '../../../chaos/sim/platform/sim-clock.ts';
 
 export const topic: string = topicOf('g0').name;
 const segmentBytes = 65_536;
@@ -164,6 +166,19 @@ export class Scenario {
       }),
     );
     return [...problems, ...damage, ...(periods.length === 0 ? ['no time can be restored'] : [])];
+  }
+
+  /** Returns what the leader needs to restore a topic from the present content of the archive. */
+  restoreContext(): RestoreContext {
+    const { store, leader } = replicaOf(this.leader);
+    const clock = new SimClock(this.cluster.loop, new Incarnation(), this.leader.hardware);
+    assert(leader !== undefined, 'the leader has a session');
+    const objects = this.#connect(
+      this.bucket.snapshot(() => true),
+      new Incarnation(),
+    );
+    const { signal } = new AbortController();
+    return { clock, store, leader, signal, folderOf: (history) => new ArchiveFolder(objects, history) };
   }
 
   async relocate(): Promise<string> {

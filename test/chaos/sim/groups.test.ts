@@ -88,4 +88,5 @@ test.serial('a leaving broker group migrates its pending messages and then retir
   t.is(effects.get('broker group leaving'), 1);
   t.is(effects.get('broker group retired'), 1);
   t.true((marks.get('waitingCarried') ?? 0) > 0);
+  t.true((marks.get('delaysPagedIn') ?? 0) > 0);
 });

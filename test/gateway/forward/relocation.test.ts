@@ -49,6 +49,20 @@ test('leases, commit keys, message ids and pending messages survive a relocation
   t.true(scene.source.session.remains.isOver);
 });
 
+test('delayed messages in pages survive a relocation', async (t) => {
+  const scene = await Scene.open(t);
+  const delayPaging = { tableMessages: 4, nearMessages: 2, pageMessages: 2, lookaheadMs: 100 };
+  for (const { store } of [scene.source, scene.target]) Object.assign(store.limits, { delayPaging });
+  const [ids, deliveryMs] = [['b', 'c', 'd', 'e', 'f'], scene.source.nowMs + 5000];
+  await scene.call(send, sendGroup(...ids.map((id) => ({ id, type: messageType.DELAY, deliveryMs }))));
+  await scene.pass(1);
+  await scene.groups.until(() => scene.source.store.state.delayed.paged.messages === ids.length);
+  await scene.round();
+  t.deepEqual([scene.hosts(), scene.source.store.state.delayed.size], [['g1'], 0]);
+  await scene.pass(5000);
+  t.deepEqual(await scene.bodies(), ['a', ...ids]);
+});
+
 test('a redriven message keeps its recipient, and moves only to data format 8', async (t) => {
   const scene = await Scene.open(t);
   const request = sendGroup({ id: 'b' });

@@ -258,7 +258,8 @@ test('delayed messages over the limit are refused as whole batches, and those in
   t.deepEqual(responses[1]?.outcomes[0] as unknown, {
     kind: 'refused',
     code: 'OVERLOADED',
-    message: 'the broker group has reached its maximum of 3 delayed messages',
+    message:
+      'the broker group has reached its maximum of 3 delayed messages in memory; retry when it has moved some to disk, and raise limits.delays if this persists',
   });
   t.is(responses[2]?.outcomes[0]?.kind, 'done');
   t.deepEqual(await sendDelayed(world, 'a', due), { queueIds: [notInQueue], queueOffsets: [0] });

@@ -2,6 +2,7 @@ import { batchHeader, recordKind, recordPrefix } from '../../../src/commitlog/fo
 import type { SendResult } from '../../../src/store/api.ts';
 import { bodyOf, later, message, sendGroup, World } from '../support.ts';
 import { messageRecord, messageView } from '../../../src/model/message/message-record.ts';
+import { isInternal } from '../../../src/store/delay-pages/page-records.ts';
 
 /** A world with the topic `later`. */
 export async function delayWorld(options: Parameters<typeof World.open>[0] = {}): Promise<World> {
@@ -46,7 +47,7 @@ export function logged(world: World): Logged[] {
     for (let at: number = batchHeader.bytes, i = 0; i < recordCount; i++) {
       const bytes = data.readUInt32LE(at + recordPrefix.bytes);
       const kind = data.readUInt8(at + messageRecord.kind);
-      if (kind === recordKind.message || kind === recordKind.delayed)
+      if ((kind === recordKind.message && !isInternal(data, at)) || kind === recordKind.delayed)
         found.push({
           id: bodyOf(data.subarray(at, at + bytes)),
           kind: kind === recordKind.message ? 'message' : 'delayed',

@@ -108,7 +108,7 @@ async function describe(
       (sum, start, queue) => sum + topic.maxOffset(topic.firstQueue + queue) - start,
       0,
     ),
-    pending: archived.pending.size,
+    pending: archived.pending.size + archived.pagedCount,
     retained: archived.retained.length,
     sessions,
     hasSessions,

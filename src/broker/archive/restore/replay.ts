@@ -12,6 +12,7 @@ import { loadImage } from '../../../store/checkpoint/state-image.ts';
 import type { ArchiveContext } from '../context.ts';
 import { ReplayedState, type TopicSnapshot } from './topic-snapshot.ts';
 import { runPaced } from '../../../runtime/steps.ts';
+import { pageTopic } from '../../../model/delayed-messages.ts';
 
 export interface RestoreContext extends Pick<ArchiveContext, 'clock' | 'store' | 'leader' | 'signal'> {
   readonly folderOf: (history: ArchivedHistory) => ArchiveFolder;
@@ -22,6 +23,8 @@ export interface ArchivedTopic extends TopicSnapshot, RestoreSource {
   /** The messages below this floor are in `ranges`, and the others are in the log. */
   readonly floor: LogEnd;
   readonly ranges: readonly ArchivedRange[];
+  /** Where the pages of delayed messages below the floor are. */
+  readonly pageRanges: readonly ArchivedRange[];
   /** The first retained offset of each queue, in queue id order. */
   readonly starts: readonly number[];
   /** The store time of the topic's deletion, or 0 if none was found. */
@@ -155,8 +158,18 @@ class Replay {
         to: Math.min(range.to, topic.maxOffset(range.queueId)),
       }))
       .filter(({ from, to }) => from < to);
+    const pageRanges = this.#base.ranges.filter((range) => range.topic === pageTopic);
     // The chain hash is copied, because it is a view of the whole base.
     const start = { index: floor.index, term: floor.term, end: floor.end, chain: Buffer.from(floor.chain) };
-    return { ...snapshot, history, lastIndex, floor: start, ranges, starts, deletedMs: this.#deletedMs };
+    return {
+      ...snapshot,
+      history,
+      lastIndex,
+      floor: start,
+      ranges,
+      pageRanges,
+      starts,
+      deletedMs: this.#deletedMs,
+    };
   }
 }

@@ -11,6 +11,9 @@ import type { RestoreCursor } from '../../../model/topic-restore.ts';
 import type { BatchInfo } from '../../../raft/driver/raft-log.ts';
 import { messagesIn } from '../../../store/messages/runs.ts';
 import type { ArchivedTopic, RestoreContext } from './replay.ts';
+import { pageTopic } from '../../../model/delayed-messages.ts';
+import type { Page } from '../../../store/delay-pages/page-table.ts';
+import { pagedRecords } from '../../../store/delay-pages/topic-pages.ts';
 
 /** The offsets [from, to) of a source queue. They have no record if their object is missing or damaged. */
 export interface QueuedItem {
@@ -20,7 +23,14 @@ export interface QueuedItem {
   readonly record: Buffer | undefined;
 }
 
-export type Item = QueuedItem | { readonly position: number; readonly record: Buffer };
+/** A delayed message or an open transaction, or a missing or damaged page with up to `lost` delayed messages. */
+interface PendingItem {
+  readonly position: number;
+  readonly record: Buffer | undefined;
+  readonly lost?: number;
+}
+
+export type Item = QueuedItem | PendingItem;
 
 export type ItemStream = AsyncGenerator<readonly Item[], void>;
 
@@ -48,9 +58,7 @@ export class SourceReader {
       signal: context.signal,
       folderOf: context.folderOf,
       rangeAt: (queue, offset) =>
-        source.ranges.find(
-          ({ queueId, from, to }) => queueId === queue.queueId && from <= offset && offset < to,
-        ),
+        rangeAt(queue.topic === pageTopic ? source.pageRanges : source.ranges, queue.queueId, offset),
     });
   }
 
@@ -103,14 +111,20 @@ export class SourceReader {
     let end = range.to;
     for await (const object of folderOf(range.history).queueObjects(signal, { ...range, after: from }))
       end = Math.min(end, object.start > from ? object.start : object.end);
-    // An unmounted share also lacks the object, but its messages must not be skipped.
-    if ((await folderOf(this.source.history).bases(signal)).length === 0) throw vanished();
+    await this.#requireArchive();
     return end;
+  }
+
+  /** An unmounted share also lacks an object, but its messages must not be skipped. */
+  async #requireArchive(): Promise<void> {
+    const { folderOf, signal } = this.#context;
+    if ((await folderOf(this.source.history).bases(signal)).length === 0) throw vanished();
   }
 
   async *#readLog(): ItemStream {
     const { folderOf, signal } = this.#context;
     const { history, floor, endIndex } = this.source;
+    yield* this.#readPages();
     for await (const { batches } of new LogChain(folderOf(history), floor, signal).entries())
       for (const batch of batches) {
         yield this.#itemsOf(this.#context.store.skipped?.mask(batch) ?? batch);
@@ -119,10 +133,43 @@ export class SourceReader {
     throw vanished();
   }
 
+  /** Reads the pages below the floor. They must precede the log, because the cursor of pending messages is a position. */
+  async *#readPages(): ItemStream {
+    const pages = [...this.source.pages.values()];
+    for (const [at, page] of pages.entries()) {
+      if (page.position >= this.source.floor.end) return;
+      if ((pages[at + 1]?.position ?? Infinity) > this.#pendingFrom) yield await this.#readPage(page);
+    }
+  }
+
+  async #readPage(page: Page): Promise<Item[]> {
+    const { queueId, offset, position, count } = page;
+    try {
+      const range = rangeAt(this.source.pageRanges, queueId, offset);
+      if (range === undefined) throw new FlotillaError('DATA_CORRUPT', 'the archive lacks a page');
+      const units = await this.#files.read(range, offset, 1);
+      return this.#itemsOfPage(page, units.record(0));
+    } catch (error) {
+      if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
+      await this.#requireArchive();
+      return position < this.#pendingFrom
+        ? []
+        : [{ position, record: undefined, lost: Math.min(count, this.source.pagedCount) }];
+    }
+  }
+
+  #itemsOfPage(page: Page, data: Buffer): Item[] {
+    return pagedRecords(page, data, this.source.topic.config.name).filter(
+      ({ position }) => position >= this.#pendingFrom,
+    );
+  }
+
   #itemsOf({ kind, data, recordCount, offset }: BatchInfo): Item[] {
     const items: Item[] = [];
     if (kind !== 'data') return items;
     for (let i = 0, at: number = batchHeader.bytes; i < recordCount; i++, at += messageView.bytes(data, at)) {
+      const page = this.source.pages.get(offset + at);
+      if (page !== undefined) items.push(...this.#itemsOfPage(page, data.subarray(at)));
       if (
         data[at + recordPrefix.kind] === recordKind.command ||
         !hasTopic(data, at, this.source.topic.nameBytes)
@@ -146,6 +193,14 @@ export class SourceReader {
     this.#logStarts[queueId - topic.firstQueue] = item.to;
     return item;
   }
+}
+
+function rangeAt(
+  ranges: readonly ArchivedRange[],
+  queueId: number,
+  offset: number,
+): ArchivedRange | undefined {
+  return ranges.find((range) => range.queueId === queueId && range.from <= offset && offset < range.to);
 }
 
 /** Returns the part of a message or pack that lies within the offsets [start, end). */

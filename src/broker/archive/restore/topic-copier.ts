@@ -129,6 +129,7 @@ export class TopicCopier {
     }
     if ('queueId' in item)
       this.#countUnreadable(reader, item.queueId, item.record === undefined ? item.to : item.from);
+    else if (this.#ownQueue(0) !== undefined) this.#progress.unreadable += item.lost ?? 0;
     reader.pass(item);
     return this.#pacer.isDue ? this.#pacer.pause() : undefined;
   }

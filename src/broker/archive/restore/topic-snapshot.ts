@@ -3,6 +3,7 @@ import { exportProgress, importProgress } from '../../../store/consumers/progres
 import { noQueues } from '../../../store/replay/no-queues.ts';
 import { ReplicatedState } from '../../../store/state.ts';
 import { TopicState } from '../../../store/topics/topics.ts';
+import type { Page } from '../../../store/delay-pages/page-table.ts';
 
 /** A copy of one topic's replicated state in one broker group. */
 export interface TopicSnapshot {
@@ -10,6 +11,9 @@ export interface TopicSnapshot {
   readonly topic: TopicState;
   /** The log positions of the delayed messages and open transactions. */
   readonly pending: ReadonlySet<number>;
+  /** The pages that may hold further delayed messages, by log position and in its order, and the number of those messages. */
+  readonly pages: ReadonlyMap<number, Page>;
+  readonly pagedCount: number;
   readonly retained: readonly RetainedRow[];
   readonly sessions: number;
   readonly hasSessions: boolean;
@@ -52,7 +56,10 @@ export class ReplayedState extends ReplicatedState {
         if (table.has(slot) && table.topicAt(slot) === name) pending.add(table.positionAt(slot));
     const retained = [...this.retained.of(name).values()];
     const [sessions, hasSessions] = [this.sessions.of(name).size, this.sessions.isPinned(name)];
-    return { topic, pending, retained, sessions, hasSessions, endIndex };
+    const sorted = this.delayed.pagesOf(name).sort((a, b) => a.position - b.position);
+    const pages = new Map(sorted.map((page) => [page.position, page]));
+    const pagedCount = this.delayed.paged.rowOf(name)?.count ?? 0;
+    return { topic, pending, pages, pagedCount, retained, sessions, hasSessions, endIndex };
   }
 
   /** No checkpoint or leader empties these sets during a replay. */

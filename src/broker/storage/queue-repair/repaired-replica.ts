@@ -6,6 +6,7 @@ import type { RaftNode } from '../../../raft/driver/raft-node.ts';
 import { delay, type Clock } from '../../../runtime/clock.ts';
 import type { Store } from '../../../store/store.ts';
 import type { RepairedReplica } from './queue-repair.ts';
+import { pageTopic } from '../../../model/delayed-messages.ts';
 
 const pollMs = 100;
 
@@ -64,7 +65,7 @@ export async function caughtUp({ clock, store, node }: Replay, signal: AbortSign
 function* needed(store: Store): Generator<QueueRange> {
   const { state, queues } = store;
   if (!state.keepsBelowFloor) return;
-  for (const name of state.topics.live.keys())
+  for (const name of [pageTopic, ...state.topics.live.keys()])
     for (const at of state.topics.get(name)?.ends.keys() ?? []) {
       const topic = state.topics.get(name);
       // The caller pauses between queues, so the topic may be gone, and a seed may have replaced the state.

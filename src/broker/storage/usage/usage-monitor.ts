@@ -125,7 +125,10 @@ export class UsageMonitor implements AsyncDisposable {
     const { clock, replica } = this.#deps;
     const { holdings } = isolation;
     const { state } = replica.store;
-    const topics = state.appliedIndex === this.#surveyed.index ? [] : [...state.topics.all()];
+    const topics =
+      state.appliedIndex === this.#surveyed.index
+        ? []
+        : [...state.topics.all()].filter(({ isInternal }) => !isInternal);
     const pacer = new Pacer(clock, this.#tasks.signal);
     this.#surveyed = { index: state.appliedIndex, atMs: clock.monotonicMs() };
     for (const topic of topics) {

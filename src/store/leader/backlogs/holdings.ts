@@ -155,5 +155,5 @@ function holdingOf(store: LeaderContext, topic: TopicState): Holding {
 }
 
 function pendingBytesOf({ state }: HolderSource, { config }: TopicState): number {
-  return state.delays.bytesOf(config.name) + state.transactions.messages.bytesOf(config.name);
+  return state.delayed.bytesOf(config.name) + state.transactions.messages.bytesOf(config.name);
 }

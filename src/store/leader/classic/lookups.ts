@@ -112,7 +112,7 @@ export class LookupProcessor {
     if (recent !== undefined) yield recent;
     const others: TopicState[] = [];
     for (const topic of state.topics.all()) {
-      if (topic.deleted || topic === recent) continue;
+      if (topic.deleted || topic.isInternal || topic === recent) continue;
       if ([...topic.groups.keys()].some((group) => classicActivity.isActive(topic, group))) yield topic;
       else others.push(topic);
     }

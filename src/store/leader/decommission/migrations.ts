@@ -1,4 +1,4 @@
-import { ownerOf, sliceOf } from '../../../model/placement.ts';
+import { ownerOf, ownersOf, sliceOf } from '../../../model/placement.ts';
 import { messageKind, messageRecord, messageView } from '../../../model/message/message-record.ts';
 import type { Reply, SendRequest, SendResult } from '../../api.ts';
 import { deadLetterTopicConfig } from '../../messages/dead-letter.ts';
@@ -13,6 +13,7 @@ import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { MigrationWork, type MigratingMessage } from './migration-work.ts';
 import { formatOfRecipients } from '../../../model/message/recipient.ts';
+import type { DelayProcessor } from '../delays-and-transactions/delays.ts';
 
 /** The maximum number and total size of the messages that one call of `begin` starts to migrate. */
 const batchMax = 4000;
@@ -44,7 +45,11 @@ export interface MigrationBatch {
  */
 export class MigrationProcessor {
   readonly #context: LeaderContext;
-  readonly #processors: { readonly sends: SendProcessor; readonly topics: TopicProcessor };
+  readonly #processors: {
+    readonly sends: SendProcessor;
+    readonly topics: TopicProcessor;
+    readonly delays: DelayProcessor;
+  };
   readonly #kinds: readonly PendingRecords[];
   /** Where the next search for messages to migrate resumes. Maps each table (delayed messages or open transactions) to a slot. */
   readonly #searched = new Map<PendingRecords, number>();
@@ -54,6 +59,7 @@ export class MigrationProcessor {
     parts: {
       readonly sends: SendProcessor;
       readonly topics: TopicProcessor;
+      readonly delays: DelayProcessor;
       readonly kinds: readonly PendingRecords[];
     },
   ) {
@@ -64,7 +70,8 @@ export class MigrationProcessor {
 
   /** The number of delayed messages and open transactions that have not been migrated yet. */
   get remaining(): number {
-    return this.#kinds.reduce((sum, { messages }) => sum + messages.size, 0);
+    const { delayed, transactions } = this.#context.state;
+    return delayed.size + transactions.messages.size;
   }
 
   /**
@@ -72,15 +79,33 @@ export class MigrationProcessor {
    * group is being decommissioned, or their topic is stranded. A destination that already has a migration in flight is skipped.
    * Resolves once the log records the destination of each message.
    */
-  begin(brokerGroups: readonly string[]): Promise<void> {
+  async begin(brokerGroups: readonly string[]): Promise<void> {
     const { state, relocation } = this.#context;
     const isDue = (name: string): boolean =>
-      relocation.isStranded(name) && this.#kinds.some(({ messages }) => messages.countOf(name) > 0);
-    if (!relocation.isLeaving && ![...state.relocations.of('').keys()].some(isDue)) return Promise.resolve();
+      relocation.isStranded(name) &&
+      state.delayed.countOf(name) + state.transactions.messages.countOf(name) > 0;
+    if (!relocation.isLeaving && ![...state.relocations.of('').keys()].some(isDue)) return;
     const busy = new Set(this.#inFlight().map((message) => this.#groupOf(message)));
     const free = new Set(brokerGroups.filter((group) => !busy.has(group)));
-    const chosen = free.size === 0 || this.#context.closed ? [] : this.#choose(free);
-    return chosen.length === 0 ? Promise.resolve() : this.#log('carry', chosen);
+    let chosen = this.#choose(free);
+    const paged = chosen.length === 0 && free.size > 0 ? this.#nextPagedTopic() : undefined;
+    if (paged !== undefined) {
+      await this.#processors.delays.loader.loadSome(paged);
+      chosen = this.#choose(free);
+    }
+    if (chosen.length > 0) await this.#log('carry', chosen);
+  }
+
+  /** Returns a topic whose delayed messages must migrate, but are all in pages. */
+  #nextPagedTopic(): string | undefined {
+    const { state, relocation, groupName } = this.#context;
+    return [...state.delayed.paged.of('').keys()].find((name) => {
+      const placement = state.topics.get(name)?.config.placement;
+      if (placement === undefined || state.delays.countOf(name) > 0) return false;
+      return (
+        (relocation.isLeaving || relocation.isStranded(name)) && !ownersOf(placement).includes(groupName)
+      );
+    });
   }
 
   /**
@@ -172,6 +197,7 @@ export class MigrationProcessor {
    */
   #choose(brokerGroups: ReadonlySet<string>): MigratingMessage[] {
     const chosen: MigratingMessage[] = [];
+    if (brokerGroups.size === 0 || this.#context.closed) return chosen;
     let bytes = 0;
     for (const pending of this.#kinds) {
       const { end } = pending.messages;

@@ -53,7 +53,7 @@ export class RemainsProcessor {
         isLeaving ? this.#reasons(topic) !== '' : this.#reasonToStay(topic.config) !== undefined,
       ).length,
       messages: {
-        delayed: isLeaving ? state.delays.size : 0,
+        delayed: isLeaving ? state.delayed.size : 0,
         transactions: isLeaving ? state.transactions.messages.size : 0,
         letters: isLeaving ? this.#processors.letters.remaining : 0,
         unconsumed: backlogs.reduce((sum, { messages }) => sum + messages, 0),
@@ -95,7 +95,7 @@ export class RemainsProcessor {
       topics: topics.length + moved.length,
       heldTopics: held.length,
       held: held.slice(0, remainsLimits.held),
-      delayed: state.delays.size,
+      delayed: state.delayed.size,
       transactions: state.transactions.messages.size,
       letters: this.#processors.letters.remaining,
       backlogs: backlogs.toSorted((a, b) => b.messages - a.messages).slice(0, remainsLimits.backlogs),
@@ -111,7 +111,7 @@ export class RemainsProcessor {
    */
   *#topics(): Generator<TopicState> {
     for (const topic of this.#context.state.topics.all())
-      if (!topic.deleted && !holdsDeadLetters(topic.config.name)) yield topic;
+      if (!topic.deleted && !topic.isInternal && !holdsDeadLetters(topic.config.name)) yield topic;
   }
 
   /** Returns all the reasons why the topic blocks a decommission, or ''. */

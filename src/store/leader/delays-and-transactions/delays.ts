@@ -3,6 +3,9 @@ import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { PendingRecords, Placement, type Waiting } from './pending-records.ts';
 import type { SendProcessor } from '../send/sends.ts';
+import { PageLoader } from './pages/page-loader.ts';
+import { PageWriter } from './pages/page-writer.ts';
+import { compareDue } from '../../../model/delayed-messages.ts';
 
 /** Limits the delayed messages that the leader is moving into their queues at any one time. */
 const inFlightMax = { count: 8192, bytes: 8 * 1024 * 1024 } as const;
@@ -10,6 +13,8 @@ const inFlightMax = { count: 8192, bytes: 8 * 1024 * 1024 } as const;
 const turnMax = { count: 2048, bytes: 1024 * 1024 } as const;
 /** How long a message waits for its next attempt if its record is unreadable or the work queue is full. */
 const pauseMs = 1000;
+/** With this much in flight, the due messages of many topics are piling up, so loading more would only fill the table. */
+const backlog = { topics: 128, count: 2048 } as const;
 
 /** Consecutive due messages of one topic, which enter their queues with one log entry. */
 interface Turn {
@@ -28,6 +33,8 @@ interface Turn {
 export class DelayProcessor {
   readonly context: LeaderContext;
   readonly pending: PendingRecords;
+  readonly writer: PageWriter;
+  readonly loader: PageLoader;
   readonly #turns = new Map<string, Turn>();
   readonly #inFlight = { count: 0, bytes: 0 };
   /** The due topics that have not had their turn in this round, with the next one last. */
@@ -39,10 +46,12 @@ export class DelayProcessor {
   #pausedUntilMs = 0;
   #hasProgressed = false;
 
-  constructor(context: LeaderContext, sends: SendProcessor) {
+  constructor(context: LeaderContext, sends: SendProcessor, pause: () => Promise<void>) {
     this.context = context;
     const messages = context.state.delays;
     this.pending = new PendingRecords(context, sends, { messages, kind: recordKind.delayed });
+    this.writer = new PageWriter(this.pending, pause);
+    this.loader = new PageLoader(context, () => (this.#hasProgressed = true));
   }
 
   tick(): void {
@@ -51,7 +60,9 @@ export class DelayProcessor {
       this.#unreadable.delete(waiting);
       this.#putBack(waiting);
     }
+    this.loader.tick();
     this.#advance();
+    this.writer.tick();
   }
 
   /** Continues a burst as soon as a log entry has been applied, so that the tick does not limit its rate. */
@@ -77,13 +88,30 @@ export class DelayProcessor {
   #advance(): void {
     const { messages, sends } = this.pending;
     this.#hasProgressed = false;
-    if (messages.size === 0 || sends.copyRefusal() !== undefined) return;
+    const { pages } = this.context.state.delayed;
+    if (messages.size + pages.size === 0 || sends.copyRefusal() !== undefined) return;
     const wallMs = this.context.time.wallMs();
     this.#continueRound(wallMs);
-    if (this.#round.length > 0) return;
-    this.#round = messages.dueTopics(wallMs).reverse();
-    this.#share = 1 / (2 * this.#round.length);
-    this.#continueRound(wallMs);
+    if (this.#round.length === 0) {
+      this.#round = messages.dueTopics(wallMs).reverse();
+      this.#share = 1 / (2 * this.#round.length);
+      this.#continueRound(wallMs);
+    }
+    if (pages.size > 0 && this.#mayLoad) this.loader.loadDue(wallMs);
+  }
+
+  /** A full table stops loading only while the writer makes room, because its messages may be waiting for a page. */
+  get #mayLoad(): boolean {
+    const [{ size }, { maxPendingDelays, delayPaging }] = [this.pending.messages, this.context.limits];
+    const isBehind = this.#turns.size >= backlog.topics && this.#inFlight.count >= backlog.count;
+    return isBehind
+      ? size < delayPaging.nearMessages
+      : size < 1.5 * maxPendingDelays || !this.writer.isRunning;
+  }
+
+  /** Removes all records of the table below a CommitLog position. Replies with false if some remain. */
+  evacuate(below: number, reply: (done: boolean) => void): void {
+    this.writer.evacuate(below, () => this.pending.storeAgain(below, reply));
   }
 
   #continueRound(wallMs: number): void {
@@ -105,6 +133,7 @@ export class DelayProcessor {
       inFlightMax.bytes * this.#share,
       this.context.limits.maxEntryBytes / 2,
     );
+    const horizon = this.loader.horizonOf(topic);
     const messages: Waiting[] = [];
     let bytes = 0;
     for (
@@ -114,6 +143,7 @@ export class DelayProcessor {
     ) {
       const waiting = this.pending.at(slot);
       if (table.dueAt(slot) > wallMs || ending.has(waiting.number)) break;
+      if (compareDue({ dueMs: table.dueAt(slot), number: waiting.number }, horizon) > 0) break;
       if (bytes > 0 && bytes + waiting.bytes > bytesMax) break;
       table.takeAt(slot);
       messages.push(waiting);

@@ -2,31 +2,73 @@ import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts
 import { notInQueue, type RecallRequest, type Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import { findInIncarnation } from '../../topics/topic-incarnations.ts';
-import { addRecord } from '../command-work.ts';
+import { addRecord, fixedWork } from '../command-work.ts';
 import { EndWork } from './end-work.ts';
 import type { PendingRecords } from './pending-records.ts';
 import { beingMigrated, noTopic, notLeader } from '../refusals.ts';
+import { PageFinder } from './pages/page-finder.ts';
+import { pageTopic } from '../../../model/delayed-messages.ts';
 
 const recallBytes = 64;
+/** A recall starts again if its message moves between the table and a page meanwhile. */
+const attemptsMax = 3;
+const undecided = unknown(
+  'the recall may be too late, because the message is being delivered; retry to get the result',
+);
 
 /** Handles recalls of delayed messages. */
 export class RecallProcessor {
   readonly #delays: PendingRecords;
+  readonly #finder: PageFinder;
 
   constructor(delays: PendingRecords) {
     this.#delays = delays;
+    this.#finder = new PageFinder(delays.context);
   }
 
   /**
    * Cancels a delayed message. A retry also succeeds. Refuses with RECALL_INVALID if the message is unknown or was already
    * delivered.
    */
-  recall(request: RecallRequest, reply: Reply<null>): void {
+  recall(request: RecallRequest, reply: Reply<null>, attempt = 1): void {
     const { context } = this.#delays;
     if (context.closed) return reply(notLeader);
     const topic = context.state.topics.get(request.topic);
     if (topic === undefined)
       return context.reads.readTopic(request.topic, reply, () => noTopic(request.topic));
+    const { delays, delayed, topics } = context.state;
+    const retry: Reply<null> = (outcome) => {
+      const mayHaveMoved = outcome === undecided && topics.get(pageTopic) !== undefined && !context.closed;
+      if (mayHaveMoved && attempt < attemptsMax) this.recall(request, reply, attempt + 1);
+      else reply(outcome);
+    };
+    if (delays.find(request.idHash, 0) >= 0 || delayed.paged.rowOf(request.topic) === undefined)
+      this.#recallInTable(request, retry);
+    else void this.#recallInPage({ topic: request.topic, idHash: Buffer.from(request.idHash) }, retry);
+  }
+
+  async #recallInPage(request: RecallRequest, reply: Reply<null>): Promise<void> {
+    const { context, sends } = this.#delays;
+    const lookup = await this.#finder.find(request.idHash);
+    if (lookup.kind !== 'done') return reply(lookup);
+    const found = lookup.value;
+    if (found === 'absent' || found.topic !== request.topic) return this.#recallInTable(request, reply);
+    let isWritten = false;
+    const work = fixedWork([{ kind: 'recallPaged', ...found }], (outcome) => {
+      if (outcome.kind !== 'done') reply(outcome);
+      else reply(isWritten ? this.#verdict(request) : undecided);
+    });
+    context.workQueue.submit({
+      ...work,
+      emit(draft) {
+        isWritten = sends.topic(request.topic) !== undefined;
+        return !isWritten || work.emit(draft);
+      },
+    });
+  }
+
+  #recallInTable(request: RecallRequest, reply: Reply<null>): void {
+    const { context } = this.#delays;
     const { idHash } = request;
     const work = new EndWork(this.#delays, {
       idHash,
@@ -42,15 +84,12 @@ export class RecallProcessor {
   }
 
   #verdict({ topic: name, idHash }: RecallRequest): Outcome<null> {
-    const { ids, delays, topics } = this.#delays.context.state;
+    const { ids, delays, delayed, topics } = this.#delays.context.state;
     const topic = topics.get(name);
     if (topic === undefined) return noTopic(name);
     const waiting = delays.find(idHash, 0);
     if (delays.migrating.has(waiting)) return beingMigrated;
-    if (waiting >= 0)
-      return unknown(
-        'the recall may be too late, because the message is being delivered; retry to get the result',
-      );
+    if (waiting >= 0 || delayed.isRecentlyPaged(name, idHash, 0)) return undecided;
     const slot = findInIncarnation(ids, topic, { data: idHash, at: 0 });
     if (slot < 0) return refused('RECALL_INVALID', 'no delayed message with this id is pending');
     if (ids.queueIdAt(slot) === notInQueue) return done(null);

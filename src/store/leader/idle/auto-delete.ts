@@ -94,13 +94,13 @@ export class AutoDelete {
 
   /** Whether a message is unacknowledged, delayed, uncommitted or on its way into the log. */
   #hasMessages(topic: TopicState, group: string): boolean {
-    const { delays, transactions } = this.#context.state;
+    const { delayed, transactions } = this.#context.state;
     const { sends } = this.#parts;
     const { name } = topic.config;
     const { next, share } = sends.tail(topic);
     return (
       groupLag(this.#context, topic, group) > 0 ||
-      delays.countOf(name) + transactions.messages.countOf(name) > 0 ||
+      delayed.countOf(name) + transactions.messages.countOf(name) > 0 ||
       share.held > 0 ||
       next.some((offset, at) => offset !== topic.ends[at])
     );

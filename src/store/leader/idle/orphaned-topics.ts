@@ -67,11 +67,11 @@ export class OrphanedTopics {
 
   /** Whether a trim has deleted the topic's last message, and no further message is pending or in flight. */
   #isEmptied(topic: TopicState): boolean {
-    const { delays, transactions } = this.#context.state;
+    const { delayed, transactions } = this.#context.state;
     const { name } = topic.config;
     const { next, share } = this.#parts.sends.tail(topic);
     const first = topic.trimmedTo(topic.firstQueue);
-    const pending = delays.countOf(name) + transactions.messages.countOf(name);
+    const pending = delayed.countOf(name) + transactions.messages.countOf(name);
     return first > 0 && first === next[0] && pending === 0 && share.held === 0;
   }
 }

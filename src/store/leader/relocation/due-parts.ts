@@ -78,7 +78,7 @@ export class DueParts {
     const { name, type, placement } = topic.config;
     if (placement === undefined || ownersOf(placement).includes(groupName)) return false;
     if (this.isPostponed(topic) || (isOrdered(type) && placement.formerOwners.length > 0)) return false;
-    return state.delays.countOf(name) + state.transactions.messages.countOf(name) === 0;
+    return state.delayed.countOf(name) + state.transactions.messages.countOf(name) === 0;
   }
 
   #targetOf(topic: TopicState): string | undefined {

@@ -1,4 +1,3 @@
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
 import { moveCooldownMs } from '../../../model/placement.ts';
 import type { OfferedTopic, RelocationOffer, RelocationPlan } from '../../../model/relocation.ts';
@@ -9,7 +8,6 @@ import { holdersOf } from '../../retention/holders.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
-import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
 import { ReadScan } from '../read-scan.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { writeCommands } from './write-commands.ts';
@@ -17,6 +15,9 @@ import { isPart } from '../../relocation/parts.ts';
 import { DueParts } from './due-parts.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import type { Command } from '../../commands/commands.ts';
+import { pendingCopies, unreadable } from './pending-copies.ts';
+import type { DelayProcessor } from '../delays-and-transactions/delays.ts';
+import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
 
 /** One read of the copy. It is limited only by size, because a pack that was cut would lose its deduplication key. */
 const scan = {
@@ -35,6 +36,7 @@ export class RelocationSource {
   readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
   readonly #kinds: readonly PendingRecords[];
+  readonly #delays: DelayProcessor;
   /** The next offset to copy, by topic and queue id. */
   #copied = new Map<string, Map<number, number>>();
 
@@ -42,11 +44,13 @@ export class RelocationSource {
     context: LeaderContext,
     { sends, receives }: { readonly sends: SendProcessor; readonly receives: ReceiveProcessor },
     kinds: readonly PendingRecords[],
+    delays: DelayProcessor,
   ) {
     this.parts = new DueParts(context, receives);
     this.#context = context;
     this.#sends = sends;
     this.#kinds = kinds;
+    this.#delays = delays;
   }
 
   get frozen(): readonly Relocation[] {
@@ -143,17 +147,8 @@ export class RelocationSource {
 
   /** Yields the records of the frozen topics' delayed messages and open transactions. Those of parts are migrated instead. */
   async *pendingMessages(): AsyncIterable<readonly Buffer[]> {
-    if (this.frozenParts.length > 0) return;
-    for (const pending of this.#kinds)
-      for (let slot = 0; slot < pending.messages.end; slot++) {
-        const topic = pending.messages.has(slot) ? pending.messages.topicAt(slot) : '';
-        if (!this.#copied.has(topic)) continue;
-        const record = await new Promise<Buffer | undefined>((resolve) =>
-          pending.read(pending.at(slot), resolve),
-        );
-        if (record === undefined) throw unreadable(topic);
-        yield [record];
-      }
+    if (this.frozenParts.length === 0)
+      yield* pendingCopies(this.#delays, this.#kinds, new Set(this.#copied.keys()));
   }
 
   /** Stops serving the topics. Once it has succeeded, no message or row of theirs is in flight. */
@@ -258,8 +253,4 @@ export class RelocationSource {
     }));
     return { config: isPart(topic) ? topic.config : config, queues };
   }
-}
-
-function unreadable(topic: string): FlotillaError {
-  return new FlotillaError('CHANGE_PENDING', `a message of topic ${topic} could not be read`);
 }

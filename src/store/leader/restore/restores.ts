@@ -21,14 +21,14 @@ export class RestoreProcessor {
   describe(name: string, reply: Reply<RestoreTarget>): void {
     const { reads, state } = this.#sends.context;
     reads.read(reply, () => {
-      const { topics, delays, transactions, sessions } = state;
+      const { topics, delayed, transactions, sessions } = state;
       const topic = topics.get(name);
       const hasQueued = topic?.queueIds.some((id) => topic.maxOffset(id) > topic.baseOffset(id)) === true;
       return done({
         hasArchive: this.service.hasArchive,
         problem: this.service.problem,
         deletedMs: topics.stored(name)?.deletedMs ?? 0,
-        isUsed: hasQueued || delays.countOf(name) + transactions.messages.countOf(name) > 0,
+        isUsed: hasQueued || delayed.countOf(name) + transactions.messages.countOf(name) > 0,
         hasSessions: sessions.isPinned(name),
         isCopying: this.service.isCopying(name),
         progress: topic?.restore,

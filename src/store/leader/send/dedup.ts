@@ -73,7 +73,8 @@ function findById(dedup: DedupState, topic: TopicState, data: Buffer, at: number
     const messages = dedup.pendingOf(kind);
     if (messages.size > 0 && messages.find(data, at) >= 0) return pending;
   }
-  const { ids } = dedup.context.state;
+  const { ids, delayed } = dedup.context.state;
+  if (delayed.isRecentlyPaged(topic.config.name, data, at)) return pending;
   const stored = findInIncarnation(ids, topic, { data, at });
   const window = stored >= 0 ? ids : dedup.inFlight;
   const slot = stored >= 0 ? stored : window.find(data, at);

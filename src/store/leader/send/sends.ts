@@ -10,15 +10,7 @@ import type { LeaderContext } from '../context.ts';
 import { checkMessages, tooLarge } from './send-checks.ts';
 import { hasQuota, SendQuota } from './send-quota.ts';
 import { SlowedSends, type SlowedSend } from './slowed-sends.ts';
-import {
-  diskFull,
-  noTopic,
-  notLeader,
-  overloaded,
-  tooManyPending,
-  writeQueueFull,
-  readOnly,
-} from '../refusals.ts';
+import { diskFull, noTopic, notLeader, overloaded, writeQueueFull, readOnly } from '../refusals.ts';
 import { tailOf, type Tail } from './tail.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
@@ -30,6 +22,7 @@ import { Isolation } from '../backlogs/isolation.ts';
 import { hasBacklogLimit } from '../backlogs/reader-backlogs.ts';
 import { PendingSends } from './pending-sends.ts';
 import { Counts, type Meter, type Quota } from '../../quota.ts';
+import { DelayLimits } from './delay-limits.ts';
 
 const maxIdsInFlight = 1 << 22;
 
@@ -52,6 +45,7 @@ export class SendProcessor implements SendHost {
   readonly #tails = new Map<string, Tail>();
   readonly #slowed: SlowedSends;
   readonly #transactions: Quota;
+  readonly #delays: DelayLimits;
 
   constructor(context: LeaderContext) {
     this.context = context;
@@ -59,6 +53,11 @@ export class SendProcessor implements SendHost {
     this.isolation = new Isolation(context);
     this.deleting = context.deleting.topics;
     this.#transactions = context.quotas.track('transactions', this.#meter('TRANSACTION'));
+    this.#delays = new DelayLimits(
+      context,
+      this.#meter('DELAY', context.state.delayed),
+      this.#meter('DELAY'),
+    );
     this.#slowed = new SlowedSends({
       clock: context.clock,
       take: ({ request, reply, redirectedBefore }) => this.#take(request, reply, redirectedBefore, true),
@@ -210,14 +209,14 @@ export class SendProcessor implements SendHost {
   }
 
   tooMany(type: PendingType, topic: string): Outcome<never> | undefined {
-    if (type === 'TRANSACTION') return this.#transactions.excess(topic);
-    const most = this.context.limits.maxPendingDelays;
-    const pending = this.pendingOf(type).size + this.pendingInFlight[type].total();
-    return pending > most ? tooManyPending(type, most) : undefined;
+    return (type === 'DELAY' ? this.#delays : this.#transactions).excess(topic);
   }
 
-  #meter(type: PendingType): Meter {
-    const [stored, inFlight] = [this.pendingOf(type), this.pendingInFlight[type]];
+  #meter(
+    type: PendingType,
+    stored: Pick<PendingMessages, 'size' | 'countOf' | 'topics'> = this.pendingOf(type),
+  ): Meter {
+    const inFlight = this.pendingInFlight[type];
     return {
       total: () => stored.size + inFlight.total(),
       of: (topic) => stored.countOf(topic) + inFlight.of(topic),

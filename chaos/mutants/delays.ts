@@ -1,0 +1,34 @@
+import type { Mutant } from './mutant.ts';
+
+const test = 'test/store/delay/pages.test.ts';
+
+/** Bugs that lose, repeat or reorder the delayed messages in pages. */
+export const delayMutants: readonly Mutant[] = [
+  {
+    bug: '-',
+    name: 'delayed message overtakes an earlier one in a page',
+    test,
+    rule: 'S100',
+    file: 'src/store/leader/delays-and-transactions/pages/page-loader.ts',
+    old: 'if (row === undefined) return never;',
+    new: 'if (row === undefined || row.count > 0) return never;',
+  },
+  {
+    bug: '-',
+    name: 'recalled message returns from its page',
+    test,
+    rule: 'S101',
+    file: 'src/store/delay-pages/page-table.ts',
+    old: 'recalled !== 0n &&',
+    new: 'recalled < 0n &&',
+  },
+  {
+    bug: '-',
+    name: 'run of pages is trimmed while it is needed',
+    test,
+    rule: 'S102',
+    file: 'src/store/leader/delays-and-transactions/pages/page-writer.ts',
+    old: 'Math.min(offset, ',
+    new: 'Math.max(offset, ',
+  },
+];

@@ -1,0 +1,82 @@
+import type { LeaderContext } from '../../context.ts';
+import { bucketOf, buckets, pacedLoop, pacedSort, pageBytesOf } from './paging.ts';
+
+/**
+ * Returns the table slots of the delayed messages to page out, in log order. The table changes meanwhile, so the result is only
+ * advice. A bucket is left alone if it would not fill a page, or if it has no record below the CommitLog position `below`.
+ */
+export async function selectMessages(
+  context: LeaderContext,
+  below: number,
+  pause: () => Promise<void>,
+): Promise<number[]> {
+  const { delays } = context.state;
+  const { lookaheadMs, pageMessages } = context.limits.delayPaging;
+  const wallMs = context.time.wallMs();
+  const candidates = await dispensable(context, wallMs + 2 * lookaheadMs, pause);
+  const spared = below === Infinity ? smallTopics(context) : new Set<string>();
+  const totals = Array.from({ length: buckets }, () => ({
+    slots: new Array<number>(),
+    bytes: 0,
+    isBelow: false,
+  }));
+  const count = (i: number): void => {
+    const slot = candidates[i] ?? 0;
+    const total = totals[bucketOf(delays.dueAt(slot) - wallMs, lookaheadMs)];
+    if (total === undefined || !delays.has(slot) || spared.has(delays.topicAt(slot))) return;
+    total.slots.push(slot);
+    total.bytes += delays.bytesAt(slot);
+    total.isBelow ||= delays.positionAt(slot) < below;
+  };
+  await pacedLoop(candidates.length, count, pause);
+  const chosen = totals
+    .filter(
+      ({ slots, bytes, isBelow }) =>
+        isBelow && (slots.length >= pageMessages || bytes >= pageBytesOf(context)),
+    )
+    .map(({ slots }) => slots);
+  return pacedSort(
+    new Array<number>().concat(...chosen),
+    (a, b) => delays.positionAt(a) < delays.positionAt(b),
+    pause,
+  );
+}
+
+/** Returns the topics with less than a page of messages, if those all fit in the table. A large topic then does not affect them. */
+function smallTopics({ state: { delays, delayed }, limits }: LeaderContext): ReadonlySet<string> {
+  const { pageMessages, nearMessages } = limits.delayPaging;
+  const small = [...delays.topics()].filter((topic) => delayed.countOf(topic) < pageMessages);
+  return new Set(
+    small.reduce((sum, topic) => sum + delays.countOf(topic), 0) <= nearMessages / 2 ? small : [],
+  );
+}
+
+/** Returns the messages that are due after `nearMs`, and the nearer ones that exceed their topic's share of the table. */
+async function dispensable(
+  context: LeaderContext,
+  nearMs: number,
+  pause: () => Promise<void>,
+): Promise<number[]> {
+  const { delays } = context.state;
+  const { nearMessages } = context.limits.delayPaging;
+  const [near, slots]: [number[], number[]] = [[], []];
+  const kept = new Map<string, number>();
+  const classify = (slot: number): void => {
+    if (!delays.has(slot) || delays.migrating.has(slot)) return;
+    if (delays.dueAt(slot) > nearMs) return void slots.push(slot);
+    near.push(slot);
+    kept.set(delays.topicAt(slot), 0);
+  };
+  await pacedLoop(delays.end, classify, pause);
+  if (near.length <= nearMessages) return slots;
+  const share = Math.ceil(nearMessages / kept.size);
+  const sorted = await pacedSort(near, (a, b) => delays.isBefore(a, b), pause);
+  const keepEarliest = (i: number): void => {
+    const slot = sorted[i] ?? 0;
+    const count = kept.get(delays.topicAt(slot)) ?? 0;
+    if (count < share) kept.set(delays.topicAt(slot), count + 1);
+    else slots.push(slot);
+  };
+  await pacedLoop(sorted.length, keepEarliest, pause);
+  return slots;
+}
