@@ -52,7 +52,13 @@ export interface NodeOptions {
 }
 
 /** These limits make every run cross the index journal's boundaries. */
-export const smallJournal: JournalLimits = { queueBytes: 160, totalBytes: 320, frameBytes: 128, growthBytes: 1024, verifiedAtStart: 1 };
+export const smallJournal: JournalLimits = {
+  queueBytes: 160,
+  totalBytes: 320,
+  frameBytes: 128,
+  growthBytes: 1024,
+  verifiedAtStart: 1,
+};
 
 /** A machine has at most one process, so its data directory needs no lock. */
 export async function noLock(): Promise<AsyncDisposable> {
@@ -83,7 +89,12 @@ export function replicaConfig(options: NodeOptions): Parameters<typeof Replica.o
       scrubBytesPerSecond: 2 << 20,
     },
     archive: options.archive?.settings,
-    limits: { delayPaging, sweepSliceItems: 2, parkingThreshold: 1, ...(dedupWindow !== undefined && { dedupWindow }) },
+    limits: {
+      delayPaging,
+      sweepSliceItems: 2,
+      parkingThreshold: 1,
+      ...(dedupWindow !== undefined && { dedupWindow }),
+    },
     sabotage: options.sabotage,
     members: [...addresses()]
       .filter(([name]) => name === id || members.includes(name))
