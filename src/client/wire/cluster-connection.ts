@@ -91,7 +91,9 @@ export class ClusterConnection implements Disposable {
     const connection = found.value;
     if (connection.needsSharedLane(path)) {
       const opened = unlessAborted(connection.channel.openSharedLane(), limits.signal);
-      await within(Math.max(0, deadlineOf(limits) - Date.now()), opened);
+      await within(deadlineOf(limits) - Date.now(), opened);
+      if (Date.now() >= limits.untilMs)
+        return refused('UNREACHABLE', `${connection.address}: the connection attempt timed out`);
     }
     if (connection.isClosed) return refused('UNREACHABLE', `${connection.address}: ${closedText}`);
     return new Promise((resolve) => {

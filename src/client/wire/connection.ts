@@ -37,7 +37,7 @@ export interface OpenListener {
 
 /** The unary methods that a client calls once for each of its readers or consumers. */
 const sharedPaths = new Set([readMethod.path, messagingMethod.goodbye.path]);
-/** With this many gRPC calls in flight, further reads use a shared lane. */
+/** With this many gRPC calls in flight, further calls of these methods use a shared lane. */
 const grpcCallsMax = 32;
 
 /** Calls one server under one client id. The sockets belong to a channel, which other connections may share. */
@@ -57,7 +57,7 @@ export class Connection {
 
   /** Whether a call should first wait for the channel to open a shared lane. */
   needsSharedLane(path: string): boolean {
-    return path === readMethod.path && this.channel.grpcCalls >= grpcCallsMax && this.channel.lacksSharedLane;
+    return sharedPaths.has(path) && this.channel.grpcCalls >= grpcCallsMax && this.channel.lacksSharedLane;
   }
 
   call(unary: UnaryRequest, onResponse: OnResponse): CallInFlight {

@@ -25,6 +25,8 @@ const writingMs = 1000;
 interface Read extends ReadTarget {
   readonly timer: Timer;
   readonly reply: Reply<ReadMessagesResult>;
+  /** The topic's settings at the start. A change ends the wait, so that the reader can look for new queues. */
+  readonly config: TopicState['config'];
   isBusy: boolean;
   /**
    * How many times new messages have arrived in the topic during this request. If the count changes during a scan, the scan is
@@ -116,6 +118,7 @@ export class MessageReads {
     what.topic.notePoll(pollMs);
     const read: Read = {
       timer: new Timer(() => this.#timeOut(read)),
+      config: what.topic.config,
       ...what,
       next: new Map(positions.map(({ queueId, queueOffset }) => [queueId, queueOffset])),
       isBusy: false,
@@ -135,7 +138,8 @@ export class MessageReads {
         seen = read.wakes;
         const scan = await this.#scan(read);
         const isOver = scan.records.length > 0 || scan.isSpent || read.request.pollMs === 0;
-        if (isOver) this.#finish(read, done(this.#resultOf(read, scan.records)));
+        if (isOver || read.config !== read.topic.config)
+          this.#finish(read, done(this.#resultOf(read, scan.records)));
       }
     } catch (error) {
       this.#finish(read, unreadable(read.topic.config.name, error));

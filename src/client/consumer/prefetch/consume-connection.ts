@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { done, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { isPermanent } from '../../../errors/retry-policy.ts';
-import { offAbort, onAbort, unlessAborted } from '../../../net/aborts.ts';
+import { offAbort, onAbort, sleep, unlessAborted } from '../../../net/aborts.ts';
 import type { ConsumeOpen, ConsumeRequest, Credit } from '../../../proto/consume/requests.ts';
 import type { ConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { Hooks } from '../../arguments/options.ts';
@@ -91,7 +91,8 @@ export class ConsumeConnection {
   }
 
   close(): void {
-    this.#closed.abort();
+    // A reason avoids the cost of creating an error.
+    this.#closed.abort('closed');
     this.#transport?.[Symbol.dispose]();
     this.#transport = undefined;
   }
@@ -117,7 +118,7 @@ export class ConsumeConnection {
       }
       this.#options.hooks.repeated?.({ call: 'consume', code, reason: failure.message, attempt });
       const pause = Math.min(pauseMs.last, pauseMs.first * 2 ** (attempt - 1));
-      await setTimeout(pause, undefined, { signal }).catch(() => undefined);
+      await sleep(pause, signal);
     }
   }
 

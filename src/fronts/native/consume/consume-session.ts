@@ -139,7 +139,16 @@ export class ConsumeSession {
   tick(): void {
     if (!this.#isShared) this.#responses.sendKeepalive();
     if (this.#opened === undefined) return;
-    const { clientId, subscription, leaseMs } = this.#opened;
+    this.#ticks += 1;
+    if (!this.#isQuiet || this.#ticks % 2 === 0) this.#maintain(this.#opened);
+  }
+
+  /** Whether the session shares a lane, and has had no traffic recently. Such a session skips every other tick. */
+  get #isQuiet(): boolean {
+    return this.#isShared && this.#deliveryTick === undefined && this.#ticks - this.#requestTick > 2;
+  }
+
+  #maintain({ clientId, subscription, leaseMs, feed }: Opened): void {
     const { group, topic } = subscription;
     const isDue = !this.#isShared || this.#ticks % sharedTicks === 0;
     this.#keepAlive(clientId, isDue);
@@ -148,8 +157,7 @@ export class ConsumeSession {
     if (isDue) this.#reportLeader(topic);
     // Try to resume deliveries. They pause while the process buffers too many unread responses, and other clients may have read
     // theirs since the last tick.
-    this.#opened.feed.pump();
-    this.#ticks += 1;
+    if (feed.isIdle) feed.pump();
     // The first tick can precede the first receive.
     if (this.#ticks <= 2 || this.#ticks >= this.#filterTick + this.#filterInterval)
       this.#reportFilters(subscription).catch(this.#deps.onInternalError);
@@ -259,7 +267,7 @@ export class ConsumeSession {
 
   #keepAlive(clientId: string, marksBusy = true): void {
     const { clients } = this.#deps.caller;
-    // Every tick is reported, because another server may report the client's previous stream as broken at any time.
+    // The report is not throttled, because another server may report the client's previous stream as broken at any time.
     clients.keepAlive(clientId, 0);
     if (marksBusy) clients.markBusy(clientId);
   }

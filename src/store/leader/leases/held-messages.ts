@@ -12,8 +12,8 @@ export interface Holding {
   readonly runs: readonly Readonly<LeaseRun>[];
 }
 
-/** The SDK numbers the consumers of a client after the client's UUID. */
-const consumerNumber = /(?<=@[\da-f-]{36})\.\d+$/;
+/** The SDK numbers the consumers of a client after the client's UUID. A leading lookbehind would run at every character. */
+const consumerNumber = /\.(?<=@[\da-f-]{36}\.)\d+$/;
 
 /** Returns a key that the consumers of one SDK client, or of one AMQP or STOMP connection, share, because they die together. */
 export function processOf(key: string): string {

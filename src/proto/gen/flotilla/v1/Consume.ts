@@ -34,7 +34,7 @@ export interface ConsumeClient extends grpc.Client {
    * Streams the messages of one topic to a member of a consumer group. The client opens the stream, grants credit and settles
    * the messages that it receives. The server sends messages as long as there is credit.
    * 
-   * The server sends an empty response if it has sent nothing for 5 s, so a client that receives nothing for much longer should
+   * Except on a shared lane, the server sends an empty response if it has sent nothing for 5 s, so a client that receives nothing for much longer should
    * consider the stream dead. A permanent failure ends the stream with an error as in flotilla.v1.Admin. The server waits
    * briefly for a new leader, and then fails with NO_LEADER, because another server may be able to reach it. If the client
    * half-closes the stream, the server sends the deliveries in flight and all pending responses, and then closes it.
@@ -45,7 +45,7 @@ export interface ConsumeClient extends grpc.Client {
    * Streams the messages of one topic to a member of a consumer group. The client opens the stream, grants credit and settles
    * the messages that it receives. The server sends messages as long as there is credit.
    * 
-   * The server sends an empty response if it has sent nothing for 5 s, so a client that receives nothing for much longer should
+   * Except on a shared lane, the server sends an empty response if it has sent nothing for 5 s, so a client that receives nothing for much longer should
    * consider the stream dead. A permanent failure ends the stream with an error as in flotilla.v1.Admin. The server waits
    * briefly for a new leader, and then fails with NO_LEADER, because another server may be able to reach it. If the client
    * half-closes the stream, the server sends the deliveries in flight and all pending responses, and then closes it.
@@ -70,7 +70,7 @@ export interface ConsumeHandlers extends grpc.UntypedServiceImplementation {
    * Streams the messages of one topic to a member of a consumer group. The client opens the stream, grants credit and settles
    * the messages that it receives. The server sends messages as long as there is credit.
    * 
-   * The server sends an empty response if it has sent nothing for 5 s, so a client that receives nothing for much longer should
+   * Except on a shared lane, the server sends an empty response if it has sent nothing for 5 s, so a client that receives nothing for much longer should
    * consider the stream dead. A permanent failure ends the stream with an error as in flotilla.v1.Admin. The server waits
    * briefly for a new leader, and then fails with NO_LEADER, because another server may be able to reach it. If the client
    * half-closes the stream, the server sends the deliveries in flight and all pending responses, and then closes it.
