@@ -95,6 +95,15 @@ test('a read waits for messages, and returns when the first one is stored', asyn
   t.deepEqual(got?.kind === 'done' ? got.value.records.map(bodyOf) : got, ['a']);
 });
 
+test('a waiting read ends when its topic gains queues', async (t) => {
+  await using world = await open();
+  const waiting = world.issue<ReadMessagesResult>((reply) =>
+    world.session.messageReads.read(requestOf({ pollMs: 20_000 }), reply),
+  );
+  await world.value((reply) => world.session.topics.update({ name: one.name, queues: 2 }, reply));
+  t.like(waiting.outcomes[0], { kind: 'done', value: { records: [], queues: 2 } });
+});
+
 test('a read skips messages that do not match its filter, and does not wake its caller for them', async (t) => {
   await using world = await open();
   const filter = { kind: 'tag', expression: 'new' } as const;

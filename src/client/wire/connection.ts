@@ -39,6 +39,8 @@ export interface OpenListener {
 const sharedPaths = new Set([readMethod.path, messagingMethod.goodbye.path]);
 /** With this many gRPC calls in flight, further calls of these methods use a shared lane. */
 const grpcCallsMax = 32;
+/** Thousands of streams may open together on a shared gRPC connection. Its pings detect a dead server much earlier. */
+const sharedGrpcTimeoutMs = 20_000;
 
 /** Calls one server under one client id. The sockets belong to a channel, which other connections may share. */
 export class Connection {
@@ -97,7 +99,12 @@ export class Connection {
       if (error !== undefined) return listener.failed(error);
     }
     const stream = channel.sharedLane?.call(options.path, this.#dialer.metadata());
-    if (stream === undefined) return this.#open(channel.link(), { wantsLane: false, ...options }, listener);
+    if (stream === undefined)
+      return this.#open(
+        channel.link(),
+        { wantsLane: false, ...options, timeoutMs: sharedGrpcTimeoutMs },
+        listener,
+      );
     // The call needs no timeout, because it fails with the lane. A timeout would only repeat the work of a busy server.
     const fail = (error: ServiceError): void => listener.failed(error);
     stream.on('error', fail);

@@ -13,6 +13,8 @@ import { mayUseLanes } from './transport.ts';
 export const heartbeatSeconds = 1;
 const keepalive = { 'grpc.keepalive_time_ms': heartbeatSeconds * 1000, 'grpc.keepalive_timeout_ms': 120_000 };
 const sharedLaneTimeoutMs = 5000;
+/** One failure does not prove that shared lanes are unsupported, because the server may have been busy. */
+const sharedLaneAttempts = 3;
 
 /** One gRPC connection, and the number of its calls in flight. */
 export class Link {
@@ -45,7 +47,7 @@ export class ServerChannel {
   readonly #isPinging: boolean;
   readonly #links: [Link, ...Link[]];
   #sharedLanes: SharedClientLane[] = [];
-  #mayShare: boolean;
+  #attemptsLeft: number;
   #opening: Promise<ServiceError | undefined> | undefined;
   #connecting: { readonly deadlineMs: number; readonly problem: Promise<string | undefined> } | undefined;
   readonly #closed = new AbortController();
@@ -54,7 +56,7 @@ export class ServerChannel {
     this.address = address;
     this.#dialer = dialer;
     this.#isPinging = isPinging;
-    this.#mayShare = mayUseLanes(address, dialer);
+    this.#attemptsLeft = mayUseLanes(address, dialer) ? sharedLaneAttempts : 0;
     this.readLanes = new LanePool(address, dialer);
     this.#links = [this.#dial()];
   }
@@ -93,7 +95,7 @@ export class ServerChannel {
 
   /** Whether there is no `sharedLane`, but `openSharedLane` may provide one. */
   get lacksSharedLane(): boolean {
-    return this.#mayShare && this.sharedLane === undefined;
+    return this.#attemptsLeft > 0 && this.sharedLane === undefined;
   }
 
   /** Resolves to an error if the server has failed. Concurrent callers share one attempt. */
@@ -104,7 +106,7 @@ export class ServerChannel {
   /** Calls in flight continue. */
   close(): void {
     this.isRetired = true;
-    this.#mayShare = false;
+    this.#attemptsLeft = 0;
     this.#closed.abort();
     for (const { client } of this.#links) client.close();
     for (const lane of this.#sharedLanes) lane.close();
@@ -124,7 +126,7 @@ export class ServerChannel {
     });
     this.#opening = undefined;
     if (lane instanceof Error) return lane;
-    if (lane === undefined) this.#mayShare = false;
+    if (lane === undefined) this.#attemptsLeft -= 1;
     else this.#sharedLanes = [...this.#sharedLanes.filter(({ isClosed }) => !isClosed), lane];
     return undefined;
   }
