@@ -100,7 +100,7 @@ test('a waiting read ends when its topic gains queues', async (t) => {
   const waiting = world.issue<ReadMessagesResult>((reply) =>
     world.session.messageReads.read(requestOf({ pollMs: 20_000 }), reply),
   );
-  await world.value((reply) => world.session.topics.update({ name: one.name, queues: 2 }, reply));
+  await world.value((reply) => world.session.topicUpdates.update({ name: one.name, queues: 2 }, reply));
   t.like(waiting.outcomes[0], { kind: 'done', value: { records: [], queues: 2 } });
 });
 

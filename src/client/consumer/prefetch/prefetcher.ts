@@ -341,12 +341,11 @@ export class Prefetcher<Out> {
     this.#checks.run(this.#held.all(), this.#inbox.deliveryBatches(), nowMs);
     this.#listener.onReady();
     this.#flush();
-    this.#setIdle(
-      oldest === undefined && this.#held.isEmpty && this.#settler.open === 0 && !this.#needsCredit,
-    );
+    this.#setIdle(oldest === undefined && !this.#hasWork);
   }
 
-  get #needsCredit(): boolean {
+  get #hasWork(): boolean {
+    if (!this.#held.isEmpty || this.#settler.open > 0) return true;
     return (
       this.#window !== undefined && this.#window.credit <= 0 && !this.#isPaused && this.#connection.isOpen
     );
