@@ -86,7 +86,7 @@ export class ConsumeSession {
   readonly #call: ServerStream;
   readonly #deps: SessionDeps;
   readonly #responses: ResponseQueue;
-  readonly #isShared: boolean;
+  readonly isShared: boolean;
   #opened: Opened | undefined;
   #groupSettings = defaultGroupSettings;
   #ticks = 0;
@@ -110,7 +110,7 @@ export class ConsumeSession {
   constructor(call: ServerStream, deps: SessionDeps) {
     this.#call = call;
     this.#deps = deps;
-    this.#isShared = call instanceof LaneCall && call.isShared;
+    this.isShared = call instanceof LaneCall && call.isShared;
     this.#responses = new ResponseQueue(call, deps.caller.clients.unread, () => this.#onDrain());
   }
 
@@ -137,7 +137,7 @@ export class ConsumeSession {
    * method every few seconds.
    */
   tick(): void {
-    if (!this.#isShared) this.#responses.sendKeepalive();
+    if (!this.isShared) this.#responses.sendKeepalive();
     if (this.#opened === undefined) return;
     this.#ticks += 1;
     if (!this.#isQuiet || this.#ticks % 2 === 0) this.#maintain(this.#opened);
@@ -145,12 +145,12 @@ export class ConsumeSession {
 
   /** Whether the session shares a lane, and has had no traffic recently. Such a session skips every other tick. */
   get #isQuiet(): boolean {
-    return this.#isShared && this.#deliveryTick === undefined && this.#ticks - this.#requestTick > 2;
+    return this.isShared && this.#deliveryTick === undefined && this.#ticks - this.#requestTick > 2;
   }
 
   #maintain({ clientId, subscription, leaseMs, feed }: Opened): void {
     const { group, topic } = subscription;
-    const isDue = !this.#isShared || this.#ticks % sharedTicks === 0;
+    const isDue = !this.isShared || this.#ticks % sharedTicks === 0;
     this.#keepAlive(clientId, isDue);
     const drained = this.#deps.caller.clients.streamRefusal(clientId);
     if (drained !== undefined) this.#leave(drained);

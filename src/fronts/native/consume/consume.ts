@@ -22,9 +22,12 @@ const tickMs = 2500;
  * @param selfName the name of this broker, or undefined on a NameServer
  */
 export function createConsumeService(gateway: Gateway, selfName?: string): FrontService {
-  const sessions = new Set<ConsumeSession>();
+  // Sessions on shared lanes tick separately, so that thousands of them cannot delay the keepalives of the others.
+  const [dedicated, shared] = [new Set<ConsumeSession>(), new Set<ConsumeSession>()];
   const { onInternalError } = gateway;
-  const timer = tickEach(gateway.clock, tickMs, sessions, { ref: false });
+  const timers = [dedicated, shared].map((sessions) =>
+    tickEach(gateway.clock, tickMs, sessions, { ref: false }),
+  );
   const stream = (call: ServerStream): void => {
     const caller = authenticateNative(gateway, call);
     if (caller.kind !== 'done') {
@@ -33,6 +36,7 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
     }
     const onEnd = (): void => void sessions.delete(session);
     const session = new ConsumeSession(call, { caller: caller.value, selfName, onInternalError, onEnd });
+    const sessions: Set<ConsumeSession> = session.isShared ? shared : dedicated;
     sessions.add(session);
     session.start();
   };
@@ -44,8 +48,8 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
     implementation: { Stream: stream, Commit: unaryMethod(gateway, serveCommit) },
     lanes: ['Stream'],
     drain() {
-      timer[Symbol.dispose]();
-      for (const session of sessions) session.stop();
+      for (const timer of timers) timer[Symbol.dispose]();
+      for (const session of [...dedicated, ...shared]) session.stop();
     },
   };
 }
