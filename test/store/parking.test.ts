@@ -13,6 +13,7 @@ import { noQueues } from '../../src/store/replay/no-queues.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
+import { applyItems, encodeItems } from '../../src/store/relocation/state-items.ts';
 
 const keys = { group: 'workers', topic: plain.name };
 const retryMs = 600_000;
@@ -239,6 +240,7 @@ test('checkpoints, images and transfers keep parked leases, and a checkpoint wri
     world.store = await world.reopened();
     world.elect();
     t.true(imageOf(copy).equals(image));
+    t.deepEqual([copy.topics.leased.size, world.store.state.topics.leased.size], [1, 1]);
     t.deepEqual(
       [...queue.progress.leases],
       [...(copy.topics.get(plain.name)?.progress(keys.group, 0)?.leases ?? [])],
@@ -246,6 +248,11 @@ test('checkpoints, images and transfers keep parked leases, and a checkpoint wri
   }
   const moved = importProgress(exportProgress(queue.progress, 500)).leases;
   t.deepEqual([moved.size, moved.parked.nextDueMs], [960, world.nowMs + 500]);
+  const [source, target] = [world.store.state, new ReplicatedState(noQueues, dedupWindow)];
+  const arrived = target.topics.create(plain);
+  const items = encodeItems(source, source.topics.topicsOf(keys.group), 500);
+  applyItems(target, Buffer.concat([...items]), 0);
+  t.deepEqual([...(arrived.progress(keys.group, 0)?.leases ?? [])], [...moved]);
   const rows = new RetryRows();
   const writes = (whole: boolean): string[] =>
     Array.from(rows.capture(world.store.state.topics, whole), ({ type }) => type);

@@ -3,7 +3,6 @@ import test from 'ava';
 import * as fc from '../support/fast-check.ts';
 import { neverDelivered, noMessageGroup, type Lease } from '../../src/store/consumers/lease.ts';
 import { RetryTable } from '../../src/store/consumers/retry-table.ts';
-import { seed } from '../support/seed.ts';
 
 function leaseOf(offset: number): Lease {
   return {
@@ -40,7 +39,6 @@ function check(table: RetryTable, offsets: ReadonlySet<number>): void {
 }
 
 test('the table and its captures match a model while blocks split and merge', (t) => {
-  t.log(`seed ${seed}`);
   const step = fc.tuple(fc.boolean(), fc.nat(1000), fc.nat(900), fc.integer({ min: 1, max: 3 }));
   const property = fc.property(fc.array(step, { minLength: 6, maxLength: 10 }), (steps) => {
     const [table, offsets] = [new RetryTable(), new Set<number>()];
@@ -54,9 +52,9 @@ test('the table and its captures match a model while blocks split and merge', (t
         }
       check(table, offsets);
       const copy = new RetryTable();
-      copy.load(Buffer.concat(captured));
+      for (const rows of adds ? captured : [Buffer.concat(captured)]) copy.load(rows);
       check(copy, before);
     }
   });
-  t.notThrows(() => fc.assert(property, { seed, numRuns: 15 }));
+  t.notThrows(() => fc.assert(property, { numRuns: 15 }));
 });

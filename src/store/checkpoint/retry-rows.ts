@@ -1,5 +1,4 @@
-import { Reader, Writer } from '../../bytes/bytes.ts';
-import { assert } from '../../errors/flotilla-error.ts';
+import { Reader } from '../../bytes/bytes.ts';
 import { sortInSteps, type Steps } from '../../runtime/steps.ts';
 import { readRef, writeRef, type QueueRef } from '../commands/leases.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
@@ -7,6 +6,7 @@ import { retryRowBytes } from '../consumers/retry-table.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
 import type { ImageSection } from './image-writer.ts';
 import type { StateWrite } from './state-db.ts';
+import { exportBlock } from '../consumers/progress-transfer.ts';
 
 export const retryPrefix = 'R/';
 const stepBytes = 1024 * retryRowBytes;
@@ -23,13 +23,6 @@ function capture({ ref, leases }: QueueProgress): Captured {
 
 function keyOf({ topic, group, queueId }: QueueRef): string {
   return `${retryPrefix}${topic}/${group}/${queueId}/`;
-}
-
-function restore(topics: TopicTable, { topic, group, queueId }: QueueRef, rows: Buffer): void {
-  const progress = topics.get(topic)?.progress(group, queueId);
-  assert(progress !== undefined, `retries of the unknown consumer group ${group} on ${topic}/${queueId}`);
-  progress.restoreParked(rows);
-  topics.retries.update(progress);
 }
 
 /** Captures the parked leases of all queues for a state image. */
@@ -49,7 +42,8 @@ export function retrySection({ retries }: TopicTable): ImageSection {
 export function* readRetrySection(reader: Reader, topics: TopicTable): Steps {
   for (let count = reader.varint(); count > 0; count--) {
     const ref = readRef(reader);
-    for (let left = reader.varint(); left > 0; left -= stepBytes) yield restore(topics, ref, reader.raw(Math.min(left, stepBytes)));
+    for (let left = reader.varint(); left > 0; left -= stepBytes)
+      yield topics.restoreParked(ref, reader.raw(Math.min(left, stepBytes)));
   }
 }
 
@@ -62,9 +56,10 @@ export class RetryRows {
   async load(topics: TopicTable, values: AsyncIterable<Buffer>): Promise<void> {
     for await (const value of values) {
       const reader = new Reader(value);
-      restore(topics, readRef(reader), reader.raw(reader.remaining));
+      topics.restoreParked(readRef(reader), reader.raw(reader.remaining));
     }
-    for (const { ref, blocks } of Array.from(topics.retries.queues, capture)) this.#stored.set(keyOf(ref), blocks);
+    for (const { ref, blocks } of Array.from(topics.retries.queues, capture))
+      this.#stored.set(keyOf(ref), blocks);
     topics.retries.dirty.clear();
   }
 
@@ -74,27 +69,30 @@ export class RetryRows {
     const changed = [...(whole ? retries.queues : retries.dirty)];
     retries.dirty.clear();
     // Removed queues come first, because a recreated consumer group uses the same keys.
-    const removed = changed.filter((progress) => !retries.has(progress)).map(({ ref }): Captured => ({ ref, blocks: [] }));
-    const changes = [...removed, ...changed.filter((progress) => retries.has(progress)).map(capture)].map((queue) => {
-      const key = keyOf(queue.ref);
-      const old = this.#stored.get(key) ?? [];
-      if (queue.blocks.length > 0) this.#stored.set(key, queue.blocks);
-      else this.#stored.delete(key);
-      return { queue, old };
-    });
+    const removed = changed
+      .filter((progress) => !retries.has(progress))
+      .map(({ ref }): Captured => ({ ref, blocks: [] }));
+    const changes = [...removed, ...changed.filter((progress) => retries.has(progress)).map(capture)].map(
+      (queue) => {
+        const key = keyOf(queue.ref);
+        const old = this.#stored.get(key) ?? [];
+        if (queue.blocks.length > 0) this.#stored.set(key, queue.blocks);
+        else this.#stored.delete(key);
+        return { queue, old };
+      },
+    );
     return writesOf(changes);
   }
 }
 
 function* writesOf(changes: readonly { queue: Captured; old: readonly Buffer[] }[]): Generator<StateWrite> {
-  for (const { queue: { ref, blocks }, old } of changes) {
+  for (const {
+    queue: { ref, blocks },
+    old,
+  } of changes) {
     const blockKey = (block: Buffer): string => keyOf(ref) + String(block.readDoubleLE(0)).padStart(16, '0');
     const added = new Set(blocks);
     for (const block of old) if (!added.delete(block)) yield { type: 'del', key: blockKey(block) };
-    for (const block of added) {
-      const writer = new Writer({ capacity: block.length + 256 });
-      writeRef(writer, ref);
-      yield { type: 'put', key: blockKey(block), value: writer.raw(block).finish() };
-    }
+    for (const block of added) yield { type: 'put', key: blockKey(block), value: exportBlock(ref, block) };
   }
 }

@@ -1,6 +1,7 @@
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { QueueProgress } from './progress.ts';
 import { shiftRows } from './retry-table.ts';
+import { writeRef, type QueueRef } from '../commands/leases.ts';
 
 /** Precedes a progress with parked leases. Any other starts with the length of its consumer group's name, which is never 0. */
 const parkedMark = 0;
@@ -10,12 +11,11 @@ const parkedMark = 0;
  * @param shiftMs how far the recipient's clock is ahead
  */
 export function exportProgress(progress: QueueProgress, shiftMs = 0): Buffer {
-  const shift = (ms: number): number => (ms === 0 ? 0 : Math.max(1, ms + shiftMs));
-  const active = (shiftMs === 0 ? progress : shifted(progress, shift)).encode(true);
+  const active = exportActive(progress, shiftMs);
   if (progress.leases.parked.size === 0) return active;
   const head = new Writer().u8(parkedMark).bytes(active).finish();
   const encoded = Buffer.concat([head, ...progress.leases.parked.capture()]);
-  if (shiftMs !== 0) shiftRows(encoded.subarray(head.length), 0, shift);
+  if (shiftMs !== 0) shiftRows(encoded.subarray(head.length), 0, (ms) => shift(ms, shiftMs));
   return encoded;
 }
 
@@ -27,13 +27,28 @@ export function importProgress(encoded: Buffer): QueueProgress {
   return progress;
 }
 
-function shifted(progress: QueueProgress, shift: (ms: number) => number): QueueProgress {
+/** Encodes a progress without its parked leases. */
+export function exportActive(progress: QueueProgress, shiftMs: number): Buffer {
+  if (shiftMs === 0) return progress.encode(true);
   const copy = QueueProgress.decode(progress.encode(true));
   for (const [offset, lease] of progress.leases.active)
     copy.restoreLease(offset, {
       ...lease,
-      deadlineMs: shift(lease.deadlineMs),
-      leasedAtMs: shift(lease.leasedAtMs),
+      deadlineMs: shift(lease.deadlineMs, shiftMs),
+      leasedAtMs: shift(lease.leasedAtMs, shiftMs),
     });
-  return copy;
+  return copy.encode(true);
+}
+
+/** Encodes one captured block of a queue's parked leases. */
+export function exportBlock(ref: QueueRef, block: Buffer, shiftMs = 0): Buffer {
+  const writer = new Writer({ capacity: block.length + 256 });
+  writeRef(writer, ref);
+  const encoded = writer.raw(block).finish();
+  if (shiftMs !== 0) shiftRows(encoded.subarray(-block.length), 0, (ms) => shift(ms, shiftMs));
+  return encoded;
+}
+
+function shift(ms: number, byMs: number): number {
+  return ms === 0 ? 0 : Math.max(1, ms + byMs);
 }

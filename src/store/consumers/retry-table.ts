@@ -16,6 +16,7 @@ const field = {
   flags: 47,
 } as const;
 export const retryRowBytes = 48;
+const memberBytes = 16;
 /** A `blocked` row follows another row of its message group. */
 const flag = { messageGroup: 1, blocked: 2, operation: 4, crashes: 8, currentCrash: 16 } as const;
 /** Precedes the hash that replaces a parked lease's operation id. */
@@ -53,7 +54,7 @@ export class RetryTable {
   version = 0;
   readonly #rows = new SortedRows<Summary>(retryRowBytes);
   /** The (message group, offset) pairs of the rows. This index is derived, and is not stored. */
-  readonly #members = new SortedRows(16);
+  readonly #members = new SortedRows(memberBytes);
   #nextDueMs: number | undefined;
 
   get size(): number {
@@ -66,7 +67,11 @@ export class RetryTable {
 
   /** The earliest deadline of a row that is not blocked. */
   get nextDueMs(): number {
-    this.#nextDueMs ??= this.#rows.blocks.reduce((ms, block) => Math.min(ms, dueMsOf(block)), Infinity);
+    if (this.#nextDueMs === undefined) {
+      let first = Infinity;
+      for (const block of this.#rows.blocks) first = Math.min(first, dueMsOf(block));
+      this.#nextDueMs = first;
+    }
     return this.#nextDueMs;
   }
 
@@ -151,7 +156,8 @@ export class RetryTable {
     const first = this.firstOf(lease.messageGroup);
     const { block, at } = this.#rows.insert(offset, lease.generation);
     writeLease(block.view, at, lease);
-    this.#index(block.view, at);
+    this.#count(block.view, at);
+    if (lease.messageGroup !== noMessageGroup) this.#members.insert(lease.messageGroup, offset);
     this.#setBlocked(Math.max(first, offset), true);
     this.#changed();
   }
@@ -181,17 +187,20 @@ export class RetryTable {
   load(rows: Buffer): void {
     assert(rows.length % retryRowBytes === 0, `stored retries have ${rows.length} bytes`);
     for (const { view, end } of this.#rows.append(rows))
-      for (let at = 0; at < end; at += retryRowBytes) this.#index(view, at);
+      for (let at = 0; at < end; at += retryRowBytes) this.#count(view, at);
+    const members = membersOf(rows);
+    if (this.#members.size === 0) this.#members.append(new Uint8Array(members.buffer));
+    else
+      for (let at = 0; at < members.byteLength; at += memberBytes)
+        this.#members.insert(members.getFloat64(at, true), members.getFloat64(at + 8, true));
     this.#changed();
   }
 
-  #index(view: DataView, at: number): void {
+  #count(view: DataView, at: number): void {
     if (view.getUint32(at + field.attempt, true) === 0) this.undelivered += 1;
     if (has(view, at, flag.blocked)) this.blocked += 1;
     if (has(view, at, flag.operation))
       this.extendedUntilMs = Math.max(this.extendedUntilMs, view.getFloat64(at + field.deadlineMs, true));
-    if (has(view, at, flag.messageGroup))
-      this.#members.insert(view.getUint32(at + field.messageGroup, true), view.getFloat64(at, true));
   }
 
   #find(offset: number): Cursor<Summary> | undefined {
@@ -221,6 +230,24 @@ export function shiftRows(rows: Buffer, offsets: number, shiftTime: (ms: number)
     for (let time = at + field.deadlineMs; time <= at + field.leasedAtMs; time += 8)
       view.setFloat64(time, shiftTime(view.getFloat64(time, true)), true);
   }
+}
+
+/** Returns the sorted index entries of encoded rows. An inherited queue loads a whole table at once, for which inserts are too slow. */
+function membersOf(rows: Buffer): DataView {
+  const view = new DataView(rows.buffer, rows.byteOffset, rows.length);
+  const keys = new BigUint64Array(rows.length / retryRowBytes);
+  let count = 0;
+  for (let at = 0; at < rows.length; at += retryRowBytes)
+    if (has(view, at, flag.messageGroup))
+      keys[count++] = (BigInt(view.getUint32(at + field.messageGroup, true)) << 32n) | BigInt(at);
+  keys.subarray(0, count).sort();
+  const members = new DataView(new ArrayBuffer(count * memberBytes));
+  for (let i = 0; i < count; i++) {
+    const at = Number(BigInt.asUintN(32, keys[i] ?? 0n));
+    members.setFloat64(i * memberBytes, view.getUint32(at + field.messageGroup, true), true);
+    members.setFloat64(i * memberBytes + 8, view.getFloat64(at, true), true);
+  }
+  return members;
 }
 
 function dueMsOf(block: Block<Summary>): number {

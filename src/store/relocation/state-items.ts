@@ -11,7 +11,8 @@ import { deletionKey } from '../topics/topic-incarnations.ts';
 import type { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
 import { encodePart, isPart, stagePart } from './parts.ts';
-import { exportProgress, importProgress } from '../consumers/progress-transfer.ts';
+import { exportActive, exportBlock, exportProgress, importProgress } from '../consumers/progress-transfer.ts';
+import { readRef, type QueueRef } from '../commands/leases.ts';
 
 export interface TransferredState extends SessionState {
   readonly relocations: RelocationTable;
@@ -59,23 +60,34 @@ export function encodeItems(
   const counters = new Writer().varint(state.generation).varint(state.sessions.lastEpoch).finish();
   const whole = topics.filter((topic) => !isPart(topic));
   const captured = [item('counters', counters)];
+  const parked: [QueueRef, Buffer][] = [];
   if (whole.length > 0) captured.push(item('keys', recentKeys(state)));
   for (const topic of topics) {
-    const progress = [...topic.groups.values()]
-      .flat()
-      .flatMap((each) => (each === undefined ? [] : [exportProgress(each, shiftMs)]));
+    const progress = [...topic.groups.values()].flat().filter((each) => each !== undefined);
     if (isPart(topic)) {
-      captured.push(item('part', encodePart(topic, progress)));
+      captured.push(
+        item(
+          'part',
+          encodePart(
+            topic,
+            progress.map((each) => exportProgress(each, shiftMs)),
+          ),
+        ),
+      );
       continue;
     }
     captured.push(item('topic', topic.encode()));
     if (state.relocations.rowOf(topic.config.name)?.isBound === false)
       captured.push(item('unbound', topic.nameBytes));
-    for (const encoded of progress) captured.push(item('progress', encoded));
+    for (const each of progress) {
+      captured.push(item('progress', exportActive(each, shiftMs)));
+      for (const block of each.leases.parked.capture()) parked.push([each.ref, block]);
+    }
   }
   return {
     *[Symbol.iterator]() {
       yield* captured;
+      for (const [ref, block] of parked) yield item('parked', exportBlock(ref, block, shiftMs));
       for (const { config } of whole)
         for (const [kind, table] of topicTables(state))
           for (const row of table.exportRows(config.name, shiftMs)) yield item(kind, row);
@@ -100,6 +112,7 @@ export function applyItems(state: TransferredState, data: Buffer, position: numb
     if (table !== undefined) table.importRow(value);
     else if (kind === 'topic') applyTopic(state, TopicState.decode(value), position);
     else if (kind === 'progress') applyProgress(state, importProgress(value));
+    else if (kind === 'parked') applyParked(state, new Reader(value));
     else if (kind === 'part') applyPart(state, new Reader(value));
     else if (kind === 'unbound') state.relocations.update(value.toString(), { isBound: false });
     else if (kind === 'counters') applyCounters(state, new Reader(value));
@@ -140,4 +153,10 @@ function applyProgress(state: TransferredState, progress: QueueProgress): void {
   progress.skipFinished();
   state.topics.restoreProgress(progress);
   state.dirtyProgress.add(progress);
+}
+
+function applyParked({ topics }: TransferredState, reader: Reader): void {
+  const ref = readRef(reader);
+  if (topics.get(ref.topic)?.progress(ref.group, ref.queueId) !== undefined)
+    topics.restoreParked(ref, reader.raw(reader.remaining));
 }

@@ -366,6 +366,15 @@ export class TopicTable {
     this.#addProgress(topic, progress);
   }
 
+  /** Appends captured rows to the parked leases of a restored progress. */
+  restoreParked({ topic, group, queueId }: QueueRef, rows: Buffer): void {
+    const progress = this.get(topic)?.progress(group, queueId);
+    assert(progress !== undefined, `retries of the unknown consumer group ${group} on ${topic}/${queueId}`);
+    progress.restoreParked(rows);
+    this.#leased.add(progress);
+    this.retries.update(progress);
+  }
+
   #setLive({ routed, isInternal }: TopicState): void {
     if (isInternal) return;
     this.#live.set(routed.name, routed);

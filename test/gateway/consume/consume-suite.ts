@@ -271,6 +271,18 @@ test.serial('a stream waits for a leader, and ends if delivery becomes impossibl
   t.is(await stream.ended(), 'TOPIC_NOT_FOUND');
 });
 
+test('a stream warns once that a limit pauses its deliveries, and then continues', async (t) => {
+  await using gateway = await startGateway();
+  await store(gateway, 1);
+  const reason = 'fix the failing consumers, or raise limits.retries';
+  gateway.backend.failures.set('receive', refused('OVERLOADED', reason));
+  using stream = TestStream.open(gateway.client);
+  await eventually(() => gateway.backend.received.length > 2);
+  gateway.backend.failures.delete('receive');
+  await stream.messages(1);
+  t.deepEqual(stream.warnings, [reason]);
+});
+
 test('a stream that cannot reach a leader redirects its client', async (t) => {
   await using gateway = await startGateway();
   await store(gateway, 1);

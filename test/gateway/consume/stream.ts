@@ -32,6 +32,7 @@ export class TestStream implements Disposable {
   signs = 0;
   stopped = false;
   readonly batches: number[] = [];
+  readonly warnings: string[] = [];
   /** The leader addresses that the server reported. */
   readonly leaders: string[] = [];
   /** The Flotilla error code with which the server ended the stream, or '' if there was no error. */
@@ -125,7 +126,15 @@ export class TestStream implements Disposable {
 
   #take(frame: Buffer): void {
     if (frame.length === 0) this.signs += 1;
-    const { deliveries, settled, stopped = false, batch = 0, leader = '' } = decodeConsumeResponse(frame);
+    const {
+      deliveries,
+      settled,
+      stopped = false,
+      batch = 0,
+      leader = '',
+      warning,
+    } = decodeConsumeResponse(frame);
+    if (warning !== undefined) this.warnings.push(warning);
     if (batch > 0) this.batches.push(batch);
     if (leader !== '') this.leaders.push(leader);
     this.deliveries.push(...deliveries);

@@ -87,13 +87,15 @@ export class DueLeases implements Iterable<[number, Lease]> {
       }
       wanted -= this.#addGroup(offset, lease, isSticky === true ? membersMin : Math.max(membersMin, wanted));
     }
-    if (stop === undefined) this.nextDueMs = this.#table.nextDueAfter(this.#nowMs);
-    else if (this.parked.length >= dueBatch) this.#rotate(stop);
+    if (stop === undefined) {
+      this.nextDueMs = this.#table.nextDueAfter(this.#nowMs);
+      rotations.delete(this.#table);
+    } else if (this.parked.length >= dueBatch) this.#rotate(stop);
     this.parked.sort(([a], [b]) => a - b);
   }
 
   /**
-   * Finds the message groups with an unexpired active lease, and how many parked leases may become active. Retries take at most
+   * Finds the message groups that an active lease blocks, and how many parked leases may become active. Retries take at most
    * half of the lease limit, and may exceed a limit that other messages have reached, so neither kind starves the other.
    */
   #survey(): { room: number; busy: Set<number> } {
@@ -101,14 +103,13 @@ export class DueLeases implements Iterable<[number, Lease]> {
     const busy = new Set<number>();
     let [unexpired, retried, isLive] = [0, 0, false];
     let last: Lease | undefined;
-    this.#search.progress.leases.active.each((_offset, lease) => {
+    this.#search.progress.leases.active.each((offset, lease) => {
       if (lease !== last) isLive = clients.leaseEnd(lease) > this.#nowMs;
       last = lease;
-      if (!isLive) return;
-      unexpired += 1;
-      if (lease.attempt > 1 && isHeld(lease)) retried += 1;
-      if (lease.messageGroup !== noMessageGroup && this.#search.isSticky !== true)
-        busy.add(lease.messageGroup);
+      if (isLive) unexpired += 1;
+      if (isLive && lease.attempt > 1 && isHeld(lease)) retried += 1;
+      if (lease.messageGroup === noMessageGroup || this.#search.isSticky === true) return;
+      if (isLive || this.#blocksParked(offset, lease)) busy.add(lease.messageGroup);
     });
     const limit = limits.maxLeasesPerQueue;
     return { room: Math.min(Math.ceil(limit / 2) - retried, 2 * limit + dueBatch - unexpired), busy };
@@ -133,10 +134,19 @@ export class DueLeases implements Iterable<[number, Lease]> {
       lease = this.#table.get(offset);
     }
     (this.#omitted ??= new Map()).set(messageGroup, offset);
+    return isDue && this.#isDeliverable(first, head) ? count : 0;
+  }
+
+  #blocksParked(offset: number, lease: Lease): boolean {
+    return !this.#isDeliverable(offset, lease) && offset < this.#table.firstOf(lease.messageGroup);
+  }
+
+  #isDeliverable(offset: number, lease: Lease): boolean {
     const { topic, progress } = this.#search;
     const { state, unreadable } = this.#context;
-    const hasAttempts = usedAttempts(head) < maxAttemptsOf(state, topic, progress.ref.group);
-    return isDue && hasAttempts && !unreadable.has(progress.ref, first) ? count : 0;
+    const hasAttempts =
+      usedAttempts(this.#context.crashes.latest(lease)) < maxAttemptsOf(state, topic, progress.ref.group);
+    return hasAttempts && !unreadable.has(progress.ref, offset);
   }
 
   /** Moves past a full batch that makes no progress, for example because its messages are unreadable. */

@@ -31,11 +31,11 @@ interface Parts {
   readonly format: () => number;
 }
 
-const leasesPerCommand = 2048;
+const leasesPerCommand = 1024;
 /** Roughly how many waiting retries may stay active in all queues together. */
 const unparkedMax = 100_000;
 /** Bounds the time to apply one log entry when many queues have full tables, as they may after an upgrade. */
-const inFlightMax = 4 * leasesPerCommand;
+const inFlightMax = 2 * leasesPerCommand;
 
 export class Parking {
   readonly #parts: Parts;
