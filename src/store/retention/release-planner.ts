@@ -1,3 +1,4 @@
+import { inParallel } from '../../lifecycle/in-parallel.ts';
 import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { deadLetterRetentionOf, readersOf, type Holder, type HolderSource } from './holders.ts';
@@ -34,6 +35,8 @@ interface Planned extends TopicRelease {
 }
 
 const queuesPerTurn = 128;
+/** Each read of a queue's index takes several turns of the event loop, so a topic's queues are searched together. */
+const concurrentProbes = 8;
 /** Limits the search for expired messages in one queue, so that it cannot delay the floor for long. The next pass continues it. */
 const expiryTurnsMax = 512;
 
@@ -136,10 +139,14 @@ export class ReleasePlanner {
     const deadLetterRetentionMs = deadLetterRetentionOf(this.#store.state, topic);
     const unreadMs = deadLetterRetentionMs ?? noConsumerMs(topic, limits);
     const queues: QueueRelease[] = [];
+    const due = new Map<QueueProbe, number>();
+    await inParallel(probes, Math.min(concurrentProbes, probes.length), async (probe) => {
+      due.set(probe, await this.#dueTo(probe, unreadMs, limits));
+    });
     let needsBudget = false;
     for (const probe of probes) {
       const { queueId } = probe;
-      const dueTo = await this.#dueTo(probe, unreadMs, limits);
+      const dueTo = due.get(probe) ?? 0;
       if (dueTo <= probe.first) continue;
       const behind = [...readersOf(this.#store, topic, queueId)].filter(({ offset }) => offset < dueTo);
       const timed = behind.find(({ kind }) => kind === 'dead-letters' || kind === 'no-consumer');
