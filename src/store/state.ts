@@ -82,8 +82,8 @@ export class ReplicatedState {
   /** The most recently committed floor. The local log may still contain segments below this floor. */
   floor: { readonly index: Index; readonly position: number } = { index: toIndex(0), position: 0 };
   /** The parts of the state that have changed since the last checkpoint. */
-  readonly dirtyTopics = new Set<TopicState>();
-  readonly dirtyProgress = new Set<QueueProgress>();
+  dirtyTopics = new Set<TopicState>();
+  dirtyProgress = new Set<QueueProgress>();
   readonly dirtyUsers = new Set<string>();
   readonly dirtyGroups = new Set<string>();
   readonly dirtyBrokerGroups = new Set<string>();

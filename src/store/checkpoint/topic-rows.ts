@@ -29,20 +29,20 @@ export const progressLayouts = {
 
 /** Captures the topics and the progress that have changed, or all of them if `whole` is set, and clears the dirty marks. */
 export function topicWrites(
-  { topics, dirtyTopics, dirtyProgress }: ReplicatedState,
+  state: ReplicatedState,
   capture: Capture,
   { whole, layout }: { readonly whole: boolean; readonly layout: ProgressLayout },
 ): CapturedWrites {
+  const { topics, dirtyTopics, dirtyProgress } = state;
   const view = new TopicsView(topics, capture);
   const all = whole ? [...topics.unguarded.keys()] : [];
-  const [changedTopics, changedProgress] = [[...dirtyTopics], [...dirtyProgress]];
-  dirtyTopics.clear();
-  dirtyProgress.clear();
+  state.dirtyTopics = new Set();
+  state.dirtyProgress = new Set();
   const rows = new ProgressRows(view, layout);
   // Rows are looked up by name, because a deleted topic or progress shares its key with a recreated one.
   return (function* () {
-    for (const { config } of changedTopics) yield writeOf(`t/${config.name}`, view.encoded(config.name));
-    for (const { ref } of changedProgress) yield* rows.writesFor(ref);
+    for (const { config } of dirtyTopics) yield writeOf(`t/${config.name}`, view.encoded(config.name));
+    for (const { ref } of dirtyProgress) yield* rows.writesFor(ref);
     for (const name of all) {
       yield writeOf(`t/${name}`, view.encoded(name));
       for (const group of view.groupsOf(name))
@@ -69,7 +69,8 @@ class ProgressRows {
     const members = progressBetween(this.#view.progressOf(topic, group), from, from + queues);
     const first = members[0];
     if (first !== undefined && this.#written.has(first)) return yield;
-    const key = `${prefix}/${topic}/${group}/${from}`;
+    // The database keeps every key in memory, and `join` creates one flat string instead of a tree of parts.
+    const key = [prefix, topic, group, from].join('/');
     if (first === undefined) return yield { type: 'del', key };
     const writer = new Writer({ capacity: 128 }).string(group).string(topic);
     if (queues === 1) this.#view.write(writer, first);

@@ -33,8 +33,9 @@ import {
   type Lease,
 } from './lease.ts';
 import { FinishedRanges } from './finished-ranges.ts';
-import { readGroupFilters, writeGroupFilters, type GroupFilters } from '../codecs/group-filters.ts';
+import { readGroupFilters, writeGroupFilters } from '../codecs/group-filters.ts';
 import type { RecoverSkippedCommand } from '../commands/offsets.ts';
+import { modes, ProgressFields } from './progress-fields.ts';
 
 export type { Lease };
 
@@ -62,7 +63,6 @@ interface Granting {
   readonly held: Set<number> | undefined;
 }
 
-const modes = ['leases', 'offsets', 'fenced', 'restored'] as const;
 const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode']>> = {
   fence: 'fenced',
   restore: 'restored',
@@ -90,33 +90,19 @@ class LeaseState {
 const idle = new LeaseState();
 
 /** One consumer group's progress on one queue. */
-export class QueueProgress {
-  readonly ref: QueueRef;
+export class QueueProgress extends ProgressFields {
   next: number;
   /** Undefined while the queue has no leases, because a broker may hold hundreds of thousands of idle queues. */
   #state: LeaseState | undefined;
-  /** The owners of JMS message groups. It is undefined unless a sticky consumer has reached a grouped message. */
-  owners: GroupOwners | undefined;
-  /** The finished offsets above `next`, if any. Deliveries stop before them, and `next` skips them. */
-  finishedAhead: FinishedRanges | undefined;
-  /** The consumer group's filters on the whole topic. Only the progress of the topic's first queue has them. */
-  filters: GroupFilters | undefined;
   /** Changes whenever finished messages may have become unfinished, which invalidates the leader's caches. It is not stored. */
   rewinds = 0;
-  /**
-   * How the consumer group consumes the queue. gRPC consumers hold `leases`, and classic consumers commit `offsets`. `fenced` is
-   * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset. `restored` is the fence
-   * of a new history, which does not lapse while the consumers are away.
-   */
-  mode: (typeof modes)[number] = 'leases';
   /** The idle time that a leader last recorded for the consumer group on this topic. Consuming resets it. */
   idleMs = 0;
-  /** The numbers of messages acknowledged and redelivered since the last history sample, which resets them. They are not stored. */
+  /** The number of messages acknowledged since the last history sample, which resets it. It is not stored. */
   recentlyConsumed = 0;
-  recentlyRedelivered = 0;
 
   constructor(ref: QueueRef, next: number) {
-    this.ref = ref;
+    super(ref);
     this.next = next;
   }
 

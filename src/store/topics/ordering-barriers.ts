@@ -16,6 +16,7 @@ export interface OrderingBarrier extends QueueEnd {
 }
 
 const noBarriers: readonly OrderingBarrier[] = [];
+const noQueues: ReadonlyMap<number, never> = new Map<number, never>();
 
 /**
  * Preserves the order of a FIFO topic whose queues move between broker groups. A queue that moves here accepts messages only
@@ -24,20 +25,34 @@ const noBarriers: readonly OrderingBarrier[] = [];
  * hold unconsumed messages.
  */
 export class QueueBarriers {
+  // The maps are created on first use, because most topics never have a barrier.
+  #arriving: Map<number, number> | undefined;
+  #byQueue: Map<number, readonly OrderingBarrier[]> | undefined;
+
   /**
    * The queues that are moving to this broker group and do not accept messages yet. Maps each queue's local id to its id in the
    * broker group that it is moving from.
    */
-  readonly arriving = new Map<number, number>();
+  get arriving(): ReadonlyMap<number, number> {
+    return this.#arriving ?? noQueues;
+  }
+
   /** The barriers of each queue, in ascending order of `from`. */
-  readonly #barriers = new Map<number, readonly OrderingBarrier[]>();
+  get #barriers(): Map<number, readonly OrderingBarrier[]> {
+    return (this.#byQueue ??= new Map());
+  }
 
   get isEmpty(): boolean {
-    return this.arriving.size + this.#barriers.size === 0;
+    return this.arriving.size + (this.#byQueue?.size ?? 0) === 0;
   }
 
   of(queueId: number): readonly OrderingBarrier[] {
-    return this.#barriers.get(queueId) ?? noBarriers;
+    return this.#byQueue?.get(queueId) ?? noBarriers;
+  }
+
+  /** Adds a queue to `arriving`. */
+  expect(queueId: number, formerId: number): void {
+    (this.#arriving ??= new Map()).set(queueId, formerId);
   }
 
   /**
@@ -45,7 +60,7 @@ export class QueueBarriers {
    * the offset that the queue's next message will get.
    */
   take({ queueId, ends }: TakenQueue, from: number): void {
-    if (!this.arriving.delete(queueId)) return;
+    if (this.#arriving?.delete(queueId) !== true) return;
     const known = this.of(queueId);
     const isNew = (end: QueueEnd): boolean =>
       // If the queue has moved back here, its earlier local messages need no barrier, because one queue is delivered in order.
@@ -86,8 +101,8 @@ export class QueueBarriers {
   }
 
   clear(): void {
-    this.arriving.clear();
-    this.#barriers.clear();
+    this.#arriving?.clear();
+    this.#byQueue?.clear();
   }
 
   write(writer: Writer): void {
@@ -101,7 +116,7 @@ export class QueueBarriers {
   }
 
   read(reader: Reader): void {
-    for (let count = reader.varint(); count > 0; count--) this.arriving.set(reader.varint(), reader.varint());
+    for (let count = reader.varint(); count > 0; count--) this.expect(reader.varint(), reader.varint());
     for (let count = reader.varint(); count > 0; count--) {
       const queueId = reader.varint();
       const barriers = Array.from({ length: reader.varint() }, () => ({

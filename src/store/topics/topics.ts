@@ -35,6 +35,13 @@ import { pageTopic } from '../../model/delayed-messages.ts';
 
 const noParts: ReadonlyMap<number, number[]> = new Map();
 
+/** Most topics have few queues that start at id 0, so they share their lists of ids. */
+const commonQueueIds = Array.from({ length: 17 }, (_, length) => idsFrom(0, length));
+
+function idsFrom(first: number, length: number): readonly number[] {
+  return Array.from({ length }, (_, at) => first + at);
+}
+
 /** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
 export class TopicState {
   config: TopicConfig;
@@ -160,7 +167,7 @@ export class TopicState {
       const former = ownerOf({ owners: placement.formerOwners }, queue);
       const comes = former !== this.#part || queue >= queuesBefore;
       if (ownerOf(placement, queue) === this.#part && comes)
-        this.barriers.arriving.set(queueId, firstQueueOf(former) + (queue % queuesBefore));
+        this.barriers.expect(queueId, firstQueueOf(former) + (queue % queuesBefore));
     }
   }
 
@@ -347,7 +354,7 @@ export class TopicState {
     const { firstQueue } = this;
     const { aliases, copy } = this.#inheritance;
     const length = aliases.reduce((most, { to }) => Math.max(most, to + 1 - firstQueue), this.config.queues);
-    this.queueIds = Array.from({ length }, (_, at) => firstQueue + at);
+    this.queueIds = (firstQueue === 0 ? commonQueueIds[length] : undefined) ?? idsFrom(firstQueue, length);
     // New queues take precedence over a hidden copy, which the source then repeats.
     if (copy?.aliases.some(({ to }) => this.has(to)) === true) return this.discardCopy();
     while (this.#max.length < length + (copy?.aliases.length ?? 0)) this.#max.push(this.startOffset);
