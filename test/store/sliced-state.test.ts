@@ -38,7 +38,7 @@ const anyChange = fc.record({
   ),
   topic: fc.constantFrom('a', 'b', 'c'),
   group: fc.constantFrom('x', 'y'),
-  queueId: fc.constantFrom(0, 1, 7, 8),
+  queueId: fc.constantFrom<number>(0, 1, 7, 8),
 });
 type Change = typeof anyChange extends fc.Arbitrary<infer C> ? C : never;
 
@@ -131,7 +131,8 @@ test('S11 a snapshot and a checkpoint ignore the entries that are applied betwee
         await file.write(
           file.capture(state, { whole: round === 0, sharesRows, pace: { isDue: true, pause } }),
         );
-        while (parts === undefined || slice < slices.length) await pause();
+        for (const change of slices.slice(slice).flat()) replica.change(change);
+        parts ??= runAtOnce(steps);
         if (!Buffer.concat(parts).equals(image)) throw new Error('the sliced image differs');
         const [loaded, reopened] = [emptyState(), await StateFile.open('', async () => db)];
         await reopened.load(loaded);
@@ -223,6 +224,24 @@ test('S11 a snapshot keeps the ids that the dedup window evicts or moves meanwhi
     decodeImage(Buffer.concat(runAtOnce(steps)), copy);
     t.is(dumpState(copy), dump);
   }
+});
+
+test('S11 a snapshot ignores the transactions that are opened, checked or ended meanwhile', (t) => {
+  const state = emptyState();
+  const { transactions } = state;
+  const open = (i: number): void => {
+    const id = Buffer.alloc(16);
+    id.writeInt32LE(Math.imul(i, 0x9e3779b1));
+    transactions.open(id, 0, { topic: `t${i % 3}`, checkMs: i, startedMs: i, position: i, bytes: 9 });
+  };
+  for (let i = 0; i < 3000; i++) open(i);
+  transactions.checked(2900, 1);
+  transactions.messages.removeTopic('t1');
+  const [expected, steps] = [transactions.encode(0, transactions.end), captureImage(state)];
+  transactions.checked(2900, 2);
+  open(3000);
+  transactions.messages.removeTopic('t0');
+  t.true(Buffer.concat(runAtOnce(steps)).subarray(-expected.length).equals(expected));
 });
 
 test('the store applies entries during two snapshots, and asks for a pause at the third', async (t) => {

@@ -108,7 +108,9 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
   const { disk, random, openDb, dir, groupName, segmentBytes, log, journalLimits } = options;
   const floor = { index: log.floor.index, position: log.floor.end };
   await using stack = new ResourceStack();
-  const queues = stack.use(await ConsumeQueues.open({ disk, random, dir, floor: floor.position, journalLimits }));
+  const queues = stack.use(
+    await ConsumeQueues.open({ disk, random, dir, floor: floor.position, journalLimits }),
+  );
   queues.writesJournal = () => log.identity.format >= dataFormats.indexJournal;
   queues.writesChecksums = () => log.identity.format >= dataFormats.queueChecksums;
   const queueFiles = stack.use(new QueueFiles({ disk, dir, skipFsync: options.skipQueueFileSync ?? false }));

@@ -1,5 +1,9 @@
 import { join } from 'node:path';
-import { loadStateFile, stateHeaderBytes, type StateDescriptor } from '../../commitlog/floor/boundary-states.ts';
+import {
+  loadStateFile,
+  stateHeaderBytes,
+  type StateDescriptor,
+} from '../../commitlog/floor/boundary-states.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
 import { decodeSeedOffer } from '../../commitlog/floor/seed-payload.ts';

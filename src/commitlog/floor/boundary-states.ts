@@ -70,7 +70,11 @@ export class BoundaryStates {
     this.#writing = this.#save(base, parts, this.#writing);
   }
 
-  async #save(base: number, encoding: readonly Buffer[] | Promise<readonly Buffer[]>, previous: Promise<void>): Promise<void> {
+  async #save(
+    base: number,
+    encoding: readonly Buffer[] | Promise<readonly Buffer[]>,
+    previous: Promise<void>,
+  ): Promise<void> {
     let bytes = 0;
     this.#encoding += 1;
     try {
@@ -233,16 +237,21 @@ export function loadState({ disk }: DataDir, path: string, base: number): Buffer
 }
 
 /** Like `loadState`, but does not block the event loop, and includes the file's header. */
-export async function loadStateFile({ disk }: DataDir, path: string, base: number, pacer: Pacer): Promise<Buffer> {
-    const file = await withAsyncFile(disk, path, 'read', (opened) => opened.read(0, disk.size(path)));
-    let crc = 0;
-    for (const chunk of chunksOf([file.subarray(layout.header)])) {
-      crc = crc32(chunk, crc);
-      await pacer.pause();
-    }
-    checkedState(file, { path, base, crc });
-    return file;
+export async function loadStateFile(
+  { disk }: DataDir,
+  path: string,
+  base: number,
+  pacer: Pacer,
+): Promise<Buffer> {
+  const file = await withAsyncFile(disk, path, 'read', (opened) => opened.read(0, disk.size(path)));
+  let crc = 0;
+  for (const chunk of chunksOf([file.subarray(layout.header)])) {
+    crc = crc32(chunk, crc);
+    await pacer.pause();
   }
+  checkedState(file, { path, base, crc });
+  return file;
+}
 
 /** Returns the state in the content of a snapshot file. @throws FlotillaError DATA_CORRUPT */
 export function verifiedState(file: Buffer, path: string, base: number): Buffer {

@@ -6,7 +6,7 @@ import { decodeUserRecord, encodeUserRecord } from '../settings/user-record.ts';
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { decodeGroup, encodeGroup } from '../settings/groups.ts';
 import { blockIds, type DedupWindow } from '../messages/dedup-window.ts';
-import { blockSlots } from '../delays-and-transactions/pending-messages.ts';
+import { blockSlots, type PendingMessages } from '../delays-and-transactions/pending-messages.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import type { EncodedRows } from '../row-table.ts';
 import { rowTables } from '../sessions/session-state.ts';
@@ -18,7 +18,14 @@ import { runPaced, type Pace, type Steps } from '../../runtime/steps.ts';
 import { Capture } from '../copy-on-write.ts';
 import type { SyncedRecord, SyncedRecords } from '../settings/synced-records.ts';
 import { readProgress } from './topic-image.ts';
-import { progressLayouts, restoreSharedRow, topicWrites, writeOf, type CapturedWrites, type ProgressLayout } from './topic-rows.ts';
+import {
+  progressLayouts,
+  restoreSharedRow,
+  topicWrites,
+  writeOf,
+  type CapturedWrites,
+  type ProgressLayout,
+} from './topic-rows.ts';
 import { retryPrefix, RetryRows } from './retry-rows.ts';
 import { captureBlocks } from '../delays-and-transactions/table-image.ts';
 
@@ -201,8 +208,8 @@ export class StateFile implements AsyncDisposable {
       lockWrites(capturing, state),
       auditWrites(whole, state),
       ...rowTables(state).map(([prefix, table]) => rowWrites(whole, prefix, table)),
-      delayWrites(capturing, state),
-      slotWrites(whole, slotPrefixes.transactions, state.transactions),
+      slotWrites(capturing, slotPrefixes.delays, state.delays),
+      slotWrites(capturing, slotPrefixes.transactions, state.transactions),
       this.#idWrites(capturing, state),
       counterWrites(state),
     ];
@@ -318,35 +325,17 @@ function concat(...lists: readonly Iterable<StateWrite>[]): Iterable<StateWrite>
 }
 
 /** A table of delayed messages or open transactions, in which each message occupies a numbered slot. */
-interface SlotTable {
-  /** One more than the highest slot number in use. */
-  readonly end: number;
-  readonly dirtyBlocks: Set<number>;
-  encode(from: number, to: number): Buffer;
-}
+type SlotTable = Pick<PendingMessages, 'end' | 'blocks' | 'dirtyBlocks' | 'encode'>;
 
 /**
  * Returns a database write for each block of table slots that has changed. Storing a whole block under one key means that a million
  * messages need only a few thousand keys.
  */
-function slotWrites(whole: boolean, prefix: string, table: SlotTable): CapturedWrites {
+function slotWrites({ whole, capture }: Capturing, prefix: string, table: SlotTable): CapturedWrites {
   const { end, dirtyBlocks } = table;
   if (whole) for (let slot = 0; slot < end; slot += blockSlots) dirtyBlocks.add(slot / blockSlots);
-  return take(dirtyBlocks).map((block) => {
-    const from = block * blockSlots;
-    return writeOf(
-      slotsKey(prefix, block),
-      from < end ? table.encode(from, Math.min(from + blockSlots, end)) : undefined,
-    );
-  });
-}
-
-/** Like `slotWrites`, but encodes each block only when its write is needed. */
-function delayWrites({ whole, capture }: Capturing, { delays }: ReplicatedState): CapturedWrites {
-  if (whole)
-    for (let slot = 0; slot < delays.end; slot += blockSlots) delays.dirtyBlocks.add(slot / blockSlots);
-  const [blocks, encode] = [take(delays.dirtyBlocks), captureBlocks(delays, capture)];
-  return onDemand(blocks, (block) => writeOf(slotsKey(slotPrefixes.delays, block), encode(block)));
+  const encode = captureBlocks(table, capture);
+  return onDemand(take(dirtyBlocks), (block) => writeOf(slotsKey(prefix, block), encode(block)));
 }
 
 function rangeOf(prefix: string): { gte: string; lt: string } {

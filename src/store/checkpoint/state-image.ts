@@ -60,7 +60,7 @@ export function captureImage(state: ReplicatedState): Steps<readonly Buffer[]> {
     version >= auditVersion && mapSection(state.audit.all, (data) => data),
     version >= sessionsVersion && rowSection(state, version),
     tableSection(captureTable(delays, capture)),
-    rawSection(prefixed(transactions.encode(0, transactions.end))),
+    tableSection(transactions.captureImage(capture)),
     rawSection(ids.captureImage(capture)),
   ];
   return capture.closeAfter(writeSections(sections.filter((section) => section !== false)));
@@ -87,15 +87,11 @@ function* writeSections(sections: readonly ImageSection[]): Steps<readonly Buffe
   return image.finish();
 }
 
-function prefixed(data: Buffer): readonly Buffer[] {
-  return [new Writer().varint(data.length).finish(), data];
-}
-
-function tableSection(steps: ReturnType<typeof captureTable>): ImageSection {
+function tableSection(steps: Steps<readonly Buffer[]>): ImageSection {
   return function* (image) {
-    const [head, columns] = yield* steps;
-    image.row().varint(head.length + columns.length);
-    yield* rawSection([head, columns])(image);
+    const parts = yield* steps;
+    image.row().varint(parts.reduce((sum, part) => sum + part.length, 0));
+    yield* rawSection(parts)(image);
   };
 }
 
@@ -210,7 +206,7 @@ export function* loadImage(image: Buffer, state: ReplicatedState): Steps {
   if (version >= auditVersion) yield* readList(reader, (data) => void state.audit.restore(data));
   if (version >= sessionsVersion) yield* readRowSection(reader, state, version);
   yield* state.delays.loadInSteps(0, reader.bytes());
-  state.transactions.load(0, reader.bytes());
+  yield* state.transactions.loadInSteps(0, reader.bytes());
   yield* state.ids.loadImage(first, end, reader.raw(reader.remaining));
 }
 

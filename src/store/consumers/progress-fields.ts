@@ -14,7 +14,13 @@ interface RareFields {
   readonly filters: GroupFilters | undefined;
 }
 
-const initial: RareFields = { mode: 'leases', recentlyRedelivered: 0, owners: undefined, finishedAhead: undefined, filters: undefined };
+const initial: RareFields = {
+  mode: 'leases',
+  recentlyRedelivered: 0,
+  owners: undefined,
+  finishedAhead: undefined,
+  filters: undefined,
+};
 const plainByMode = new Map(modes.map((mode) => [mode, { ...initial, mode }]));
 
 /** Returns one shared object for all fields that have nothing but a mode. */
@@ -59,7 +65,8 @@ export class ProgressFields {
     return this.#rare.recentlyRedelivered;
   }
   set recentlyRedelivered(recentlyRedelivered: number) {
-    if (recentlyRedelivered !== this.recentlyRedelivered) this.#rare = shared({ ...this.#rare, recentlyRedelivered });
+    if (recentlyRedelivered !== this.recentlyRedelivered)
+      this.#rare = shared({ ...this.#rare, recentlyRedelivered });
   }
 
   /** The owners of JMS message groups. It is undefined unless a sticky consumer has reached a grouped message. */

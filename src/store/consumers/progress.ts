@@ -500,7 +500,9 @@ export class QueueProgress extends ProgressFields {
    * @param hasRuns whether to store equal leases as runs, which requires data format 7
    */
   encode(hasRuns = false): Buffer {
-    const writer = new Writer({ capacity: ((hasRuns ? 0 : this.leases.active.size) + 2) * typicalLeaseBytes });
+    const writer = new Writer({
+      capacity: ((hasRuns ? 0 : this.leases.active.size) + 2) * typicalLeaseBytes,
+    });
     this.write(writer.string(this.ref.group).string(this.ref.topic), hasRuns);
     return writer.finish();
   }

@@ -1,5 +1,8 @@
 import { Reader, Writer } from '../../bytes/bytes.ts';
-import { PendingMessages } from './pending-messages.ts';
+import { blockSlots, PendingMessages } from './pending-messages.ts';
+import { runAtOnce, type Steps } from '../../runtime/steps.ts';
+import type { Capture, CopyOnWrite } from '../copy-on-write.ts';
+import { captureBlocks, captureTable } from './table-image.ts';
 
 const initialCapacity = 1024;
 
@@ -30,6 +33,10 @@ export class OpenTransactions {
   get dirtyBlocks(): Set<number> {
     return this.messages.dirtyBlocks;
   }
+  /** Only `messages` announces changes, so every method must change it before the other columns. */
+  get blocks(): CopyOnWrite<number> {
+    return this.messages.blocks;
+  }
 
   startedAt(slot: number): number {
     return this.#startedMs[slot] ?? 0;
@@ -49,8 +56,8 @@ export class OpenTransactions {
 
   /** Records that a producer was asked for the transaction's outcome, and schedules the next check for the time `nextMs`. */
   checked(slot: number, nextMs: number): void {
-    this.#checks[slot] = this.checksAt(slot) + 1;
     this.messages.reschedule(slot, nextMs);
+    this.#checks[slot] = this.checksAt(slot) + 1;
   }
 
   /** Returns the table slots of up to `countMax` open transactions that started before the time `ms`. */
@@ -66,6 +73,33 @@ export class OpenTransactions {
    * `PendingMessages.encode`, then the start times, then the check counts.
    */
   encode(from: number, to: number): Buffer {
+    const messages = new Writer().bytes(this.messages.encode(from, to)).finish();
+    return Buffer.concat([messages, this.#encodeColumns(from, to)]);
+  }
+
+  /** Captures the table, and returns the steps that produce the same bytes as `encode(0, end)`. */
+  captureImage(capture: Capture): Steps<readonly Buffer[]> {
+    const { end, blocks } = this;
+    const messages = captureTable(this.messages, capture);
+    const blockAt = captureBlocks(
+      { end, blocks, encode: (from, to) => this.#encodeColumns(from, to) },
+      capture,
+    );
+    return (function* () {
+      const [head, rest] = yield* messages;
+      const columns = Buffer.alloc(end * 12);
+      for (let from = 0; from < end; from += blockSlots) {
+        const block = blockAt(from / blockSlots);
+        const checksStart = Math.min(blockSlots, end - from) * 8;
+        block?.copy(columns, from * 8, 0, checksStart);
+        block?.copy(columns, end * 8 + from * 4, checksStart);
+        yield;
+      }
+      return [new Writer().varint(head.length + rest.length).finish(), head, rest, columns];
+    })();
+  }
+
+  #encodeColumns(from: number, to: number): Buffer {
     const columns = Buffer.alloc((to - from) * 12);
     for (let slot = from; slot < to; slot++) {
       // Skip free slots, because their leftover values may differ between replicas.
@@ -73,17 +107,23 @@ export class OpenTransactions {
       columns.writeDoubleLE(this.startedAt(slot), (slot - from) * 8);
       columns.writeUInt32LE(this.checksAt(slot), (to - from) * 8 + (slot - from) * 4);
     }
-    return Buffer.concat([new Writer().bytes(this.messages.encode(from, to)).finish(), columns]);
+    return columns;
   }
 
   /** Restores transactions from the output of `encode` into the table slots that start at `from`. Those slots must be free. */
   load(from: number, data: Buffer): void {
+    runAtOnce(this.loadInSteps(from, data));
+  }
+
+  *loadInSteps(from: number, data: Buffer): Steps {
     const reader = new Reader(data);
-    this.messages.load(from, reader.bytes());
+    yield* this.messages.loadInSteps(from, reader.bytes());
     const columns = reader.raw(reader.remaining);
     const count = columns.length / 12;
-    for (let i = 0; i < count; i++)
+    for (let i = 0; i < count; i++) {
+      if (i % blockSlots === 0) yield;
       this.#fill(from + i, columns.readDoubleLE(i * 8), columns.readUInt32LE(count * 8 + i * 4));
+    }
   }
 
   #fill(slot: number, startedMs: number, checks: number): void {

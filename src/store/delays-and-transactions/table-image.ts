@@ -9,7 +9,7 @@ const layout = { sizes: 24, topics: 28, end: 48 } as const;
 
 /** Captures the table, and returns a function that encodes a block as it was then. Blocks beyond the end are undefined. */
 export function captureBlocks(
-  table: PendingMessages,
+  table: Pick<PendingMessages, 'end' | 'blocks' | 'encode'>,
   capture: Capture,
 ): (block: number) => Buffer | undefined {
   const { end } = table;

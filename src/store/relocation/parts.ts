@@ -26,9 +26,7 @@ export function isPart({ config }: TopicState): boolean {
 
 /** Returns the topics that have a hidden copy of the source's part. */
 export function inheritingFrom(topics: TopicTable, source: string): readonly TopicState[] {
-  return topics.filter(
-    ({ deleted, inheritance }) => !deleted && inheritance.copy?.source === source,
-  );
+  return topics.filter(({ deleted, inheritance }) => !deleted && inheritance.copy?.source === source);
 }
 
 export function applyInheritCommand(state: State, topic: TopicState, command: InheritCommand): void {

@@ -3,7 +3,10 @@ import type { TopicState } from './topics.ts';
 /** The topics that each consumer group consumes, and how much of `limits.consumerGroups` it takes on each. */
 export class GroupTopics {
   /** Most groups have one topic, which is stored without a map to save memory. */
-  readonly #groups = new Map<string, Map<TopicState, number> | { readonly topic: TopicState; readonly rows: number }>();
+  readonly #groups = new Map<
+    string,
+    Map<TopicState, number> | { readonly topic: TopicState; readonly rows: number }
+  >();
   #rows = 0;
 
   get rows(): number {
