@@ -2,7 +2,7 @@ import type { Client, ServiceError } from '@grpc/grpc-js';
 import { openClient } from '../../net/channel.ts';
 import { connectionProblem } from '../../net/connected.ts';
 import type { Dialer } from '../../net/dialer.ts';
-import { openSharedLane } from '../../net/lane/open-stream.ts';
+import { hasFallenBack, openSharedLane } from '../../net/lane/open-stream.ts';
 import type { SharedClientLane } from '../../net/lane/shared-client-lane.ts';
 import { consumeMethod } from '../../proto/consume/method.ts';
 import { LanePool } from './lane-pool.ts';
@@ -126,7 +126,7 @@ export class ServerChannel {
     });
     this.#opening = undefined;
     if (lane instanceof Error) return lane;
-    if (lane === undefined) this.#attemptsLeft -= 1;
+    if (lane === undefined) this.#attemptsLeft = hasFallenBack(this.address) ? 0 : this.#attemptsLeft - 1;
     else this.#sharedLanes = [...this.#sharedLanes.filter(({ isClosed }) => !isClosed), lane];
     return undefined;
   }

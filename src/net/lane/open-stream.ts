@@ -36,14 +36,18 @@ const retryMs = 10 * 60_000;
 const addressesMax = 256;
 const identity = (bytes: Buffer): Buffer => bytes;
 
+/** Whether a lane to the address has recently failed although gRPC worked. */
+export function hasFallenBack(address: string): boolean {
+  return performance.now() < (retryTimes.get(address) ?? 0);
+}
+
 /**
  * Opens a bidirectional stream, on a lane if possible. It starts with a gRPC call that asks for a lane, which a server without lanes
  * serves as usual. See docs/internals/lanes.md.
  */
 export function openStream(request: StreamRequest, listener: StreamListener): void {
   const { address, dialer, wantsLane } = request;
-  if (!wantsLane || performance.now() < (retryTimes.get(address) ?? 0))
-    return openGrpc(request, dialer.metadata(), listener);
+  if (!wantsLane || hasFallenBack(address)) return openGrpc(request, dialer.metadata(), listener);
   openGrpc(request, withLaneHeader(dialer.metadata()), {
     ...listener,
     opened(stream, headers) {
@@ -61,7 +65,6 @@ export function openStream(request: StreamRequest, listener: StreamListener): vo
 export function openSharedLane(request: StreamRequest): Promise<SharedClientLane | ServiceError | undefined> {
   const { address, dialer, heartbeatSeconds } = request;
   return new Promise((resolve) => {
-    if (performance.now() < (retryTimes.get(address) ?? 0)) return resolve(undefined);
     openGrpc(request, withLaneHeader(dialer.metadata()), {
       opened(offer, headers) {
         offer.cancel();
