@@ -11,7 +11,9 @@ import { target, type Measurement } from '../support/result.ts';
 
 const batchMessages = 1000;
 const senders = 4;
-const sampleMs = 100;
+const bystanderDelayMs = 200;
+/** The bystander starts this long before the burst, so that its first connection is not measured. */
+const warmUpMs = 2000;
 const patient = { timeoutMs: 60_000 } as const;
 
 /** Uses a single broker, because every replica stores the same messages. */
@@ -66,15 +68,15 @@ class Campaign {
       Date.now() + 86_400_000,
     );
     await this.#flotilla.admin.deleteTopic('trial', patient);
-    const dueMs = Math.ceil(Date.now() + 3000 + (1500 * count) / trialRate);
+    const dueMs = Math.ceil(Date.now() + 2 * warmUpMs + (1500 * count) / trialRate);
     log(`  the messages are due at ${new Date(dueMs).toISOString()}`);
     const sendRate = await this.#fill('campaign', count, dueMs);
     if (Date.now() > dueMs)
       throw new Error('the messages were due before all were sent; run the case on a quiet machine');
     const pendingMiB = this.#rssBytes / 2 ** 20;
-    await sleep(dueMs - sampleMs - Date.now(), undefined, { signal });
+    await sleep(Math.max(0, dueMs - warmUpMs - Date.now()), undefined, { signal });
     const before = processUse(this.#pid).cpuMicros;
-    const lateMs = await this.#watchBurst();
+    const lateMs = await this.#watchBurst(dueMs);
     const [rate, peakMiB, latestMs] = [
       (1000 * count) / (Date.now() - dueMs),
       this.#rssBytes / 2 ** 20,
@@ -117,19 +119,19 @@ class Campaign {
   }
 
   /** Sends delayed messages to another topic, one at a time, until the burst is over. Returns how late a reader got each. */
-  async #watchBurst(): Promise<number[]> {
+  async #watchBurst(fromMs: number): Promise<number[]> {
     const flotilla = this.#flotilla;
     const lateMs: number[] = [];
     const send = async (): Promise<number> => {
-      const deliverAt = new Date(Date.now() + 2 * sampleMs);
+      const deliverAt = new Date(Date.now() + bystanderDelayMs);
       await flotilla.send('bystander', 'x', { deliverAt, ...patient });
       return deliverAt.getTime();
     };
     let dueMs = await send();
     for await (const _ of flotilla.reader('bystander', { follow: true, signal: this.#context.signal })) {
-      lateMs.push(Date.now() - dueMs);
+      if (Date.now() >= fromMs) lateMs.push(Date.now() - dueMs);
       this.#sampleMemory();
-      if ((await flotilla.admin.topic('campaign', patient)).pending === 0) break;
+      if (lateMs.length > 0 && (await flotilla.admin.topic('campaign', patient)).pending === 0) break;
       dueMs = await send();
     }
     return lateMs;

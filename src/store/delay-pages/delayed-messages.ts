@@ -48,7 +48,7 @@ export class DelayedMessages {
     return this.#table.bytesOf(topic) + (this.paged.rowOf(topic)?.bytes ?? 0);
   }
   topics(): Iterable<string> {
-    return new Set([...this.#table.topics(), ...this.paged.of('').keys()]);
+    return new Set([...this.#table.topics(), ...this.paged.names()]);
   }
 
   isPending(page: Page, { topic, index }: Pick<PageEntry, 'topic' | 'index'>): boolean {
@@ -100,7 +100,7 @@ export class DelayedMessages {
   removeTopic(topic: string): void {
     this.#table.removeTopic(topic);
     if (this.paged.rowOf(topic) !== undefined) this.deletions += 1;
-    this.paged.delete('', topic);
+    this.paged.delete(topic);
   }
 
   /** Applies the command whose record starts at the byte `at` of the log entry. */
@@ -126,13 +126,13 @@ export class DelayedMessages {
       if (slot >= 0 && this.#table.holds(slot, entry.number)) {
         this.#table.remove(slot);
         this.#ids.push(data, entry.at + messageRecord.idHash, inPage, position);
+        this.paged.add(entry, position);
         moved.push(entry);
       } else recalled |= 1n << BigInt(entry.index);
     }
     const [first, last] = [moved[0], moved.at(-1)];
     if (first === undefined || last === undefined) return;
     const names = new Set(moved.map(({ topic }) => topic));
-    this.paged.count(moved, 1, position);
     this.pages.set({
       dueMs: first.dueMs,
       number: first.number,
@@ -151,7 +151,6 @@ export class DelayedMessages {
 
   #pageIn(command: PageInCommand, { data, offset }: BatchInfo, start: number): void {
     const page = this.pages.at(command.page);
-    const moved: Parameters<PendingMessages['add']>[2][] = [];
     let end = start;
     for (const { index, number } of command.entries) {
       const [at, bytes] = [end, messageView.bytes(data, end)];
@@ -167,18 +166,16 @@ export class DelayedMessages {
       const duplicate = this.#table.find(data, at + messageRecord.idHash);
       if (duplicate >= 0) this.#table.remove(duplicate);
       this.#table.add(data, at + messageRecord.idHash, message, number);
-      moved.push(message);
+      this.paged.subtract(topic, bytes);
     }
     this.#pagedInTo = offset + end;
-    if (page === undefined) return;
-    this.paged.count(moved, -1, page.position);
-    this.pages.delete(page.topic, page.name);
+    if (page !== undefined) this.pages.delete(page.topic, page.name);
   }
 
   #recall(command: RecallPagedCommand): void {
     const page = this.pages.at(command.page);
     if (page === undefined || !this.isPending(page, command)) return;
-    this.paged.count([{ dueMs: 0, ...command }], -1, page.position);
+    this.paged.subtract(command.topic, command.bytes);
     this.#ids.push(command.idHash, 0, notInQueue, 0);
     if (page.count === 1) this.pages.delete(page.topic, page.name);
     else

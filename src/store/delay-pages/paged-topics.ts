@@ -1,79 +1,118 @@
-import type { RowFormat, RowKey } from '../codecs/session-rows.ts';
-import { RowTable } from '../row-table.ts';
+import { Reader, Writer } from '../../bytes/bytes.ts';
+import { Slots } from '../delays-and-transactions/slots.ts';
+import type { EncodedRows } from '../row-table.ts';
 import type { PageEntry } from './page-records.ts';
 
-/** The totals of the pending messages that the topic `name` has in pages. The row exists only while there are any. */
-export interface PagedTopic extends RowKey {
-  readonly count: number;
-  readonly bytes: number;
+/** The totals of the pending messages that a topic has in pages. The row exists only while there are any. */
+interface PagedTopic {
+  readonly slot: number;
+  readonly name: string;
+  count: number;
+  bytes: number;
   /** Pages below this CommitLog position have none of these messages, but may have some of a deleted topic with the same name. */
   readonly since: number;
   /** Bounds for the delivery times. They do not narrow when messages leave. */
-  readonly fromMs: number;
-  readonly toMs: number;
+  fromMs: number;
+  toMs: number;
 }
 
-const topicFormat: RowFormat<PagedTopic> = {
-  write(writer, { name, count, bytes, since, fromMs, toMs }) {
-    writer.string(name).varint(count).varint(bytes).varint(since).varint(fromMs).varint(toMs);
-  },
-  read: (reader) => ({
-    topic: '',
-    name: reader.string(),
-    count: reader.varint(),
-    bytes: reader.varint(),
-    since: reader.varint(),
-    fromMs: reader.varint(),
-    toMs: reader.varint(),
-  }),
-  sizeOf: () => 0,
-};
-
-type Counted = Pick<PageEntry, 'topic' | 'bytes' | 'dueMs'>;
-
-export class PagedTopics extends RowTable<PagedTopic> {
+/** Unlike a `RowTable`, this table encodes its rows only for a snapshot or checkpoint, because one page can change a thousand. */
+export class PagedTopics implements EncodedRows {
   /** The number of pending messages in all pages. */
   messages = 0;
+  readonly dirty = new Set<number>();
+  readonly #rows = new Map<string, PagedTopic>();
+  readonly #slots = new Slots(32);
+  readonly #encoded: (Buffer | undefined)[] = [];
+  readonly #unencoded = new Set<PagedTopic>();
 
-  constructor() {
-    super(topicFormat);
+  get size(): number {
+    return this.#rows.size;
   }
 
-  rowOf(name: string): PagedTopic | undefined {
-    return this.get('', name);
-  }
-
-  /** Adds (1) or subtracts (-1) messages of the page at a CommitLog position. */
-  count(entries: readonly Counted[], sign: 1 | -1, position: number): void {
-    const rows = new Map<string, { -readonly [Key in keyof PagedTopic]: PagedTopic[Key] }>();
-    for (const { topic: name, bytes, dueMs } of entries) {
-      let row = rows.get(name);
-      if (row === undefined) {
-        row = {
-          ...(this.rowOf(name) ?? {
-            topic: '',
-            name,
-            count: 0,
-            bytes: 0,
-            since: position,
-            fromMs: dueMs,
-            toMs: dueMs,
-          }),
-        };
-        rows.set(name, row);
-      }
-      row.count += sign;
-      row.bytes += sign * bytes;
-      if (sign < 0) continue;
-      row.fromMs = Math.min(row.fromMs, dueMs);
-      row.toMs = Math.max(row.toMs, dueMs);
+  get encoded(): readonly (Buffer | undefined)[] {
+    for (const { slot, name, count, bytes, since, fromMs, toMs } of this.#unencoded) {
+      const writer = new Writer({ capacity: 48 + name.length }).varint(slot).string(name);
+      this.#encoded[slot] = writer
+        .varint(count)
+        .varint(bytes)
+        .varint(since)
+        .varint(fromMs)
+        .varint(toMs)
+        .finish();
     }
-    for (const row of rows.values())
-      if (row.count > 0) this.set(row);
-      else this.delete('', row.name);
+    this.#unencoded.clear();
+    return this.#encoded;
   }
 
-  protected override replaced(old: PagedTopic | undefined, row: PagedTopic | undefined): void {
-    this.messages += (row?.count ?? 0) - (old?.count ?? 0);
+  names(): Iterable<string> {
+    return this.#rows.keys();
+  }
+
+  rowOf(name: string): Readonly<PagedTopic> | undefined {
+    return this.#rows.get(name);
+  }
+
+  restore(encoded: Buffer): void {
+    const reader = new Reader(encoded);
+    this.#insert({
+      slot: reader.varint(),
+      name: reader.string(),
+      count: reader.varint(),
+      bytes: reader.varint(),
+      since: reader.varint(),
+      fromMs: reader.varint(),
+      toMs: reader.varint(),
+    });
+  }
+
+  /** Counts a message of the page at a CommitLog position. */
+  add({ topic: name, bytes, dueMs }: PageEntry, position: number): void {
+    const row =
+      this.#rows.get(name) ??
+      this.#insert({
+        slot: this.#slots.lowestFree(),
+        name,
+        count: 0,
+        bytes: 0,
+        since: position,
+        fromMs: dueMs,
+        toMs: dueMs,
+      });
+    row.fromMs = Math.min(row.fromMs, dueMs);
+    row.toMs = Math.max(row.toMs, dueMs);
+    this.#change(row, 1, bytes);
+  }
+
+  subtract(name: string, bytes: number): void {
+    const row = this.#rows.get(name);
+    if (row !== undefined) this.#change(row, -1, -bytes);
+  }
+
+  delete(name: string): void {
+    const row = this.#rows.get(name);
+    if (row !== undefined) this.#change(row, -row.count, -row.bytes);
+  }
+
+  #insert(row: PagedTopic): PagedTopic {
+    while (row.slot >= this.#slots.capacity) this.#slots.grow(2 * this.#slots.capacity);
+    while (row.slot >= this.#encoded.length) this.#encoded.push(undefined);
+    this.#slots.use(row.slot);
+    this.#rows.set(row.name, row);
+    this.#unencoded.add(row);
+    this.messages += row.count;
+    return row;
+  }
+
+  #change(row: PagedTopic, count: number, bytes: number): void {
+    row.count += count;
+    row.bytes += bytes;
+    this.messages += count;
+    this.dirty.add(row.slot);
+    if (row.count > 0) return void this.#unencoded.add(row);
+    this.#unencoded.delete(row);
+    this.#rows.delete(row.name);
+    this.#slots.free(row.slot);
+    this.#encoded[row.slot] = undefined;
   }
 }

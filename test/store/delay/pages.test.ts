@@ -14,6 +14,7 @@ import { migrate, movedAway, setMode } from '../migration/support.ts';
 import { checkReplicas, dumpState, imageOf, type StateImage } from '../state-dump.ts';
 import { bodyOf, later, message, sendGroup, World } from '../support.ts';
 import { logged } from './support.ts';
+import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 
 const delayPaging = { tableMessages: 48, nearMessages: 16, pageMessages: 8, lookaheadMs: 100 };
 const hour = 3_600_000;
@@ -150,6 +151,25 @@ test('deleting a topic frees its pages, and a new topic of that name gets none o
   t.is(storedRecords(world), 0);
   await run(world, hour);
   t.deepEqual(enqueued(world), ['a:7']);
+});
+
+test('an unreadable page delays only its own messages, until it is repaired', async (t) => {
+  await using world = await open(['a']);
+  const ids = idsOf('a', 64);
+  await send(world, ids, () => world.nowMs + hour);
+  await run(world);
+  const first = world.store.state.delayed.pagesOf('a').at(-1);
+  const readUnits = world.queues.read.bind(world.queues);
+  world.queues.read = (topic, queueId, from, max) => {
+    if (from === first?.offset) throw new FlotillaError('DATA_CORRUPT', 'damaged');
+    return readUnits(topic, queueId, from, max);
+  };
+  t.like(await world.request<null>((reply) => recall(world, 'a:0', reply)), { code: 'OVERLOADED' });
+  for (const ms of [hour, 1000]) await run(world, ms);
+  t.deepEqual(enqueued(world), ids.slice(8));
+  world.queues.read = readUnits;
+  await run(world, 1000);
+  t.deepEqual(enqueued(world), [...ids.slice(8), ...ids.slice(0, 8)]);
 });
 
 test('format 7 keeps every message in the table, and finalizing pages them out', async (t) => {

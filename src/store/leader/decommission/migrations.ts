@@ -99,7 +99,7 @@ export class MigrationProcessor {
   /** Returns a topic whose delayed messages must migrate, but are all in pages. */
   #nextPagedTopic(): string | undefined {
     const { state, relocation, groupName } = this.#context;
-    return [...state.delayed.paged.of('').keys()].find((name) => {
+    return [...state.delayed.paged.names()].find((name) => {
       const placement = state.topics.get(name)?.config.placement;
       if (placement === undefined || state.delays.countOf(name) > 0) return false;
       return (

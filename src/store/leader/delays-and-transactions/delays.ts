@@ -8,13 +8,15 @@ import { PageWriter } from './pages/page-writer.ts';
 import { compareDue } from '../../../model/delayed-messages.ts';
 
 /** Limits the delayed messages that the leader is moving into their queues at any one time. */
-const inFlightMax = { count: 8192, bytes: 8 * 1024 * 1024 } as const;
+const inFlightMax = { topics: 256, count: 8192, bytes: 8 * 1024 * 1024 } as const;
+/** A turn has a fixed cost, so it gets at least this part of `inFlightMax`. */
+const shareMin = 1 / 1024;
 /** Limits the messages of one topic's turn. */
 const turnMax = { count: 2048, bytes: 1024 * 1024 } as const;
 /** How long a message waits for its next attempt if its record is unreadable or the work queue is full. */
 const pauseMs = 1000;
 /** With this much in flight, the due messages of many topics are piling up, so loading more would only fill the table. */
-const backlog = { topics: 128, count: 2048 } as const;
+const backlog = { topics: 128, count: 1024 } as const;
 
 /** Consecutive due messages of one topic, which enter their queues with one log entry. */
 interface Turn {
@@ -94,7 +96,7 @@ export class DelayProcessor {
     this.#continueRound(wallMs);
     if (this.#round.length === 0) {
       this.#round = messages.dueTopics(wallMs).reverse();
-      this.#share = 1 / (2 * this.#round.length);
+      this.#share = Math.max(shareMin, 1 / (2 * this.#round.length));
       this.#continueRound(wallMs);
     }
     if (pages.size > 0 && this.#mayLoad) this.loader.loadDue(wallMs);
@@ -116,7 +118,11 @@ export class DelayProcessor {
 
   #continueRound(wallMs: number): void {
     const [inFlight, nowMs] = [this.#inFlight, this.context.clock()];
-    while (inFlight.count < inFlightMax.count && inFlight.bytes < inFlightMax.bytes) {
+    while (
+      this.#turns.size < inFlightMax.topics &&
+      inFlight.count < inFlightMax.count &&
+      inFlight.bytes < inFlightMax.bytes
+    ) {
       const topic = nowMs < this.#pausedUntilMs ? undefined : this.#round.pop();
       if (topic === undefined) return;
       if (this.#turns.has(topic) || this.pending.sends.topic(topic) === undefined) continue;

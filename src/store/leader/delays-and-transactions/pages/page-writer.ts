@@ -12,7 +12,7 @@ import { selectMessages } from './selection.ts';
 import { SortBuffer } from './sort-buffer.ts';
 
 const sortBytesMax = 64 * 1024 * 1024;
-const readStep = 8192;
+const readStep = 4096;
 const intervalMs = 1000;
 /** Each page has a row in memory. A higher `limits.delays` raises this limit. */
 const pagesMax = 1 << 18;
