@@ -14,6 +14,7 @@ import { ReplicatedState } from '../../src/store/state.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
 import { applyItems, encodeItems } from '../../src/store/relocation/state-items.ts';
+import { laterHandle } from '../../src/proto/consume/method.ts';
 
 const keys = { group: 'workers', topic: plain.name };
 const retryMs = 600_000;
@@ -169,6 +170,17 @@ for (const [name, type, consumer] of [
       t.deepEqual(await queue.drain(), names('a.', 300));
     });
 }
+
+test('prefetched FIFO messages that are released behind a retry do not block the queue', async (t) => {
+  await using queue = await open('FIFO', { maxWaitingPerQueue: 40 });
+  await queue.send([...names('a.', 64), 'b.0']);
+  const [run] = await queue.receive({ batchSize: 64, runBytes: 1 << 20 });
+  const handle = run?.handle ?? '';
+  await queue.giveBack([{ handle }]);
+  const rest = { handle: laterHandle(handle, 1), count: 63, invisibleMs: 0, isUntouched: true, ...keys };
+  await queue.world.value((reply) => queue.world.session.giveBacks.giveBack(rest, reply));
+  t.deepEqual(await queue.drain(), ['b.0']);
+});
 
 test('the handle of an extended lease stays valid while it is parked, also under a new leader', async (t) => {
   await using queue = await open('NORMAL');

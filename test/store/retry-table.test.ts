@@ -56,5 +56,5 @@ test('the table and its captures match a model while blocks split and merge', (t
       check(copy, before);
     }
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 15 }));
+  t.notThrows(() => fc.assert(property, { numRuns: 15, endOnFailure: true }));
 });

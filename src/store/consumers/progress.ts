@@ -224,14 +224,14 @@ export class QueueProgress extends ProgressFields {
     const { waiting } = this;
     if (grouping === undefined || held?.size === 0) this.#advance(command, { grant, granted, held });
     if (held !== undefined) this.parkable += this.waiting - waiting;
-    if (command.attemptId === '' && command.deadlineMs > nowMs) this.#delayed(command.again.length / 3);
+    if (command.attemptId === '') this.#givenBack(command.again.length / 3);
     if (grouping !== undefined) this.#updateOwners(grouping, command.clientId, granted);
     this.nextExpiryMs = Math.min(this.nextExpiryMs, earliestEndMs(command, nowMs));
     if (command.attemptId !== '') this.#rememberAttempt(command.attemptId, granted);
   }
 
-  /** Notes that messages wait for a deadline, and may block the waiting messages of their groups until then. */
-  #delayed(count: number): void {
+  /** Even a give-back without a delay may wait behind a retry, and a retry may block the waiting messages of its group. */
+  #givenBack(count: number): void {
     if (count > 0) this.parkable += count + this.waiting - this.skipped;
   }
 
@@ -356,7 +356,7 @@ export class QueueProgress extends ProgressFields {
     const { offset, deadlineMs, operationId } = command;
     this.#writable.leases.set(offset, { ...lease, generation, deadlineMs, autoRenew: false, operationId });
     this.nextExpiryMs = Math.min(this.nextExpiryMs, command.deadlineMs);
-    if (!operationId.startsWith(extensionPrefix)) this.#delayed(1);
+    if (!operationId.startsWith(extensionPrefix)) this.#givenBack(1);
   }
 
   applyDoubt({ entries }: Pick<DoubtLeasesCommand, 'entries'>): void {
