@@ -4,7 +4,7 @@ import test from 'ava';
 import { mutants } from '../../chaos/mutants/catalog.ts';
 import { readSources, root } from './sources.ts';
 
-const idPattern = /\b(?:R\d{1,2}|S\d{1,3}|I\d{1,2}|B\d{2}|C\d{1,2})\b/g;
+const idPattern = /\b(?:R\d{1,2}|S1?\d{1,2}|I\d{1,2}|B\d{2}|C\d{1,2})\b/g;
 
 function readFiles(
   folder: string,
