@@ -117,7 +117,8 @@ test('the units of an older data format stay in the files, and the journal takes
 const damages: Record<string, (disk: Disk, path: string) => void> = {
   missing: (disk, path) => disk.remove(path),
   truncated: (disk, path) => withFile(disk, path, 'write', (file) => file.truncate(file.size - 40)),
-  zeroed: (disk, path) => withFile(disk, path, 'write', (file) => file.write(Buffer.alloc(40), file.size - 40)),
+  zeroed: (disk, path) =>
+    withFile(disk, path, 'write', (file) => file.write(Buffer.alloc(40), file.size - 40)),
 };
 
 for (const [name, damage] of Object.entries(damages)) {
@@ -160,6 +161,53 @@ for (const [name, damage] of Object.entries(damages)) {
       t.is(await machine.readAll(), firstUse === 'write' ? 18 : 10);
     });
 }
+
+/** Stores 2 messages in the first segment and 8 in the second, and restarts, so that their units are only in a file. */
+async function withTwoSegments(): Promise<Machine> {
+  const machine = await Machine.start({ journalLimits: { ...smallJournal, verifiedAtStart: 100 } });
+  machine.send(2);
+  machine.endSegment();
+  machine.send(8);
+  await checkpoint(machine);
+  await machine.restart();
+  return machine;
+}
+
+async function moveFloor(machine: Machine): Promise<void> {
+  for (const boundary of machine.process.driver.log.boundaries())
+    machine.command({ kind: 'moveFloor', ...boundary });
+  await machine.run(6000);
+}
+
+test('a floor move does not take zeroed units in a verified file for deleted messages', async (t) => {
+  const machine = await withTwoSegments();
+  const { disk, queues } = machine.process;
+  withFile(disk, fileOf('orders'), 'write', (file) => file.write(Buffer.alloc(60), 80));
+  await moveFloor(machine);
+  await machine.wait(new IndexRepair(scrubContext(machine), queues, () => undefined).run());
+  t.is(queues.minOffset('orders', 0), 2);
+  t.is(await machine.readAll(), 10);
+});
+
+test('startup detects a missing file even if the snapshot at the floor is damaged', async (t) => {
+  const machine = await withTwoSegments();
+  await moveFloor(machine);
+  machine.send(1, { topic: 'busy' });
+  await checkpoint(machine);
+  const { disk, driver } = machine.process;
+  disk.remove(paths.boundaryState(dir, driver.log.floor.end));
+  disk.remove(fileOf('orders'));
+  await t.throwsAsync(machine.restart(), { code: 'DATA_CORRUPT' });
+});
+
+test('a queue that was found damaged before the scrubber started is repaired', async (t) => {
+  const machine = await withTwoSegments();
+  const { disk, queues } = machine.process;
+  withFile(disk, fileOf('orders'), 'write', (file) => file.truncate(100));
+  await t.throwsAsync(machine.wait(queues.read('orders', 0, 9, 1)), { code: 'DATA_CORRUPT' });
+  await machine.wait(new IndexRepair(scrubContext(machine), queues, () => undefined).run());
+  t.is(await machine.readAll(), 10);
+});
 
 test('a floor move opens only the files of the queues that it passes, once each', async (t) => {
   const machine = await Machine.start({ journalLimits: { ...smallJournal, verifiedAtStart: 100 } });

@@ -203,16 +203,19 @@ export class ConsumeQueue {
    * one to keep. A file is read only if the position has passed the queue's first message.
    *
    * After damage or a disk error, the queue may keep units of deleted records. Reading those records returns nothing.
+   * @param isJournaled whether the journal records the queue's start, so that a missing unit after it proves damage
    */
-  advanceFloor(position: number): boolean {
+  advanceFloor(position: number, isJournaled: boolean): boolean {
     if (position <= this.#floor) return true;
     this.#floor = position;
     if (position <= this.#min.position || this.#min.offset >= this.#max) return true;
+    // A repair does not rewrite the units of deleted messages.
+    const isContiguous = isJournaled && this.#min.position > 0 && !this.isDistrusted;
     let refused = false;
     // Retry, because positions have no checksums and a disk may return wrong bytes once.
     for (let attempt = 0; attempt < 3; attempt++) {
       try {
-        const first = this.#firstAtOrAbove(position);
+        const first = this.#firstAtOrAbove(position, isContiguous);
         if (first === undefined) continue;
         this.#min = first;
         return true;
@@ -224,7 +227,7 @@ export class ConsumeQueue {
     return refused;
   }
 
-  #firstAtOrAbove(floor: number): FirstUnit | undefined {
+  #firstAtOrAbove(floor: number, isContiguous: boolean): FirstUnit | undefined {
     const [from, tailFrom, to] = [this.#min.offset, this.#tailFrom, this.#max];
     const inTail = (unit: number): number => readU64(this.#tail, (unit - tailFrom) * U.bytes + U.offset);
     if (from >= tailFrom || (tailFrom < to && inTail(tailFrom) < floor))
@@ -232,7 +235,9 @@ export class ConsumeQueue {
     // The search would take missing units for those of deleted messages.
     if (!this.hasFiles()) return undefined;
     return this.folder.withPositions((inFile) =>
-      firstAtOrAbove(floor, { from, to }, (unit) => (unit < tailFrom ? inFile(unit) : inTail(unit))),
+      firstAtOrAbove(floor, { from, to, isContiguous }, (unit) =>
+        unit < tailFrom ? inFile(unit) : inTail(unit),
+      ),
     );
   }
 

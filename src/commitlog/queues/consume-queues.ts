@@ -180,9 +180,9 @@ export class ConsumeQueues implements AsyncDisposable {
     return !isDeferred && !queue.hasFiles(to);
   }
 
-  /** Verifies the files that `lacks` has left for later. Yields after each queue, with its name if its files are incomplete. */
+  /** Verifies the files that `lacks` has left for later. Yields after each queue, with its name if it needs a repair. */
   *verifyFiles(): Generator<QueueName | undefined> {
-    for (const queue of this.#all()) yield this.#verify(queue) ? undefined : queue;
+    for (const queue of this.#all()) yield this.#verify(queue) && !queue.isDistrusted ? undefined : queue;
   }
 
   #verify(queue: ConsumeQueue): boolean {
@@ -342,7 +342,7 @@ export class ConsumeQueues implements AsyncDisposable {
    */
   #kept(topic: string, queueId: number): ConsumeQueue {
     const queue = this.#queue(topic, queueId);
-    if (!queue.advanceFloor(this.#floor)) this.#distrust(queue);
+    if (!queue.advanceFloor(this.#floor, !this.#journal.isEmpty)) this.#distrust(queue);
     return queue;
   }
 

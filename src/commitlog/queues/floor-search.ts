@@ -6,6 +6,11 @@ export interface FirstUnit {
   readonly position: number;
 }
 
+interface SearchRange extends OffsetRange {
+  /** Whether all units must exist. A missing unit before the result may then belong to a message above the floor. */
+  readonly isContiguous?: boolean;
+}
+
 /**
  * Finds a queue's first unit that points at or above `floor`. Binary search works because the log stores a queue's messages in
  * offset order. Damaged units could mislead it, so the result is undefined unless its neighbors are in log order.
@@ -13,15 +18,11 @@ export interface FirstUnit {
  */
 export function firstAtOrAbove(
   floor: number,
-  { from, to }: OffsetRange,
+  { from, to, isContiguous }: SearchRange,
   positionOf: (unit: number) => number,
 ): FirstUnit | undefined {
-  let [low, high] = [from, to];
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    if (positionOf(middle) >= floor) high = middle;
-    else low = middle + 1;
-  }
+  const low = bisect(floor, { from, to }, positionOf);
+  if (isContiguous === true && low > from && positionOf(low - 1) === -1) return undefined;
   let [previous, position] = [-1, 0];
   for (let unit = Math.max(from, low - 2); unit < Math.min(to, low + 2); unit++) {
     const current = positionOf(unit);
@@ -32,4 +33,14 @@ export function firstAtOrAbove(
     previous = current;
   }
   return { offset: low, position };
+}
+
+function bisect(floor: number, { from, to }: OffsetRange, positionOf: (unit: number) => number): number {
+  let [low, high] = [from, to];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (positionOf(middle) >= floor) high = middle;
+    else low = middle + 1;
+  }
+  return low;
 }

@@ -40,8 +40,8 @@ export class IndexRepair {
 
   async #verify(): Promise<void> {
     const pacer = new Pacer(this.#context.clock, this.#context.signal);
-    for (const incomplete of this.#queues.verifyFiles()) {
-      if (incomplete !== undefined) this.#damaged.add(incomplete);
+    for (const damaged of this.#queues.verifyFiles()) {
+      if (damaged !== undefined) this.#damaged.add(damaged);
       if (pacer.isDue) await pacer.pause();
     }
     this.#isVerified = true;
