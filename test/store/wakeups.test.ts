@@ -1,8 +1,10 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
 import { readQuotas } from '../../src/config/quota-keys.ts';
 import { clientKey } from '../../src/model/client-key.ts';
 import { defaultGroupSettings } from '../../src/model/groups.ts';
 import type { Delivery, Reply } from '../../src/store/api.ts';
+import { FanOut } from '../../src/store/leader/scheduling/fan-out.ts';
 import { Timer, TimerWheel } from '../../src/store/leader/scheduling/timer-wheel.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
 import { pass, pullRequest } from './classic/support.ts';
@@ -103,6 +105,49 @@ test('long polls that expire together end in slices, without further ticks', asy
   t.is(ended, 10);
   await world.settle();
   t.is(ended, 24);
+});
+
+test('new messages wake many long polls in slices, without a tick, and a few at once', async (t) => {
+  await using world = await worldOf(2, { sweepSliceItems: 8 });
+  const peek = (topic: string, group: string) =>
+    world.issue((reply) => world.session.receives.peek(receiveRequest({ topic, group, pollMs }), reply));
+  const many = names(20).flatMap((group) => [
+    peek('t0', group),
+    world.issue((reply) => waits.waitingPulls(world, 't0', '', reply)),
+    world.issue((reply) => waits.waitingReaders(world, 't0', '', reply)),
+  ]);
+  const lone = peek('t1', 'lone');
+  for (let i = 0; i < 5; i++) await pass(world, 50);
+  for (const topic of names(2))
+    for (const id of names(20))
+      world.session.sends.send(sendGroup({ id: topic + id, topic }), () => undefined);
+  world.propose();
+  world.applyTo(world.log.last);
+  t.is(lone.outcomes.length, 1);
+  for (let served = 4; served <= many.length; served += 4) {
+    await nextTurn();
+    t.is(many.flatMap(({ outcomes }) => outcomes).length, served);
+  }
+});
+
+test('a fan-out repeats once for the wake-ups during its pass, and never defers light traffic', (t) => {
+  const turns: (() => void)[] = [];
+  const fanOut = new FanOut({ sliceItems: 8, soon: (run) => turns.push(run) });
+  const [many, few] = [new Set('abcdef'), new Set('xy')];
+  let served = '';
+  const wake = (waiting: Set<string>): void => fanOut.wake(waiting, (item) => (served += item));
+  wake(many);
+  turns.shift()?.();
+  wake(many);
+  wake(many);
+  while (fanOut.isRunning) turns.shift()?.();
+  t.is(served, 'abcdefabcdef');
+  for (let i = 0; i < 10; i++) {
+    served = '';
+    wake(few);
+    t.is(served, 'xy');
+    turns.shift()?.();
+  }
 });
 
 test('a leader that resigns refuses its long polls in slices', async (t) => {

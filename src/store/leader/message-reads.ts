@@ -72,11 +72,11 @@ export class MessageReads {
 
   /** Resumes the read requests that are waiting on a topic. Called when the topic has new messages or has changed. */
   wake(topic: TopicState): void {
-    for (const read of this.#waiting.get(topic)) {
+    this.#context.wakeups.fanOut.wake(this.#waiting.get(topic), (read) => {
       read.wakes += 1;
       if (topic.deleted) this.#finish(read, noTopic(topic.config.name));
       else if (!read.isBusy) void this.#serve(read);
-    }
+    });
   }
 
   resign(): void {
@@ -93,7 +93,8 @@ export class MessageReads {
     if (!this.#waiting.delete(read.topic, read)) return;
     this.#context.timers.clear(read.timer);
     this.#quota.add(read.request, -1);
-    read.reply(this.#context.closed ? notLeader : outcome);
+    if (this.#context.closed) read.reply(notLeader);
+    else read.reply(read.topic.deleted ? noTopic(read.topic.config.name) : outcome);
   }
 
   #problem(request: ReadMessagesRequest, topic: TopicState | undefined): Outcome<never> | undefined {

@@ -14,7 +14,7 @@ import type { OffsetProcessor } from './offsets.ts';
 import { classicRefusal } from './write-commands.ts';
 import type { ByUser } from '../../../model/quotas.ts';
 import { barrierRecheckMs } from '../waiting-receives/passed-barriers.ts';
-import { PullTable, type Pull, type PullGroup } from './pull-table.ts';
+import { PullTable, type Pull } from './pull-table.ts';
 import { sweepAfterClose } from '../scheduling/sweep.ts';
 
 /** Serves the pulls of classic consumers. A pull reads one queue by offset and changes no state. */
@@ -28,7 +28,7 @@ export class PullProcessor {
     this.#context = context;
     this.#offsets = offsets;
     this.#parked = new PullTable(context, {
-      serve: (group) => this.#review(group),
+      serve: (group) => this.#review(group.pulls),
       timeOut: (pull) => this.#end(pull),
     });
   }
@@ -59,7 +59,9 @@ export class PullProcessor {
       const end = topic.maxOffset(topic.firstQueue + queue);
       if (end === awaited.end) continue;
       awaited.end = end;
-      this.#review(awaited);
+      this.#context.wakeups.fanOut.wake(awaited.pulls, (pull) => {
+        if (awaited.pulls.has(pull)) this.#review([pull]);
+      });
     }
   }
 
@@ -70,7 +72,7 @@ export class PullProcessor {
   }
 
   /** Serves the pulls that need not wait any longer, and returns whether there were any. */
-  #review({ pulls }: Pick<PullGroup, 'pulls'>): boolean {
+  #review(pulls: Iterable<Pull>): boolean {
     let hasServed = false;
     for (const pull of pulls) {
       if (this.#mustWait(pull.request)) this.#watchBarriers(pull);

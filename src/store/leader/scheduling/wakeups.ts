@@ -1,13 +1,14 @@
 import type { GroupTopic } from '../../../model/groups.ts';
 import { MultiMap } from '../../../model/multi-map.ts';
 import { hasSubject, type Command, type Commands } from '../../commands/commands.ts';
+import { FanOut } from './fan-out.ts';
 import { Sweep, type Slicing } from './sweep.ts';
 import { Timer, type TimerWheel } from './timer-wheel.ts';
 
 /*
  * The leader does not poll waiting consumers. Code that leaves a request waiting must make sure that something wakes it:
  *
- * - New messages wake a topic's requests at once, through `Processor.wake`.
+ * - New messages wake a topic's requests without a tick, through `Processor.wake` and `FanOut`.
  * - An applied command wakes the consumer group or topic that it names on the next tick.
  * - Code that changes unreplicated state calls one of the `wake` methods, and code that waits for a time calls `Waiter.wakeAt`.
  *
@@ -59,6 +60,7 @@ interface Parts {
 
 /** Finds and wakes the waiters that a change may affect. */
 export class Wakeups {
+  readonly fanOut: FanOut;
   readonly #parts: Parts;
   readonly #all = new Set<Waiter>();
   readonly #byTopic = new Map<string, MultiMap<string, Waiter>>();
@@ -69,6 +71,7 @@ export class Wakeups {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.fanOut = new FanOut(parts.slicing);
     this.#wakingAll = new Sweep(parts.slicing);
     this.#format = parts.format();
   }
@@ -118,7 +121,7 @@ export class Wakeups {
     if (format() !== this.#format) this.#wakeAll();
     this.#format = format();
     timers.tick();
-    if (!this.#wakingAll.isRunning) this.#audit();
+    if (!this.#wakingAll.isRunning && !this.fanOut.isRunning) this.#audit();
   }
 
   #wakeAll(): void {

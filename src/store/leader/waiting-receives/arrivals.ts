@@ -28,6 +28,8 @@ const leaseRoomBytes = 32 << 10;
  * and this many commands fit in `leaseRoomBytes`.
  */
 const queuesMax = 32;
+/** The maximum number of consumer groups that are examined for one log entry. The others are served once it is applied. */
+const groupsMax = 256;
 
 /** One topic's new messages in the log entry that is being built, and the receive requests that are waiting for them. */
 interface Arrivals {
@@ -92,6 +94,7 @@ export class ArrivalLeases {
     const byTopic = new Map<TopicState, Arrivals>();
     let topic: TopicState | undefined;
     let arrivals: Arrivals | undefined;
+    const budget = { groups: groupsMax };
     for (const part of parts) {
       for (let at = 0, end = 0; at < part.length; at = end) {
         end = at + messageView.bytes(part, at);
@@ -100,7 +103,7 @@ export class ArrivalLeases {
         if (topic === undefined || !hasTopic(part, at, topic.nameBytes)) {
           topic = this.#context.state.topics.get(messageView.topic(part, at));
           if (topic === undefined) continue;
-          arrivals = byTopic.get(topic) ?? { queues: this.#waitingFor(topic), records: [] };
+          arrivals = byTopic.get(topic) ?? { queues: this.#waitingFor(topic, budget), records: [] };
           byTopic.set(topic, arrivals);
         }
         if (arrivals !== undefined && arrivals.queues.length > 0)
@@ -114,20 +117,25 @@ export class ArrivalLeases {
    * Returns the `PollQueue` of each consumer group that has an idle receive waiting on the topic. Returns an empty list for FIFO
    * and PRIORITY topics, because their messages are leased only after they have been committed.
    */
-  #waitingFor(topic: TopicState): readonly PollQueue[] {
+  #waitingFor(topic: TopicState, budget: { groups: number }): readonly PollQueue[] {
     const { type } = topic.config;
     if (isOrdered(type) || type === 'PRIORITY') return [];
-    return this.#table
-      .of(topic)
-      .filter(
-        (queue) =>
-          !queue.beginning &&
-          !queue.hasOutdatedFilters &&
-          topic.groups.has(queue.group) &&
-          !isWithheld(this.#context, queue) &&
-          growthAhead(topic, queue.group) === undefined &&
-          hasIdle(queue),
-      );
+    const queues: PollQueue[] = [];
+    // One topic may use only half of the remaining budget.
+    for (const queue of this.#table.of(topic).values()) {
+      if (queues.length >= budget.groups / 2) break;
+      queues.push(queue);
+    }
+    budget.groups -= queues.length;
+    return queues.filter(
+      (queue) =>
+        !queue.beginning &&
+        !queue.hasOutdatedFilters &&
+        topic.groups.has(queue.group) &&
+        !isWithheld(this.#context, queue) &&
+        growthAhead(topic, queue.group) === undefined &&
+        hasIdle(queue),
+    );
   }
 
   /** Picks the new messages to lease to one receive, grouped by queue. A queue is skipped if it has older messages to deliver. */

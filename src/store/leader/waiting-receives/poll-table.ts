@@ -12,6 +12,7 @@ import { Poll, PollQueue, type Parked } from './waiting-receives.ts';
 
 /** How long a `PollQueue` is kept after its last use. */
 const idleMs = 60_000;
+const noQueues: ReadonlyMap<string, PollQueue> = new Map();
 
 interface Hooks {
   /** Serves a `PollQueue` that has been woken, and returns whether any request made progress. */
@@ -48,8 +49,8 @@ export class PollTable {
     return this.#queues.get(topic)?.get(group);
   }
 
-  of(topic: TopicState): PollQueue[] {
-    return [...(this.#queues.get(topic)?.values() ?? [])];
+  of(topic: TopicState): ReadonlyMap<string, PollQueue> {
+    return this.#queues.get(topic) ?? noQueues;
   }
 
   ofGroup(group: string): PollQueue[] {

@@ -487,7 +487,7 @@ export class ReceiveProcessor {
 
   /** Called when the topic has new messages or has changed. */
   wake(topic: TopicState): void {
-    for (const queue of this.#table.of(topic)) this.pump(queue);
+    this.#context.wakeups.fanOut.wake(this.#table.of(topic), (queue) => this.pump(queue));
   }
 
   tick(): void {
