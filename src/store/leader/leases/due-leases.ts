@@ -90,7 +90,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
     if (stop === undefined) {
       this.nextDueMs = this.#table.nextDueAfter(this.#nowMs);
       rotations.delete(this.#table);
-    } else if (this.parked.length >= dueBatch) this.#rotate(stop);
+    } else if (this.parked.length >= dueBatch) this.#rotate(stop, wanted > 0);
     this.parked.sort(([a], [b]) => a - b);
   }
 
@@ -149,12 +149,16 @@ export class DueLeases implements Iterable<[number, Lease]> {
     return hasAttempts && !unreadable.has(progress.ref, offset);
   }
 
-  /** Moves past a full batch that makes no progress, for example because its messages are unreadable. */
-  #rotate(stop: number): void {
+  /**
+   * Moves past a full batch that makes no progress, for example because its messages are unreadable.
+   * @param isShort whether the batch has too few deliverable messages. Dead-lettering the others is too slow to count as progress.
+   */
+  #rotate(stop: number, isShort: boolean): void {
     const first = this.parked[0]?.[0] ?? 0;
     const last = rotations.get(this.#table);
-    if (last?.first !== first)
+    if (last === undefined || (last.first !== first && !isShort))
       rotations.set(this.#table, { from: last?.from ?? 0, first, sinceMs: this.#nowMs });
-    else if (this.#nowMs >= last.sinceMs + recheckMs) last.from = stop;
+    else if (this.#nowMs >= last.sinceMs + recheckMs)
+      rotations.set(this.#table, { from: stop, first: stop, sinceMs: this.#nowMs });
   }
 }
