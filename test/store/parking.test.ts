@@ -198,6 +198,65 @@ test('the handle of an extended lease stays valid while it is parked, also under
   t.like((await queue.describe()).queues, [{ lag: 30, leased: 30 }]);
 });
 
+test('a retry of an extension succeeds although its log entry also parks the lease', async (t) => {
+  await using queue = await open('NORMAL', { parkingThreshold: 1 });
+  await queue.send(['m']);
+  const [{ handle } = { handle: '' }] = await queue.receive();
+  const original = queue.extend(handle);
+  queue.world.propose();
+  const retry = queue.extend(handle);
+  queue.world.applyTo(queue.world.log.last);
+  t.is(await retry, await original);
+  t.is(queue.progress.leases.parked.size, 1);
+});
+
+test("a revocation releases only its client's parked leases, which stay parked until they are delivered", async (t) => {
+  await using queue = await open('FIFO', {}, { clientId: 'revoked' });
+  const { world } = queue;
+  await queue.fail(1280);
+  await queue.send(names('m', 64));
+  await queue.giveBack(await queue.receive({ clientId: 'other' }));
+  let last = '';
+  for (const { handle } of await queue.receive()) last = await queue.extend(handle);
+  await queue.extend(last);
+  world.elect();
+  await world.value((reply) => world.session.giveBacks.releaseAll({ clientId: 'revoked', ...keys }, reply));
+  t.is(queue.progress.leases.active.size, 1);
+  t.is(queue.progress.leased, 32, 'the released deliveries do not count as attempts');
+  t.deepEqual(await queue.drain(), [...names('old', 1280), ...names('m', 64).slice(32)]);
+});
+
+test('parked leases prevent the deletion of offsets only while their client is connected', async (t) => {
+  await using queue = await open('NORMAL', {}, { clientId: 'slow' });
+  const { world } = queue;
+  await queue.send(names('m', 32));
+  for (const { handle } of await queue.receive()) await queue.extend(handle);
+  world.nowMs += 10_000;
+  const remove = () =>
+    world.request((reply) => world.session.offsetDeletions.delete({ dryRun: false, ...keys }, reply));
+  t.like(await remove(), { code: 'CHANGE_REFUSED' });
+  world.session.clientGone('slow');
+  t.like(await remove(), { kind: 'done' });
+});
+
+test('a backlog of parked messages without attempts does not hold back the retries behind it', async (t) => {
+  await using queue = await open('NORMAL');
+  const { world } = queue;
+  await queue.fail(2048);
+  await queue.send(names('m', 32));
+  const [{ handle } = { handle: '' }] = await queue.receive();
+  const run = { handle, count: 32, invisibleMs: retryMs, isUntouched: true, ...keys };
+  await world.value((reply) => world.session.giveBacks.giveBack(run, reply));
+  const settings = { ...defaultGroupSettings, maxAttempts: 1 };
+  await world.value((reply) =>
+    world.session.consumerGroups.change({ kind: 'set', group: keys.group, settings }, reply),
+  );
+  world.nowMs += retryMs;
+  const ids: string[] = [];
+  for (let second = 0; second < 6; second++, world.nowMs += 1000) ids.push(...(await queue.drain()));
+  t.deepEqual(ids, names('m', 32));
+});
+
 test('a full lease table of format 7 is parked after the upgrade', async (t) => {
   await using queue = await open('NORMAL');
   queue.world.format = 7;

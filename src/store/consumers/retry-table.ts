@@ -1,5 +1,5 @@
-import { crc32 } from 'node:zlib';
 import { assert } from '../../errors/flotilla-error.ts';
+import { hashedId, hashOf } from './hashed-ids.ts';
 import { noMessageGroup, type Lease } from './lease.ts';
 import { SortedRows, type Block, type Cursor } from './sorted-rows.ts';
 
@@ -14,13 +14,12 @@ const field = {
   excused: 44,
   level: 46,
   flags: 47,
+  client: 48,
 } as const;
-export const retryRowBytes = 48;
+export const retryRowBytes = 52;
 const memberBytes = 16;
 /** A `blocked` row follows another row of its message group. */
 const flag = { messageGroup: 1, blocked: 2, operation: 4, crashes: 8, currentCrash: 16 } as const;
-/** Precedes the hash that replaces a parked lease's operation id. */
-const hashed = '#';
 
 /** Lets searches and counts skip a block. */
 interface Summary {
@@ -32,16 +31,9 @@ interface Summary {
   lastMs: number;
 }
 
-/** Whether this operation made the latest change of a lease's deadline. */
-export function isChangedBy({ operationId }: Lease, operation: string): boolean {
-  return (
-    operationId === operation || (operationId.startsWith(hashed) && operationId === hashed + crc32(operation))
-  );
-}
-
 /**
  * The parked leases of one queue: the messages that wait for a retry, and the later messages of their message groups. A row keeps
- * the lease's generation and deadline, so its receipt handle stays valid, but it omits the client and attempt ids.
+ * the lease's generation and deadline, so its receipt handle stays valid, but it omits the attempt id and hashes the other ids.
  */
 export class RetryTable {
   /** The number of rows with attempt number 0. */
@@ -137,6 +129,20 @@ export class RetryTable {
           yield [offset, readLease(view, at)];
       }
     }
+  }
+
+  /** Returns up to `max` unexpired rows from an offset on whose client ids have one of these hashes. */
+  ofClients(hashes: ReadonlySet<number>, nowMs: number, from: number, max: number): [number, Lease][] {
+    const found: [number, Lease][] = [];
+    const start = this.#rows.seek(from);
+    if (start === undefined) return found;
+    for (const { view, end } of this.#rows.blocks.slice(start.index))
+      for (let at = view === start.block.view ? start.at : 0; at < end; at += retryRowBytes) {
+        if (view.getFloat64(at + field.deadlineMs, true) <= nowMs) continue;
+        if (!hashes.has(view.getUint32(at + field.client, true))) continue;
+        if (found.push([view.getFloat64(at, true), readLease(view, at)]) === max) return found;
+      }
+    return found;
   }
 
   offsets(): number[] {
@@ -286,7 +292,8 @@ function writeLease(view: DataView, at: number, lease: Lease): void {
   view.setFloat64(at + field.deadlineMs, lease.deadlineMs, true);
   view.setFloat64(at + field.leasedAtMs, lease.leasedAtMs, true);
   view.setUint32(at + field.messageGroup, messageGroup, true);
-  view.setUint32(at + field.operation, operationId === '' ? 0 : crc32(operationId), true);
+  view.setUint32(at + field.operation, hashOf(operationId), true);
+  view.setUint32(at + field.client, hashOf(lease.clientId), true);
   view.setUint32(at + field.attempt, lease.attempt, true);
   view.setUint16(at + field.excused, Math.min(0xffff, excused), true);
   view.setUint8(at + field.level, level);
@@ -308,9 +315,9 @@ function readLease(view: DataView, at: number): Lease {
     leasedAtMs: view.getFloat64(at + field.leasedAtMs, true),
     autoRenew: false,
     doubtful: false,
-    clientId: '',
+    clientId: isExtended ? hashedId(view.getUint32(at + field.client, true)) : '',
     attemptId: '',
-    operationId: isExtended ? hashed + view.getUint32(at + field.operation, true) : '',
+    operationId: isExtended ? hashedId(view.getUint32(at + field.operation, true)) : '',
     messageGroup: has(view, at, flag.messageGroup)
       ? view.getUint32(at + field.messageGroup, true)
       : noMessageGroup,

@@ -1,3 +1,4 @@
+import { hashOf, isHashed } from '../../consumers/hashed-ids.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import type { PollQueue } from '../waiting-receives/waiting-receives.ts';
@@ -19,11 +20,19 @@ export function isReceiving(
 /** Whether a connected client of the consumer group holds an unexpired lease on the topic. */
 export function isProcessing({ clients, clock }: LeaderContext, topic: TopicState, group: string): boolean {
   const nowMs = clock();
-  for (const progress of topic.groups.get(group) ?? [])
-    for (const [, lease] of progress?.leases.active ?? [])
-      if (clients.isAlive(lease.clientId, nowMs) && clients.leaseEnd(lease) > nowMs) return true;
-  // A parked lease does not name its client, so any extended one counts.
-  return (topic.groups.get(group) ?? []).some(
-    (progress) => (progress?.leases.parked.extendedUntilMs ?? 0) > nowMs,
-  );
+  let hashes: ReadonlySet<number> | undefined;
+  const connected = (): ReadonlySet<number> =>
+    (hashes ??= new Set(
+      [...clients.ids()].filter((id) => clients.isAlive(id, nowMs)).map((id) => hashOf(id)),
+    ));
+  const isAlive = (id: string): boolean =>
+    isHashed(id) ? connected().has(hashOf(id)) : clients.isAlive(id, nowMs);
+  for (const progress of topic.groups.get(group) ?? []) {
+    if (progress === undefined) continue;
+    const { active, parked } = progress.leases;
+    for (const [, lease] of active)
+      if (clients.leaseEnd(lease) > nowMs && isAlive(lease.clientId)) return true;
+    if (parked.extendedUntilMs > nowMs && parked.ofClients(connected(), nowMs, 0, 1).length > 0) return true;
+  }
+  return false;
 }

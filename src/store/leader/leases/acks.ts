@@ -12,7 +12,7 @@ import { invalidResults, runsOf, type AckRun } from './ack-runs.ts';
 import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { notLeader, overloaded } from '../refusals.ts';
-import { isChangedBy } from '../../consumers/retry-table.ts';
+import { isSameId } from '../../consumers/hashed-ids.ts';
 
 /** The maximum number of ranges in one command. Before data format 7, each range is a single message. */
 const batchEntries = 256;
@@ -162,7 +162,7 @@ export class AckProcessor {
     }
     const lease = progress.leases.get(handle.offset);
     const isRetry =
-      request.operationId !== '' && lease !== undefined && isChangedBy(lease, request.operationId);
+      request.operationId !== '' && lease !== undefined && isSameId(lease.operationId, request.operationId);
     if (isRetry) reply(done(handleOf(this.#context.groupName, handle, lease)));
     else if (lease === undefined || !isLive(lease, handle, this.#context.clock())) reply(deadHandle);
     else this.#change(progress, handle, request);
@@ -192,7 +192,7 @@ export class AckProcessor {
         if (invisibleMs === 0) wakeReceives(this.#context, progress);
         else this.#context.parking.review(progress);
         const lease = progress.leases.get(offset);
-        const changed = lease !== undefined && lease.operationId === operationId;
+        const changed = lease !== undefined && isSameId(lease.operationId, operationId);
         reply(changed ? done(handleOf(this.#context.groupName, handle, lease)) : deadHandle);
       },
       failed: reply,

@@ -1,8 +1,9 @@
 import { done, unknown } from '../../../errors/outcome.ts';
 import type { ReceiveRequest, Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
+import { hashOf, isSameId } from '../../consumers/hashed-ids.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
-import { commandWork } from '../command-work.ts';
+import { commandWork, fixedWork } from '../command-work.ts';
 import type { LeaderContext } from '../context.ts';
 import { wakeReceives } from './acks.ts';
 import { isAsSeen } from './seen-progress.ts';
@@ -11,16 +12,25 @@ export type LeaseOwner = Pick<ReceiveRequest, 'topic' | 'group' | 'clientId'>;
 
 const leasesPerCommand = 1000;
 
+interface Part {
+  readonly progress: QueueProgress;
+  readonly leases: readonly [number, Lease][];
+  readonly isParked: boolean;
+}
+
 /** Ends all of a client's leases in one consumer group and topic, without counting an attempt. */
 export function releaseAll(context: LeaderContext, owner: LeaseOwner, reply: Reply<null>): void {
   const topic = context.state.topics.get(owner.topic);
-  const parts = (topic?.groups.get(owner.group) ?? []).flatMap((progress) =>
-    progress === undefined ? [] : partsOf(context, progress, owner.clientId),
-  );
+  const parts = partsOf(context, topic?.groups.get(owner.group) ?? [], owner.clientId);
   const releaseNext = (): void => {
-    const part = parts.pop();
+    const part = parts.next().value;
     if (topic === undefined || part === undefined) return context.reads.read(reply, () => done(null));
-    const { progress, again } = part;
+    const { progress, leases } = part;
+    const again = leases.flatMap(([offset, { generation, attempt }]) => [
+      offset,
+      generation,
+      Math.max(0, attempt - 1),
+    ]);
     const work = commandWork({
       bytes: 256 + again.length * 8,
       mayProceed: () => {
@@ -44,6 +54,7 @@ export function releaseAll(context: LeaderContext, owner: LeaseOwner, reply: Rep
         });
       },
       applied: () => {
+        if (part.isParked) parkAgain(context, part);
         wakeReceives(context, progress);
         releaseNext();
       },
@@ -54,19 +65,37 @@ export function releaseAll(context: LeaderContext, owner: LeaseOwner, reply: Rep
   releaseNext();
 }
 
-/** Divides the client's leases in one queue into commands. Each names the lease's generation, so it cannot end a newer lease. */
-function partsOf(
+/** Divides the client's leases into commands. Each names the lease's generation, so it cannot end a newer lease. */
+function* partsOf(
   { clients, clock }: LeaderContext,
-  progress: QueueProgress,
+  queues: readonly (QueueProgress | undefined)[],
   clientId: string,
-): { readonly progress: QueueProgress; readonly again: number[] }[] {
+): Generator<Part, undefined> {
   const nowMs = clock();
-  const isHeld = (lease: Lease): boolean => lease.clientId === clientId && clients.leaseEnd(lease) > nowMs;
-  const held = [...progress.leases.active].filter(([, lease]) => isHeld(lease));
-  return Array.from({ length: Math.ceil(held.length / leasesPerCommand) }, () => ({
-    progress,
-    again: held
-      .splice(0, leasesPerCommand)
-      .flatMap(([offset, { generation, attempt }]) => [offset, generation, Math.max(0, attempt - 1)]),
-  }));
+  const isHeld = (lease: Lease): boolean =>
+    isSameId(lease.clientId, clientId) && clients.leaseEnd(lease) > nowMs;
+  const hashes = new Set([hashOf(clientId)]);
+  const held = queues
+    .filter((progress) => progress !== undefined)
+    .map((progress) => ({
+      progress,
+      active: [...progress.leases.active].filter(([, lease]) => isHeld(lease)),
+    }));
+  for (const { progress, active } of held)
+    while (active.length > 0) yield { progress, leases: active.splice(0, leasesPerCommand), isParked: false };
+  for (const { progress } of held)
+    for (let from = 0; from < Infinity;) {
+      const leases = progress.leases.parked.ofClients(hashes, nowMs, from, leasesPerCommand);
+      if (leases.length > 0) yield { progress, leases, isParked: true };
+      from = (leases[leasesPerCommand - 1]?.[0] ?? Infinity) + 1;
+    }
+}
+
+/** Releasing a lease makes it active, and a client may have far more parked leases than the active table should hold. */
+function parkAgain({ workQueue }: LeaderContext, { progress, leases }: Part): void {
+  const entries = leases.flatMap(([offset]) => {
+    const lease = progress.leases.active.get(offset);
+    return lease?.clientId === '' ? [offset, lease.generation] : [];
+  });
+  workQueue.submit(fixedWork([{ kind: 'parkLeases', ...progress.ref, entries }], () => undefined));
 }

@@ -1,5 +1,6 @@
 import { overdueMs, type QueueStall, type ReachedLimit } from '../../../model/groups.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
+import { isHashed } from '../../consumers/hashed-ids.ts';
 import { noMessageGroup } from '../../consumers/lease.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
@@ -80,7 +81,7 @@ export class Stalls {
       blocked,
       offset,
       attempt: lease.attempt,
-      clientId: lease.clientId,
+      clientId: isHashed(lease.clientId) ? '' : lease.clientId,
       ageMs: Math.max(0, Math.round(nowMs - lease.leasedAtMs)),
       retryInMs: this.#retryInMs(lease, nowMs),
       error: retrying === 0 ? '' : (this.#errors.get(progress) ?? ''),
