@@ -37,6 +37,7 @@ test('the processors resign once, starting with the work queue', async (t) => {
     'ClientEventProcessor',
     'ResetProcessor',
     'SearchProcessor',
+    'LagTimes',
     'ReadProcessor',
     'SettingsSync',
   ]);
