@@ -124,6 +124,7 @@ function statusOf(
       ...(replica.leader?.quotas.problems() ?? []),
       ...(replica.leader?.filterProblems.all() ?? []).slice(0, filterProblemsMax).map(filterProblemText),
     ],
+    notices: replica.leader?.quotas.notices() ?? [],
     clockMs: Date.now(),
     storeTimeLeadMs: replica.time.storeTimeLeadMs,
     version: readVersion(),

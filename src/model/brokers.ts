@@ -66,6 +66,8 @@ export interface BrokerStatus {
   readonly diagnostics?: Diagnostics | undefined;
   /** How far the leader's store times are ahead of the clock, if the data format is too old to correct them. */
   readonly storeTimeLeadMs?: number | undefined;
+  /** Early warnings that do not fail a health check. */
+  readonly notices?: readonly string[] | undefined;
 }
 
 /** The prefix of the entry about a wrong clock in `BrokerStatus.problems`. Clients select their advice by this text. */

@@ -22,7 +22,7 @@ export function groupRows({ name, queues }: TopicConfig, group: string): number 
 }
 
 /** Every entry about a quota in `BrokerStatus.problems` starts with this text. Clients select their advice by it. */
-export const quotaProblem = 'a quota is nearly used up';
+export const quotaProblem = 'a quota has been reached';
 export const quotaAdvice =
   'reduce the use, or raise that key on all brokers of the group; see docs/runbooks/quota-full.md';
 

@@ -41,6 +41,17 @@ test('the leader reports the use of every quota', async (t) => {
   t.deepEqual(quotas.problems(), []);
 });
 
+test('a nearly full quota fails the health check only once it has refused a request', async (t) => {
+  await using world = await open({ groupSettings: 10 });
+  const { quotas } = world.session;
+  for (let i = 0; i < 9; i++) await configure(world, '', `g${i}`);
+  t.deepEqual(quotas.problems(), []);
+  t.regex(quotas.notices().join(), /uses 90 % of limits.groupSettings /);
+  t.is(keyOf(quotas.refusal('groupSettings', '', { rows: 2, bytes: 0 })), 'groupSettings');
+  t.regex(quotas.problems().join(), /uses 90 % of limits.groupSettings /);
+  t.deepEqual(quotas.notices(), []);
+});
+
 test('group settings count against their user until they are deleted', async (t) => {
   await using world = await open({ groupSettings: 2, groupSettingsPerUser: 1 });
   t.is(await configure(world, 'ann', 'a'), '');

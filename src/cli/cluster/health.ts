@@ -15,6 +15,7 @@ import {
   expiryNotices,
   processFindings,
   processProblems,
+  reportedNotices,
   storeTimeNotices,
 } from '../../client/admin/process-findings.ts';
 import type { Diagnostics } from '../../model/diagnostics.ts';
@@ -66,6 +67,7 @@ export async function checkHealth(
   notices.push(
     ...facts.flatMap(({ statuses }) => statuses.flatMap((each) => clockNotices(each, Date.now()))),
     ...facts.flatMap(({ statuses }) => statuses.flatMap(storeTimeNotices)),
+    ...facts.flatMap(({ statuses }) => statuses.flatMap(reportedNotices)),
   );
   if (facts.some(isForbidden))
     notices.push('not permitted: only administrators can check replication, disks and certificates');

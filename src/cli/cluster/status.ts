@@ -77,6 +77,7 @@ function reportedFields(status: BrokerStatus): Partial<BrokerRow> {
     leader: _leader,
     clockMs: _clockMs,
     storeTimeLeadMs: _storeTimeLeadMs,
+    notices: _notices,
     seeding,
     faulty,
     damagedRanges,

@@ -60,6 +60,10 @@ export function storeTimeNotices({ group, storeTimeLeadMs = 0 }: BrokerStatus): 
   return [`the store times of "${group}" are ${span(storeTimeLeadMs)} ahead of the clock; ${next}`];
 }
 
+export function reportedNotices({ name, notices = [] }: BrokerStatus): readonly string[] {
+  return notices.map((notice) => `"${name}": ${notice}`);
+}
+
 export function expiryText({ file, notAfterMs }: CertificateStatus, nowMs: number): string {
   return `the certificate in ${file} expires in ${span(notAfterMs - nowMs)}, on ${new Date(notAfterMs).toISOString()}`;
 }

@@ -731,6 +731,7 @@ export const adminMessages = {
     { name: 'disk', number: 29, type: 'DiskUsage', label: 'single' },
     { name: 'storeTimeLeadMs', number: 30, type: 'uint64', label: 'single' },
     { name: 'archive', number: 31, type: 'ArchiveStatus', label: 'single' },
+    { name: 'notices', number: 32, type: 'string', label: 'repeated' },
   ],
   ArchiveStatus: [
     { name: 'url', number: 1, type: 'string', label: 'single' },

@@ -7,7 +7,7 @@ import {
   type QuotaName,
   type QuotaTable,
 } from '../../config/quotas.ts';
-import { quotaProblem, Usage, type Amount } from '../../model/quotas.ts';
+import { quotaAdvice, quotaProblem, Usage, type Amount } from '../../model/quotas.ts';
 import { sessionLimits } from '../../model/sessions/session.ts';
 import { Quota, subjectOf, type Meter } from '../quota.ts';
 import type { ReplicatedState } from '../state.ts';
@@ -78,14 +78,30 @@ export class Quotas {
       .map(({ holder, ratio }) => [holder, ratio]);
   }
 
-  /** Describes each table and each share that is nearly used up. */
+  /** Describes each table and each share that is full, or that is nearly full and has caused refusals in this term. */
   problems(): string[] {
+    return this.#highUses().flatMap(({ isReached, text }) => (isReached ? `${quotaProblem}: ${text}` : []));
+  }
+
+  /** Describes the other nearly full tables and shares. They affect no client yet, so they must not fail a health check. */
+  notices(): string[] {
+    return this.#highUses().flatMap(({ isReached, text }) =>
+      isReached ? [] : `a quota is nearly used up: ${text}; ${quotaAdvice}`,
+    );
+  }
+
+  #highUses(): { readonly isReached: boolean; readonly text: string }[] {
     return quotaNames.flatMap((name) =>
       this.ratios(name)
-        .filter(([, ratio]) => ratio > warningRatio)
-        .map(([holder, ratio]) => {
+        .map(([holder, ratio]) => ({ holder, ratio, isReached: ratio >= 1 || this.refusals(name) > 0 }))
+        // A consumer group's long polls are refused at exactly this ratio.
+        .filter(({ ratio, isReached }) => (isReached ? ratio >= warningRatio : ratio > warningRatio))
+        .map(({ holder, ratio, isReached }) => {
           const { who, key } = subjectOf(name, holder);
-          return `${quotaProblem}: ${who} uses ${Math.floor(100 * ratio)} % of ${key} (${quotaSpecs[name].noun})`;
+          return {
+            isReached,
+            text: `${who} uses ${Math.floor(100 * ratio)} % of ${key} (${quotaSpecs[name].noun})`,
+          };
         }),
     );
   }

@@ -40,6 +40,7 @@ const brokerStatus: BrokerStatus = {
   startedAtMs: 1_700_000_000_000,
   diskUsedPercent: 78,
   storeTimeLeadMs: 28_800_000,
+  notices: ['a quota is nearly used up'],
   sendLatency: { p50Ms: 0.5, p99Ms: 7 },
   clients: { count: 7, ids: ['x', 'y'] },
   diagnostics: undefined,

@@ -93,6 +93,10 @@ export interface BrokerStatusResponse {
    * Only a leader with an archive reports it.
    */
   'archive'?: (_flotilla_v1_ArchiveStatus | null);
+  /**
+   * Early warnings that do not fail a health check, one sentence each.
+   */
+  'notices'?: (string)[];
 }
 
 export interface BrokerStatusResponse__Output {
@@ -180,4 +184,8 @@ export interface BrokerStatusResponse__Output {
    * Only a leader with an archive reports it.
    */
   'archive': (_flotilla_v1_ArchiveStatus__Output | null);
+  /**
+   * Early warnings that do not fail a health check, one sentence each.
+   */
+  'notices': (string)[];
 }
