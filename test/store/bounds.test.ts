@@ -49,17 +49,17 @@ test('a group at its lease cap gets only redeliveries, or a refusal if there are
   t.deepEqual(again.kind === 'done' ? again.value.map(({ attempt }) => attempt) : [], [2, 2, 2]);
 });
 
-test('a consumer group may park only as many polls as remain free for other groups', async (t) => {
-  await using world = await World.open({ quotas: { ...defaultQuotas, waitingReceives: 4 } });
+test('a consumer group may park only 80 % of the polls', async (t) => {
+  await using world = await World.open({ quotas: { ...defaultQuotas, waitingReceives: 10 } });
   await world.value((reply) => world.session.topics.create(single, reply));
-  const polls = [1, 2, 3].map(() =>
+  const polls = Array.from({ length: 9 }, () =>
     world.issue((reply) => world.session.receives.receive(receiveRequest({ pollMs: 1_000 }), reply)),
   );
   t.deepEqual(
     polls.map(({ outcomes }) => outcomes.length),
-    [0, 0, 1],
+    [0, 0, 0, 0, 0, 0, 0, 0, 1],
   );
-  t.like(polls[2]?.outcomes[0], { code: 'OVERLOADED' });
+  t.like(polls[8]?.outcomes[0], { code: 'OVERLOADED' });
   const others = ['billing', 'audit'].map((group) =>
     world.issue((reply) => world.session.receives.receive(receiveRequest({ group, pollMs: 1_000 }), reply)),
   );

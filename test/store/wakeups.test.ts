@@ -95,6 +95,26 @@ test('idle receives, pulls and readers cost nothing but the audit of one waiter 
   t.true(visited.size > 0 && visited.size <= 10, `${visited.size} topics`);
 });
 
+test('a message does not visit the other waiting receives of its consumer group', async (t) => {
+  await using world = await worldOf(1);
+  const visited = new Set<string>();
+  let served = 0;
+  for (const clientId of names(100)) {
+    const request = receiveRequest({ topic: 't0', pollMs, clientId });
+    const get = (): string => {
+      visited.add(clientId);
+      return clientId;
+    };
+    world.session.receives.receive(Object.defineProperty(request, 'attemptId', { get }), () => served++);
+  }
+  for (let i = 0; i < 3; i++) await pass(world, 50);
+  visited.clear();
+  await send(world);
+  await pass(world, 50);
+  t.is(served, 1);
+  t.true(visited.size > 0 && visited.size <= 3, `${visited.size} receives`);
+});
+
 test('long polls that expire together end in slices, without further ticks', async (t) => {
   await using world = await worldOf(8, { sweepSliceItems: 10 });
   let ended = 0;
@@ -275,13 +295,13 @@ for (const [name, total, perUser] of [
   ['waitingReaders', 'limits.waitingReaders', 'limits.waitingReadersPerUser'],
 ] as const)
   test(`no consumer group or user can use up ${total}`, async (t) => {
-    const quotas = readQuotas({ [total]: 4, [perUser]: 3 } as Parameters<typeof readQuotas>[0]);
+    const quotas = readQuotas({ [total]: 6, [perUser]: 5 } as Parameters<typeof readQuotas>[0]);
     await using world = await worldOf(4, { quotas });
     const refusalOf = (topic: string, user: string): string => {
       const [outcome] = world.issue((reply) => waits[name](world, topic, user, reply)).outcomes;
       return outcome?.kind === 'refused' ? `${outcome.code} ${outcome.message}` : '';
     };
-    t.is(refusalOf('t0', 'ann') + refusalOf('t0', 'ann'), '');
+    for (let i = 0; i < 4; i++) t.is(refusalOf('t0', 'ann'), '');
     t.regex(refusalOf('t0', 'bob'), new RegExp(`^OVERLOADED .*t0 has too many .*${total}$`));
     t.is(refusalOf('t1', 'ann'), '');
     t.regex(refusalOf('t2', 'ann'), new RegExp(`^OVERLOADED user ann .*${perUser}$`));

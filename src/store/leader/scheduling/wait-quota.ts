@@ -1,8 +1,7 @@
-import { quotaSpecs } from '../../../config/quotas.ts';
+import { quotaSpecs, userShare } from '../../../config/quotas.ts';
 import { refused, type Refusal } from '../../../errors/outcome.ts';
 import type { Refusals } from '../../../metrics/refusals.ts';
 import { Counts, type Quota } from '../../quota.ts';
-import { maySpend } from '../../share.ts';
 import type { Quotas } from '../quotas.ts';
 
 /** Whose request waits. A request without a consumer group counts against its topic instead. */
@@ -12,7 +11,7 @@ export interface WaitOwner {
   readonly topic: string;
 }
 
-/** Limits one kind of long poll. Beside the quota's share per user, no consumer group may take more slots than remain free. */
+/** Limits one kind of long poll. Beside the quota's share per user, a consumer group may take 80 % of what the others leave. */
 export class WaitQuota {
   readonly #quota: Quota;
   readonly #refusals: Refusals;
@@ -48,7 +47,7 @@ export class WaitQuota {
   #shareRefusal({ group = '', topic }: WaitOwner): Refusal | undefined {
     const { name, max } = this.#quota;
     const held = group === '' ? this.#topics.of(topic) : this.#groups.of(group);
-    if (maySpend({ held }, 1, max - this.size)) return undefined;
+    if (held === 0 || held + 1 <= (max - this.size + held) * userShare) return undefined;
     this.#quota.refusals += 1;
     const { noun, advice } = quotaSpecs[name];
     const who = group === '' ? `topic ${topic}` : `consumer group ${group}`;

@@ -237,6 +237,11 @@ function leastBehind({ leases }: QueueAhead): number {
   return leases === 0 || buggify('smallLease') ? 1 : maxBatch;
 }
 
+/** Whether one request's result shows that no other request can get new messages either, so a pump need not visit them. */
+export function isExhausted({ hasStickyConsumers }: PollQueue, { open, full }: Ready): boolean {
+  return !hasStickyConsumers && open.size + full.size === 0;
+}
+
 /** Chooses the queues for a receive. A retry uses the queues of its original batch; other receives use the first `open` queue. */
 export function choose(queue: PollQueue, poll: Poll, open: ReadonlySet<number>): readonly number[] {
   const { retryQueues } = poll;

@@ -29,6 +29,8 @@ export class PollTable {
   readonly #quota: WaitQuota;
   readonly #queues = new Map<TopicState, Map<string, PollQueue>>();
   readonly #byGroup = new MultiMap<string, PollQueue>();
+  readonly #byAttempt = new MultiMap<string, Poll>();
+  readonly #retries = new MultiMap<PollQueue, Poll>();
 
   constructor(context: LeaderContext, hooks: Hooks) {
     this.#context = context;
@@ -61,6 +63,22 @@ export class PollTable {
     for (const queue of this.#byGroup.values()) yield* queue.parked.values();
   }
 
+  /** Returns the receives with this attempt id, or none if the id is empty. */
+  ofAttempt({ polls }: PollQueue, attemptId: string): Poll[] {
+    return [...this.#byAttempt.get(attemptId)].filter((poll) => polls.has(poll));
+  }
+
+  /** Sets the queues in which a waiting receive finds the messages of its earlier attempt. */
+  setRetryQueues(queue: PollQueue, poll: Poll, queueIds: Poll['retryQueues']): void {
+    poll.retryQueues = queueIds;
+    if (queueIds.length > 0) this.#retries.add(queue, poll);
+    else this.#retries.delete(queue, poll);
+  }
+
+  hasRetries(queue: PollQueue): boolean {
+    return this.#retries.has(queue);
+  }
+
   refusal(request: ReceiveRequest): Refusal | undefined {
     return this.#quota.refusal(ownerOf(request));
   }
@@ -71,8 +89,10 @@ export class PollTable {
       if (queue.parked.has(waiting)) this.schedule(parked);
     });
     const parked: Parked = { queue, waiting, timer };
-    if (waiting instanceof Poll) queue.polls.add(waiting);
-    else queue.peeks.add(waiting);
+    if (waiting instanceof Poll) {
+      queue.polls.add(waiting);
+      if (waiting.request.attemptId !== '') this.#byAttempt.add(waiting.request.attemptId, waiting);
+    } else queue.peeks.add(waiting);
     queue.parked.set(waiting, parked);
     this.byClient.add(waiting.request.clientId, parked);
     this.#quota.add(ownerOf(waiting.request), 1);
@@ -87,6 +107,8 @@ export class PollTable {
   /** Replies to a waiting receive and removes it from the table. */
   finish(queue: PollQueue, poll: Poll, outcome: Outcome<readonly Delivery[]>): void {
     if (queue.polls.delete(poll)) this.#remove(queue, poll);
+    this.#byAttempt.delete(poll.request.attemptId, poll);
+    this.#retries.delete(queue, poll);
     poll.respond(outcome);
   }
 

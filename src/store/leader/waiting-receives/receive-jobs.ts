@@ -118,7 +118,7 @@ export class ReceiveJobs {
       // A retry must get its original batch. Any other receive picks again, and then avoids the unreadable messages.
       if (!(error instanceof UnreadableError) || poll.retryQueues.length > 0)
         return this.#fail(job, unreadable(queue.topic.config.name, error));
-      release(job);
+      release(this.#parts.table, job);
       return this.#continue(queue, poll, version === this.#context.unreadable.version);
     });
   }
@@ -132,7 +132,7 @@ export class ReceiveJobs {
     poll.active = true;
     // If the log entry is refused, nothing was leased, so the receive keeps waiting. Only an unknown outcome fails the receive.
     const waitOn = (): void => {
-      release(job);
+      release(this.#parts.table, job);
       this.#continue(queue, poll, true);
     };
     const failed = (outcome: Outcome<never>): void =>
@@ -147,7 +147,7 @@ export class ReceiveJobs {
     const nothing =
       found.length === 0 || (this.#context.state.groups.isPaused(queue.group) && job.isRetry !== true);
     if (this.#context.closed || poll.hasReplied || nothing) {
-      release(job);
+      release(this.#parts.table, job);
       this.#continue(queue, poll, nothing);
       return;
     }
@@ -156,7 +156,7 @@ export class ReceiveJobs {
       stale: () => {
         // No lease command was written. Retry on the next tick, because during a deletion an immediate retry would fail the same
         // way.
-        release(job);
+        release(this.#parts.table, job);
         this.#continue(queue, poll, true);
       },
     });
@@ -210,7 +210,7 @@ export class ReceiveJobs {
     // The FIFO messages that a filter has left behind are available to a consumer without a filter at once.
     if (poll.selector !== undefined)
       for (const { progress } of job.found) if (progress !== undefined) progress.nextExpiryMs = 0;
-    release(job);
+    release(this.#parts.table, job);
     const found =
       job.isRetry === true ? job.found.map((picked) => this.#giveBackBlocked(job, picked)) : job.found;
     const receiver = { request: poll.request, brokerGroup: this.#context.groupName };
@@ -218,13 +218,13 @@ export class ReceiveJobs {
       const leases = queue.topic.progress(queue.group, picked.queueId)?.leases;
       return leases === undefined ? [] : deliveriesOf(picked, leases, receiver);
     });
-    const recipient = poll.hasReplied ? waitingRetryOf(queue, poll) : poll;
+    const recipient = poll.hasReplied ? waitingRetryOf(this.#parts.table, queue, poll) : poll;
     if (recipient === undefined)
       for (const delivery of deliveries) this.#parts.giveBack(poll.request, delivery);
     else if (deliveries.length > 0) {
       this.#parts.table.finish(queue, recipient, done(deliveries));
       this.#context.traffic.delivered(queue.topic.config.name, queue.group, sumOf(found));
-      if (this.#keepsOrder(job)) markRetries(queue, poll, found);
+      if (this.#keepsOrder(job)) markRetries(this.#parts.table, queue, poll, found);
     }
     this.#continue(queue, poll, false);
   }
@@ -258,7 +258,7 @@ export class ReceiveJobs {
   }
 
   #fail(job: Job, outcome: Outcome<never>): void {
-    release(job);
+    release(this.#parts.table, job);
     this.#parts.table.finish(job.queue, job.poll, outcome);
   }
 }
@@ -314,12 +314,12 @@ function unlock({ busy, waiter }: PollQueue, queueId: number): void {
   waiter.wake();
 }
 
-function release({ queue, poll, held, found }: Job): void {
+function release(table: PollTable, { queue, poll, held, found }: Job): void {
   for (const picked of found) queue.ahead.dropped(picked);
   for (const queueId of held) queue.busy.delete(queueId);
   held.clear();
   poll.active = false;
-  poll.retryQueues = [];
+  table.setRetryQueues(queue, poll, []);
   queue.attempts.delete(poll.request.attemptId);
   queue.waiter.wake();
 }
@@ -332,15 +332,12 @@ function inOrder({ topic }: PollQueue): boolean {
  * Finds a waiting retry of a cancelled receive, by its attempt id. The retry can take over the messages that were leased for the
  * cancelled receive.
  */
-function waitingRetryOf({ polls }: PollQueue, { request }: Poll): Poll | undefined {
-  if (request.attemptId === '') return undefined;
-  return [...polls].find((other) => !other.active && other.request.attemptId === request.attemptId);
+function waitingRetryOf(table: PollTable, queue: PollQueue, { request }: Poll): Poll | undefined {
+  return table.ofAttempt(queue, request.attemptId).find(({ active }) => !active);
 }
 
 /** Marks the other receives with the same attempt id as retries, so that they get the same messages. */
-function markRetries(queue: PollQueue, { request }: Poll, found: readonly Picked[]): void {
-  if (request.attemptId === '') return;
-  for (const other of queue.polls)
-    if (other.request.attemptId === request.attemptId)
-      other.retryQueues = found.map(({ queueId }) => queueId);
+function markRetries(table: PollTable, queue: PollQueue, { request }: Poll, found: readonly Picked[]): void {
+  const queueIds = found.map(({ queueId }) => queueId);
+  for (const other of table.ofAttempt(queue, request.attemptId)) table.setRetryQueues(queue, other, queueIds);
 }

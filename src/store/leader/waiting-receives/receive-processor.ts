@@ -17,6 +17,7 @@ import {
   Availability,
   choose,
   findingOf,
+  isExhausted,
   isStuck,
   nothing,
   tooManyLeases,
@@ -122,7 +123,7 @@ export class ReceiveProcessor {
     if (admitted === undefined) return () => undefined;
     const { request, queue, filter, deadlineMs } = admitted;
     const poll = new Poll(request, filter, { deadlineMs, reply });
-    poll.retryQueues = this.#findRetryQueues(request, queue.topic);
+    this.#table.setRetryQueues(queue, poll, this.#findRetryQueues(request, queue.topic));
     queue.notified.arrived();
     this.#table.add(queue, poll);
     for (const stale of this.#groups.staleReceives(this.#table, queue, request))
@@ -439,6 +440,7 @@ export class ReceiveProcessor {
     for (const poll of polls) {
       if (!this.#mayStart(queue, poll)) continue;
       const ready = readyFor(poll.request);
+      if (isExhausted(queue, ready) && !this.#table.hasRetries(queue)) return;
       const from = choose(queue, poll, ready.open);
       if (from.length > 0) this.#jobs.start(queue, poll, { from, open: ready.open });
       else if (poll.request.isDrain !== true && isStuck(queue, poll, ready, this.#context))
@@ -475,7 +477,9 @@ export class ReceiveProcessor {
     const nowMs = this.#context.clock();
     for (const peek of peeks) {
       if (peek.selector !== undefined || this.#isolation.withholds(queue, peek.request)) continue;
-      const { open } = readyFor(peek.request);
+      const ready = readyFor(peek.request);
+      if (isExhausted(queue, ready)) return;
+      const { open } = ready;
       if (queue.notified.remaining(open.size, nowMs) <= 0) {
         if (open.size > 0) queue.waiter.wakeAt(queue.notified.untilMs);
         continue;

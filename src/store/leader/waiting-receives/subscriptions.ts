@@ -24,12 +24,19 @@ export class Subscriptions {
     const filters = this.#filters;
     const isKnown = filters.get(clientId) === filter;
     filters.delete(clientId);
-    if (!isKnown)
-      for (const other of filters.keys())
-        if (filters.size >= clientsMax || !isAlive(other)) filters.delete(other);
-    const isConflict = !isKnown && filters.size > 0 && ![...filters.values()].includes(filter);
+    const isConflict = !isKnown && !this.#isInUse(filter, isAlive) && filters.size > 0;
     filters.set(clientId, filter);
     return isConflict;
+  }
+
+  /** Searches for a connected client with the filter, and evicts the disconnected and surplus clients that it passes. */
+  #isInUse(filter: string, isAlive: (clientId: string) => boolean): boolean {
+    const filters = this.#filters;
+    for (const [clientId, used] of filters) {
+      if (filters.size >= clientsMax || !isAlive(clientId)) filters.delete(clientId);
+      else if (used === filter) return true;
+    }
+    return false;
   }
 
   /** Returns each filter that a connected client uses, with the client that used it last. More than one result means that the filters conflict. */
