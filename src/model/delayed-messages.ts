@@ -32,5 +32,5 @@ export function compareDue(a: DuePlace, b: DuePlace): number {
   return a.dueMs - b.dueMs || a.number - b.number;
 }
 
-/** The internal topic that stores pages of delayed messages. Clients cannot name it, because their topics have no dots. */
+/** The internal topic that stores pages of delayed messages. No other topic has a dot, and the leader refuses requests that name it. */
 export const pageTopic = 'delayed.pages';

@@ -1,6 +1,8 @@
 import { ClassicProcessors } from './classic/classic.ts';
 import type { ErrorCode } from '../../errors/codes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import { pageTopic } from '../../model/delayed-messages.ts';
+import { noTopic } from './refusals.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
 import type { Reply } from '../api.ts';
@@ -314,7 +316,9 @@ export class Leader implements BrokerGroupLeader {
 
   run<Req, Res>(what: LeaderRequest<Req, Res>, request: Req, reply: Reply<Res>): (() => void) | undefined {
     const { relocation } = this.#context;
-    const refusal = relocation.refusal(what, request);
+    // Administrative requests do not validate the name of an existing topic, so they could otherwise delete the internal one.
+    const isInternal = what.route?.topic?.(request) === pageTopic;
+    const refusal = isInternal ? noTopic(pageTopic) : relocation.refusal(what, request);
     if (refusal === undefined)
       return what.run(this, request, relocation.guard(what, request, reply)) ?? undefined;
     reply(refusal);

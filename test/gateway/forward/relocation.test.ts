@@ -5,8 +5,9 @@ import { confirmLeases, receive } from '../../../src/gateway/operations/receive.
 import { describeRemains } from '../../../src/gateway/operations/remains.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { step } from '../../../src/gateway/operations/sessions.ts';
-import { deleteTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
+import { deleteTopic, describeTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
+import { pageTopic } from '../../../src/model/delayed-messages.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
 import { moveCooldownMs, homeOf } from '../../../src/model/placement.ts';
 import { decodeImage, encodeImage } from '../../../src/store/checkpoint/state-image.ts';
@@ -49,7 +50,7 @@ test('leases, commit keys, message ids and pending messages survive a relocation
   t.true(scene.source.session.remains.isOver);
 });
 
-test('delayed messages in pages survive a relocation', async (t) => {
+test('delayed messages in pages survive requests that name their topic, and a relocation', async (t) => {
   const scene = await Scene.open(t);
   const delayPaging = { tableMessages: 4, nearMessages: 2, pageMessages: 2, lookaheadMs: 100 };
   for (const { store } of [scene.source, scene.target]) Object.assign(store.limits, { delayPaging });
@@ -57,6 +58,10 @@ test('delayed messages in pages survive a relocation', async (t) => {
   await scene.call(send, sendGroup(...ids.map((id) => ({ id, type: messageType.DELAY, deliveryMs }))));
   await scene.pass(1);
   await scene.groups.until(() => scene.source.store.state.delayed.paged.messages === ids.length);
+  const notFound = { message: /does not exist/ };
+  await t.throwsAsync(scene.call(deleteTopic, pageTopic), notFound);
+  await t.throwsAsync(scene.call(describeTopic, pageTopic), notFound);
+  await t.throwsAsync(scene.call(updateTopic, { name: pageTopic, queues: 32 }), notFound);
   await scene.round();
   t.deepEqual([scene.hosts(), scene.source.store.state.delayed.size], [['g1'], 0]);
   await scene.pass(5000);

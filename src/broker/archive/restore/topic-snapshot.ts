@@ -42,7 +42,8 @@ export class ReplayedState extends ReplicatedState {
   snapshot(endIndex: number = this.appliedIndex): TopicSnapshot | undefined {
     const name = this.#name;
     const live = this.topics.get(name);
-    if (live === undefined || this.relocations.rowOf(name)?.phase === 'arriving') return undefined;
+    if (live === undefined || live.isInternal || this.relocations.rowOf(name)?.phase === 'arriving')
+      return undefined;
     const topic = TopicState.decode(live.encode());
     topic.keepsBelowFloor = live.keepsBelowFloor;
     for (const [group, byQueue] of live.groups)
@@ -50,16 +51,21 @@ export class ReplayedState extends ReplicatedState {
         group,
         byQueue.map((progress) => progress && importProgress(exportProgress(progress))),
       );
-    const pending = new Set<number>();
-    for (const table of [this.delays, this.transactions.messages])
-      for (let slot = 0; slot < table.end; slot++)
-        if (table.has(slot) && table.topicAt(slot) === name) pending.add(table.positionAt(slot));
+    const pending = this.#pendingPositions();
     const retained = [...this.retained.of(name).values()];
     const [sessions, hasSessions] = [this.sessions.of(name).size, this.sessions.isPinned(name)];
     const sorted = this.delayed.pagesOf(name).sort((a, b) => a.position - b.position);
     const pages = new Map(sorted.map((page) => [page.position, page]));
     const pagedCount = this.delayed.paged.rowOf(name)?.count ?? 0;
     return { topic, pending, pages, pagedCount, retained, sessions, hasSessions, endIndex };
+  }
+
+  #pendingPositions(): Set<number> {
+    const pending = new Set<number>();
+    for (const table of [this.delays, this.transactions.messages])
+      for (let slot = 0; slot < table.end; slot++)
+        if (table.has(slot) && table.topicAt(slot) === this.#name) pending.add(table.positionAt(slot));
+    return pending;
   }
 
   /** No checkpoint or leader empties these sets during a replay. */

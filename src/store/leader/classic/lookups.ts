@@ -122,7 +122,8 @@ export class LookupProcessor {
   /** Whether the record belongs to an existing topic, as opposed to a deleted topic of the same name, and has not been trimmed. */
   #isCurrent(record: Buffer): boolean {
     const topic = this.#context.state.topics.get(messageView.topic(record, 0));
-    if (topic === undefined || !messageView.isMessage(record, 0)) return topic !== undefined;
+    if (topic === undefined || topic.isInternal) return false;
+    if (!messageView.isMessage(record, 0)) return true;
     const [queueId, offset] = [messageView.queueId(record, 0), messageView.queueOffset(record, 0)];
     return !topic.isBefore(queueId, offset) && offset >= topic.firstOffset(queueId);
   }
