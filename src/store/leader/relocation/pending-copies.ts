@@ -15,10 +15,13 @@ export async function* pendingCopies(
   topics: ReadonlySet<string>,
 ): AsyncIterable<readonly Buffer[]> {
   const { delayed } = context.state;
-  const since = new Map([...topics].map((topic) => [topic, delayed.paged.rowOf(topic)?.since ?? Infinity]));
+  const rows = [...topics].flatMap((topic) => delayed.paged.rowOf(topic) ?? []);
+  const since = new Map(rows.map((row) => [row.name, row.since]));
+  const oldest = rows.reduce((position, row) => Math.min(position, row.since), Infinity);
   const pages = [...delayed.pages.schedules.values()]
     .flat()
-    .filter((page) => page.topics.length === 0 || page.topics.some((topic) => topics.has(topic)))
+    .filter(({ position }) => position >= oldest)
+    .filter((page) => page.topics.length === 0 || page.topics.some((topic) => since.has(topic)))
     .sort((a, b) => a.position - b.position);
   const listed = kinds.map((pending) => ({ pending, slots: slotsOf(pending, topics) }));
   writer.pins += 1;
