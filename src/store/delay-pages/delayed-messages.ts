@@ -162,11 +162,12 @@ export class DelayedMessages {
       const topic = messageView.topic(data, at);
       if (page === undefined || !this.isPending(page, { topic, index })) continue;
       const message = { topic, dueMs: messageView.queueOffset(data, at), position: offset + at, bytes };
-      // The table has the id if a producer sent it again after it had left the dedup window. The paged message prevails.
+      this.paged.subtract(topic, bytes);
+      // The table has the id if a producer sent it again after it had left the dedup window. The first send prevails.
       const duplicate = this.#table.find(data, at + messageRecord.idHash);
+      if (duplicate >= 0 && this.#table.numberAt(duplicate) < number) continue;
       if (duplicate >= 0) this.#table.remove(duplicate);
       this.#table.add(data, at + messageRecord.idHash, message, number);
-      this.paged.subtract(topic, bytes);
     }
     this.#pagedInTo = offset + end;
     if (page !== undefined) this.pages.delete(page.topic, page.name);

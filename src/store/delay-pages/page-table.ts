@@ -82,6 +82,14 @@ export class PageTable extends RowTable<Page> {
     return this.get(topic, name);
   }
 
+  /** Returns the oldest run of each queue. */
+  firstRuns(): Iterable<Run> {
+    const first = new Map<number, Run>();
+    for (const run of this.runs.values())
+      if (run.offset < (first.get(run.queueId)?.offset ?? Infinity)) first.set(run.queueId, run);
+    return first.values();
+  }
+
   protected override replaced(old: Page | undefined, row: Page | undefined): void {
     const page = row ?? old;
     if (page === undefined) return;

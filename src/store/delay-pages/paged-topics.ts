@@ -18,8 +18,9 @@ interface PagedTopic {
 
 /** Unlike a `RowTable`, this table encodes its rows only for a snapshot or checkpoint, because one page can change a thousand. */
 export class PagedTopics implements EncodedRows {
-  /** The number of pending messages in all pages. */
+  /** The number and size of the pending messages in all pages. */
   messages = 0;
+  bytes = 0;
   readonly dirty = new Set<number>();
   readonly #rows = new Map<string, PagedTopic>();
   readonly #slots = new Slots(32);
@@ -101,6 +102,7 @@ export class PagedTopics implements EncodedRows {
     this.#rows.set(row.name, row);
     this.#unencoded.add(row);
     this.messages += row.count;
+    this.bytes += row.bytes;
     return row;
   }
 
@@ -108,6 +110,7 @@ export class PagedTopics implements EncodedRows {
     row.count += count;
     row.bytes += bytes;
     this.messages += count;
+    this.bytes += bytes;
     this.dirty.add(row.slot);
     if (row.count > 0) return void this.#unencoded.add(row);
     this.#unencoded.delete(row);

@@ -153,6 +153,63 @@ test('deleting a topic frees its pages, and a new topic of that name gets none o
   t.deepEqual(enqueued(world), ['a:7']);
 });
 
+test('a recall also cancels the copies that were resent after the dedup window', async (t) => {
+  await using world = await open(['a'], { dedupWindow: 64 });
+  const ids = idsOf('a', 400);
+  for (const part of [ids.slice(0, 200), ['a:3', ...ids.slice(200)], ['a:3']]) {
+    await send(world, part, () => world.nowMs + hour);
+    await run(world);
+  }
+  t.is(world.store.state.delayed.size, 402);
+  const recalled = read<null>((reply) => recall(world, 'a:3', reply));
+  await run(world);
+  await recalled;
+  await run(world, hour);
+  t.deepEqual(enqueued(world), ids.toSpliced(3, 1));
+});
+
+test('the first send prevails when two copies of a message meet in the table', async (t) => {
+  await using world = await open(['a'], {
+    dedupWindow: 64,
+    delayPaging: { ...delayPaging, nearMessages: 40 },
+  });
+  const dueMs = world.nowMs + hour;
+  await send(world, idsOf('a', 200), (i) => (i === 0 ? dueMs : dueMs + 1000));
+  await run(world);
+  await send(world, ['a:0', ...idsOf('a', 99, 200)], (i) => (i === 0 ? dueMs + 10 : dueMs + 1000));
+  await run(world);
+  t.is(world.store.state.delayed.paged.messages, 300);
+  for (const ms of [hour - 50, 50]) await run(world, ms);
+  t.deepEqual([enqueued(world), world.store.state.delayed.size], [['a:0'], 298]);
+});
+
+test('compaction frees the pages of a deleted topic that lie behind those of another', async (t) => {
+  await using world = await open(['a', 'b']);
+  world.host.disk.load = { roomBytes: 1_000_000, cleanupBytes: 400_000, dataBytes: () => 0 };
+  const dueMs = world.nowMs + hour;
+  await send(world, idsOf('a', 64), () => dueMs);
+  await run(world);
+  const needed = storedRecords(world);
+  await send(world, idsOf('b', 1000), () => dueMs);
+  for (const ms of [0, 1000]) await run(world, ms);
+  t.is(logged(world).length, 1064, 'pending messages alone cause no compaction');
+  await world.value((reply) => world.session.topics.delete('b', reply));
+  for (const ms of [1000, 1000, 1000]) await run(world, ms);
+  t.deepEqual([storedRecords(world), logged(world).length], [needed, 1064 + 64]);
+  await run(world, hour);
+  t.deepEqual(enqueued(world), idsOf('a', 64));
+});
+
+test('lookups without a topic find no internal record', async (t) => {
+  await using world = await open(['a']);
+  await send(world, idsOf('a', 64), () => world.nowMs + hour);
+  await run(world);
+  const position = world.store.state.delayed.pagesOf('a')[0]?.position ?? NaN;
+  t.true((await read((reply) => world.session.classic.lookups.readAt(position, reply))) === null);
+  const { steps } = await read<MessageTrace>((reply) => world.session.history.trace('index', '', reply));
+  t.deepEqual(steps, []);
+});
+
 test('an unreadable page delays only its own messages, until it is repaired', async (t) => {
   await using world = await open(['a']);
   const ids = idsOf('a', 64);

@@ -90,7 +90,7 @@ export class MigrationProcessor {
     let chosen = this.#choose(free);
     const paged = chosen.length === 0 && free.size > 0 ? this.#nextPagedTopic() : undefined;
     if (paged !== undefined) {
-      await this.#processors.delays.loader.loadSome(paged);
+      await this.#processors.delays.loader.loadOldest(state.delayed.pagesOf(paged));
       chosen = this.#choose(free);
     }
     if (chosen.length > 0) await this.#log('carry', chosen);

@@ -3,6 +3,7 @@ import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { PendingRecords, Placement, type Waiting } from './pending-records.ts';
 import type { SendProcessor } from '../send/sends.ts';
+import { PageCompactor } from './pages/page-compactor.ts';
 import { PageLoader } from './pages/page-loader.ts';
 import { PageWriter } from './pages/page-writer.ts';
 import { compareDue } from '../../../model/delayed-messages.ts';
@@ -37,6 +38,7 @@ export class DelayProcessor {
   readonly pending: PendingRecords;
   readonly writer: PageWriter;
   readonly loader: PageLoader;
+  readonly #compactor: PageCompactor;
   readonly #turns = new Map<string, Turn>();
   readonly #inFlight = { count: 0, bytes: 0 };
   /** The due topics that have not had their turn in this round, with the next one last. */
@@ -54,6 +56,7 @@ export class DelayProcessor {
     this.pending = new PendingRecords(context, sends, { messages, kind: recordKind.delayed });
     this.writer = new PageWriter(this.pending, pause);
     this.loader = new PageLoader(context, () => (this.#hasProgressed = true));
+    this.#compactor = new PageCompactor(context, this.loader);
   }
 
   tick(): void {
@@ -65,6 +68,7 @@ export class DelayProcessor {
     this.loader.tick();
     this.#advance();
     this.writer.tick();
+    if (!this.writer.isRunning && this.pending.sends.copyRefusal() === undefined) this.#compactor.tick();
   }
 
   /** Continues a burst as soon as a log entry has been applied, so that the tick does not limit its rate. */

@@ -40,11 +40,21 @@ export class RecallProcessor {
     const retry: Reply<null> = (outcome) => {
       const mayHaveMoved = outcome === undecided && topics.get(pageTopic) !== undefined && !context.closed;
       if (mayHaveMoved && attempt < attemptsMax) this.recall(request, reply, attempt + 1);
+      else if (outcome.kind === 'done' && delayed.paged.rowOf(request.topic) !== undefined)
+        void this.#recallCopies(request, reply);
       else reply(outcome);
     };
     if (delays.find(request.idHash, 0) >= 0 || delayed.paged.rowOf(request.topic) === undefined)
       this.#recallInTable(request, retry);
     else void this.#recallInPage({ topic: request.topic, idHash: Buffer.from(request.idHash) }, retry);
+  }
+
+  /** A resend after the dedup window stores a second copy of a paged message. Copies are rare, so a failed lookup assumes none. */
+  async #recallCopies(request: RecallRequest, reply: Reply<null>): Promise<void> {
+    const lookup = await this.#finder.find(request.idHash);
+    if (lookup.kind === 'done' && lookup.value !== 'absent' && lookup.value.topic === request.topic)
+      this.recall(request, reply);
+    else reply(done(null));
   }
 
   async #recallInPage(request: RecallRequest, reply: Reply<null>): Promise<void> {

@@ -62,11 +62,11 @@ export class PageLoader {
     }
   }
 
-  /** Loads a few pages of a topic whose messages must migrate. It takes the oldest, because other topics' messages return to new ones. */
-  async loadSome(topic: string): Promise<void> {
-    const pages = this.#context.state.delayed
-      .pagesOf(topic)
-      .filter(({ position }) => !this.#loading.has(position) && !this.#unreadable.has(position));
+  /** Loads a few of the pages ahead of time. It takes the oldest, because messages that stay pending return to new ones. */
+  async loadOldest(wanted: readonly Page[]): Promise<void> {
+    const pages = wanted.filter(
+      ({ position }) => !this.#loading.has(position) && !this.#unreadable.has(position),
+    );
     const oldest = pages.sort((a, b) => a.position - b.position).slice(0, 2 * loadsMax.dedicated);
     await Promise.all(oldest.map((page) => this.#load(page)));
   }
