@@ -5,6 +5,7 @@ import type { Dialer } from '../../../net/dialer.ts';
 import type { Places } from '../../../proto/produce-wire.ts';
 import { ConnectTime } from '../connect-time.ts';
 import type { MessageType } from '../../../model/message/fields.ts';
+import { RequestWindow } from './request-window.ts';
 import { LeaderStreams, topicsMax, type Placeable } from './leader-streams.ts';
 import { RenewedStream, type BrokerStream } from './broker-stream.ts';
 import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
@@ -38,8 +39,8 @@ interface ProduceConnectionOptions {
 
 /** The maximum number of individually encoded messages in one produce request. A pack may have more messages. */
 const singlesMax = 1024;
-/** The number of produce requests in flight is unlimited, because the size of the client's send buffer already bounds it. */
-const inFlightMax = Number.POSITIVE_INFINITY;
+/** A server reads at most this many produce requests of a stream before it responds. */
+const inFlightMax = 512;
 /**
  * The initial and maximum timeout for one attempt to send a produce request. The timeout doubles when several attempts in a row
  * time out, to accommodate slow links.
@@ -54,6 +55,7 @@ export class ProduceConnection implements Disposable {
   readonly #options: ProduceConnectionOptions;
   readonly #closed = new AbortController();
   readonly #leaders: LeaderStreams;
+  readonly #windows = new WeakMap<BrokerStream, RequestWindow>();
   readonly #packed = new WeakSet<FrameBytes>();
   /** The produce requests that may already be stored, because an earlier attempt to send them had an unknown outcome. */
   readonly #doubtful = new WeakSet<FrameBytes>();
@@ -109,8 +111,14 @@ export class ProduceConnection implements Disposable {
     const leader = this.#leaders.of(frame);
     const opened = leader === undefined ? await this.#open(limits.untilMs - Date.now()) : done(leader);
     if (opened.kind !== 'done') return opened;
+    const window = this.#windowOf(opened.value);
+    if (!window.tryAcquire() && !(await window.wait(limits.untilMs - Date.now())))
+      return refused(
+        'OVERLOADED',
+        'timed out waiting for earlier sends to complete; send more slowly or raise the timeout',
+      );
     const startedMs = Date.now();
-    const outcome = await this.#attempt(frame, opened.value, limits);
+    const outcome = await this.#attempt(frame, opened.value, limits).finally(() => window.release());
     if (outcome.kind === 'unknown') this.#doubtful.add(frame);
     const isSlow = Date.now() - startedMs >= attemptTimeoutMs.first;
     if (isLost(outcome)) this.#leave(opened.value, isSlow);
@@ -126,6 +134,12 @@ export class ProduceConnection implements Disposable {
     this.#leaders[Symbol.dispose]();
     void this.#current?.stream?.[Symbol.asyncDispose]();
     this.#current = undefined;
+  }
+
+  #windowOf(target: BrokerStream): RequestWindow {
+    let window = this.#windows.get(target);
+    if (window === undefined) this.#windows.set(target, (window = new RequestWindow(inFlightMax)));
+    return window;
   }
 
   #open(timeoutMs: number): Promise<Outcome<BrokerStream>> {
