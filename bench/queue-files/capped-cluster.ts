@@ -60,14 +60,14 @@ export class CappedCluster extends Rig implements AsyncDisposable {
   /** Creates topics that each have a consumer group without consumers. */
   async createHeld(topics: readonly string[], queues: number): Promise<void> {
     await using flotilla = await connect({ addresses: await this.leaderAddress() });
-    await inParallel(topics, 16, async (topic) => {
+    await inParallel(topics, 128, async (topic) => {
       await flotilla.admin.createTopic({ name: topic, queues });
       await flotilla.admin.resetGroup({ group: `forgotten-${topic}`, topic, to: 'earliest', create: true });
     });
   }
 
   /** Sends at least `bytes` of message bodies in packs, and returns the number of messages. */
-  async fill(topic: string, bytes: number): Promise<number> {
+  async fill(topic: string, bytes: number, inFlight: number = packsInFlight): Promise<number> {
     await using sender = await PackSender.connect(await this.leaderAddress(), { topic, bodyBytes });
     let messages = 0;
     const sendPacks = async (): Promise<void> => {
@@ -77,14 +77,14 @@ export class CappedCluster extends Rig implements AsyncDisposable {
         messages += stored;
       }
     };
-    await Promise.all(Array.from({ length: packsInFlight }, sendPacks));
+    await Promise.all(Array.from({ length: inFlight }, sendPacks));
     return messages;
   }
 
   /** Writes to the busy topic, and waits until retention has deleted every segment that existed before. */
-  async replaceLog(): Promise<void> {
+  async replaceLog(inFlight?: number): Promise<void> {
     const newest = this.segments.at(-1) ?? 0;
-    await this.fill(busyTopic, 1.25 * this.maxBytes);
+    await this.fill(busyTopic, 1.25 * this.maxBytes, inFlight);
     await until('retention to delete the old segments', () => !this.segments.includes(newest), 100);
   }
 

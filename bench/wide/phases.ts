@@ -6,7 +6,7 @@ import { mib, type CappedCluster } from '../queue-files/capped-cluster.ts';
 import { processUse, threadUse } from '../support/proc.ts';
 import { target, type Measurement } from '../support/result.ts';
 import { queueCount } from '../support/rig.ts';
-import { messagesPerSecond, type Traffic } from './traffic.ts';
+import type { Traffic } from './traffic.ts';
 
 interface Scene {
   readonly rig: CappedCluster;
@@ -16,8 +16,8 @@ interface Scene {
 
 /** Idle consumers renew their long polls once in this time. */
 const idleMs = 20_000;
-/** This time includes three checkpoints. */
-const sendMs = 15_000;
+/** These sends span three checkpoints. */
+const measuredSends = 32_000;
 
 /** The phases of one run, in order. */
 export const phases: Readonly<Record<string, (scene: Scene) => Promise<Measurement>>> = {
@@ -27,8 +27,8 @@ export const phases: Readonly<Record<string, (scene: Scene) => Promise<Measureme
 
   async send({ rig, traffic }) {
     // The warm-up sends one message per queue.
-    await traffic.send(Math.max(sendMs, (1000 * queueCount * traffic.topics.length) / messagesPerSecond));
-    return { numbers: await rig.costs(async () => (await traffic.send(sendMs)).sent), targets: [] };
+    await traffic.send(Math.max(measuredSends, queueCount * traffic.topics.length));
+    return { numbers: await rig.costs(() => traffic.send(measuredSends)), targets: [] };
   },
 
   async scrape({ rig }) {
@@ -63,7 +63,7 @@ export const phases: Readonly<Record<string, (scene: Scene) => Promise<Measureme
     return { numbers: await traffic.during(sleep(rig.measureMs)), targets: [] };
   },
 
-  retention: ({ rig, traffic }) => underLoad(traffic, rig.replaceLog()),
+  retention: ({ rig, traffic }) => underLoad(traffic, rig.replaceLog(32)),
 
   async failover({ rig, traffic }) {
     const leader = await rig.leaderName();

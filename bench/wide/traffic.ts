@@ -4,7 +4,7 @@ import { fixedRate, micros, percentiles } from '../support/load.ts';
 import type { Numbers } from '../support/result.ts';
 import { until } from '../support/until.ts';
 
-export const messagesPerSecond = 2000;
+const messagesPerSecond = 2000;
 const bodyBytes = 200;
 
 /** Sends to all topics in turn, and checks that their consumers receive every message. */
@@ -30,8 +30,16 @@ export class Traffic {
         .catch((error: unknown) => (this.#failure = error));
   }
 
-  async send(ms: number): ReturnType<typeof fixedRate> {
-    return fixedRate(messagesPerSecond, ms, async () => {
+  /** Sends at least `count` messages, and returns their number. */
+  async send(count: number): Promise<number> {
+    let sent = 0;
+    while (sent < count) sent += (await this.#burst()).sent;
+    return sent;
+  }
+
+  /** Sends for two seconds, and waits for the responses. A host that cannot keep up therefore lowers the rate. */
+  async #burst(): ReturnType<typeof fixedRate> {
+    return fixedRate(messagesPerSecond, 2000, async () => {
       const [sequence, body] = [this.#sent++, Buffer.alloc(bodyBytes)];
       body.writeUInt32LE(sequence);
       this.#undelivered.set(sequence, performance.now());
@@ -44,7 +52,7 @@ export class Traffic {
   async during(work: Promise<unknown>): Promise<Numbers> {
     const [sends, ended] = [createHistogram(), new AbortController()];
     const keepSending = async (): Promise<void> => {
-      while (!ended.signal.aborted) sends.add((await this.send(2000)).latency);
+      while (!ended.signal.aborted) sends.add((await this.#burst()).latency);
     };
     const startMs = performance.now();
     this.#latency.reset();
@@ -62,7 +70,16 @@ export class Traffic {
   }
 
   async drain(): Promise<void> {
-    await until('all deliveries', () => this.#undelivered.size === 0 || this.#failure !== undefined, 50);
+    for (
+      let left = this.#undelivered.size;
+      left > 0 && this.#failure === undefined;
+      left = this.#undelivered.size
+    )
+      await until(
+        `${left} deliveries`,
+        () => this.#undelivered.size < left || this.#failure !== undefined,
+        50,
+      );
     if (this.#failure !== undefined) throw this.#failure;
   }
 
