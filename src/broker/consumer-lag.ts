@@ -66,7 +66,7 @@ export class ConsumerLag {
       const oldest = isLate ? lagTimes.request(topic, group, nowMs) : undefined;
       lags.push({ topic: topic.config.name, group, messages, inFlight, seconds: undefined, oldest });
     };
-    await forEachInTurns(consumersOf(store), ({ topic }) => 1 + topic.queueIds.length / 4, add, this.#clock);
+    await forEachInTurns(consumersOf(store), ({ topic }) => 4 + topic.queueIds.length / 2, add, this.#clock);
     await waitAtMost(this.#clock, lookupWaitMs, lagTimes.settled());
     for (const lag of lags) {
       const ms = lag.oldest === undefined ? 0 : lagTimeMs(lag.oldest, nowMs);

@@ -152,7 +152,7 @@ test('new messages wake many long polls in slices, without a tick, and a few at 
 
 test('a fan-out repeats once for the wake-ups during its pass, and never defers light traffic', (t) => {
   const turns: (() => void)[] = [];
-  const fanOut = new FanOut({ sliceItems: 8, soon: (run) => turns.push(run) });
+  const fanOut = new FanOut({ sliceItems: 8, soon: (run) => turns.push(run) }, () => false);
   const [many, few] = [new Set('abcdef'), new Set('xy')];
   let served = '';
   const wake = (waiting: Set<string>): void => fanOut.wake(waiting, (item) => (served += item));
@@ -312,3 +312,20 @@ for (const [name, total, perUser] of [
     await pass(world, pollMs);
     t.is(refusalOf('t0', 'ann'), '');
   });
+
+test('while the log is congested, each applied entry lets only a few waiting requests proceed', (t) => {
+  const turns: (() => void)[] = [];
+  let [isCongested, served] = [true, 0];
+  const fanOut = new FanOut({ sliceItems: 16, soon: (run) => turns.push(run) }, () => isCongested);
+  const servedSoFar = (): number => {
+    while (turns.length > 0) turns.shift()?.();
+    return served;
+  };
+  for (let topic = 0; topic < 30; topic++) fanOut.wake(new Set([topic]), () => (served += 1));
+  t.is(servedSoFar(), 0);
+  fanOut.resume();
+  t.is(servedSoFar(), 2);
+  isCongested = false;
+  fanOut.resume();
+  t.is(servedSoFar(), 30);
+});

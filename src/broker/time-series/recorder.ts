@@ -114,7 +114,7 @@ export class HistoryRecorder implements Disposable {
     );
     await forEachInTurns(
       store.state.topics.all(),
-      (topic) => 4 + topic.groups.size * (4 + topic.queueIds.length),
+      (topic) => 16 + topic.groups.size * (4 + topic.queueIds.length),
       (topic) => {
         if (!this.#tasks.signal.aborted && !topic.isInternal) traffic.take(topic);
       },

@@ -31,6 +31,9 @@ export interface ForwardStats {
   malformed: number;
 }
 
+/** The session yields after this many entries, because a gateway sends all its long polls to a new leader at once. */
+const entriesPerTurn = 256;
+
 interface Held {
   readonly bytes: number;
   cancel: (() => void) | undefined;
@@ -53,6 +56,8 @@ export class ForwardSession implements StreamEvents {
   readonly #budget: RequestBudget;
   readonly #recent = new RecentResponses();
   readonly #frames: ReplyFrames;
+  readonly #unread: { readonly group: string; readonly entry: Entry }[] = [];
+  #entriesLeft = entriesPerTurn;
   #flushScheduled = false;
   #blocked = false;
   #ended = false;
@@ -69,8 +74,31 @@ export class ForwardSession implements StreamEvents {
   }
 
   frame(message: Buffer): void {
+    this.#decode(() => readEntries(message, (group, entry) => this.#unread.push({ group, entry })));
+    if (this.#entriesLeft > 0) this.#runUnread();
+  }
+
+  #runUnread(): void {
+    const entries = this.#unread.splice(0, this.#entriesLeft);
+    this.#entriesLeft -= entries.length;
+    this.#decode(() => entries.forEach(({ group, entry }) => this.#onEntry(group, entry)));
+    if (this.#entriesLeft > 0 || this.#ended) return;
+    this.#stream.pause();
+    this.#deps.clock.soon(() => {
+      this.#entriesLeft = entriesPerTurn;
+      this.#runUnread();
+      this.#resume();
+    });
+  }
+
+  #resume(): void {
+    if (!this.#blocked && this.#entriesLeft > 0) this.#stream.resume();
+  }
+
+  /** Refuses the stream if `read` finds malformed data. */
+  #decode(read: () => void): void {
     try {
-      readEntries(message, (group, entry) => this.#onEntry(group, entry));
+      read();
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#deps.stats.malformed += 1;
@@ -81,7 +109,7 @@ export class ForwardSession implements StreamEvents {
 
   drained(): void {
     this.#blocked = false;
-    this.#stream.resume();
+    this.#resume();
     this.#write();
   }
 

@@ -90,10 +90,11 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
         writer.varint(whole(request.runBytes));
     },
     read(reader, brokerGroup) {
-      const place = { group: reader.string(), topic: reader.string() };
+      const [group, topic] = [reader.string(), reader.string()];
       reader.varint();
       const request = {
-        ...place,
+        group,
+        topic,
         filter: filterCodec.read(reader, brokerGroup),
         batchSize: reader.varint(),
         invisibleMs: reader.varint(),
@@ -102,7 +103,7 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
         attemptId: reader.string(),
         pollMs: reader.varint(),
       };
-      return reader.remaining > 0 ? { ...request, runBytes: reader.varint() } : request;
+      return reader.remaining > 0 ? Object.assign(request, { runBytes: reader.varint() }) : request;
     },
   },
   result: listOf({

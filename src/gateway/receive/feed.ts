@@ -12,6 +12,7 @@ import type { ClusterBackend } from '../backend.ts';
 import { CancelSignal } from '../cancel-signal.ts';
 import { receivedRecords } from '../operations/records.ts';
 import { BatchNumbers } from './batch-numbers.ts';
+import { TurnLimit } from './turn-limit.ts';
 import { WaitingCalls } from './waiting-calls.ts';
 import { giveBackAll } from '../operations/give-back-run.ts';
 import { limits } from '../validate/limits.ts';
@@ -105,6 +106,13 @@ const finishMaxMs = 200;
  * client missed when its previous stream broke. The time is enough for an election or a NameServer restart.
  */
 const recoveryMs = 2000;
+/** All feeds of the process share this limit. A receive result weighs 1, which includes the call that follows it. */
+const turns = new TurnLimit(64);
+const deliveryWeight = 1 / 8;
+/** With more receive calls than this in the process, a feed makes concurrent calls only while its batches are `busyMs` apart or less. */
+const crowdedCalls = 1024;
+const busyMs = 100;
+let callsInFlight = 0;
 
 /**
  * Leases messages and pushes them to one consume stream, as long as the client keeps reading and has flow control credit. The
@@ -135,6 +143,7 @@ export class Feed {
   #flows = false;
   #receivedAtMs: number;
   #lastBatchBytes = 0;
+  #isBusy = false;
   #isFinishing = false;
   #onIdle: (() => void) | undefined;
 
@@ -193,7 +202,8 @@ export class Feed {
   }
 
   get #concurrency(): number {
-    return !this.#isSerial && (this.#flows || this.#mayHaveLostBatches) ? receivesMax : 1;
+    if (this.#isSerial || (callsInFlight > crowdedCalls && !this.#isBusy)) return 1;
+    return this.#flows || this.#mayHaveLostBatches ? receivesMax : 1;
   }
 
   /**
@@ -292,22 +302,30 @@ export class Feed {
     const request = this.#request(share, number);
     const outcome = this.#host.authorize() ?? (await this.#call(request));
     const records = outcome.kind === 'done' ? receivedRecords.of(outcome.value) : [];
-    const admitted = isSmall(records) ? records : await this.#admission.admit(records);
+    const admitted = await this.#admit(records);
     this.#reserve({ messages: -share.messages, bytes: -share.bytes });
     if (outcome.kind !== 'done') return this.#fail(outcome, number);
     this.#leaderlessSinceMs = undefined;
     const deliveries = receivedRecords.replace(outcome.value, admitted ?? records);
-    this.#flows = this.#isFlowing(deliveries);
+    this.#recordPace(deliveries);
     if (deliveries.length > 0) return this.#offer(request, { number, deliveries }, admitted !== undefined);
     this.#batches.unused(number);
     if (drain === this.#drain) this.#endDrain();
   }
 
-  #isFlowing([first, second]: readonly Delivery[]): boolean {
-    if (first === undefined) return false;
-    const previousMs = this.#receivedAtMs;
-    this.#receivedAtMs = this.#backend.clock.monotonicMs();
-    return this.#receivedAtMs - previousMs < sparseMs || second !== undefined || messagesIn(first.record) > 1;
+  #admit(records: readonly Buffer[]): readonly Buffer[] | Promise<readonly Buffer[] | undefined> {
+    // Large results must not wait here, because no memory is reserved for them yet.
+    if (!isSmall(records)) return this.#admission.admit(records);
+    return turns.admit(1 + deliveryWeight * records.length)?.then(() => records) ?? records;
+  }
+
+  #recordPace([first, second]: readonly Delivery[]): void {
+    this.#flows = this.#isBusy = false;
+    if (first === undefined) return;
+    const gapMs = this.#backend.clock.monotonicMs() - this.#receivedAtMs;
+    this.#receivedAtMs += gapMs;
+    this.#flows = gapMs < sparseMs || second !== undefined || messagesIn(first.record) > 1;
+    this.#isBusy = gapMs <= busyMs;
   }
 
   async #fail(failure: Failure, number: number): Promise<void> {
@@ -340,9 +358,11 @@ export class Feed {
       recoverUntilMs: this.#resumedAtMs + recoveryMs,
     };
     if (request.pollMs > 0) this.#waiting.add(request.attemptId);
+    callsInFlight += 1;
     try {
       return await this.#backend.call(receive, request, callLimits);
     } finally {
+      callsInFlight -= 1;
       this.#waiting.delete(request.attemptId);
     }
   }

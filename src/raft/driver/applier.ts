@@ -19,6 +19,8 @@ interface ApplierEvents {
 
 /** The maximum number of bytes that the applier reads from disk at once, when the entries to apply are no longer cached. */
 const catchUpBytesMax = 4 << 20;
+/** Once this many cached records are applied, the next entry waits for a later event loop turn. */
+const recordsPerTurn = 1024;
 /** The delay before retrying a failed read, which gives the background repair time to fix damaged entries. */
 const unreadablePauseMs = 200;
 
@@ -87,8 +89,12 @@ export class Applier {
     if (blocked !== undefined) return this.#after(blocked);
     const from = toIndex(this.#applied + 1);
     const batches = buggify('applyLater') ? undefined : this.#log.recent(from, this.#target);
-    if (batches !== undefined) return this.#apply(batches);
-    this.#after(this.#readAndApply(from));
+    if (batches === undefined) return this.#after(this.#readAndApply(from));
+    let records = 0;
+    const count = batches.findIndex(({ recordCount }) => (records += recordCount) >= recordsPerTurn) + 1;
+    if (count === 0 || count === batches.length) return this.#apply(batches);
+    this.#after(new Promise((resolve) => this.#clock.soon(resolve)));
+    this.#apply(batches.slice(0, count));
   }
 
   #after(work: Promise<void>): void {

@@ -55,6 +55,7 @@ export function createContext(
     slicing,
     clock,
     format,
+    isCongested: () => workQueue.isCongested,
     onMissed: (key) => host.onMissedWakeup(key),
   });
   const leaseHolders = new LeaseHolders({ topics: state.topics, wakeups, slicing, elapsedMs });

@@ -293,6 +293,7 @@ export class Leader implements BrokerGroupLeader {
   applied(index: Index): void {
     if (this.#context.closed) return;
     this.#context.workQueue.applied(index);
+    this.#context.wakeups.fanOut.resume();
     this.#delays.applied();
     const { touched } = this.#context.state;
     const topics = [...touched].filter(({ isInternal }) => !isInternal);

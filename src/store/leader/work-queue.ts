@@ -65,6 +65,8 @@ interface WorkQueueOptions {
  * and acks.
  */
 const reservedPart = 1 / 8;
+/** The requests of one entry complete in one event loop turn. */
+const worksPerEntry = 512;
 
 /** Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied. */
 export class WorkQueue {
@@ -100,6 +102,11 @@ export class WorkQueue {
   /** The records of each log entry that has been proposed but not yet applied. */
   get partsInFlight(): readonly (readonly Buffer[])[] {
     return this.#flights.map(({ parts }) => parts);
+  }
+  /** Whether more requests are waiting or in flight than two log entries hold. */
+  get isCongested(): boolean {
+    const waiting = this.#waiting.length - this.#head;
+    return this.#flights.reduce((sum, { works }) => sum + works.length, waiting) > 2 * worksPerEntry;
   }
   get hasWork(): boolean {
     return this.#head < this.#waiting.length;
@@ -158,7 +165,8 @@ export class WorkQueue {
     if (this.#gathered !== undefined || !this.hasWork) return undefined;
     const { builder, works } = this.#begin();
     for (let work = this.#peek(); work !== undefined; work = this.#peek()) {
-      if (builder.bytes > 0 && builder.bytes + work.bytes > bytesMax) break;
+      if (builder.bytes > 0 && (builder.bytes + work.bytes > bytesMax || works.length >= worksPerEntry))
+        break;
       this.#head += 1;
       this.#waitingBytes -= work.bytes;
       if (work.emit(builder)) works.push(work);

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { toIndex, toTerm, type Index } from '../../../src/raft/core/types.ts';
 import { Applier } from '../../../src/raft/driver/applier.ts';
@@ -29,11 +30,12 @@ interface Rig {
 }
 
 /** Entries up to `onDisk` are only on disk, and a read returns one page of them. */
-function open(onDisk: number): Rig {
+function open(onDisk: number, recordCount = 0): Rig {
   const applied: number[] = [];
   const reported: number[] = [];
   const log = {
-    recent: (from: Index, to: Index) => (from <= onDisk ? undefined : range(from, to)),
+    recent: (from: Index, to: Index) =>
+      from <= onDisk ? undefined : range(from, to).map((one) => ({ ...one, recordCount })),
     read: async (from: Index, to: Index) => range(from, Math.min(to, from + pageEntries - 1)),
   };
   const state = {
@@ -82,4 +84,14 @@ test('a repeated or lower commit index changes nothing', (t) => {
   const { applier, applied } = open(0);
   for (const index of [3, 3, 2]) applier.applyTo(toIndex(index));
   t.deepEqual(applied, upTo(3));
+});
+
+test('cached entries with many records are applied over several turns', async (t) => {
+  const { applier, applied, reported } = open(0, 600);
+  applier.applyTo(toIndex(4));
+  applier.applyTo(toIndex(5));
+  await turns();
+  t.deepEqual(reported, [2]);
+  while (applied.length < 5) await setImmediate();
+  t.deepEqual([reported, applied], [[2, 4, 5], upTo(5)]);
 });

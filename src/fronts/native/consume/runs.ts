@@ -15,8 +15,13 @@ export function runOf(
   isOrdered: boolean,
 ): DeliveredRun {
   const { retry, maxAttempts } = settings;
+  // An object spread would cost more than the rest of this function.
+  const { queueId, queueOffset, singles, pack } = readRunOf(record);
   return {
-    ...readRunOf(record),
+    queueId,
+    queueOffset,
+    singles,
+    pack,
     handle,
     attempt,
     retryDelayMs: retryDelayMs(retry, attempt),

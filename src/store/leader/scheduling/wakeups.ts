@@ -55,6 +55,7 @@ interface Parts {
   readonly slicing: Slicing;
   readonly clock: () => number;
   readonly format: () => number;
+  readonly isCongested: () => boolean;
   readonly onMissed: (waiter: GroupTopic) => void;
 }
 
@@ -71,7 +72,7 @@ export class Wakeups {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.fanOut = new FanOut(parts.slicing);
+    this.fanOut = new FanOut(parts.slicing, parts.isCongested);
     this.#wakingAll = new Sweep(parts.slicing);
     this.#format = parts.format();
   }
@@ -121,6 +122,7 @@ export class Wakeups {
     if (format() !== this.#format) this.#wakeAll();
     this.#format = format();
     timers.tick();
+    if (!this.#parts.isCongested()) this.fanOut.resume();
     if (!this.#wakingAll.isRunning && !this.fanOut.isRunning) this.#audit();
   }
 

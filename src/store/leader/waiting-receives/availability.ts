@@ -161,9 +161,8 @@ export class Availability {
   }
 
   #mayRedeliver(topic: TopicState, progress: QueueProgress | undefined, inFlight: QueueAhead): boolean {
-    return (
-      !inFlight.hasRedeliveries && progress !== undefined && this.#picker.hasExpiredLease(topic, progress)
-    );
+    if (inFlight.hasRedeliveries || progress === undefined || progress.leases.size === 0) return false;
+    return this.#picker.hasExpiredLease(topic, progress);
   }
 }
 

@@ -128,7 +128,10 @@ export class ReceiveProcessor {
     this.#table.add(queue, poll);
     for (const stale of this.#groups.staleReceives(this.#table, queue, request))
       this.#table.finish(queue, stale, done([]));
-    this.#pumpNew(queue, { polls: [poll], peeks: queue.peeks });
+    // Thousands of long polls arrive together after a failover.
+    const { fanOut } = this.#context.wakeups;
+    if (request.pollMs <= 0 || fanOut.admit(1)) this.#pumpNew(queue, { polls: [poll], peeks: queue.peeks });
+    else fanOut.defer(queue, () => this.pump(queue));
     if (request.pollMs <= 0 && !isDraining(request) && !poll.active && !queue.beginning)
       this.#jobs.timeOut(queue, poll);
     return () => {
