@@ -1,5 +1,6 @@
 import { createHistogram } from 'node:perf_hooks';
 import type { Flotilla } from '../../src/client/index.ts';
+import { toError } from '../../src/errors/flotilla-error.ts';
 import { fixedRate, micros, percentiles } from '../support/load.ts';
 import type { Numbers } from '../support/result.ts';
 import { until } from '../support/until.ts';
@@ -15,7 +16,7 @@ export class Traffic {
   readonly #undelivered = new Map<number, number>();
   readonly #latency = createHistogram();
   #sent = 0;
-  #failure: unknown;
+  #failure: Error | undefined;
 
   constructor(client: Flotilla, topics: readonly string[]) {
     this.#client = client;
@@ -27,7 +28,7 @@ export class Traffic {
       this.#client
         .consumer(topic, { group: `forgotten-${topic}` })
         .run(({ value }) => this.#receive(value.readUInt32LE()))
-        .catch((error: unknown) => (this.#failure = error));
+        .catch((error: unknown) => (this.#failure = toError(error)));
   }
 
   /** Sends at least `count` messages, and returns their number. */

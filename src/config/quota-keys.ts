@@ -32,9 +32,12 @@ function keysOf(name: QuotaName): [string, Key<number | undefined>][] {
   ];
 }
 
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `fromEntries` loses the types of the keys
 export const quotaKeys = Object.fromEntries(quotaNames.flatMap(keysOf)) as QuotaKeys;
 
-export function readQuotas(values: Readonly<Record<keyof QuotaKeys, number | undefined>>): QuotaLimits {
+export function readQuotas(
+  values: Readonly<Partial<Record<keyof QuotaKeys, number | undefined>>>,
+): QuotaLimits {
   const limits = { ...defaultQuotas };
   for (const quota of quotaNames)
     for (const name of [quota, shareName(quota)]) {

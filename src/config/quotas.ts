@@ -65,9 +65,12 @@ export type ShareName = { [Name in QuotaName]: `${Name}Per${(typeof specs)[Name]
 
 /** The tables that the clients of a broker group share. Keys, refusals, metrics, findings and the reference derive from this list. */
 export const quotaSpecs: Readonly<Record<QuotaName, QuotaSpec>> = specs;
-export const quotaNames = Object.keys(specs) as readonly QuotaName[];
+export const quotaNames: readonly QuotaName[] = Object.keys(specs).filter(
+  (name): name is QuotaName => name in specs,
+);
 
 export function shareName(name: QuotaName): ShareName {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- TypeScript cannot relate a name to its own holder
   return `${name}Per${specs[name].per}` as ShareName;
 }
 
@@ -76,6 +79,7 @@ export type QuotaLimits = Readonly<
   Record<QuotaName, number> & Partial<Record<ShareName, number | undefined>>
 >;
 
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `fromEntries` loses the types of the keys
 export const defaultQuotas = Object.fromEntries(
   quotaNames.map((name): [string, number] => [name, specs[name].max]),
 ) as QuotaLimits;

@@ -12,6 +12,7 @@ async function giveBack(batch: Outcome<unknown>): Promise<{ calls: string[]; out
     clock: systemClock,
     call({ name }) {
       calls.push(name);
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the result's type depends on the operation
       return Promise.resolve((name === 'giveBackBatch' ? batch : done([1, 1])) as Outcome<never>);
     },
   });

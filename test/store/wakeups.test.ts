@@ -81,7 +81,7 @@ test('a timer fires once and never early, also after a clock jump', (t) => {
   wheel.clear(timerAt('cleared', 1070));
   wheel.set(timerAt('moved', 1010), 2000);
   for (nowMs of [1000, 1069, 1070, 1999, 1e12, 2e12]) wheel.tick();
-  t.deepEqual(fired, ['past 1000', 'exact 1070', `moved ${1e12}`, `distant ${1e12}`]);
+  t.deepEqual(fired, ['past 1000', 'exact 1070', 'moved 1000000000000', 'distant 1000000000000']);
 });
 
 test('idle receives, pulls and readers cost nothing but the audit of one waiter per tick', async (t) => {
@@ -295,7 +295,7 @@ for (const [name, total, perUser] of [
   ['waitingReaders', 'limits.waitingReaders', 'limits.waitingReadersPerUser'],
 ] as const)
   test(`no consumer group or user can use up ${total}`, async (t) => {
-    const quotas = readQuotas({ [total]: 6, [perUser]: 5 } as Parameters<typeof readQuotas>[0]);
+    const quotas = readQuotas({ [total]: 6, [perUser]: 5 });
     await using world = await worldOf(4, { quotas });
     const refusalOf = (topic: string, user: string): string => {
       const [outcome] = world.issue((reply) => waits[name](world, topic, user, reply)).outcomes;

@@ -68,10 +68,16 @@ class ProgressRows {
     const from = queueId - (queueId % queues);
     const members = progressBetween(this.#view.progressOf(topic, group), from, from + queues);
     const first = members[0];
-    if (first !== undefined && this.#written.has(first)) return yield;
+    if (first !== undefined && this.#written.has(first)) {
+      yield;
+      return;
+    }
     // The database keeps every key in memory, and `join` creates one flat string instead of a tree of parts.
     const key = [prefix, topic, group, from].join('/');
-    if (first === undefined) return yield { type: 'del', key };
+    if (first === undefined) {
+      yield { type: 'del', key };
+      return;
+    }
     const writer = new Writer({ capacity: 128 }).string(group).string(topic);
     if (queues === 1) this.#view.write(writer, first);
     else {
