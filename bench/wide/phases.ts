@@ -63,7 +63,7 @@ export const phases: Readonly<Record<string, (scene: Scene) => Promise<Measureme
     return { numbers: await traffic.during(sleep(rig.measureMs)), targets: [] };
   },
 
-  retention: ({ rig, traffic }) => underLoad(traffic, rig.replaceLog(32)),
+  retention: ({ rig, traffic }) => underLoad(traffic, rig.replaceLog(16)),
 
   async failover({ rig, traffic }) {
     const leader = await rig.leaderName();

@@ -44,7 +44,7 @@ export class Traffic {
       const [sequence, body] = [this.#sent++, Buffer.alloc(bodyBytes)];
       body.writeUInt32LE(sequence);
       this.#undelivered.set(sequence, performance.now());
-      await this.#client.send(this.topics[sequence % this.topics.length] ?? '', body);
+      await this.#client.send(this.topics[sequence % this.topics.length] ?? '', body, { timeoutMs: 60_000 });
       return true;
     });
   }

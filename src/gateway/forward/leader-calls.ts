@@ -20,7 +20,6 @@ import { Leaders } from './leaders.ts';
 import type { Refusals } from '../../metrics/refusals.ts';
 import type { SendTimes } from '../../metrics/send-times.ts';
 import type { MemoryBudget } from '../../net/memory/budget.ts';
-import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { PendingCalls } from './pending-calls.ts';
 import { RequestBudget, type RequestLimits } from './request-budget.ts';
 import { defaultForwardLimits, type ForwardLimits, type RouterPlatform } from './service-deps.ts';
@@ -59,6 +58,7 @@ const waitingSweepMs = 10;
 const deadlineSweepMs = 40;
 const probeEveryMs = 50;
 const aliveFlushMs = 200;
+const aliveBatchMax = 512;
 /** At most this many long polls are retried in one turn, so that they cannot stall a new leader. */
 const pollsPerTurn = 256;
 /** With more calls than that, a long poll that finds no leader waits for up to this long, or until a leader is announced. */
@@ -151,7 +151,8 @@ export class LeaderCalls implements Disposable {
   }
 
   clientAlive(clientId: string): void {
-    if (this.#closed || this.#alive.size >= leaseLimits.clients) return;
+    if (this.#closed) return;
+    if (this.#alive.size >= aliveBatchMax) this.#flushAlive();
     this.#alive.add(clientId);
     this.#aliveTimer ??= this.#deps.platform.clock.after(aliveFlushMs, () => this.#flushAlive());
   }
@@ -271,6 +272,7 @@ export class LeaderCalls implements Disposable {
   }
 
   #flushAlive(): void {
+    this.#aliveTimer?.[Symbol.dispose]();
     this.#aliveTimer = undefined;
     for (const clientId of this.#alive) this.#notifyAll(noticeCode.clientAlive, clientId);
     this.#alive.clear();

@@ -17,6 +17,8 @@ const idBytes = 6;
 /** Smaller frames are copied into one message, until that message has `messageBytes`. */
 const copyBytesMax = 4096;
 const messageBytes = 16 << 10;
+/** The receiver handles a message in one turn, so it has at most half as many frames as this. */
+const messageChunks = 128;
 
 /** @throws DecodeError if the message is malformed */
 export function readSharedFrames(message: Buffer, onFrame: (id: number, frame: Frame) => void): void {
@@ -57,7 +59,7 @@ export class SharedFrameWriter {
     this.#bytes += idBytes + bytes;
     if (onWritten !== undefined) this.#callbacks.push(onWritten);
     if (isLarge) this.#send(this.#chunks);
-    else if (this.#bytes >= messageBytes) this.flush();
+    else if (this.#bytes >= messageBytes || this.#chunks.length >= messageChunks) this.flush();
   }
 
   readonly flush = (): void => {

@@ -11,7 +11,7 @@ import { cancelFrameType, readSharedFrames, sharedCallsMax, SharedFrameWriter } 
 /** The client may see a call end before the server has removed it, so the server allows more calls than the client may start. */
 const callsMax = 2 * sharedCallsMax;
 /** The lane yields after this many frames, so that thousands of new calls do not stall the process. */
-const framesPerTurn = 128;
+const framesPerTurn = 64;
 /** The whole lane stops reading if its paused calls hold this many bytes of requests, or if this many are unsent. */
 const heldBytesMax = 4 << 20;
 const unsentBytesMax = 32 << 20;

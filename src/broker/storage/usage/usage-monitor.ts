@@ -19,7 +19,7 @@ import type { Holding } from '../../../store/leader/backlogs/holdings.ts';
 
 const tickMs = 1000;
 /** The pause between two surveys grows with the number of topics and consumer groups, so that their cost per second stays small. */
-const pausePerTopicMs = 1;
+const pausePerTopicMs = 3;
 const pausePerGroupMs = 0.2;
 const listedMax = 20;
 /** With more topics than this, a report uses the results of the last survey instead of measuring topics itself. */

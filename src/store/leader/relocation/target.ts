@@ -81,10 +81,15 @@ export class RelocationTarget {
 
   async #discardParts(): Promise<void> {
     const { state, elapsedMs } = this.#context;
-    const isIdle = elapsedMs() - (this.#usedMs ??= elapsedMs()) >= abandonedMs;
+    if (elapsedMs() - (this.#usedMs ??= elapsedMs()) < abandonedMs) return;
+    const copies = [...state.topics.all()].filter(
+      ({ deleted, inheritance }) => !deleted && inheritance.copy !== undefined,
+    );
+    // Without copies, nothing can be abandoned before another idle period has passed.
+    if (copies.length === 0 && !this.#isBusy) this.#usedMs = elapsedMs();
     const commands: Command[] = [];
-    for (const { deleted, config, inheritance } of isIdle ? state.topics.all() : [])
-      if (!deleted && inheritance.copy !== undefined && !this.#isLeaving(inheritance.copy.source))
+    for (const { config, inheritance } of copies)
+      if (inheritance.copy !== undefined && !this.#isLeaving(inheritance.copy.source))
         commands.push({ kind: 'discardQueues', topic: config.name });
     if (commands.length > 0) await this.#exclusively(() => writeCommands(this.#context, commands));
   }
