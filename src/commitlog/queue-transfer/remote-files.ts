@@ -57,14 +57,20 @@ export class RemoteFiles {
         if (pacer?.isDue === true) await pacer.pause();
       }
       const totalBytes = bytesOf(listing.files);
-      const isCurrent = await this.#copy(lacking, local, (leftBytes) => onProgress(totalBytes - leftBytes, totalBytes));
+      const isCurrent = await this.#copy(lacking, local, (leftBytes) =>
+        onProgress(totalBytes - leftBytes, totalBytes),
+      );
       await local.sync();
       if (isCurrent) return listing;
     }
   }
 
   /** Fetches one file at a time, because a replica serves few fetches at once. Returns false if it no longer has one of the files. */
-  async #copy(files: readonly ListedFile[], local: QueueFiles, onFile: (leftBytes: number) => void): Promise<boolean> {
+  async #copy(
+    files: readonly ListedFile[],
+    local: QueueFiles,
+    onFile: (leftBytes: number) => void,
+  ): Promise<boolean> {
     const writes: Promise<void>[] = [];
     let leftBytes = bytesOf(files);
     let isOutdated = false;

@@ -143,8 +143,7 @@ export class IndexFlusher {
   *#allRecords(): Generator<JournalRecord> {
     for (const [topic, queues] of this.#deps.topics)
       for (const queue of Object.values(queues))
-        if (queue.maxOffset > 0 && !this.#droppedTopics.has(topic))
-          yield this.#record(queue, true);
+        if (queue.maxOffset > 0 && !this.#droppedTopics.has(topic)) yield this.#record(queue, true);
   }
 
   *#newRecords(changed: Iterable<ConsumeQueue>, dropped: Iterable<string>): Generator<JournalRecord> {

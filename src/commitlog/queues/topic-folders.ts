@@ -38,7 +38,8 @@ export class TopicFolders {
 
   /** Starts to delete the topics' folders. The caller must await `finishDrops` before it writes a file of one of these topics. */
   drop(isGone: (topic: string) => boolean): void {
-    for (const topic of this.topics) if (isGone(topic) && this.topics.delete(topic)) this.#dropped.push(topic);
+    for (const topic of this.topics)
+      if (isGone(topic) && this.topics.delete(topic)) this.#dropped.push(topic);
     if (this.#dropped.length === 0) return;
     const renamed = this.#renameSome();
     // Sync the renames, so that a power loss cannot restore a deleted folder over a new folder with the same name.

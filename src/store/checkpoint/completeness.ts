@@ -27,7 +27,11 @@ export function topicsAtFloor(boundaries: BoundaryStates, floor: ReplicatedState
  * Returns the name of the first ConsumeQueue that lacks entries, or undefined if all ConsumeQueues are complete. Entries below
  * the floor do not count as missing, because retention deletes them.
  */
-export function incompleteQueue(state: ReplicatedState, queues: QueueIndex, atFloor: TopicsAtFloor): string | undefined {
+export function incompleteQueue(
+  state: ReplicatedState,
+  queues: QueueIndex,
+  atFloor: TopicsAtFloor,
+): string | undefined {
   for (const topic of state.topics.all()) {
     if (topic.deleted) continue;
     const { name } = topic.config;

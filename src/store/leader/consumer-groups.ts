@@ -16,7 +16,13 @@ import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
 import type { Stalls } from './leases/stalls.ts';
 import { listGroups, type ListingParts } from './group-listing.ts';
 import { noFormat, noVersions, notLeader } from './refusals.ts';
-import { type GroupSettings, type GroupStatus, type GroupPart, settingsProblem, withLimits } from '../../model/groups.ts';
+import {
+  type GroupSettings,
+  type GroupStatus,
+  type GroupPart,
+  settingsProblem,
+  withLimits,
+} from '../../model/groups.ts';
 import type { ByUser } from '../../model/quotas.ts';
 import { QuotaAdmission } from './quota-admission.ts';
 

@@ -43,7 +43,11 @@ export async function scrubConsumeQueues(context: ScrubContext, queues: ConsumeQ
 }
 
 /** Rewrites the wrong and missing units of queues that are known to be damaged. Returns false if the caller must retry. */
-export async function repairConsumeQueues(context: ScrubContext, queues: ConsumeQueues, damaged: readonly QueueName[]): Promise<boolean> {
+export async function repairConsumeQueues(
+  context: ScrubContext,
+  queues: ConsumeQueues,
+  damaged: readonly QueueName[],
+): Promise<boolean> {
   const pass = new IndexPass(context, queues);
   const suspects = new Set(damaged.map(keyOf));
   for (const segment of segmentsOf(context)) await pass.repair(segment, suspects);
@@ -88,7 +92,10 @@ class IndexPass {
         let digest = digests.get(key);
         if (digest?.to !== from || from - digest.from >= digestUnits) {
           if (digest !== undefined && (await this.#differs(digest))) suspects.add(key);
-          digests.set(key, (digest = { topic: run.topic, queueId: run.queueId, from, to, plain: 0, checked: 0 }));
+          digests.set(
+            key,
+            (digest = { topic: run.topic, queueId: run.queueId, from, to, plain: 0, checked: 0 }),
+          );
         }
         extend(digest, run, { from, to });
         if (this.#pacer.isDue) await this.#pacer.pause();
@@ -106,12 +113,14 @@ class IndexPass {
   async *#runs({ first, last }: Span): AsyncGenerator<ReadonlyMap<string, UnitRun>> {
     const { log, store, pace } = this.#context;
     for (let next = first; next <= last && next > log.floor.index && store.state === this.#state;) {
-      const entries = await store.log.read(toIndex(next), toIndex(last), stepBytes).catch((error: unknown) => {
-        if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
-        // The log repairs itself, and the next pass checks this entry.
-        this.isComplete = false;
-        return [];
-      });
+      const entries = await store.log
+        .read(toIndex(next), toIndex(last), stepBytes)
+        .catch((error: unknown) => {
+          if (!FlotillaError.is(error, 'DATA_CORRUPT')) throw error;
+          // The log repairs itself, and the next pass checks this entry.
+          this.isComplete = false;
+          return [];
+        });
       yield runsOf(entries);
       await pace(entries.reduce((sum, { bytes }) => sum + bytes, 0) || stepBytes);
       await this.#pacer.pause();
@@ -125,7 +134,12 @@ class IndexPass {
     const { state } = store;
     const topic = state.topics.get(run.topic);
     const floor = Math.max(log.floor.end, state.keepsBelowFloor ? 0 : state.floor.position);
-    if (state !== this.#state || topic === undefined || run.to > topic.maxOffset(run.queueId) || run.position < floor)
+    if (
+      state !== this.#state ||
+      topic === undefined ||
+      run.to > topic.maxOffset(run.queueId) ||
+      run.position < floor
+    )
       return { from: 0, to: 0 };
     const { from, to } = this.#queues.inFiles(run);
     return { from: Math.max(run.from, from, topic.firstOffset(run.queueId)), to: Math.min(run.to, to) };
