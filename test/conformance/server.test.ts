@@ -122,21 +122,25 @@ test('server/delay: a delivery time more than 24 h ahead is a bad request', asyn
   t.is((await raw().admin.describeTopic(topic)).pending, 1);
 });
 
-test('server/delay: a message that is recalled in time is not delivered, and the others are', async (t) => {
-  const topic = await raw().topic('delay-recall', delay);
-  const producer = await official().producer(await raw().address('namesrv'), [topic]);
-  const deliveryTimestamp = new Date(Date.now() + 3000);
-  const send = (body: string): Promise<SendReceipt> =>
-    official().send(producer, { topic, body: Buffer.from(body), deliveryTimestamp });
-  const [kept, recalled] = [await send('kept'), await send('recalled')];
-  const { recallHandle, messageId } = recalled;
-  t.is(await official().call('recall', { client: producer, topic, recallHandle }), messageId);
-  const got = await receiveAll(t, await raw().client(t, 'follower'), { topic, group: 'g', count: 1 });
-  t.deepEqual(
-    got.map(({ systemProperties }) => systemProperties?.messageId),
-    [kept.messageId],
-  );
-});
+// The recall must precede the delivery time, so it must not queue behind the calls of the other tests.
+test.serial(
+  'server/delay: a message that is recalled in time is not delivered, and the others are',
+  async (t) => {
+    const topic = await raw().topic('delay-recall', delay);
+    const producer = await official().producer(await raw().address('namesrv'), [topic]);
+    const deliveryTimestamp = new Date(Date.now() + 10_000);
+    const send = (body: string): Promise<SendReceipt> =>
+      official().send(producer, { topic, body: Buffer.from(body), deliveryTimestamp });
+    const [kept, recalled] = [await send('kept'), await send('recalled')];
+    const { recallHandle, messageId } = recalled;
+    t.is(await official().call('recall', { client: producer, topic, recallHandle }), messageId);
+    const got = await receiveAll(t, await raw().client(t, 'follower'), { topic, group: 'g', count: 1 });
+    t.deepEqual(
+      got.map(({ systemProperties }) => systemProperties?.messageId),
+      [kept.messageId],
+    );
+  },
+);
 
 const hundred = numbered(100);
 
