@@ -71,7 +71,9 @@ export function stepsToOne(
   kept: readonly Member[] = [],
 ): readonly GroupConfig[] {
   const voter: Member = { ...self, role: 'voter' };
-  const others = before.members.filter(({ id }) => id !== self.id);
+  // Learners go first, because a node that restarts as the only voter leads without taking the remaining steps.
+  const rank = (member: Member): number => (member.role === 'learner' && !kept.includes(member) ? 0 : 1);
+  const others = before.members.filter(({ id }) => id !== self.id).sort((a, b) => rank(a) - rank(b));
   const shrinking = others.map((_, at) => [
     voter,
     ...others
