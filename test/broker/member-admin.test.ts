@@ -258,7 +258,7 @@ test('R61 forced recovery requires a lost majority, and first reports what the b
     t.regex(refusal(await admin.recover(limits)), expected);
     t.deepEqual(
       node.proposed.map((config) => config.members.map(({ id }) => id).join('')),
-      expected.test('done') ? ['acd', 'ad', 'a'] : [],
+      expected.test('done') ? ['abc', 'ac', 'a'] : [],
     );
   }
 });
