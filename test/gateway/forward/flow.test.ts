@@ -63,7 +63,11 @@ test('messages for a gateway that does not read its replies are given back, not 
   send.request.write(last.writer, sendOf('t', 'x'));
   packer.end(last);
   session.frame(packer.take() ?? Buffer.alloc(0));
-  await until(() => gateway.paused, 'the send response was written and blocks the stream');
+  t.true(gateway.paused, 'the session yields within a long frame');
+  await until(
+    () => gateway.paused && gateway.replies().size === 1,
+    'the send response was written and blocks the stream',
+  );
   leader.deliver('t');
   t.true(leader.changes.length > 0 && leader.changes.length < polls, `${leader.changes.length} given back`);
   t.true(leader.changes.every(({ invisibleMs }) => invisibleMs === 0));
