@@ -144,7 +144,7 @@ export const placementMutants: readonly Mutant[] = [
     bug: '-',
     name: 'a change of broker groups leaves settled topics in place',
     test: 'test/broker/changed-topics.test.ts',
-    rule: 'docs/internals/architecture.md',
+    rule: 'internals/architecture.md',
     file: 'src/broker/reconcilers/unsettled-topics.ts',
     old: 'brokerGroups === this.#synced.brokerGroups &&',
     new: 'this.#synced.brokerGroups.length > 0 &&',
