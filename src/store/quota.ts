@@ -18,7 +18,7 @@ export function isAtLimit(outcome: Outcome<unknown>): boolean {
   );
 }
 
-/** Reports how much of a table is in use. A holder is a user, a topic or a consumer group, and '' is nobody. */
+/** Reports how much of a table is in use. A holder is a user, a topic or a consumer group, or '' for unowned rows. */
 export interface Meter {
   total(): number;
   of(holder: string): number;
