@@ -51,8 +51,10 @@ export class RecordFactory {
   /** Returns a provisional record, whose outcome is unknown. */
   start({ user, subject = '', origin }: Actor, { action, resource, details = {} }: AuditEvent): AuditRecord {
     const { protocol, address, forwardedFor = '' } = origin;
+    const { id, atMs } = this.stamp();
     return {
-      ...this.stamp(),
+      id,
+      atMs,
       user,
       subject,
       protocol,

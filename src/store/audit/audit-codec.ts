@@ -15,7 +15,7 @@ export function writeAuditRecord(writer: Writer, record: AuditRecord): void {
 }
 
 export function readAuditRecord(reader: Reader): AuditRecord {
-  const head = {
+  const record = {
     id: reader.string(),
     atMs: reader.varint(),
     user: reader.string(),
@@ -25,16 +25,20 @@ export function readAuditRecord(reader: Reader): AuditRecord {
     server: reader.string(),
     action: reader.string(),
     resource: reader.string(),
-  };
-  const { subject = '', ...details } = Object.fromEntries(
-    Array.from({ length: reader.count(2) }, () => [reader.string(), reader.string()] as const),
-  );
-  return Object.assign(head, {
-    subject,
-    details,
+    subject: '',
+    details: readDetails(reader),
     outcome: pick(auditOutcomes, reader.u8()),
     code: reader.string(),
     reason: reader.string(),
     suppressed: reader.varint(),
-  });
+  };
+  if (!Object.hasOwn(record.details, 'subject')) return record;
+  const { subject = '', ...details } = record.details;
+  return { ...record, subject, details };
+}
+
+function readDetails(reader: Reader): Record<string, string> {
+  const details: [string, string][] = [];
+  for (let left = reader.count(2); left > 0; left--) details.push([reader.string(), reader.string()]);
+  return Object.fromEntries(details);
 }

@@ -16,6 +16,7 @@ interface Entry {
   /** The entry's sequence number, padded so that keys sort in the order in which the entries were added. */
   readonly key: string;
   readonly category: AuditCategory;
+  readonly isProvisional: boolean;
   /** The sequence number and the record. Keeping them encoded makes a state image cheap to build. */
   readonly data: Buffer;
 }
@@ -43,27 +44,36 @@ export class AuditTable {
   apply(record: AuditRecord): void {
     const known = this.#byId.get(record.id);
     if (known !== undefined) {
-      if (isProvisional(record) || !isProvisional(recordOf(known.data))) return;
+      if (isProvisional(record) || !known.isProvisional) return;
       this.#remove(known);
     }
     const writer = new Writer().varint(this.#nextSequence);
     writeAuditRecord(writer, record);
-    const { key, category } = this.restore(writer.finish());
+    const { key, category } = this.#add(record, writer.finish());
     this.dirty.add(key);
     const entries = this.#categories[category];
+    if (entries.size <= auditRetention[category]) return;
     const [oldest] = entries;
-    if (oldest !== undefined && entries.size > auditRetention[category]) this.#remove(oldest);
+    if (oldest !== undefined) this.#remove(oldest);
   }
 
   /** Adds one of the values of `all`. The caller must restore them in order. */
   restore(encoded: Buffer): Entry {
+    return this.#add(recordOf(encoded), encoded);
+  }
+
+  #add(record: AuditRecord, encoded: Buffer): Entry {
     // Copy the bytes into a buffer of their own, so that a long-lived entry does not retain a larger buffer.
     const data = Buffer.alloc(encoded.length, encoded);
-    const reader = new Reader(data);
-    const sequence = reader.varint();
-    const record = readAuditRecord(reader);
+    const sequence = new Reader(data).varint();
     const key = String(sequence).padStart(16, '0');
-    const entry = { id: record.id, key, category: categoryOf(record), data };
+    const entry = {
+      id: record.id,
+      key,
+      category: categoryOf(record),
+      isProvisional: isProvisional(record),
+      data,
+    };
     this.#nextSequence = sequence + 1;
     this.#byKey.set(key, data);
     this.#byId.set(entry.id, entry);

@@ -207,7 +207,7 @@ export function decodeCommand(data: Buffer, at: number): Command {
 }
 
 /** Returns the subject of a command record without decoding its fields, or undefined if its kind is unknown. */
-export function subjectOf(record: Buffer): Subject | undefined {
-  const kind = kindsByCode.get(record.readUInt8(6));
+export function subjectOf(record: Buffer, at = 0): Subject | undefined {
+  const kind = kindsByCode.get(record.readUInt8(at + 6));
   return kind === undefined ? undefined : commandKinds[kind].subject;
 }

@@ -156,7 +156,7 @@ export class ResetProcessor {
         changes = changesOf(topic, targets);
         skipped = this.#countSkipped(reset);
         const isSeen = targets.every((target) =>
-          isAsSeen(this.#context, { ...reset, ...target, ...from(target) }),
+          isAsSeen(this.#context, { topic, group: reset.group, ...target, ...from(target) }),
         );
         if (isSeen) {
           this.#beginOthers(draft, reset);

@@ -3,7 +3,7 @@ import { messageRecord, messageView } from '../../model/message/message-record.t
 import { packRecord } from '../../model/message/pack/layout.ts';
 import type { TopicIndex } from '../../model/topics.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import { decodeCommand, type Command } from '../commands/commands.ts';
+import { decodeCommand, subjectOf, type Command } from '../commands/commands.ts';
 import { isBookkeeping, forEachRange, type QueueRef } from '../commands/leases.ts';
 import {
   hashesOfRun,
@@ -97,6 +97,8 @@ function haveSameTopic(view: DataView, one: number, other: number): boolean {
 }
 
 function listCommand({ data, offset, list }: Listing, at: number, topics: ListedTopics): void {
+  // Audit records refer to no message, and are expensive to decode.
+  if (subjectOf(data, at) === 'audit') return;
   const command = decodeCommand(data, at);
   if ('queueId' in command && topics.indexOf(command.topic) === 'off') return;
   for (const hash of hashesOfCommand(command)) list.add(hash, offset + at);
