@@ -45,4 +45,12 @@ test('neither a change nor a diff scans all topics', (t) => {
   t.deepEqual(diffTopics(before, after), { topics: [topic('topic-7', 99)], removedTopics: ['topic-8'] });
   t.false(sameTopics(before, after));
   t.true(lookups < 1000, `${lookups} lookups`);
+  const rebuilt = copyTopics(new Map(before));
+  t.true(sameTopics(before, rebuilt));
+  lookups = 0;
+  t.true(sameTopics(before, rebuilt));
+  t.is(lookups, 0, 'equal tables are compared only once');
+  t.false(
+    sameTopics(before, applyTopicChanges(rebuilt, { topics: [topic('topic-7', 99)], removedTopics: [] })),
+  );
 });

@@ -21,6 +21,8 @@ const pageSize = 64;
 class TopicView implements ReadonlyMap<string, TopicConfig> {
   readonly size: number;
   readonly pages: readonly Topics[];
+  /** Tables that `sameTopics` has found equal share this token, so that they are compared only once. */
+  equalityToken: object = {};
 
   constructor(pages: readonly Topics[]) {
     this.pages = pages;
@@ -102,8 +104,11 @@ export function sameTopic(a: TopicConfig, b: TopicConfig | undefined): boolean {
 export function sameTopics(a: Topics, b: Topics): boolean {
   if (a === b) return true;
   if (a.size !== b.size) return false;
+  const areImmutable = a instanceof TopicView && b instanceof TopicView;
+  if (areImmutable && a.equalityToken === b.equalityToken) return true;
   for (const [some, others] of differingPages(a, b))
     for (const topic of some.values()) if (!sameTopic(topic, others.get(topic.name))) return false;
+  if (areImmutable) b.equalityToken = a.equalityToken;
   return true;
 }
 
