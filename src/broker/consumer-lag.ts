@@ -23,7 +23,7 @@ interface Lag {
   readonly oldest: OldestMessage | undefined;
 }
 
-/** How long a scrape waits for the background lookups of lag times. Slower results appear in the next scrape. */
+/** How long after its start a scrape stops waiting for the lookups of lag times. Slower results appear in the next scrape. */
 const lookupWaitMs = 50;
 
 /**
@@ -57,6 +57,7 @@ export class ConsumerLag {
 
   async #measure(store: Store, { lagTimes, time }: Leader): Promise<readonly Lag[]> {
     const nowMs = time.storeMs();
+    const deadlineMs = this.#clock.monotonicMs() + lookupWaitMs;
     const lags: Lag[] = [];
     const add = ({ topic, group }: Consumer): void => {
       const messages = backlogOf(store.queues, topic, group);
@@ -67,7 +68,7 @@ export class ConsumerLag {
       lags.push({ topic: topic.config.name, group, messages, inFlight, seconds: undefined, oldest });
     };
     await forEachInTurns(consumersOf(store), ({ topic }) => 4 + topic.queueIds.length / 2, add, this.#clock);
-    await waitAtMost(this.#clock, lookupWaitMs, lagTimes.settled());
+    await waitAtMost(this.#clock, Math.max(0, deadlineMs - this.#clock.monotonicMs()), lagTimes.settled());
     for (const lag of lags) {
       const ms = lag.oldest === undefined ? 0 : lagTimeMs(lag.oldest, nowMs);
       if (ms !== undefined) lag.seconds = ms / 1000;

@@ -15,6 +15,7 @@ export function unacknowledged(
   { group, queueId }: { readonly group: string; readonly queueId: number },
 ): number {
   const progress = topic.progress(group, queueId);
+  if (progress?.next === topic.maxOffset(queueId) && progress.leases.size === 0) return 0;
   const kept = minOffset(topic, queues, queueId);
   const fresh = topic.maxOffset(queueId) - Math.max(progress?.next ?? kept, kept);
   return fresh + leasedFrom(progress, kept) - (progress?.finishedAhead?.countFrom(kept) ?? 0);

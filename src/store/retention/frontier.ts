@@ -22,6 +22,11 @@ export class Frontier {
     return Math.min(this.#offset, end);
   }
 
+  /** Whether an earlier search has shown that the message at `offset` has reached the limit. */
+  hasReached(limit: number, offset: number): boolean {
+    return offset === this.#offset && this.#key !== undefined && this.#key >= limit;
+  }
+
   /** The result is usually near, and distant reads are expensive, so an exponential search precedes the binary search. */
   async #search(end: number, keyAt: KeyAt): Promise<void> {
     let high: { readonly offset: number; readonly key?: number | undefined } = { offset: end };

@@ -21,41 +21,49 @@ export interface HolderSource {
   readonly queues: QueueIndex;
 }
 
-/** Yields everything that holds at least one message of the queue. With `unconsumed: 'drop'`, consumers and sessions hold none. */
-export function* holdersOf(store: HolderSource, topic: TopicState, queueId: number): Iterable<Holder> {
-  const first = minOffset(topic, store.queues, queueId);
-  if (first >= topic.maxOffset(queueId)) return;
-  if (topic.config.unconsumed !== 'drop') yield* readersOf(store, topic, queueId);
-  else
-    for (const reader of readersOf(store, topic, queueId)) if (reader.kind === 'dead-letters') yield reader;
-  if (topic.config.retentionMs !== undefined) yield { kind: 'retention', name: '', offset: first };
+/** Returns everything that holds at least one message of the queue. With `unconsumed: 'drop'`, consumers and sessions hold none. */
+export function holdersOf(store: HolderSource, topic: TopicState, queueId: number): readonly Holder[] {
+  const { placement, unconsumed, retentionMs } = topic.config;
+  const readers = readersOf(store, topic, queueId);
+  const holders = unconsumed === 'drop' ? readers.filter(({ kind }) => kind === 'dead-letters') : readers;
+  const add = adderTo(holders, store, topic, queueId);
+  if (retentionMs !== undefined) add('retention', '', 0);
   // A broker group that is new to a topic may learn of its consumer groups as late as the end of the move.
-  const { placement, unconsumed } = topic.config;
   if (unconsumed !== 'drop' && placement !== undefined && isNewPart(placement, partOfQueue(queueId)))
-    yield { kind: 'move', name: '', offset: first };
+    add('move', '', 0);
+  return holders;
 }
 
-/** Yields the readers that have a backlog in the queue, whether or not the topic keeps unconsumed messages. */
-export function* readersOf(store: HolderSource, topic: TopicState, queueId: number): Iterable<Holder> {
-  const first = minOffset(topic, store.queues, queueId);
-  for (const reader of positionsOf(store, topic, queueId)) {
-    const offset = Math.max(first, reader.offset);
-    if (offset < topic.maxOffset(queueId)) yield { ...reader, offset };
-  }
-}
-
-function* positionsOf(store: HolderSource, topic: TopicState, queueId: number): Iterable<Holder> {
+/** Returns the readers that have a backlog in the queue, whether or not the topic keeps unconsumed messages. */
+export function readersOf(store: HolderSource, topic: TopicState, queueId: number): Holder[] {
+  const readers: Holder[] = [];
+  if (topic.firstOffset(queueId) >= topic.maxOffset(queueId)) return readers;
+  const add = adderTo(readers, store, topic, queueId);
   const committed = (group: string): number => topic.progress(group, queueId)?.committed ?? 0;
   const owner = groupOfDeadLetters(topic.config.name);
   for (const name of topic.groups.keys())
-    if (name !== owner)
-      yield { kind: isOptionalQueue(topic, name) ? 'no-consumer' : 'group', name, offset: committed(name) };
-  if (owner !== undefined) yield { kind: 'dead-letters', name: owner, offset: committed(owner) };
+    if (name !== owner) add(isOptionalQueue(topic, name) ? 'no-consumer' : 'group', name, committed(name));
+  if (owner !== undefined) add('dead-letters', owner, committed(owner));
   else if (store.state.sessions.isPinned(topic.config.name)) {
     const session = oldestSession(store, topic);
-    if (session !== undefined) yield { kind: 'session', name: session.name, offset: session.position };
+    if (session !== undefined) add('session', session.name, session.position);
   } else if (topic.groups.size === 0 && topic.config.index !== 'levels')
-    yield { kind: isExpiredTopic(topic.config.name) ? 'dead-letters' : 'no-consumer', name: '', offset: 0 };
+    add(isExpiredTopic(topic.config.name) ? 'dead-letters' : 'no-consumer', '', 0);
+  return readers;
+}
+
+/** Returns a function that adds a holder if the queue has a message at or after `from`. A reader at the end costs no index lookup. */
+function adderTo(
+  holders: Holder[],
+  { queues }: HolderSource,
+  topic: TopicState,
+  queueId: number,
+): (kind: Holder['kind'], name: string, from: number) => void {
+  return (kind, name, from) => {
+    const end = topic.maxOffset(queueId);
+    const offset = from < end ? Math.max(from, minOffset(topic, queues, queueId)) : end;
+    if (offset < end) holders.push({ kind, name, offset });
+  };
 }
 
 /** Returns how long a topic keeps pending dead letters or expired transactions, or undefined if it stores neither. */

@@ -26,10 +26,10 @@ export class QueueProbe {
   readonly #store: ProbeSource;
   readonly #positions = new Frontier();
   /** The messages at the offsets [from, to) have expired, and the next one does not expire before `nextMs`. */
-  #expired = { from: 0, to: 0, nextMs: 0 };
+  #expired: { readonly from: number; to: number; nextMs: number } | undefined;
   /** The searches by store time, whose cached times are valid for one timeline. */
   #times: { readonly timeline: Timeline; readonly topic: Frontier; readonly unread: Frontier } | undefined;
-  #size = { first: 0, end: 0, bytes: 0 };
+  #size: { readonly first: number; readonly end: number; readonly bytes: number } | undefined;
 
   constructor(store: ProbeSource, topic: TopicState, queueId: number) {
     this.#store = store;
@@ -43,6 +43,16 @@ export class QueueProbe {
 
   get #end(): number {
     return this.topic.maxOffset(this.queueId);
+  }
+
+  /** Whether `offsetAt` is known to return the first offset. */
+  startsAtOrAbove(position: number): boolean {
+    return this.#positions.hasReached(position, this.first);
+  }
+
+  /** Whether `offsetAfter` is known to return the first offset for the topic's retention. */
+  startsAfter(timeMs: number, timeline: Timeline): boolean {
+    return timeline === this.#times?.timeline && this.#times.topic.hasReached(timeMs + 1, this.first);
   }
 
   /** Returns the offset of the first message at or above a CommitLog position, which must not be below the floor. */
@@ -82,7 +92,8 @@ export class QueueProbe {
 
   /** Returns the end of the run of expired JMS messages that starts at `from`. Each call extends the run by a limited number. */
   async expiredTo(from: number, end: number, nowMs: number): Promise<number> {
-    if (from < this.#expired.from || from > this.#expired.to) this.#expired = { from, to: from, nextMs: 0 };
+    if (this.#expired === undefined || from < this.#expired.from || from > this.#expired.to)
+      this.#expired = { from, to: from, nextMs: 0 };
     const run = this.#expired;
     if (run.nextMs > nowMs || run.to >= end) return run.to;
     const offsets = Array.from({ length: Math.min(expiryStep, end - run.to) }, (_, i) => run.to + i);
@@ -98,7 +109,7 @@ export class QueueProbe {
   /** Estimates the total size of the readable messages. */
   async bytes(): Promise<number> {
     const [first, end] = [this.first, this.#end];
-    if (first === this.#size.first && end === this.#size.end) return this.#size.bytes;
+    if (first === this.#size?.first && end === this.#size.end) return this.#size.bytes;
     const step = Math.max(sample.units, Math.ceil((end - first) / sample.runs));
     let [bytes, count, position] = [0, 0, -1];
     for (let from = first; from < end; from += step) {

@@ -104,13 +104,15 @@ export class ReleasePlanner {
   async #pass(topics: readonly TopicState[], limits: ReleaseLimits, planned: Planned[]): Promise<boolean> {
     let visited = 0;
     for (const topic of topics) {
-      const probes = this.#probesOf(topic);
+      let weight = 1;
       try {
+        const probes = this.#hasNothingDue(topic, limits) ? [] : this.#probesOf(topic);
+        weight = Math.max(weight, probes.length);
         if (probes.length > 0) planned.push(await this.#topic(topic, probes, limits));
       } catch (error) {
         this.#hooks.onFailed(error, topic.config.name);
       }
-      visited += probes.length;
+      visited += weight;
       if (visited < queuesPerTurn) continue;
       visited = 0;
       if (!(await this.#hooks.pause())) return false;
@@ -118,9 +120,29 @@ export class ReleasePlanner {
     return true;
   }
 
+  /** Whether the results of earlier searches suffice to skip the topic. */
+  #hasNothingDue(topic: TopicState, limits: ReleaseLimits): boolean {
+    const { name, retentionMs } = topic.config;
+    if (retentionMs === undefined) {
+      if (groupOfDeadLetters(name) !== undefined) return false;
+      if (limits.position === 0) return true;
+    }
+    const probes = this.#probes.get(topic);
+    if (probes === undefined || topic.deleted) return false;
+    const filled = filledQueues(topic);
+    const cutoffMs = retentionMs === undefined ? undefined : limits.cutoffMs(retentionMs);
+    const isKept = (probe: QueueProbe | undefined): boolean =>
+      probe !== undefined &&
+      (cutoffMs === undefined
+        ? probe.startsAtOrAbove(limits.position)
+        : probe.startsAfter(cutoffMs, limits.timeline));
+    // An empty topic is not skipped, so that `#probesOf` frees its probes.
+    return filled.length > 0 && filled.every((queueId) => isKept(probes.get(queueId)));
+  }
+
   /** Returns a probe for each queue that has messages. */
   #probesOf(topic: TopicState): readonly QueueProbe[] {
-    const filled = topic.queueIds.filter((queueId) => topic.firstOffset(queueId) < topic.maxOffset(queueId));
+    const filled = filledQueues(topic);
     if (topic.deleted || filled.length === 0) {
       this.#probes.delete(topic);
       return [];
@@ -148,7 +170,7 @@ export class ReleasePlanner {
       const { queueId } = probe;
       const dueTo = due.get(probe) ?? 0;
       if (dueTo <= probe.first) continue;
-      const behind = [...readersOf(this.#store, topic, queueId)].filter(({ offset }) => offset < dueTo);
+      const behind = readersOf(this.#store, topic, queueId).filter(({ offset }) => offset < dueTo);
       const timed = behind.find(({ kind }) => kind === 'dead-letters' || kind === 'no-consumer');
       const unreadTo =
         timed === undefined
@@ -197,6 +219,10 @@ export class ReleasePlanner {
     }
     return { from, to };
   }
+}
+
+function filledQueues(topic: TopicState): readonly number[] {
+  return topic.queueIds.filter((queueId) => topic.firstOffset(queueId) < topic.maxOffset(queueId));
 }
 
 /** An optional JMS queue is limited only by its size. */

@@ -72,17 +72,15 @@ function topicOf({ store }: World, topic = name): TopicState {
   return found;
 }
 
+const plannerOf = (store: World['store']) =>
+  new ReleasePlanner(store, { pause: () => Promise.resolve(true), onFailed: rethrow });
+
 /** By default, all segments are due. */
 function plan(
   { store, nowMs }: World,
   limits: Partial<ReleaseLimits> = {},
+  planner = plannerOf(store),
 ): Promise<readonly TopicRelease[]> {
-  const planner = new ReleasePlanner(store, {
-    pause: () => Promise.resolve(true),
-    onFailed: (error) => {
-      throw error;
-    },
-  });
   const cutoffMs = (ageMs: number): number => nowMs - ageMs;
   return planner.plan({
     position: 1e9,
@@ -342,10 +340,9 @@ test('a consumer that finds its JMS queue empty still makes it an ordinary consu
   t.is(await receive(world, 'queue-orders'), '');
   await send(world, 'a');
   await seek(world, 1);
-  t.deepEqual(
-    [...holdersOf(world.store, topicOf(world), 0)],
-    [{ kind: 'group', name: 'queue-orders', offset: 0 }],
-  );
+  t.deepEqual(holdersOf(world.store, topicOf(world), 0), [
+    { kind: 'group', name: 'queue-orders', offset: 0 },
+  ]);
   for (const { topics } of await restored(world)) t.is(topics.get(name)?.implicitGroup, undefined);
 });
 
@@ -408,3 +405,25 @@ test('S28 the tombstones of mqtt and amqp are never removed', async (t) => {
     ['mqtt', 'amqp'],
   );
 });
+
+for (const [limit, config] of [
+  ['floor', {}],
+  ['retention time', { retentionMs: dayMs }],
+] as const)
+  test(`the planner skips a topic until the ${limit} passes its first message`, async (t) => {
+    const world = await open(config);
+    await seek(world, 4);
+    const position = (await world.queues.read(name, 0, 0, 1)).recordOffset(0);
+    const planner = plannerOf(world.store);
+    const planAt = (step: number) =>
+      plan(world, { position: position + step, cutoffMs: () => world.nowMs - 1 + step }, planner);
+    t.deepEqual(await planAt(0), []);
+    let lookups = 0;
+    world.queues.minOffset = () => {
+      lookups += 1;
+      return 0;
+    };
+    t.deepEqual(await planAt(0), []);
+    t.true(lookups <= 1, `${lookups} lookups`);
+    t.is((await planAt(1)).length, 1);
+  });

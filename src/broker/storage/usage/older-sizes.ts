@@ -1,7 +1,6 @@
 import type { QueueName } from '../../../commitlog/queue-files/queue-file.ts';
 import type { QueueFiles } from '../../../commitlog/queue-files/queue-files.ts';
 import { holdersOf, readersOf, type HolderSource } from '../../../store/retention/holders.ts';
-import { minOffset } from '../../../store/sources.ts';
 import type { ReplicatedState } from '../../../store/state.ts';
 import type { TopicState } from '../../../store/topics/topics.ts';
 
@@ -19,16 +18,28 @@ interface Step {
   readonly bytes: number;
 }
 
+/** Whether `measureOlder` has anything to do. */
+export function hasUnmeasured({ store }: SizeSources, topic: TopicState): boolean {
+  return topic.storedQueueIds.some((queueId) => firstUnmeasured(store, topic, queueId) !== undefined);
+}
+
+function firstUnmeasured(store: HolderSource, topic: TopicState, queueId: number): number | undefined {
+  const end = topic.maxOffset(queueId);
+  if (topic.firstOffset(queueId) >= end) return undefined;
+  const { start } = topic.bytes.of(queueId, end);
+  if (start <= topic.firstOffset(queueId)) return undefined;
+  const readers = [...holdersOf(store, topic, queueId), ...readersOf(store, topic, queueId)];
+  const first = readers.reduce((lowest, { offset }) => Math.min(lowest, offset), start);
+  return first < start ? first : undefined;
+}
+
 /** Measures the held or unread messages that were stored before this process started. It yields after each step. */
 export async function* measureOlder(sources: SizeSources, topic: TopicState): AsyncGenerator<void> {
-  const { store } = sources;
   for (const queueId of topic.storedQueueIds) {
+    const first = firstUnmeasured(sources.store, topic, queueId);
+    if (first === undefined) continue;
     const end = topic.maxOffset(queueId);
-    if (topic.firstOffset(queueId) >= end) continue;
     const sizes = topic.bytes.of(queueId, end);
-    if (sizes.start <= minOffset(topic, store.queues, queueId)) continue;
-    const readers = [...holdersOf(store, topic, queueId), ...readersOf(store, topic, queueId)];
-    const first = readers.reduce((lowest, { offset }) => Math.min(lowest, offset), end);
     while (sizes.start > first) {
       const { start } = sizes;
       const from = Math.max(first, start - Math.max(sampleUnits, Math.floor((end - start) * stepShare)));

@@ -7,7 +7,7 @@ import type { Leader } from '../../../store/leader/leader.ts';
 import type { Store } from '../../../store/store.ts';
 import type { TopicState } from '../../../store/topics/topics.ts';
 import { Forecast } from './forecast.ts';
-import { measureOlder } from './older-sizes.ts';
+import { hasUnmeasured, measureOlder } from './older-sizes.ts';
 import {
   anyError,
   Tasks,
@@ -78,11 +78,10 @@ export class UsageMonitor implements AsyncDisposable {
   }
 
   #describe(isolation: Isolation, topic: TopicState, surveyed: Holding): TopicHolding | undefined {
-    if (topic.deleted) return undefined;
     const { holdings } = isolation;
-    const measures = holdings.topics.size <= measuredMax;
+    const measures = holdings.topics.size <= measuredMax && !topic.deleted;
     const { bytes, unreadBytes, holder } = measures ? holdings.recent(topic, 2 * this.#pauseMs) : surveyed;
-    if (holder === undefined) return undefined;
+    if (holder === undefined || topic.deleted) return undefined;
     const isRefused = isolation.isCulprit(topic, measures ? 0 : Infinity);
     const { kind, name } = holder;
     return { topic: topic.config.name, kind, name, bytes: bytes > 0 ? bytes : unreadBytes, isRefused };
@@ -132,8 +131,8 @@ export class UsageMonitor implements AsyncDisposable {
     const pacer = new Pacer(clock, this.#tasks.signal);
     this.#surveyed = { index: state.appliedIndex, atMs: clock.monotonicMs() };
     for (const topic of topics) {
-      if (!topic.deleted) await this.#measureOlder(topic, pacer);
-      await pacer.pause();
+      if (!topic.deleted && hasUnmeasured(replica, topic)) await this.#measureOlder(topic, pacer);
+      if (pacer.isDue) await pacer.pause();
       if (this.#isolation !== isolation) return;
       if (!topic.deleted) holdings.measure(topic);
     }

@@ -76,8 +76,9 @@ export class Holdings {
     const { state, elapsedMs } = this.#context;
     const known = this.#topics.get(topic);
     if (known === undefined) return this.measure(topic);
+    if (maxAgeMs === Infinity || known.index === state.appliedIndex) return known;
     const isFresh = elapsedMs() - known.atMs < Math.max(maxAgeMs, reuseMs(this.#context, topic));
-    return isFresh || known.index === state.appliedIndex ? known : this.measure(topic);
+    return isFresh ? known : this.measure(topic);
   }
 
   measure(topic: TopicState): Measured {
@@ -122,36 +123,47 @@ export function reuseMs({ state }: HolderSource, topic: TopicState): number {
 }
 
 function holdingOf(store: LeaderContext, topic: TopicState): Holding {
-  const { archive } = store.host;
-  const { isArchiving } = archive;
+  const { isArchiving } = store.host.archive;
   const shares = new Map<string, number>();
   let [bytes, unreadBytes] = [pendingBytesOf(store, topic), 0];
   let largestBytes = bytes;
   let holder: DiskHolder | undefined = bytes > 0 ? { kind: 'pending', name: '' } : undefined;
   for (const queueId of topic.queueIds) {
-    let [held, unread] = [0, 0];
-    const archivedTo = store.state.archive.localFrom(topic, queueId);
-    const keepsCopies = !isArchiving && archivedTo > topic.firstOffset(queueId);
-    const localFrom = Math.min(
-      archivedTo,
-      keepsCopies ? archive.copiesFrom(topic.config.name, queueId) : Infinity,
-    );
+    const holders = holdersOf(store, topic, queueId);
+    if (holders.length === 0) continue;
+    let held = 0;
+    let unread = 0;
+    const localFrom = firstLocalOffset(store, topic, queueId);
     const logFrom = isArchiving ? store.queues.minOffset(topic.config.name, queueId) : Infinity;
-    for (const { kind, name, offset } of holdersOf(store, topic, queueId)) {
+    for (const { kind, name, offset } of holders) {
       const from = Math.max(offset, localFrom, topic.firstOffset(queueId));
       const size = topic.bytes.from(queueId, from) - topic.bytes.from(queueId, Math.max(from, logFrom));
       unread = Math.max(unread, size);
       if (kind === 'no-consumer') continue;
       held = Math.max(held, size);
-      const share = (shares.get(`${kind} ${name}`) ?? 0) + size;
-      shares.set(`${kind} ${name}`, share);
-      if (share > largestBytes) [largestBytes, holder] = [share, { kind, name }];
+      const key = `${kind} ${name}`;
+      const share = (shares.get(key) ?? 0) + size;
+      shares.set(key, share);
+      if (share <= largestBytes) continue;
+      largestBytes = share;
+      holder = { kind, name };
     }
     bytes += held;
     unreadBytes += unread - held;
   }
   if (unreadBytes > 0) holder ??= { kind: 'no-consumer', name: '' };
   return { bytes, unreadBytes, holder };
+}
+
+/** Returns the offset below which the queue's messages are only in the archive. */
+function firstLocalOffset(
+  { state, host: { archive } }: LeaderContext,
+  topic: TopicState,
+  queueId: number,
+): number {
+  const archivedTo = state.archive.localFrom(topic, queueId);
+  const keepsCopies = !archive.isArchiving && archivedTo > topic.firstOffset(queueId);
+  return Math.min(archivedTo, keepsCopies ? archive.copiesFrom(topic.config.name, queueId) : Infinity);
 }
 
 function pendingBytesOf({ state }: HolderSource, { config }: TopicState): number {

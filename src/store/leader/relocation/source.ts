@@ -246,7 +246,7 @@ export class RelocationSource {
     const { placement: _placement, ...config } = topic.config;
     const queues = topic.queueIds.map((queueId) => ({
       first: minOffset(topic, this.#context.queues, queueId),
-      needed: [...holdersOf(this.#context, topic, queueId)].reduce(
+      needed: holdersOf(this.#context, topic, queueId).reduce(
         (lowest, { offset }) => Math.min(lowest, offset),
         topic.maxOffset(queueId),
       ),

@@ -113,7 +113,7 @@ export class TrimProcessor {
       .filter(({ queueId, offset }) => offset > topic.firstOffset(queueId));
     const overtaken = firstOffsets.flatMap(({ queueId, offset: to }) => {
       const from = firstOffsetAhead(this.#context, draft, topic, queueId);
-      return [...readersOf(this.#context, topic, queueId)]
+      return readersOf(this.#context, topic, queueId)
         .filter(({ kind, offset }) => kind !== 'session' && offset < to)
         .map((reader) => ({ reader, progress: topic.progress(reader.name, queueId), from, to }));
     });
