@@ -1,7 +1,9 @@
 import { systemClock, type Clock } from './clock.ts';
+import { mergeSort } from './steps.ts';
 
 /** How much of one request is processed in one turn of the event loop. A small message weighs about 1. */
 export const weightPerTurn = 4096;
+const sortStepsPerTurn = 32;
 
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => systemClock.soon(resolve));
@@ -37,5 +39,19 @@ export async function forEachInTurns<Item>(
     if (weight < weightPerTurn) continue;
     weight = 0;
     await new Promise<void>((resolve) => clock.soon(resolve));
+  }
+}
+
+/** Like `items.toSorted`, but yields to the event loop. It counts steps instead of time, so that the simulation stays deterministic. */
+export async function sortInTurns<Item>(
+  items: readonly Item[],
+  compare: (a: Item, b: Item) => number,
+  clock: Pick<Clock, 'soon'>,
+): Promise<Item[]> {
+  const steps = mergeSort(items, compare);
+  for (let count = 1; ; count++) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    if (count % sortStepsPerTurn === 0) await new Promise<void>((resolve) => clock.soon(resolve));
   }
 }

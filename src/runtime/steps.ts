@@ -35,6 +35,9 @@ export function* mergeSort<T>(items: readonly T[], compare: (a: T, b: T) => numb
   const middle = items.length >>> 1;
   const left = yield* mergeSort(items.slice(0, middle), compare);
   const right = yield* mergeSort(items.slice(middle), compare);
+  const [last, first] = [left.at(-1), right[0]];
+  yield;
+  if (last !== undefined && first !== undefined && compare(last, first) <= 0) return left.concat(right);
   const merged: T[] = [];
   for (let i = 0, j = 0; ;) {
     if (merged.length % itemsPerStep === 0) yield;

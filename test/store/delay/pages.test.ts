@@ -9,7 +9,7 @@ import { runAtOnce } from '../../../src/runtime/steps.ts';
 import type { Reply, SendResult } from '../../../src/store/api.ts';
 import { Capture } from '../../../src/store/copy-on-write.ts';
 import { captureTable } from '../../../src/store/delays-and-transactions/table-image.ts';
-import { pacedSort } from '../../../src/store/leader/delays-and-transactions/pages/paging.ts';
+import { sortInTurns } from '../../../src/runtime/map-in-turns.ts';
 import { migrate, movedAway, setMode } from '../migration/support.ts';
 import { checkReplicas, dumpState, imageOf, type StateImage } from '../state-dump.ts';
 import { bodyOf, later, message, sendGroup, World } from '../support.ts';
@@ -331,11 +331,15 @@ test('a captured table has the bytes of its log index, whatever is applied later
 test('a large sort pauses after a bounded number of comparisons', async (t) => {
   const items = Array.from({ length: 50_000 }, (_, i) => (i * 7919) % 50_000);
   const comparisons = [0];
-  const isBefore = (a: number, b: number): boolean => {
+  const compare = (a: number, b: number): number => {
     comparisons[0] = (comparisons[0] ?? 0) + 1;
-    return a < b;
+    return a - b;
   };
-  const sorted = await pacedSort(items, isBefore, async () => void comparisons.unshift(0));
+  const soon = (resume: () => void): void => {
+    comparisons.unshift(0);
+    resume();
+  };
+  const sorted = await sortInTurns(items, compare, { soon });
   t.true(sorted.length === items.length && sorted.every((item, i) => item === i));
   t.true(Math.max(...comparisons) < 150_000);
 });

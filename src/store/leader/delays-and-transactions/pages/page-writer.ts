@@ -76,7 +76,7 @@ export class PageWriter {
 
   /** Resolves to false if there was nothing to write or a write failed. */
   async #pageOut(below: number): Promise<boolean> {
-    const slots = await selectMessages(this.#context, below, this.#pause);
+    const slots = await selectMessages(this.#context, below);
     if (slots.length === 0 || !(await this.#createTopic())) return false;
     const { messages } = this.#pending;
     let data = Buffer.alloc(0);
@@ -112,7 +112,7 @@ export class PageWriter {
 
   async #read(slots: readonly number[], data: Buffer): Promise<SortBuffer> {
     const pending = this.#pending;
-    const buffer = new SortBuffer(this.#context, data, this.#pause);
+    const buffer = new SortBuffer(this.#context, data);
     const add = (waiting: Waiting, record: Buffer | undefined): void => {
       if (record !== undefined) buffer.add(waiting, record);
     };

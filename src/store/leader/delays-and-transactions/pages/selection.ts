@@ -1,44 +1,40 @@
+import { forEachInTurns, sortInTurns } from '../../../../runtime/map-in-turns.ts';
 import type { LeaderContext } from '../../context.ts';
-import { bucketOf, buckets, pacedLoop, pacedSort, pageBytesOf } from './paging.ts';
+import { bucketOf, buckets, messageWeight, pageBytesOf } from './paging.ts';
 
 /**
  * Returns the table slots of the delayed messages to page out, in log order. The table changes meanwhile, so the result is only
  * advice. A bucket is left alone if it would not fill a page, or if it has no record below the CommitLog position `below`.
  */
-export async function selectMessages(
-  context: LeaderContext,
-  below: number,
-  pause: () => Promise<void>,
-): Promise<number[]> {
+export async function selectMessages(context: LeaderContext, below: number): Promise<number[]> {
   const { delays } = context.state;
   const { lookaheadMs, pageMessages } = context.limits.delayPaging;
   const wallMs = context.time.wallMs();
-  const candidates = await dispensable(context, wallMs + 2 * lookaheadMs, pause);
+  const candidates = await dispensable(context, wallMs + 2 * lookaheadMs);
   const spared = below === Infinity ? smallTopics(context) : new Set<string>();
   const totals = Array.from({ length: buckets }, () => ({
     slots: new Array<number>(),
     bytes: 0,
     isBelow: false,
   }));
-  const count = (i: number): void => {
-    const slot = candidates[i] ?? 0;
+  const count = (slot: number): void => {
     const total = totals[bucketOf(delays.dueAt(slot) - wallMs, lookaheadMs)];
     if (total === undefined || !delays.has(slot) || spared.has(delays.topicAt(slot))) return;
     total.slots.push(slot);
     total.bytes += delays.bytesAt(slot);
     total.isBelow ||= delays.positionAt(slot) < below;
   };
-  await pacedLoop(candidates.length, count, pause);
+  await forEachInTurns(candidates, messageWeight, count, context.slicing);
   const chosen = totals
     .filter(
       ({ slots, bytes, isBelow }) =>
         isBelow && (slots.length >= pageMessages || bytes >= pageBytesOf(context)),
     )
     .map(({ slots }) => slots);
-  return pacedSort(
+  return sortInTurns(
     new Array<number>().concat(...chosen),
-    (a, b) => delays.positionAt(a) < delays.positionAt(b),
-    pause,
+    (a, b) => delays.positionAt(a) - delays.positionAt(b),
+    context.slicing,
   );
 }
 
@@ -52,11 +48,7 @@ function smallTopics({ state: { delays, delayed }, limits }: LeaderContext): Rea
 }
 
 /** Returns the messages that are due after `nearMs`, and the nearer ones that exceed their topic's share of the table. */
-async function dispensable(
-  context: LeaderContext,
-  nearMs: number,
-  pause: () => Promise<void>,
-): Promise<number[]> {
+async function dispensable(context: LeaderContext, nearMs: number): Promise<number[]> {
   const { delays } = context.state;
   const { nearMessages } = context.limits.delayPaging;
   const [near, slots]: [number[], number[]] = [[], []];
@@ -67,16 +59,19 @@ async function dispensable(
     near.push(slot);
     kept.set(delays.topicAt(slot), 0);
   };
-  await pacedLoop(delays.end, classify, pause);
+  await forEachInTurns(slotsBelow(delays.end), messageWeight, classify, context.slicing);
   if (near.length <= nearMessages) return slots;
   const share = Math.ceil(nearMessages / kept.size);
-  const sorted = await pacedSort(near, (a, b) => delays.isBefore(a, b), pause);
-  const keepEarliest = (i: number): void => {
-    const slot = sorted[i] ?? 0;
+  const sorted = await sortInTurns(near, (a, b) => (delays.isBefore(a, b) ? -1 : 1), context.slicing);
+  const keepEarliest = (slot: number): void => {
     const count = kept.get(delays.topicAt(slot)) ?? 0;
     if (count < share) kept.set(delays.topicAt(slot), count + 1);
     else slots.push(slot);
   };
-  await pacedLoop(sorted.length, keepEarliest, pause);
+  await forEachInTurns(sorted, messageWeight, keepEarliest, context.slicing);
   return slots;
+}
+
+function* slotsBelow(end: number): Iterable<number> {
+  for (let slot = 0; slot < end; slot++) yield slot;
 }

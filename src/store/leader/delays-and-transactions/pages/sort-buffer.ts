@@ -1,9 +1,10 @@
 import { messageView } from '../../../../model/message/message-record.ts';
+import { forEachInTurns, sortInTurns } from '../../../../runtime/map-in-turns.ts';
 import { numberBytes, writeEntry } from '../../../delay-pages/page-records.ts';
 import { shared } from '../../../delay-pages/page-table.ts';
 import type { LeaderContext } from '../../context.ts';
 import type { Waiting } from '../pending-records.ts';
-import { bucketOf, pacedLoop, pacedSort, pageBytesOf } from './paging.ts';
+import { bucketOf, messageWeight, pageBytesOf } from './paging.ts';
 
 /** The messages of a future page, as indexes into a `SortBuffer`. */
 export interface PlannedPage {
@@ -15,7 +16,6 @@ export interface PlannedPage {
 /** Holds copies of delayed records, which are read in log order, and arranges them in pages in delivery order. */
 export class SortBuffer {
   readonly #context: LeaderContext;
-  readonly #pause: () => Promise<void>;
   readonly #wallMs: number;
   readonly #data: Buffer;
   readonly #starts = [0];
@@ -26,9 +26,8 @@ export class SortBuffer {
   /** The items of each time bucket. */
   readonly buckets = new Map<number, number[]>();
 
-  constructor(context: LeaderContext, data: Buffer, pause: () => Promise<void>) {
+  constructor(context: LeaderContext, data: Buffer) {
     this.#context = context;
-    this.#pause = pause;
     this.#wallMs = context.time.wallMs();
     this.#data = data;
   }
@@ -70,13 +69,12 @@ export class SortBuffer {
 
   /** Arranges the items of one bucket in pages. */
   async plan(items: readonly number[]): Promise<PlannedPage[]> {
-    const sorted = await pacedSort(items, (a, b) => this.#isBefore(a, b), this.#pause);
+    const sorted = await sortInTurns(items, (a, b) => this.#compare(a, b), this.#context.slicing);
     const isDedicated = await this.#dedication(sorted);
     const [{ pageMessages }, pageBytes] = [this.#context.limits.delayPaging, pageBytesOf(this.#context)];
     const pages: PlannedPage[] = [];
     const open = new Map<string, PlannedPage>();
-    const place = (i: number): void => {
-      const item = sorted[i] ?? 0;
+    const place = (item: number): void => {
       const owner = isDedicated[item] === 1 ? (this.#topics[item] ?? shared) : shared;
       let page = open.get(owner);
       if (
@@ -91,7 +89,7 @@ export class SortBuffer {
       page.items.push(item);
       page.bytes += this.#bytesAt(item);
     };
-    await pacedLoop(sorted.length, place, this.#pause);
+    await forEachInTurns(sorted, messageWeight, place, this.#context.slicing);
     return pages;
   }
 
@@ -101,11 +99,8 @@ export class SortBuffer {
    */
   async #dedication(sorted: readonly number[]): Promise<Uint8Array> {
     const byTopic = new Map<string, number[]>();
-    await pacedLoop(
-      sorted.length,
-      (i) => addTo(byTopic, this.#topics[sorted[i] ?? 0] ?? '', sorted[i] ?? 0),
-      this.#pause,
-    );
+    const add = (item: number): void => addTo(byTopic, this.#topics[item] ?? '', item);
+    await forEachInTurns(sorted, messageWeight, add, this.#context.slicing);
     const marks = new Uint8Array(this.#slots.length);
     const least = Math.max(2, this.#context.limits.delayPaging.pageMessages / 4);
     for (const items of byTopic.values()) {
@@ -128,10 +123,8 @@ export class SortBuffer {
     return (this.#starts[item + 1] ?? 0) - (this.#starts[item] ?? 0);
   }
 
-  #isBefore(a: number, b: number): boolean {
-    return (
-      ((this.#dueMs[a] ?? 0) - (this.#dueMs[b] ?? 0) || (this.#numbers[a] ?? 0) - (this.#numbers[b] ?? 0)) < 0
-    );
+  #compare(a: number, b: number): number {
+    return (this.#dueMs[a] ?? 0) - (this.#dueMs[b] ?? 0) || (this.#numbers[a] ?? 0) - (this.#numbers[b] ?? 0);
   }
 }
 
