@@ -10,7 +10,10 @@ export type HistogramSample = readonly [Labels, DurationHistogram];
 /** A function that returns a metric's current value, or its labelled samples. It returns no samples if the value is unknown. */
 type Reader = () => number | DurationHistogram | Iterable<Sample | HistogramSample>;
 
+const linesPerTurn = 1000;
+
 function escape(text: string): string {
+  if (!/[\\\n"]/.test(text)) return text;
   return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
 }
 
@@ -59,9 +62,13 @@ export class Metrics {
       await nextTurn();
     }
     const lines: string[] = [];
+    let pauseAt = linesPerTurn;
     for (const [name, read] of this.#readers) {
       const { help, kind } = catalog[name];
       lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${kind}`, ...sampleLines(name, read));
+      if (lines.length < pauseAt) continue;
+      pauseAt = lines.length + linesPerTurn;
+      await nextTurn();
     }
     return `${lines.join('\n')}\n`;
   }

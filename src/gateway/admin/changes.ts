@@ -101,7 +101,7 @@ export class Changes {
     if (isExempt) return refusal ?? run();
     const { audit } = this.#state;
     const actor = { user: this.#rights.user, subject: this.#rights.subject?.name, origin: this.#origin };
-    const recorded = { ...change, resource: `${kind}:${name}` };
+    const recorded = { resource: `${kind}:${name}`, ...change };
     if (refusal === undefined) return audit.change(actor, recorded, limits, run);
     audit.denied(actor, recorded, refusal);
     return refusal;

@@ -38,7 +38,7 @@ class TopicView implements ReadonlyMap<string, TopicConfig> {
   }
 
   forEach(callback: (topic: TopicConfig, name: string, table: Topics) => void): void {
-    for (const [name, topic] of this) callback(topic, name, this);
+    for (const page of this.pages) page.forEach((topic, name) => callback(topic, name, this));
   }
 
   *entries(): Generator<[string, TopicConfig], undefined> {
@@ -118,13 +118,16 @@ export function diffTopics(before: Topics, after: Topics): TopicChanges {
   const removedTopics: string[] = [];
   for (const [old, now] of differingPages(before, after)) {
     let kept = 0;
-    for (const topic of old.values()) {
-      const next = now.get(topic.name);
-      if (next === undefined) removedTopics.push(topic.name);
+    old.forEach((topic, name) => {
+      const next = now.get(name);
+      if (next === undefined) removedTopics.push(name);
       else kept += 1;
       if (next !== undefined && !sameTopic(topic, next)) topics.push(next);
-    }
-    if (kept < now.size) for (const topic of now.values()) if (!old.has(topic.name)) topics.push(topic);
+    });
+    if (kept === now.size) continue;
+    now.forEach((topic, name) => {
+      if (!old.has(name)) topics.push(topic);
+    });
   }
   return { topics, removedTopics };
 }
@@ -175,6 +178,7 @@ export class TopicMirror {
  * different numbers of pages, returns the whole maps as one pair.
  */
 function differingPages(before: Topics, after: Topics): readonly (readonly [Topics, Topics])[] {
+  if (before === after) return [];
   const [old, now] = [pagesOf(before), pagesOf(after)];
   if (old.length !== now.length) return [[before, after]];
   return now.flatMap((page, at) => {
