@@ -172,6 +172,15 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
+    name: 'retention keeps skipping a topic whose messages have become due',
+    test: 'test/store/retention/trims.test.ts',
+    rule: 'retention.md',
+    file: 'src/store/retention/frontier.ts',
+    old: ' && this.#key >= limit',
+    new: ' && this.#key + 1 >= limit',
+  },
+  {
+    bug: '-',
     name: 'a trim ignores the readers of commands in flight',
     rule: 'S26',
     file: 'src/store/leader/retention/trims.ts',
