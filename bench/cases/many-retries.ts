@@ -10,6 +10,7 @@ const retries = Number(process.env['BENCH_RETRIES'] ?? 1_000_000);
 const perSecond = 200;
 const fillStep = 10_000;
 const fillStepMs = 120_000;
+const limits = { timeoutMs: fillStepMs };
 
 /** Compares new messages in one queue before and after its consumer has failed a large backlog. */
 export const manyRetries: BenchCase = {
@@ -41,7 +42,11 @@ async function compare(rig: Rig, type: 'NORMAL' | 'FIFO', { log, signal }: CaseC
   });
   const send = (body: string): Promise<unknown> => {
     counts.sent += 1;
-    return flotilla.send(topic, body, type === 'FIFO' ? { messageGroup: `order-${counts.sent}` } : {});
+    return flotilla.send(
+      topic,
+      body,
+      type === 'FIFO' ? { messageGroup: `order-${counts.sent}`, ...limits } : limits,
+    );
   };
   const issue = (): Promise<boolean> =>
     new Promise((resolve) => {
@@ -56,16 +61,21 @@ async function compare(rig: Rig, type: 'NORMAL' | 'FIFO', { log, signal }: CaseC
   for (let filled = 0; filled < retries; filled += fillStep) {
     const length = Math.min(fillStep, retries - filled);
     await Promise.all(Array.from({ length }, () => send('old')));
-    const timeout = AbortSignal.any([signal, AbortSignal.timeout(fillStepMs)]);
-    while (counts.failed < 0.999 * (filled + length)) await sleep(20, undefined, { signal: timeout });
+    const deadlineMs = performance.now() + fillStepMs;
+    while (counts.failed < 0.999 * (filled + length)) {
+      if (performance.now() > deadlineMs)
+        throw new Error(`only ${counts.failed} of ${filled + length} ${type} messages were delivered`);
+      await sleep(20, undefined, { signal });
+    }
     if (filled % (10 * fillStep) === 0) log(`${type}: ${counts.failed} messages have failed`);
   }
   const fillSeconds = (performance.now() - startedMs) / 1000;
   const after = await measure(rig, issue);
+  log(`${type}: ${JSON.stringify({ before, after, fillSeconds })}`);
   await flotilla.close();
   await running;
   await using cleaner = await connect({ addresses: rig.addresses.map(({ address }) => address) });
-  await cleaner.admin.deleteTopic(topic);
+  await cleaner.admin.deleteTopic(topic, limits);
   return {
     name: `${name}-${type.toLowerCase()}`,
     title: `${manyRetries.title}, ${type}`,
