@@ -50,7 +50,7 @@ export interface QueueIndex {
   advanceFloor(position: number): void;
   /** Whether entries for the offsets [from, to) are missing at startup. Their files may be verified only later. */
   lacks(topic: string, queueId: number, from: number, to: number): boolean;
-  /** Marks a ConsumeQueue as damaged, so that the broker treats all its entries as missing at its next start. */
+  /** Marks a ConsumeQueue as damaged, so that the broker repairs it, or rebuilds it at its next start. */
   distrust(topic: string, queueId: number): void;
   /** Makes everything appended so far durable. */
   flush(): Promise<void>;

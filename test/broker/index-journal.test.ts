@@ -159,6 +159,10 @@ for (const [name, damage] of Object.entries(damages)) {
       await machine.wait(repair.run());
       t.false(repair.hasWork);
       t.is(await machine.readAll(), firstUse === 'write' ? 18 : 10);
+      await machine.wait(queues.flush());
+      await machine.restart();
+      t.false(isRebuilt(machine));
+      t.is(await machine.readAll(), firstUse === 'write' ? 18 : 10);
     });
 }
 

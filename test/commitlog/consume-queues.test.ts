@@ -397,3 +397,23 @@ test('a queue that starts at a large offset is replayed after a crash has left i
   fill(second, 'a', 1250, 1260);
   t.deepEqual(await readAll(second, 'a', 1250), expected(1250, 1260));
 });
+
+for (const isJournaled of [false, true])
+  test(`only a queue's first repair clears its mark in the ${isJournaled ? 'journal' : 'folder'}`, async (t) => {
+    for (const repairs of [1, 2]) {
+      const options = { ...onDisk(tempDir(t)), ...small };
+      const queues = await ConsumeQueues.open(options);
+      queues.writesJournal = () => isJournaled;
+      fill(queues, 'a', 0, 10);
+      await queues.flush();
+      for (let i = 0; i < repairs; i++) {
+        queues.distrust('a', 1);
+        await queues.flush();
+        queues.markRepaired({ topic: 'a', queueId: 1 });
+      }
+      await queues.close();
+      const again = await ConsumeQueues.open(options);
+      t.is(again.lacks('a', 1, 0, 10), repairs === 2);
+      await again.close();
+    }
+  });

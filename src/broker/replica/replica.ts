@@ -244,9 +244,9 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     const { platform, logger, onFatal } = this.#deps;
     const { clock } = platform;
     node.start();
-    // Hand over leadership to a broker whose ConsumeQueues are intact. The local ones are rebuilt at the next start.
+    // Hand over leadership to a broker whose ConsumeQueues are intact.
     this.#parts.queues.onDistrust = (topic, queueId) => {
-      logger.error({ topic, queueId }, 'a ConsumeQueue is damaged; it is rebuilt at the next start');
+      logger.error({ topic, queueId }, 'a ConsumeQueue is damaged; the broker repairs it from the log');
       void this.handOver();
     };
     log.repair.start(this.#repairSource(), this.#parts.config.commitLog.scrubBytesPerSecond);

@@ -26,6 +26,7 @@ export class ConsumeQueue {
   readonly queueId: number;
   /** Whether the broker must rebuild the queue at its next start. */
   isDistrusted = false;
+  #wasRepaired = false;
   readonly #home: IndexHome;
   /** The newest units, for the queue offsets [#tailFrom, #max). */
   #tail: Buffer = noUnits;
@@ -274,8 +275,16 @@ export class ConsumeQueue {
     return !this.#lacksFiles;
   }
 
-  /** Forgets what was derived from the files before they were repaired. */
+  /**
+   * Forgets what was derived from the files before they were repaired. A queue that needed a second repair stays marked as damaged,
+   * so that damage which no repair can fix leads to a rebuild instead of endless repairs.
+   */
   markRepaired(): void {
+    if (this.isDistrusted && !this.#wasRepaired) {
+      this.folder.clearDistrusted();
+      this.isDistrusted = false;
+      this.#wasRepaired = true;
+    }
     this.#lacksFiles = false;
     this.#floor = 0;
     this.#startAt(this.#start.offset, 0);

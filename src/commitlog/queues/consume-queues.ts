@@ -46,7 +46,7 @@ interface ConsumeQueuesOptions {
 
 /** All ConsumeQueues of a broker. They can be rebuilt from the log, so no response to a client has to wait for them to be flushed. */
 export class ConsumeQueues implements AsyncDisposable {
-  /** Called when a queue is first marked as damaged. The broker rebuilds that queue at its next start. */
+  /** Called when a queue is marked as damaged. Unless a repair clears the mark, the broker rebuilds the queue at its next start. */
   onDistrust: (topic: string, queueId: number) => void = () => undefined;
   /** Called together with `onDistrust`. The listener must repair the queue's files and then call `markRepaired`. */
   onRepairNeeded: (queue: QueueName) => void = () => undefined;
@@ -191,7 +191,7 @@ export class ConsumeQueues implements AsyncDisposable {
     return hasFiles;
   }
 
-  /** Marks a queue as damaged because it contains a wrong index entry. The broker rebuilds the queue at its next start. */
+  /** Marks a queue as damaged because it contains a wrong index entry. */
   distrust(topic: string, queueId: number): void {
     this.#distrust(this.#queue(topic, queueId));
   }
@@ -205,8 +205,11 @@ export class ConsumeQueues implements AsyncDisposable {
     this.onRepairNeeded(queue);
   }
 
-  markRepaired(queue: QueueName): void {
-    this.#known(queue)?.markRepaired();
+  markRepaired(name: QueueName): void {
+    const queue = this.#known(name);
+    if (queue === undefined) return;
+    queue.markRepaired();
+    if (this.#isJournaled) this.#flusher.markChanged(queue);
   }
 
   /** Returns the offsets whose units must be in a queue's files. */

@@ -99,6 +99,12 @@ export class UnitFolder {
     this.#disk.syncDirectory(this.#dir);
   }
 
+  /** Needs no sync, because a mark that survives a crash only causes a rebuild. */
+  clearDistrusted(): void {
+    const path = join(this.#dir, 'damaged');
+    if (this.#disk.exists(path)) this.#disk.remove(path);
+  }
+
   #names(): string[] {
     return this.#disk.exists(this.#dir) ? this.#disk.list(this.#dir) : [];
   }

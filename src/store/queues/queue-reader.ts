@@ -56,8 +56,7 @@ function isPackOf(pack: Buffer, { topic, queueId }: Place): boolean {
 
 /**
  * Reads the record that a ConsumeQueue entry points to, and verifies that the record is the expected message. ConsumeQueue
- * positions have no checksums, so a damaged entry could point to a different message. A damaged ConsumeQueue is rebuilt at the next
- * start.
+ * positions have no checksums, so a damaged entry could point to a different message. A damaged ConsumeQueue is repaired from the log.
  */
 export class QueueReader {
   readonly #log: RecordReader;
