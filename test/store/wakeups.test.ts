@@ -329,3 +329,16 @@ test('while the log is congested, each applied entry lets only a few waiting req
   fanOut.resume();
   t.is(servedSoFar(), 30);
 });
+
+test('the audit reports nothing if a tick interrupts the scan of a selector', async (t) => {
+  await using world = await worldOf(1);
+  await send(world);
+  const waiting = receive(world, { filter: { kind: 'jms', expression: 'color IS NULL' }, isSelective: true });
+  for (let step = 0; step < 100; step++) {
+    world.applyTo(world.propose()?.index ?? world.log.last);
+    world.session.tick();
+    await Promise.resolve();
+  }
+  await world.settle();
+  t.like(waiting, [{ value: [{ attempt: 1 }] }]);
+});

@@ -152,8 +152,6 @@ class Model {
 
   async #quiesce(): Promise<void> {
     this.#world.applyTo(this.#world.log.last);
-    // A real tick never interrupts the microtasks that end a scan.
-    await setImmediate();
     await tick(this.#world);
     this.#verify();
   }

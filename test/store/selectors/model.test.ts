@@ -141,8 +141,6 @@ class Model {
 
   async #quiesce(): Promise<void> {
     this.#world.applyTo(this.#world.log.last);
-    // A real tick never interrupts the microtasks that end a scan, where its audit would report a missed wake-up.
-    await setImmediate();
     await tick(this.#world);
     this.#verify();
     const visible = this.#available().slice(0, this.#window);

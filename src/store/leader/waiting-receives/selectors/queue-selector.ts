@@ -20,6 +20,8 @@ import { DueRetries } from './due-retries.ts';
 const stalledMaxMs = 5000;
 /** Unless the window is full, expired messages are discarded at this interval, so that one command covers many of them. */
 const discardIntervalMs = 1000;
+/** A scan finds matches before it reports them, for example if it then waits for the disk. The leader checks at this interval. */
+const scanCheckMs = 100;
 
 /** What a queue has for a selective receive. `pending` means that a scan or another receive must finish first. */
 export type Finding =
@@ -70,7 +72,13 @@ export class QueueSelector {
     return isStale || (mixed !== undefined && mixed !== this.#queue.mixed);
   }
 
-  find({ request, selector, discards }: Wanted, nowMs: number): Finding {
+  find(wanted: Wanted, nowMs: number): Finding {
+    const finding = this.#find(wanted, nowMs);
+    if (this.#index.isScanning) this.#queue.waiter.wakeAt(nowMs + scanCheckMs);
+    return finding;
+  }
+
+  #find({ request, selector, discards }: Wanted, nowMs: number): Finding {
     const { queueId } = this.#window;
     const { polls, peeks } = this.#queue;
     const search = this.#index.searchOf(selector, polls.size + peeks.size);

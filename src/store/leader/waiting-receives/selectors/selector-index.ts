@@ -169,6 +169,10 @@ export class SelectorIndex {
     if (!this.#isScanning) void this.#scanPending();
   }
 
+  get isScanning(): boolean {
+    return this.#isScanning;
+  }
+
   async #scanPending(): Promise<void> {
     this.#isScanning = true;
     for (const search of this.#pending) {
