@@ -5,6 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { connect, type ConnectOptions } from '../../src/client/index.ts';
 import { ProduceStream } from '../../src/client/wire/produce/produce-stream.ts';
 import { preface } from '../../src/net/lane/frames.ts';
+import { sharedLanePath } from '../../src/net/lane/shared-frames.ts';
 import { Listener } from '../../src/net/listener.ts';
 import { startGateway } from '../gateway/harness.ts';
 import { Proxy } from '../support/proxy.ts';
@@ -123,3 +124,30 @@ test.serial('a stream falls back to gRPC if the network discards its lane silent
   }
   t.is(seen.lanes, 1);
 });
+
+for (const isSupported of [true, false])
+  test.serial(
+    `many consumers ${isSupported ? 'share a lane' : 'use gRPC if the broker has no shared lanes'}`,
+    async (t) => {
+      const { proxy } = await start(t);
+      let attempts = 0;
+      proxy.alter = (chunk, to) => {
+        const at = to === 'server' ? chunk.indexOf(sharedLanePath) : -1;
+        if (at < 0) return chunk;
+        attempts += 1;
+        // To an older broker, the path is an unknown method.
+        return isSupported ? chunk : Buffer.from(chunk).fill('x', at + 1, at + 2);
+      };
+      const hooks = { repeated: () => t.fail('a call was retried') };
+      await using client = await connect({ addresses: proxy.address, hooks });
+      await client.send('orders', 'paid');
+      for (let count = 0; count < 10; count++) {
+        const consumer = client.consumer('orders', { group: `group-${count}` });
+        const body = new Promise(
+          (resolve, reject) => void consumer.run(({ value }) => resolve(value.toString())).catch(reject),
+        );
+        t.is(await body, 'paid');
+      }
+      t.is(attempts, isSupported ? 1 : 3);
+    },
+  );

@@ -8,13 +8,29 @@ import { SharedClientLane } from '../../src/net/lane/shared-client-lane.ts';
 import { sharedLanePath } from '../../src/net/lane/shared-frames.ts';
 import { rawMethod } from '../../src/proto/frame.ts';
 import type { ServerStream } from '../../src/net/streams.ts';
+import { tlsCredentials } from '../../src/net/tls-credentials.ts';
+import { TlsFiles } from '../../src/net/tls-files.ts';
+import { testAuthority, writeIdentity } from '../support/certificates.ts';
+import { tempDir } from '../support/temp-dir.ts';
 import { eventually } from '../gateway/wait.ts';
 import { serveGrpc } from '../support/serve-grpc.ts';
 
 const method = rawMethod('/test.Echo/Stream', { requestStream: true, responseStream: true });
 
+async function mutualTls(t: ExecutionContext) {
+  const authority = testAuthority();
+  const paths = writeIdentity(tempDir(t), 'server', authority.issue('server'), authority);
+  const files = await TlsFiles.open({ paths, onChange: () => undefined });
+  t.teardown(() => files[Symbol.dispose]());
+  return {
+    server: { files, required: true, clientCertificates: true },
+    client: tlsCredentials({ ca: authority.cert, ...authority.issue('client') }),
+  };
+}
+
 /** Opens a shared lane to a server that echoes every message. */
-async function start(t: ExecutionContext) {
+async function start(t: ExecutionContext, hasTls = false) {
+  const tls = hasTls ? await mutualTls(t) : undefined;
   const served: (ServerStream & Partial<Pick<LaneCall, 'wasReset'>>)[] = [];
   const Stream = (call: ServerStream): void => {
     served.push(call);
@@ -22,9 +38,9 @@ async function start(t: ExecutionContext) {
     call.on('end', () => call.end());
   };
   const services = [{ definition: { Stream: method }, implementation: { Stream }, lanes: ['Stream'] }];
-  const port = await serveGrpc({ address: '127.0.0.1:0', services });
+  const port = await serveGrpc({ address: '127.0.0.1:0', services, tls: tls?.server });
   t.teardown(() => port.close({ graceMs: 0 }));
-  const carrier = new ClientLane(`127.0.0.1:${port.port}`, credentials.createInsecure()).call(
+  const carrier = new ClientLane(`127.0.0.1:${port.port}`, tls?.client ?? credentials.createInsecure()).call(
     sharedLanePath,
     new Metadata(),
   );
@@ -46,21 +62,22 @@ async function start(t: ExecutionContext) {
   return { served, carrier, open };
 }
 
-test('each call on a shared lane gets its own messages in order, whatever their sizes', async (t) => {
-  const { open } = await start(t);
-  const calls = Array.from({ length: 200 }, () => ({ sent: new Array<Buffer>(), ...open() }));
-  for (const size of [1, 4090, 0, 20_000, 4091, 7])
-    for (const { call, sent } of calls) {
-      const message = randomBytes(size);
-      sent.push(message);
-      call.write(message);
+for (const hasTls of [false, true])
+  test(`each call on a shared ${hasTls ? 'TLS' : 'plaintext'} lane gets its own messages in order, whatever their sizes`, async (t) => {
+    const { open } = await start(t, hasTls);
+    const calls = Array.from({ length: 200 }, () => ({ sent: new Array<Buffer>(), ...open() }));
+    for (const size of [1, 4090, 0, 20_000, 4091, 7])
+      for (const { call, sent } of calls) {
+        const message = randomBytes(size);
+        sent.push(message);
+        call.write(message);
+      }
+    for (const { call } of calls) call.end();
+    for (const { code, sent, received } of calls) {
+      t.is(await code, status.OK);
+      t.true(received.length === sent.length && Buffer.concat(received).equals(Buffer.concat(sent)));
     }
-  for (const { call } of calls) call.end();
-  for (const { code, sent, received } of calls) {
-    t.is(await code, status.OK);
-    t.true(received.length === sent.length && Buffer.concat(received).equals(Buffer.concat(sent)));
-  }
-});
+  });
 
 test('a paused, cancelled, late or unknown call does not affect the others', async (t) => {
   const { open, served } = await start(t);

@@ -3,23 +3,27 @@ import test from 'ava';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import { Refusals } from '../../src/metrics/refusals.ts';
 import { noFormat, notLeader, overloaded } from '../../src/store/leader/refusals.ts';
-import { WorkQueue, type Work } from '../../src/store/leader/work-queue.ts';
+import { WorkQueue, worksPerEntry, type Work } from '../../src/store/leader/work-queue.ts';
 import { delayWorld, delivered, passTime, sendDelayed } from './delay/support.ts';
 import { plain, World } from './support.ts';
 import { idHashOf, payments, sendHalf, transactionWorld } from './transactions/support.ts';
 
 const large: Work = { bytes: 100, emit: () => true, applied: () => undefined, failed: () => undefined };
 
-function fullQueue(refusals = new Refusals()): WorkQueue {
-  const queue = new WorkQueue({
+function emptyQueue(maxPendingBytes: number, refusals = new Refusals()): WorkQueue {
+  return new WorkQueue({
     groupName: 'g0',
-    maxPendingBytes: large.bytes,
+    maxPendingBytes,
     format: () => 5,
     clock: () => 0,
     time: { storeMs: (ms) => ms, correction: () => undefined },
     refusals,
     host: { onWork: () => undefined },
   });
+}
+
+function fullQueue(refusals?: Refusals): WorkQueue {
+  const queue = emptyQueue(large.bytes, refusals);
   queue.submit(large);
   return queue;
 }
@@ -74,4 +78,19 @@ test('an expiry that finds the work queue full keeps the in-flight mark of a rol
   await setImmediate();
   t.is(transactions.pending.context.refusals.of('log'), 1);
   t.is(transactions.pending.ending.size, 1);
+});
+
+test('an entry holds at most worksPerEntry requests, and more than two entries of them are congestion', (t) => {
+  const queue = emptyQueue(Infinity);
+  const emit: Work['emit'] = (draft) => {
+    draft.recordCount += 1;
+    draft.bytes += 1;
+    return true;
+  };
+  for (let count = 0; count < 2 * worksPerEntry; count++) queue.submit({ ...large, emit });
+  t.false(queue.isCongested);
+  queue.submit({ ...large, emit });
+  t.true(queue.isCongested);
+  t.is(queue.gather(Infinity)?.recordCount, worksPerEntry);
+  t.true(queue.hasWork);
 });

@@ -110,8 +110,8 @@ const recoveryMs = 2000;
 const turns = new TurnLimit(64);
 const deliveryWeight = 1 / 8;
 /** With more receive calls than this in the process, a feed makes concurrent calls only while its batches are `busyMs` apart or less. */
-const crowdedCalls = 1024;
-const busyMs = 100;
+export const crowdedCalls = 1024;
+export const busyMs = 100;
 let callsInFlight = 0;
 
 /**

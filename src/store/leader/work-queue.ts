@@ -66,7 +66,7 @@ interface WorkQueueOptions {
  */
 const reservedPart = 1 / 8;
 /** The requests of one entry complete in one event loop turn. */
-const worksPerEntry = 512;
+export const worksPerEntry = 512;
 
 /** Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied. */
 export class WorkQueue {

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { done, type Outcome } from '../../../src/errors/outcome.ts';
 import type { CallLimits } from '../../../src/gateway/call-limits.ts';
-import { Feed, type FeedHost } from '../../../src/gateway/receive/feed.ts';
+import { busyMs, crowdedCalls, Feed, type FeedHost } from '../../../src/gateway/receive/feed.ts';
 import type { ClusterView } from '../../../src/model/cluster.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { memoryBudget } from '../../../src/net/memory/budget.ts';
@@ -10,6 +10,7 @@ import type { Resume } from '../../../src/proto/consume/requests.ts';
 import type { Delivery, ReceiveRequest } from '../../../src/store/api.ts';
 import { message, receiveRequest } from '../../store/support.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 
 const mebibyte = 1024 * 1024;
 
@@ -23,8 +24,9 @@ class WaitingBackend extends FakeBackend {
     return { ...view, groups: groups.map((group) => ({ ...group, format: this.format })) };
   }
 
-  override receive(request: ReceiveRequest, _limits: CallLimits): Promise<Outcome<readonly Delivery[]>> {
-    if (this.requests.push(request) > 1) return new Promise(() => undefined);
+  override receive(request: ReceiveRequest, { signal }: CallLimits): Promise<Outcome<readonly Delivery[]>> {
+    if (this.requests.push(request) > 1)
+      return new Promise((resolve) => signal.addEventListener('abort', () => resolve(done([]))));
     return Promise.resolve(done([{ record: message({ id: 'a' }), attempt: 1, handle: 'h', invisibleMs: 1 }]));
   }
 }
@@ -34,9 +36,14 @@ async function receivesFor(
   t: ExecutionContext,
   messages: number,
   resume?: Resume,
-  { format = dataFormats.newest, ...host }: Partial<FeedHost> & { readonly format?: number } = {},
+  {
+    format = dataFormats.newest,
+    gapMs = 0,
+    ...host
+  }: Partial<FeedHost & Record<'format' | 'gapMs', number>> = {},
 ) {
-  const backend = new WaitingBackend([]);
+  const clock = new FakeClock();
+  const backend = new WaitingBackend([], clock);
   backend.format = format;
   const { group, topic, filter, clientId } = receiveRequest();
   const feed = new Feed(
@@ -51,7 +58,11 @@ async function receivesFor(
       ...host,
     },
   );
-  t.teardown(() => feed.close());
+  t.teardown(async () => {
+    await new Promise<void>((resolve) => feed.close(resolve));
+    await setImmediate();
+  });
+  clock.advance(gapMs);
   feed.grant({ messages, bytes: 32 * mebibyte });
   await setImmediate();
   return { sizes: backend.requests.map(({ batchSize }) => batchSize), bytes: backend.requests[1]?.runBytes };
@@ -87,3 +98,16 @@ test('a small credit is divided among concurrent receive calls', async (t) => {
 test('a resumed stream divides a large credit, so that it can request several lost batches', async (t) => {
   t.like(await receivesFor(t, 8000, { id: 'mine', arrived: [1] }), { sizes: [2000, 1500, 1125, 844, 1133] });
 });
+
+test.serial(
+  'above crowdedCalls receive calls in the process, only a busy feed makes concurrent calls',
+  async (t) => {
+    const waitingCalls = async (gapMs: number): Promise<number> =>
+      (await receivesFor(t, 100, undefined, { gapMs })).sizes.length - 1;
+    const concurrent = await waitingCalls(busyMs + 1);
+    t.true(concurrent > 1);
+    for (let calls = concurrent; calls <= crowdedCalls; calls += concurrent) await waitingCalls(0);
+    t.is(await waitingCalls(busyMs + 1), 1);
+    t.is(await waitingCalls(busyMs), concurrent);
+  },
+);
