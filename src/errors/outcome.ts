@@ -6,7 +6,13 @@ import type { ErrorCode } from './codes.ts';
  */
 export type Outcome<T> =
   | { readonly kind: 'done'; readonly value: T }
-  | { readonly kind: 'refused'; readonly code: ErrorCode; readonly message: string }
+  | {
+      readonly kind: 'refused';
+      readonly code: ErrorCode;
+      readonly message: string;
+      /** The configuration key of the limit that caused the refusal, if any. */
+      readonly limit?: string;
+    }
   | { readonly kind: 'unknown'; readonly message: string };
 
 export type Failure = Exclude<Outcome<never>, { readonly kind: 'done' }>;
@@ -21,6 +27,10 @@ export function done<T>(value: T): Checked<T> {
 
 export function refused(code: ErrorCode, message: string): Refusal {
   return { kind: 'refused', code, message };
+}
+
+export function refusedAtLimit(limit: string, code: ErrorCode, message: string): Refusal {
+  return { kind: 'refused', code, message, limit };
 }
 
 export function unknown(message: string): Failure {

@@ -7,15 +7,11 @@ import {
   type QuotaLimits,
   type QuotaName,
 } from '../config/quotas.ts';
-import { refused, type Outcome, type Refusal } from '../errors/outcome.ts';
+import { refusedAtLimit, type Outcome, type Refusal } from '../errors/outcome.ts';
 
 /** Whether a request was refused because of a limit that frees up by itself, and that an operator can raise. */
 export function isAtLimit(outcome: Outcome<unknown>): boolean {
-  return (
-    outcome.kind === 'refused' &&
-    outcome.code === 'OVERLOADED' &&
-    outcome.message.includes('or raise limits.')
-  );
+  return outcome.kind === 'refused' && outcome.code === 'OVERLOADED' && outcome.limit !== undefined;
 }
 
 /** Reports how much of a table is in use. A holder is a user, a topic or a consumer group, or '' for unowned rows. */
@@ -112,7 +108,8 @@ export class Quota {
     const isShare = growth > this.#shareRoom(holder);
     const { who, key } = subjectOf(this.name, isShare ? holder : '');
     const max = isShare ? this.maxPerHolder : this.max;
-    return refused(
+    return refusedAtLimit(
+      key,
       code,
       `${who} has reached its maximum of ${max} ${this.#noun}; ${advice}, or raise ${key}`,
     );

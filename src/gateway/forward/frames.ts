@@ -1,6 +1,6 @@
 import { crc32 } from '../../bytes/crc32.ts';
 import { isErrorCode, type ErrorCode } from '../../errors/codes.ts';
-import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
+import { done, refused, refusedAtLimit, unknown, type Outcome } from '../../errors/outcome.ts';
 import { unpin } from '../../bytes/slabs.ts';
 import { DecodeError, Reader, type Writer } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -173,6 +173,7 @@ export function packOutcome(
   else {
     entry.writer.string(outcome.code).string(outcome.message);
     writeHint(entry.writer, hint);
+    if (outcome.limit !== undefined) entry.writer.string(outcome.limit);
   }
   packer.end(entry);
 }
@@ -208,7 +209,7 @@ export function readOutcome(
       if (operation === undefined) throw new DecodeError('unexpected result for a request that returns none');
       return { outcome: done(operation.result.read(body, group)), hint: undefined };
     case replyCode.refused:
-      return { outcome: refused(readCode(body), body.string()), hint: readHint(body) };
+      return readRefusal(body);
     case replyCode.unknown:
       return { outcome: unknown(body.string()), hint: undefined };
     case replyCode.leader:
@@ -216,6 +217,13 @@ export function readOutcome(
     default:
       throw new DecodeError(`unknown reply code ${entry.code}`);
   }
+}
+
+/** Older versions neither write nor read the limit's key. */
+function readRefusal(body: Reader): { outcome: Outcome<never>; hint: LeaderHint } {
+  const [code, message, hint] = [readCode(body), body.string(), readHint(body)];
+  const outcome = body.remaining > 0 ? refusedAtLimit(body.string(), code, message) : refused(code, message);
+  return { outcome, hint };
 }
 
 /** Reads an error code. A code that only newer versions define is mapped to INTERNAL. */

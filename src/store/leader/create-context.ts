@@ -41,7 +41,7 @@ export function createContext(
     host,
   });
   const clients = new ClientLiveness(clock());
-  const quotas = new Quotas(state, limits.quotas);
+  const quotas = new Quotas(state, limits, clock);
   const reads = new ReadProcessor({ confirm, clock, refusals, quotas });
   const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
   const slicing: Slicing = {

@@ -11,6 +11,8 @@ import { quotaAdvice, quotaProblem, Usage, type Amount } from '../../model/quota
 import { sessionLimits } from '../../model/sessions/session.ts';
 import { Quota, subjectOf, type Meter } from '../quota.ts';
 import type { ReplicatedState } from '../state.ts';
+import type { StoreLimits } from '../limits.ts';
+import { LeaseLimitReport } from './leases/lease-limit-report.ts';
 
 /** The size limits at the default number of rows. They grow with a higher limit on the rows. */
 const tableBytes: Partial<Record<QuotaTable, number>> = {
@@ -29,12 +31,14 @@ export class Quotas {
   /** The keys of the topics, consumer groups and locks that those entries create. */
   readonly creating = new Set<string>();
   readonly saved: Readonly<Record<keyof Amount, Quota>>;
+  readonly leases: LeaseLimitReport;
   readonly #limits: QuotaLimits;
   readonly #all: Quota[] = [];
   readonly #owned: Record<QuotaTable, { readonly rows: Quota; readonly bytes: Quota | undefined }>;
 
-  constructor(state: ReplicatedState, limits: QuotaLimits) {
-    this.#limits = limits;
+  constructor(state: ReplicatedState, limits: StoreLimits, clock: () => number) {
+    this.#limits = limits.quotas;
+    this.leases = new LeaseLimitReport(state, limits.maxLeasesPerQueue, clock);
     const { byTopic } = state.sessions.saved;
     this.saved = {
       rows: this.track('savedMessages', byTopic.rows),
@@ -80,7 +84,8 @@ export class Quotas {
 
   /** Describes each table and each share that is full, or that is nearly full and has caused refusals in this term. */
   problems(): string[] {
-    return this.#highUses().flatMap(({ isReached, text }) => (isReached ? `${quotaProblem}: ${text}` : []));
+    const tables = this.#highUses().flatMap(({ isReached, text }) => (isReached ? text : []));
+    return [...tables, ...this.leases.problems()].map((text) => `${quotaProblem}: ${text}`);
   }
 
   /** Describes the other nearly full tables and shares. They affect no client yet, so they must not fail a health check. */

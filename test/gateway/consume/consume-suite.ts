@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { refused } from '../../../src/errors/outcome.ts';
+import { refused, refusedAtLimit } from '../../../src/errors/outcome.ts';
 import { deliveryMemory } from '../../../src/net/memory/delivery-memory.ts';
 import { settlementsMax, type ConsumeRequest } from '../../../src/proto/consume/requests.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
@@ -274,8 +274,8 @@ test.serial('a stream waits for a leader, and ends if delivery becomes impossibl
 test('a stream warns once that a limit pauses its deliveries, and then continues', async (t) => {
   await using gateway = await startGateway();
   await store(gateway, 1);
-  const reason = 'fix the failing consumers, or raise limits.retries';
-  gateway.backend.failures.set('receive', refused('OVERLOADED', reason));
+  const reason = 'fix the failing consumers';
+  gateway.backend.failures.set('receive', refusedAtLimit('limits.retries', 'OVERLOADED', reason));
   using stream = TestStream.open(gateway.client);
   await eventually(() => gateway.backend.received.length > 2);
   gateway.backend.failures.delete('receive');

@@ -1,5 +1,5 @@
 import { quotaSpecs, userShare } from '../../../config/quotas.ts';
-import { refused, type Refusal } from '../../../errors/outcome.ts';
+import { refusedAtLimit, type Refusal } from '../../../errors/outcome.ts';
 import type { Refusals } from '../../../metrics/refusals.ts';
 import { Counts, type Quota } from '../../quota.ts';
 import type { Quotas } from '../quotas.ts';
@@ -51,6 +51,7 @@ export class WaitQuota {
     this.#quota.refusals += 1;
     const { noun, advice } = quotaSpecs[name];
     const who = group === '' ? `topic ${topic}` : `consumer group ${group}`;
-    return refused('OVERLOADED', `${who} has too many ${noun}; ${advice}, or raise limits.${name}`);
+    const key = `limits.${name}`;
+    return refusedAtLimit(key, 'OVERLOADED', `${who} has too many ${noun}; ${advice}, or raise ${key}`);
   }
 }

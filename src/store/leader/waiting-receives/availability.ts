@@ -1,4 +1,4 @@
-import { done, refused, type Outcome } from '../../../errors/outcome.ts';
+import { done, refusedAtLimit, type Outcome } from '../../../errors/outcome.ts';
 import { buggify } from '../../../marks/buggify.ts';
 import type { Delivery, PeekResult, ReceiveRequest } from '../../api.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
@@ -205,19 +205,20 @@ export function queueInTurn({ topic, rotation }: PollQueue, i: number): number {
 
 /** Counts and returns the refusal of a receive that is at the lease limit. */
 export function tooManyLeases(
-  { limits, refusals, parking }: LeaderContext,
+  { limits, refusals, parking, quotas }: LeaderContext,
   { topic, group }: PollQueue,
 ): Outcome<never> {
   refusals.count('leases');
   const isAtQuota = topic.groups
     .get(group)
     ?.some((progress) => progress !== undefined && parking.isAtQuota(progress));
-  return (
-    (isAtQuota === true ? parking.refusal(group) : undefined) ??
-    refused(
-      'OVERLOADED',
-      `consumer group ${group} has reached the limit of ${limits.maxLeasesPerQueue} unacknowledged messages per queue; acknowledge messages sooner, add queues, or raise limits.leasesPerQueue`,
-    )
+  const refusal = isAtQuota === true ? parking.refusal(group) : undefined;
+  if (refusal !== undefined) return refusal;
+  quotas.leases.recordRefusal(topic.config.name, group);
+  return refusedAtLimit(
+    'limits.leasesPerQueue',
+    'OVERLOADED',
+    `consumer group ${group} has reached the limit of ${limits.maxLeasesPerQueue} unacknowledged messages per queue; acknowledge messages sooner, add queues, or raise limits.leasesPerQueue`,
   );
 }
 
