@@ -89,7 +89,7 @@ test('messages removed by retention block nothing, even after their topic stops 
   );
   await passTime(world, 10_000);
   const { leases } = world.store.state.topics.get(plain.name)?.progress('workers', 0) ?? {};
-  t.deepEqual(leases?.offsets(), [35, 36, 37, 38, 39]);
+  t.deepEqual([...(leases?.offsets() ?? [])], [35, 36, 37, 38, 39]);
 });
 
 test('messages of an expired transaction are counted in every queue of the topic that keeps them', async (t) => {

@@ -334,7 +334,7 @@ function checkLeases({ store }: World): void {
   for (const topic of store.state.topics.all())
     for (const { ref, leases } of [...topic.groups.values()].flat().filter((one) => one !== undefined)) {
       const kept = minOffset(topic, store.queues, ref.queueId);
-      if (leases.offsets().some((offset) => offset < kept))
+      if ([...leases.offsets()].some((offset) => offset < kept))
         throw new Error(`${ref.group} waits in ${ref.topic} for what is gone`);
     }
 }

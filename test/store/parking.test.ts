@@ -9,6 +9,8 @@ import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image
 import { hostedPrefix } from '../../src/store/consumers/lease-limits.ts';
 import { exportProgress, importProgress } from '../../src/store/consumers/progress-transfer.ts';
 import type { QueueProgress } from '../../src/store/consumers/progress.ts';
+import { expiryStepMessages } from '../../src/store/leader/waiting-receives/filters/filter-change.ts';
+import { tick } from './selectors/support.ts';
 import { noQueues } from '../../src/store/replay/no-queues.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
@@ -296,6 +298,21 @@ test('a consumer that holds the whole lease limit does not starve the others', a
   ]);
 });
 
+test('the health check reports a consumer group while the lease limit refuses its receives', async (t) => {
+  await using queue = await open('NORMAL');
+  const { world } = queue;
+  const { quotas } = world.session;
+  await queue.send(names('m', 300));
+  const [{ handle } = { handle: '' }] = await queue.receive();
+  for (let i = 0; i < 3; i++) await queue.receive();
+  t.deepEqual(quotas.problems(), []);
+  await t.throwsAsync(queue.receive(), { message: /"limit":"limits.leasesPerQueue"/ });
+  t.regex(quotas.problems().join(), /^a quota .* workers uses 100 % of limits.leasesPerQueue/);
+  const run = { handle, count: 32, invisibleMs: 0, isUntouched: true, ...keys };
+  await world.value((reply) => world.session.giveBacks.giveBack(run, reply));
+  t.deepEqual(quotas.problems(), []);
+});
+
 test('checkpoints, images and transfers keep parked leases, and a checkpoint writes only changed blocks', async (t) => {
   await using queue = await open('FIFO');
   const { world } = queue;
@@ -376,4 +393,32 @@ test('a batch of give-backs is one command, and reports each lost lease', async 
   await queue.ack(deliveries.slice(1, 2));
   t.deepEqual(await queue.giveBack([...deliveries, { handle: 'nonsense' }]), [[], [0, 1], [], undefined]);
   t.is(queue.world.log.batches.at(-1)?.recordCount, 1);
+});
+
+test('an expired filter finishes its parked retries in several entries, and a copy keeps them', async (t) => {
+  await using queue = await open(
+    'NORMAL',
+    { filterExpiryMs: 1000 },
+    { filter: { kind: 'tag', expression: 'a' } },
+  );
+  const [{ world }, count] = [queue, 2 * expiryStepMessages + 64];
+  const other: Change = { clientId: 'c2', filter: { kind: 'tag', expression: 'b' }, pollMs: 20_000 };
+  await queue.fail(count);
+  const [copy, before] = [queue.progress.copy(), exportProgress(queue.progress)];
+  const skipped: string[] = [];
+  world.host.onSkipped = ({ what }) => skipped.push(what);
+  const { state } = world.store;
+  const { onCommand } = state;
+  const steps: number[] = [];
+  state.onCommand = (command) => {
+    if (command.kind === 'ack') steps.push(state.appliedIndex);
+    onCommand?.(command);
+  };
+  world.session.clientGone(receiveRequest().clientId);
+  world.issue((reply) => world.session.receives.receive(receiveRequest(other), reply));
+  for (let round = 0; round < 30; round++) await tick(world, 500);
+  t.is(queue.progress.leases.size, 0);
+  t.is(new Set(steps).size, 3);
+  t.regex(skipped.join().replaceAll(',', ''), new RegExp(` ${count} `));
+  t.true(exportProgress(copy).equals(before));
 });

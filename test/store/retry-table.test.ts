@@ -1,6 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
 import test from 'ava';
 import * as fc from '../support/fast-check.ts';
+import { hashOf } from '../../src/store/consumers/hashed-ids.ts';
 import { neverDelivered, noMessageGroup, type Lease } from '../../src/store/consumers/lease.ts';
 import { RetryTable } from '../../src/store/consumers/retry-table.ts';
 
@@ -32,6 +33,12 @@ function check(table: RetryTable, offsets: ReadonlySet<number>): void {
   deepStrictEqual(table.nextDueAfter(100), Math.min(...deadlines.filter((ms) => ms > 100)));
   deepStrictEqual(table.blocked, all.length - heads.length);
   deepStrictEqual(table.count(300, 1200), all.filter(([offset]) => offset >= 300 && offset < 1200).length);
+  const inRange = all.filter(([offset]) => offset >= 300 && offset < 1200);
+  deepStrictEqual(
+    [...table.offsets(300, 1200)],
+    inRange.map(([offset]) => offset),
+  );
+  deepStrictEqual(table.ofClients(new Set([hashOf('')]), -1, [300, 1200], Infinity), inRange);
   const unexpired = all.filter(
     ([offset, { attempt, deadlineMs }]) => offset >= 300 && attempt > 0 && deadlineMs > 2,
   );
@@ -44,6 +51,7 @@ test('the table and its captures match a model while blocks split and merge', (t
     const [table, offsets] = [new RetryTable(), new Set<number>()];
     for (const [adds, first, count, stride] of steps) {
       const [captured, before] = [table.capture(), new Set(offsets)];
+      const shared = table.copy();
       for (let offset = first; offset < first + count; offset += stride)
         if (!adds) deepStrictEqual(table.delete(offset), offsets.delete(offset));
         else if (!offsets.has(offset)) {
@@ -54,6 +62,7 @@ test('the table and its captures match a model while blocks split and merge', (t
       const copy = new RetryTable();
       for (const rows of adds ? captured : [Buffer.concat(captured)]) copy.load(rows);
       check(copy, before);
+      check(shared, before);
     }
   });
   t.notThrows(() => fc.assert(property, { numRuns: 15, endOnFailure: true }));

@@ -7,7 +7,7 @@ import { writeRef, type QueueRef } from '../commands/leases.ts';
 const parkedMark = 0;
 
 /**
- * Encodes a progress together with its parked leases, for another broker group or a copy.
+ * Encodes a progress together with its parked leases, for another broker group.
  * @param shiftMs how far the recipient's clock is ahead
  */
 export function exportProgress(progress: QueueProgress, shiftMs = 0): Buffer {

@@ -169,6 +169,15 @@ export class QueueProgress extends ProgressFields {
     this.#writable.waiting = waiting + this.leases.parked.undelivered;
   }
 
+  /** Copies the stored state, without reading the parked leases. */
+  copy(): QueueProgress {
+    const copy = QueueProgress.decode(this.encode(true));
+    if (this.leases.parked.size === 0) return copy;
+    copy.#writable.leases.copyParked(this.leases);
+    copy.#writable.waiting += this.leases.parked.undelivered;
+    return copy;
+  }
+
   /** The committed offset. Every message below it is acknowledged. */
   get committed(): number {
     return Math.min(this.leases.first, this.next);

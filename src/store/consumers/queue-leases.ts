@@ -81,6 +81,10 @@ export class QueueLeases implements Iterable<[number, Lease]> {
     this.#writable.load(rows);
   }
 
+  copyParked(source: QueueLeases): void {
+    this.#parked = source.#parked.copy();
+  }
+
   clearParked(): void {
     this.#parked = noRetries;
     this.active.touch();
@@ -97,9 +101,15 @@ export class QueueLeases implements Iterable<[number, Lease]> {
       : inOffsetOrder(this.active, this.#parked);
   }
 
-  /** Lists all leased offsets in ascending order. */
-  offsets(): number[] {
-    return [...this.active.keys()].concat(this.#parked.offsets()).sort((a, b) => a - b);
+  /** Yields the offsets in [from, to) that are leased at the first step, in ascending order. The leases may change meanwhile. */
+  *offsets(from = 0, to = Infinity): Generator<number> {
+    const active = [...this.active.keys()].filter((offset) => offset >= from && offset < to).values();
+    let next = active.next();
+    for (const parked of this.#parked.offsets(from, to)) {
+      for (; next.done !== true && next.value < parked; next = active.next()) yield next.value;
+      yield parked;
+    }
+    for (; next.done !== true; next = active.next()) yield next.value;
   }
 }
 

@@ -131,13 +131,19 @@ export class RetryTable {
     }
   }
 
-  /** Returns up to `max` unexpired rows from an offset on whose client ids have one of these hashes. */
-  ofClients(hashes: ReadonlySet<number>, nowMs: number, from: number, max: number): [number, Lease][] {
+  /** Returns up to `max` unexpired rows in [from, to) whose client ids have one of these hashes. */
+  ofClients(
+    hashes: ReadonlySet<number>,
+    nowMs: number,
+    [from, to]: readonly [number, number],
+    max: number,
+  ): [number, Lease][] {
     const found: [number, Lease][] = [];
     const start = this.#rows.seek(from);
     if (start === undefined) return found;
     for (const { view, end } of this.#rows.blocks.slice(start.index))
       for (let at = view === start.block.view ? start.at : 0; at < end; at += retryRowBytes) {
+        if (view.getFloat64(at, true) >= to) return found;
         if (view.getFloat64(at + field.deadlineMs, true) <= nowMs) continue;
         if (!hashes.has(view.getUint32(at + field.client, true))) continue;
         if (found.push([view.getFloat64(at, true), readLease(view, at)]) === max) return found;
@@ -145,11 +151,14 @@ export class RetryTable {
     return found;
   }
 
-  offsets(): number[] {
-    const offsets: number[] = [];
-    for (const { view, end } of this.#rows.blocks)
-      for (let at = 0; at < end; at += retryRowBytes) offsets.push(view.getFloat64(at, true));
-    return offsets;
+  /** Yields the offsets in [from, to) that the table has at the first step. The table may change meanwhile. */
+  *offsets(from: number, to: number): Generator<number> {
+    for (const rows of this.capture().slice(this.#rows.seek(from)?.index ?? Infinity))
+      for (let at = 0; at < rows.length; at += retryRowBytes) {
+        const offset = rows.readDoubleLE(at);
+        if (offset >= to) return;
+        if (offset >= from) yield offset;
+      }
   }
 
   *[Symbol.iterator](): Generator<[number, Lease]> {
@@ -187,6 +196,17 @@ export class RetryTable {
   /** Returns the rows as immutable buffers. Replicas may divide them differently, but their concatenations are equal (S11). */
   capture(): Buffer[] {
     return this.#rows.capture();
+  }
+
+  /** Returns an independent table, without reading any row. */
+  copy(): RetryTable {
+    const copy = new RetryTable();
+    copy.#rows.copyFrom(this.#rows);
+    copy.#members.copyFrom(this.#members);
+    copy.undelivered = this.undelivered;
+    copy.blocked = this.blocked;
+    copy.extendedUntilMs = this.extendedUntilMs;
+    return copy;
   }
 
   /** Appends captured rows. */

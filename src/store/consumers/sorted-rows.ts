@@ -96,6 +96,13 @@ export class SortedRows<Summary = never> {
     return this.blocks.map((block) => (block.captured ??= Buffer.from(block.view.buffer, 0, block.end)));
   }
 
+  /** Fills an empty table with the rows of another. The two share each block until one of them changes it. */
+  copyFrom(source: SortedRows<Summary>): void {
+    source.capture();
+    for (const block of source.blocks) this.blocks.push({ ...block });
+    this.size = source.size;
+  }
+
   /** Copies encoded rows to the end of the table, and returns their blocks. */
   append(rows: Uint8Array): Block<Summary>[] {
     const [first, step] = [this.blocks.length, blockRows * this.#width];

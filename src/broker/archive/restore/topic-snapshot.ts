@@ -1,5 +1,4 @@
 import type { RetainedRow } from '../../../store/codecs/session-rows.ts';
-import { exportProgress, importProgress } from '../../../store/consumers/progress-transfer.ts';
 import { noQueues } from '../../../store/replay/no-queues.ts';
 import { ReplicatedState } from '../../../store/state.ts';
 import { TopicState } from '../../../store/topics/topics.ts';
@@ -49,7 +48,7 @@ export class ReplayedState extends ReplicatedState {
     for (const [group, byQueue] of live.groups)
       topic.groups.set(
         group,
-        byQueue.map((progress) => progress && importProgress(exportProgress(progress))),
+        byQueue.map((progress) => progress?.copy()),
       );
     const pending = this.#pendingPositions();
     const retained = [...this.retained.of(name).values()];

@@ -24,20 +24,17 @@ export interface OffsetRange {
 
 /** Yields the offsets of the dead letters that are not yet acknowledged: first those with a lease, then those never delivered. */
 export function* pendingOffsets(progress: QueueProgress | undefined, range: OffsetRange): Generator<number> {
-  yield* leasedOffsets(progress, range);
+  yield* progress?.leases.offsets(range.from, range.until) ?? [];
   for (let offset = range.fresh; offset < range.until; offset++)
     if (progress?.finishedAhead?.has(offset) !== true) yield offset;
 }
 
 function* pendingOffsetsReversed(progress: QueueProgress | undefined, range: OffsetRange): Generator<number> {
-  const leased = leasedOffsets(progress, range);
   for (let offset = range.until - 1; offset >= range.fresh; offset--)
     if (progress?.finishedAhead?.has(offset) !== true) yield offset;
-  yield* leased.toReversed();
-}
-
-function leasedOffsets(progress: QueueProgress | undefined, { from, until }: OffsetRange): number[] {
-  return (progress?.leases.offsets() ?? []).filter((offset) => offset >= from && offset < until);
+  // Growing ranges spare the first page from listing all the leases.
+  for (let to = Math.min(range.fresh, range.until), size = 1024; to > range.from; to -= size, size *= 2)
+    yield* [...(progress?.leases.offsets(Math.max(range.from, to - size), to) ?? [])].toReversed();
 }
 
 /** Reads the dead letters that were neither redriven nor acknowledged. Reading them takes no leases. */

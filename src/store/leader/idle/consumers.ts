@@ -32,7 +32,8 @@ export function isProcessing({ clients, clock }: LeaderContext, topic: TopicStat
     const { active, parked } = progress.leases;
     for (const [, lease] of active)
       if (clients.leaseEnd(lease) > nowMs && isAlive(lease.clientId)) return true;
-    if (parked.extendedUntilMs > nowMs && parked.ofClients(connected(), nowMs, 0, 1).length > 0) return true;
+    if (parked.extendedUntilMs > nowMs && parked.ofClients(connected(), nowMs, [0, Infinity], 1).length > 0)
+      return true;
   }
   return false;
 }

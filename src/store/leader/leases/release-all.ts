@@ -11,6 +11,7 @@ import { isAsSeen } from './seen-progress.ts';
 export type LeaseOwner = Pick<ReceiveRequest, 'topic' | 'group' | 'clientId'>;
 
 const leasesPerCommand = 1000;
+const offsetsPerTurn = 65_536;
 
 interface Part {
   readonly progress: QueueProgress;
@@ -26,6 +27,7 @@ export function releaseAll(context: LeaderContext, owner: LeaseOwner, reply: Rep
     const part = parts.next().value;
     if (topic === undefined || part === undefined) return context.reads.read(reply, () => done(null));
     const { progress, leases } = part;
+    if (leases.length === 0) return context.slicing.soon(releaseNext);
     const again = leases.flatMap(([offset, { generation, attempt }]) => [
       offset,
       generation,
@@ -65,7 +67,10 @@ export function releaseAll(context: LeaderContext, owner: LeaseOwner, reply: Rep
   releaseNext();
 }
 
-/** Divides the client's leases into commands. Each names the lease's generation, so it cannot end a newer lease. */
+/**
+ * Divides the client's leases into commands. Each names the lease's generation, so it cannot end a newer lease. An empty part lets
+ * the caller yield to the event loop.
+ */
 function* partsOf(
   { clients, clock }: LeaderContext,
   queues: readonly (QueueProgress | undefined)[],
@@ -84,10 +89,11 @@ function* partsOf(
   for (const { progress, active } of held)
     while (active.length > 0) yield { progress, leases: active.splice(0, leasesPerCommand), isParked: false };
   for (const { progress } of held)
-    for (let from = 0; from < Infinity;) {
-      const leases = progress.leases.parked.ofClients(hashes, nowMs, from, leasesPerCommand);
-      if (leases.length > 0) yield { progress, leases, isParked: true };
-      from = (leases[leasesPerCommand - 1]?.[0] ?? Infinity) + 1;
+    for (let from = progress.leases.parked.nextFrom(0); from < Infinity;) {
+      const to = from + offsetsPerTurn;
+      const leases = progress.leases.parked.ofClients(hashes, nowMs, [from, to], leasesPerCommand);
+      yield { progress, leases, isParked: true };
+      from = progress.leases.parked.nextFrom((leases[leasesPerCommand - 1]?.[0] ?? to - 1) + 1);
     }
 }
 

@@ -24,6 +24,16 @@ const scanLimits = {
 /** The size of a change's log entry, and an upper bound for the share of one message. */
 const entryBytesMax = 4 * 1024 * 1024;
 const messageBytes = 16;
+/** A broker applies an entry in one turn, so an expiry commits its work whenever it has finished this many messages. */
+export const expiryStepMessages = 512;
+/** How many offsets are looked up in the lease tables per turn. */
+const turnLookups = 8192;
+
+interface Hooks {
+  readonly soon: (run: () => void) => void;
+  /** Writes commands ahead of the change's last entry. Resolves to whether they were applied. */
+  readonly commit: (commands: readonly Command[]) => Promise<boolean>;
+}
 
 /** Builds the log entry for one change of a consumer group's replicated filters. No receive may run until it is applied. */
 export class FilterChange {
@@ -34,11 +44,12 @@ export class FilterChange {
   readonly #topic: TopicState;
   readonly #group: string;
   readonly #queues: readonly QueueProgress[];
-  readonly #soon: (run: () => void) => void;
+  readonly #hooks: Hooks;
+  readonly #entryMessages: number;
   /** How many more messages the log entry may name. */
   #room: number;
 
-  constructor(context: LeaderContext, topic: TopicState, group: string, soon: (run: () => void) => void) {
+  constructor(context: LeaderContext, topic: TopicState, group: string, hooks: Hooks) {
     this.#context = context;
     this.#topic = topic;
     this.#group = group;
@@ -47,8 +58,11 @@ export class FilterChange {
         topic.progress(group, queueId) ??
         new QueueProgress({ group, topic: topic.config.name, queueId }, topic.baseOffset(queueId)),
     );
-    this.#soon = soon;
-    this.#room = Math.floor(Math.min(entryBytesMax, context.limits.maxEntryBytes / 2) / messageBytes);
+    this.#hooks = hooks;
+    this.#entryMessages = Math.floor(
+      Math.min(entryBytesMax, context.limits.maxEntryBytes / 2) / messageBytes,
+    );
+    this.#room = this.#entryMessages;
   }
 
   /** Adds the new filters or, if there are none, removes the expired ones. */
@@ -68,10 +82,13 @@ export class FilterChange {
       this.#set([...stored, ...added], old);
     } else if (wanted.length === stored.length) this.#set(stored, old);
     else {
+      const rest = { ...old, from: [], startupEndMs: 0 };
       for (const progress of this.#queues)
-        await this.#skipUnwanted(progress, wanted, without(stored, wanted));
+        await this.#skipUnwanted(progress, wanted, without(stored, wanted), () =>
+          this.#commitStep(stored, rest),
+        );
       // If the entry is full, the expired filters stay, so that another change continues the work.
-      this.#set(this.#room > 0 ? wanted : stored, { ...old, from: [], startupEndMs: 0 });
+      this.#set(this.#room > 0 ? wanted : stored, rest);
     }
   }
 
@@ -90,6 +107,14 @@ export class FilterChange {
       missed: this.missed ?? missed,
     };
     this.commands.push({ kind: 'setFilters', group: this.#group, topic: this.#topic.config.name, value });
+  }
+
+  /** Commits the messages finished so far, together with their count. If that fails, they stay for the last entry. */
+  async #commitStep(stored: readonly MemberFilter[], rest: Omit<GroupFilters, 'filters'>): Promise<void> {
+    this.#set(stored, rest);
+    const isApplied = await this.#hooks.commit([...this.commands]);
+    if (isApplied) this.commands.length = 0;
+    this.#room = isApplied ? this.#entryMessages : 0;
   }
 
   #miss(cause: Missed['cause'], filter: MemberFilter | undefined, count: number): void {
@@ -135,7 +160,9 @@ export class FilterChange {
       minOffset(topic, this.#context.queues, ref.queueId),
     );
     const start = Math.max(first, next - Math.ceil(limits.messages / this.#queues.length));
-    const passed = range(start, next).filter((offset) => !leases.has(offset));
+    const passed: number[] = [];
+    for await (const slice of this.#slices(turnLookups, range(start, next)))
+      passed.push(...slice.filter((offset) => !leases.has(offset)));
     const room = recovers ? Math.min(this.#room, memberWindowOf(this.#context, topic) - progress.waiting) : 0;
     const offsets: number[] = [];
     const messageGroups: number[] = [];
@@ -159,6 +186,7 @@ export class FilterChange {
     progress: QueueProgress,
     wanted: readonly MemberFilter[],
     expired: readonly MemberFilter[],
+    commitStep: () => Promise<void>,
   ): Promise<void> {
     if (this.#room <= 0 || wanted.some(({ matcher }) => matcher === undefined)) return;
     const entries: number[] = [];
@@ -166,7 +194,7 @@ export class FilterChange {
     const aheadMax = Math.ceil(scanLimits.toReport.messages / this.#queues.length);
     const first = Math.max(next, minOffset(this.#topic, this.#context.queues, ref.queueId));
     const ahead = range(first, Math.min(this.#topic.maxOffset(ref.queueId), first + aheadMax));
-    await this.#scan(progress, leases.offsets().concat(ahead), (offset, record) => {
+    const visit = (offset: number, record: Buffer): boolean => {
       const lease = leases.get(offset);
       const filter = matchesAny(wanted, record) ? undefined : firstMatch(expired, record);
       if (filter === undefined || progress.isFinished(offset)) return true;
@@ -174,8 +202,26 @@ export class FilterChange {
       if (lease === undefined) return true;
       entries.push(offset, lease.generation);
       return --this.#room > 0;
-    });
-    if (entries.length > 0) this.commands.push({ kind: 'ack', ...ref, entries });
+    };
+    for await (const slice of this.#slices(expiryStepMessages, leases.offsets(), ahead)) {
+      await this.#scan(progress, slice, visit);
+      if (entries.length > 0) this.commands.push({ kind: 'ack', ...ref, entries: entries.splice(0) });
+      if (this.#entryMessages - this.#room >= expiryStepMessages) await commitStep();
+      if (this.#room <= 0) return;
+    }
+  }
+
+  /** Divides offsets into slices, and yields to the event loop between them. */
+  async *#slices(size: number, ...sources: readonly Iterable<number>[]): AsyncGenerator<number[]> {
+    const slice: number[] = [];
+    for (const source of sources)
+      for (const offset of source) {
+        if (slice.push(offset) < size) continue;
+        yield slice.splice(0);
+        await new Promise<void>(this.#hooks.soon);
+        if (this.#context.closed) return;
+      }
+    yield slice;
   }
 
   /** Reads messages until `visit` returns false. Returns whether it read them all. Unreadable ones must not stop the group. */
@@ -187,7 +233,7 @@ export class FilterChange {
     const reader = new QueueReader(this.#context);
     const scan = { continues: true, isIntact: true };
     for (let at = 0; at < offsets.length && scan.continues && !this.#context.closed; at += turnMessages) {
-      if (at > 0) await new Promise<void>(this.#soon);
+      if (at > 0) await new Promise<void>(this.#hooks.soon);
       try {
         await reader.each(
           { topic: this.#topic, queueId },
@@ -208,6 +254,6 @@ function firstMatch(filters: readonly MemberFilter[], record: Buffer): MemberFil
   return filters.find(({ matcher }) => matcher?.matches(record) !== false);
 }
 
-function range(start: number, end: number): number[] {
-  return Array.from({ length: end - start }, (_, i) => start + i);
+function* range(start: number, end: number): Generator<number> {
+  for (let offset = start; offset < end; offset++) yield offset;
 }

@@ -10,6 +10,7 @@ import { fixedWork } from '../../command-work.ts';
 import type { LeaderContext } from '../../context.ts';
 import { unreadable } from '../../refusals.ts';
 import { hasMemberFilter, type MixedFilters, type PollQueue } from '../waiting-receives.ts';
+import type { Work } from '../../work-queue.ts';
 import { FilterChange } from './filter-change.ts';
 import { matchesAny, memberFilter, Members, noFilter, without, type MemberFilter } from './members.ts';
 import { Sweep } from '../../scheduling/sweep.ts';
@@ -129,7 +130,15 @@ export class FilterRegistry {
     const { deleting, workQueue, host, barriers } = this.#context;
     const entry = this.#find(queue);
     if (entry === undefined) return end(undefined);
-    const change = new FilterChange(this.#context, topic, group, this.#soon);
+    const isDeleted = (): boolean =>
+      this.#find(queue) !== entry || deleting.topics.has(name) || deleting.hasOffsets(name, group);
+    const submit = (work: Work): void =>
+      void workQueue.submit({ ...work, emit: (draft) => isDeleted() || work.emit(draft) });
+    const change = new FilterChange(this.#context, topic, group, {
+      soon: this.#soon,
+      commit: (commands) =>
+        new Promise((resolve) => submit(fixedWork(commands, ({ kind }) => resolve(kind === 'done')))),
+    });
     try {
       await change.build(this.#storedOf(entry)?.filters ?? [], entry.members);
     } catch (error) {
@@ -143,9 +152,7 @@ export class FilterRegistry {
       this.#watch(entry);
       return end(undefined);
     });
-    const isDeleted = (): boolean =>
-      this.#find(queue) !== entry || deleting.topics.has(name) || deleting.hasOffsets(name, group);
-    workQueue.submit({ ...work, emit: (draft) => isDeleted() || work.emit(draft) });
+    submit(work);
   }
 
   tick(): void {
