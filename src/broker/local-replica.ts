@@ -73,7 +73,7 @@ async function describeLog(
   });
 }
 
-async function readLog(replica: Replica, part: LogPart): Promise<Buffer> {
+export async function readLog(replica: Replica, part: LogPart): Promise<Buffer> {
   if (part.of === 'state') return replica.fetch({ ...part, kind: 'state', base: part.position });
   const bytes = Math.min(part.bytes, fetchBytesMax);
   if (part.of === 'queues')

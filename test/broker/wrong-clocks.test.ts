@@ -1,103 +1,14 @@
-import test, { type ExecutionContext } from 'ava';
+import test from 'ava';
 import { correctClock, restartWithClock } from '../../chaos/sim/faults/wrong-clocks.ts';
 import { keepsTrueTime } from '../../chaos/sim/oracles/time.ts';
-import { drawPlan, type SimOptions } from '../../chaos/sim/plan.ts';
 import { wallMsAt } from '../../chaos/sim/platform/sim-clock.ts';
-import { calmNetwork } from '../../chaos/sim/platform/sim-network.ts';
-import { Trace } from '../../chaos/sim/trace.ts';
-import { SimCluster } from '../../chaos/sim/world/cluster.ts';
-import type { Replica } from '../../src/broker/replica/replica.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
-import type { Outcome } from '../../src/errors/outcome.ts';
-import { messageType } from '../../src/model/message/fields.ts';
-import type { Reply } from '../../src/store/api.ts';
-import type { Leader } from '../../src/store/leader/leader.ts';
 import { copyThroughImage } from '../store/state-dump.ts';
-import { later, plain, receiveRequest, sendGroup } from '../store/support.ts';
+import { plain } from '../store/support.ts';
+import { Group } from './simulated-group.ts';
 
 const yearMs = 365 * 86_400_000;
 const directions = Object.entries({ ahead: yearMs, behind: -yearMs });
-
-/** A simulated broker group with no faults except wrong clocks. */
-class Group {
-  readonly cluster: SimCluster;
-
-  private constructor(cluster: SimCluster) {
-    this.cluster = cluster;
-  }
-
-  static async start(t: ExecutionContext, change: Partial<SimOptions>): Promise<Group> {
-    const { upgradeAtMs: _upgradeAtMs, ...drawn } = drawPlan(1).options;
-    const timing = {
-      electionTimeoutMs: 1000,
-      heartbeatIntervalMs: 100,
-      syncUs: 100,
-      checkpointMs: 1000,
-      drift: [],
-    };
-    const retention = { maxAgeMs: 3_600_000, maxBytes: Number.MAX_SAFE_INTEGER, minSegments: 2 };
-    const options = { ...drawn, ...timing, retention, forwarding: false, preferredLeader: null, ...change };
-    const cluster = new SimCluster(
-      { seed: 1, options, faults: [] },
-      { trace: new Trace(0), sabotage: [], onFailure: (error) => t.fail(String(error)) },
-    );
-    cluster.network.conditions = calmNetwork;
-    const group = new Group(cluster);
-    await group.restart(0);
-    for (const topic of [plain, later]) await group.call(({ topics }, reply) => topics.create(topic, reply));
-    return group;
-  }
-
-  get leader(): Replica {
-    const replica = this.cluster.leader?.replica;
-    assert(replica !== undefined, 'there is no leader');
-    return replica;
-  }
-
-  get delayed(): number {
-    return this.leader.store.state.delays.size;
-  }
-
-  async pass(ms: number): Promise<void> {
-    const { loop } = this.cluster;
-    // A single broker receives no messages, so nothing else lets its promises settle.
-    for (let passedMs = 0; passedMs < ms; passedMs += 100) {
-      loop.touch();
-      await loop.runUntil(loop.now + 100_000, () => true);
-    }
-  }
-
-  async restart(errorMs: number): Promise<void> {
-    for (const node of this.cluster.nodes) restartWithClock(node, errorMs);
-    await this.pass(5000);
-  }
-
-  async call<T>(request: (leader: Leader, reply: Reply<T>) => unknown): Promise<T> {
-    const { leader } = this.leader;
-    assert(leader !== undefined, 'the leader does not serve yet');
-    const outcomes: Outcome<T>[] = [];
-    request(leader, (outcome) => outcomes.push(outcome));
-    await this.pass(100);
-    assert(outcomes[0]?.kind === 'done', `not done: ${JSON.stringify(outcomes)}`);
-    return outcomes[0].value;
-  }
-
-  async send(id: string, topic = plain.name): Promise<void> {
-    await this.call(({ sends }, reply) => sends.send(sendGroup({ id, topic }), reply));
-  }
-
-  async delay(ms: number): Promise<void> {
-    const deliveryMs = wallMsAt(this.cluster.loop.now) + ms;
-    const request = sendGroup({ id: 'delayed', topic: later.name, type: messageType.DELAY, deliveryMs });
-    await this.call(({ sends }, reply) => sends.send(request, reply));
-  }
-
-  async receive(): Promise<number> {
-    const request = receiveRequest({ invisibleMs: 15_000 });
-    return (await this.call<readonly unknown[]>(({ receives }, reply) => receives.receive(request, reply)))
-      .length;
-  }
-}
 
 for (const [direction, errorMs] of directions)
   test.serial(

@@ -29,7 +29,7 @@ interface RestoreOrder {
 /** Adds a machine for a broker that is alone in a cluster of its own. Its process restarts if it is killed, and must not exit. */
 export function loneNode(
   source: SimCluster,
-  own: { readonly id: string; readonly cluster: string; readonly archive: NodeArchive },
+  own: { readonly id: string; readonly cluster: string; readonly archive?: NodeArchive },
 ): SimNode {
   const { loop, choices, network, streams, world } = source;
   const { id } = own;
