@@ -16,6 +16,11 @@ export function processUse(pid: number): ProcessUse {
   return readUse(`/proc/${pid}`);
 }
 
+/** Returns the most resident memory that a process has had since it started. */
+export function peakRssBytes(pid: number): number {
+  return 1024 * Number(/^VmHWM:\s+(\d+)/mu.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]);
+}
+
 /** Returns the CPU time and the written bytes of each thread of a process. */
 export function threadUse(pid: number): Threads {
   return new Map(
