@@ -300,6 +300,27 @@ test('retention pages messages out once, and searches find them above and below 
   }
 });
 
+for (const end of ['its time is over', 'paging has caught up', 'leadership ends'] as const)
+  test(`a producer that outruns paging waits for its response until ${end}`, async (t) => {
+    await using world = await open(['a', 'b']);
+    const deliveryMs = world.nowMs + hour;
+    // Without a tick, paging does not start. The second send uses up the allowance for bursts.
+    await send(world, idsOf('a', 60), () => deliveryMs);
+    await send(world, idsOf('a', 1000, 60), () => deliveryMs);
+    const request = sendGroup({ id: 'a:last', topic: 'a', type: 3, deliveryMs });
+    const { outcomes } = world.issue<SendResult>((reply) => world.session.sends.send(request, reply));
+    t.like(await send(world, idsOf('b', 1), () => deliveryMs), { kind: 'done' });
+    world.session.sends.tick();
+    t.deepEqual([outcomes.length, world.store.state.delayed.size], [0, 1062]);
+    if (end === 'paging has caught up') await run(world);
+    else if (end === 'leadership ends') world.session.resign();
+    else {
+      world.nowMs += 1;
+      world.session.tick();
+    }
+    t.like(outcomes, [{ kind: 'done' }]);
+  });
+
 test('a decommission migrates paged messages', async (t) => {
   await using from = await open(['a']);
   await using to = await open([], { groupName: 'g1' });

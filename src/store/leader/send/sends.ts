@@ -9,6 +9,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { checkMessages, tooLarge } from './send-checks.ts';
 import { hasQuota, SendQuota } from './send-quota.ts';
+import { DelayThrottle } from './delay-throttle.ts';
 import { SlowedSends, type SlowedSend } from './slowed-sends.ts';
 import { diskFull, noTopic, notLeader, overloaded, writeQueueFull, readOnly } from '../refusals.ts';
 import { tailOf, type Tail } from './tail.ts';
@@ -46,6 +47,7 @@ export class SendProcessor implements SendHost {
   readonly #slowed: SlowedSends;
   readonly #transactions: Quota;
   readonly #delays: DelayLimits;
+  readonly #throttle: DelayThrottle;
 
   constructor(context: LeaderContext) {
     this.context = context;
@@ -58,6 +60,7 @@ export class SendProcessor implements SendHost {
       this.#meter('DELAY', context.state.delayed),
       this.#meter('DELAY'),
     );
+    this.#throttle = new DelayThrottle(context);
     this.#slowed = new SlowedSends({
       clock: context.clock,
       take: ({ request, reply, redirectedBefore }) => this.#take(request, reply, redirectedBefore, true),
@@ -67,7 +70,8 @@ export class SendProcessor implements SendHost {
 
   send(sent: SendRequest, onOutcome: Reply<SendResult>): void {
     const request = isPack(sent.records) && !this.#storesPacks(sent.topic) ? asSingleMessages(sent) : sent;
-    const reply = (request.placement ?? 0) > 0 ? this.pending.track(request, onOutcome) : onOutcome;
+    const respond = this.#throttle.track(request, onOutcome);
+    const reply = (request.placement ?? 0) > 0 ? this.pending.track(request, respond) : respond;
     const isTurn = !this.#slowed.isWaiting(request.topic);
     const redirectedBefore = this.redirected.count;
     if (
@@ -149,12 +153,13 @@ export class SendProcessor implements SendHost {
 
   /** Resumes the sends that are waiting for their topic's quota. */
   tick(): void {
+    this.#throttle.release();
     this.#slowed.tick();
   }
 
   /** Resumes the waiting sends, which are all refused because the session is closed. */
   resign(): void {
-    this.#slowed.tick();
+    this.tick();
   }
 
   /** Returns a refusal if the topic's quota or backlog allows no send. It is for sends that cannot wait, such as those of a step. */
