@@ -14,7 +14,7 @@ export function readU64(bytes: Buffer, at: number): number {
 }
 
 export function writeU64(bytes: Buffer, at: number, value: number): void {
-  bytes.writeUInt32LE(value % two32, at);
+  bytes.writeUInt32LE(value >>> 0, at);
   bytes.writeUInt32LE(Math.floor(value / two32), at + 4);
 }
 

@@ -19,13 +19,19 @@ const charsMax = 4096;
  */
 export function messageHandles(records: Buffer): readonly string[] {
   const handles: string[] = [];
+  let identity = Buffer.alloc(0);
   for (let at = 0; at < records.length; at += messageView.bytes(records, at)) {
     const topicStart = at + messageRecord.fixedBytes;
     const topicEnd = topicStart + messageView.topicBytes(records, at);
     const idStart = topicEnd + records.readUInt32LE(at + messageRecord.messageIdStart);
     const idEnd = idStart + records.readUInt16LE(at + messageRecord.messageIdBytes);
-    const parts = [records.subarray(topicStart, topicEnd), Buffer.alloc(1), records.subarray(idStart, idEnd)];
-    handles.push(`${version}${Buffer.concat(parts).toString('base64url')}`);
+    const bytes = topicEnd - topicStart + 1 + idEnd - idStart;
+    if (identity.length !== bytes) identity = Buffer.allocUnsafe(bytes);
+    let to = 0;
+    for (let from = topicStart; from < topicEnd; from++) identity[to++] = records[from] ?? 0;
+    identity[to++] = 0;
+    for (let from = idStart; from < idEnd; from++) identity[to++] = records[from] ?? 0;
+    handles.push(`${version}${identity.toString('base64url')}`);
   }
   return handles;
 }

@@ -46,6 +46,7 @@ import { OwnerTable } from './owners/owner-table.ts';
 import type { OwnerCommand } from './commands/owners.ts';
 import { applyRestoreCommand } from './apply-restore-command.ts';
 import { DelayedMessages } from './delay-pages/delayed-messages.ts';
+import { hasTopic } from '../model/message/record-fields.ts';
 import { pageTopic } from '../model/delayed-messages.ts';
 
 /**
@@ -237,10 +238,8 @@ export class ReplicatedState {
   }
 
   #topicAt(data: Buffer, at: number): TopicState {
-    const from = at + messageRecord.fixedBytes;
-    const to = from + data.readUInt16LE(at + messageRecord.topicBytes);
     const last = this.#lastTopic;
-    if (last !== undefined && !last.deleted && last.nameBytes.compare(data, from, to) === 0) {
+    if (last !== undefined && !last.deleted && hasTopic(data, at, last.nameBytes)) {
       this.#touch(last);
       return last;
     }

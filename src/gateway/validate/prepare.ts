@@ -198,7 +198,7 @@ class RecordBuilder {
     this.#writeFixed(at, source, start);
     this.#records.writeUInt32LE(bytes, at + messageRecord.bytes);
     this.#records[at + messageRecord.messageType] = type;
-    identity.copy(this.#records, at + messageRecord.fixedBytes, 0, this.#topicBytes);
+    put(identity, this.#topicBytes, this.#records, at + messageRecord.fixedBytes);
     source.copy(this.#records, at + messageRecord.fixedBytes + this.#topicBytes, start, end);
     this.#length += bytes;
   }
@@ -271,9 +271,9 @@ function sameName(source: Buffer, first: { source: Buffer; start: number; end: n
   return source.compare(first.source, first.start, first.end, scan.nameStart, scan.nameEnd) === 0;
 }
 
-/** Copies the first bytes of a digest. For at most 16 bytes, a loop is faster than `Buffer.copy`. */
-function put(digest: Uint8Array, bytes: number, into: Buffer, at: number): void {
-  for (let i = 0; i < bytes; i += 1) into[at + i] = digest[i] ?? 0;
+/** Copies the first bytes of `source`. For a digest or a name, a loop is faster than `Buffer.copy`. */
+function put(source: Uint8Array, bytes: number, into: Buffer, at: number): void {
+  for (let i = 0; i < bytes; i += 1) into[at + i] = source[i] ?? 0;
 }
 
 function impliedType(): number {

@@ -50,8 +50,7 @@ export const messageView = {
   isMessage: (data: Buffer, at: number): boolean => data.readUInt8(at + M.kind) === messageKind,
   messageType: (data: Buffer, at: number): number => data.readUInt8(at + M.messageType),
   topicBytes: (data: Buffer, at: number): number => data.readUInt16LE(at + M.topicBytes),
-  topic: (data: Buffer, at: number): string =>
-    data.toString('utf8', at + M.fixedBytes, at + M.fixedBytes + data.readUInt16LE(at + M.topicBytes)),
+  topic: topicOf,
   queueId: (data: Buffer, at: number): number => data.readUInt32LE(at + M.queueId),
   queueOffset: (data: Buffer, at: number): number => readU64(data, at + M.queueOffset),
   storeTimestampMs: (data: Buffer, at: number): number => readU64(data, at + M.storeTimestamp),
@@ -93,6 +92,22 @@ export const messageView = {
     writeU64(data, at + M.storeTimestamp, place.storeTimestampMs);
   },
 } as const;
+
+let lastTopic = '';
+
+/** Adjacent records usually share a topic. Returning the same string saves decoding it, and hashing it for each map lookup. */
+function topicOf(data: Buffer, at: number): string {
+  const start = at + M.fixedBytes;
+  const bytes = data.readUInt16LE(at + M.topicBytes);
+  let same = 0;
+  if (bytes === lastTopic.length)
+    while (same < bytes && data[start + same] === lastTopic.charCodeAt(same)) same++;
+  if (same > 0 && same === bytes) return lastTopic;
+  const topic = data.toString('utf8', start, start + bytes);
+  // The comparison above is valid only for one byte per character.
+  if (topic.length === bytes) lastTopic = topic;
+  return topic;
+}
 
 /**
  * Returns the MD5 of the tag in `data`, without surrounding whitespace, which a tag filter cannot express. The next MD5

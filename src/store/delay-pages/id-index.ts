@@ -17,26 +17,29 @@ export class IdIndexBuilder {
     this.blocks = Array.from({ length: Math.ceil(ids / idsPerBlock) }, () => new Writer());
   }
 
-  add(idHash: Buffer, page: number): void {
+  /** Adds the id hash at `data[at]`. */
+  add(data: Buffer, at: number, page: number): void {
     const { filter, blocks } = this;
+    const start = data.readInt32LE(at + 8);
+    const step = data.readInt32LE(at + 12);
     for (let probe = 0; probe < probes; probe++) {
-      const bit = bitOf(filter, idHash, probe);
+      const bit = bitOf(filter, start, step, probe);
       filter[bit >>> 3] = (filter[bit >>> 3] ?? 0) | (1 << (bit & 7));
     }
-    blocks[blockOf(idHash, blocks.length)]?.u32(idHash.readUInt32LE(4)).u32(page);
+    blocks[blockOf(data, blocks.length, at)]?.u32(data.readUInt32LE(at + 4)).u32(page);
   }
 }
 
 export function mayContain(filter: Buffer, idHash: Buffer): boolean {
   for (let probe = 0; probe < probes; probe++) {
-    const bit = bitOf(filter, idHash, probe);
+    const bit = bitOf(filter, idHash.readInt32LE(8), idHash.readInt32LE(12), probe);
     if (((filter[bit >>> 3] ?? 0) & (1 << (bit & 7))) === 0) return false;
   }
   return true;
 }
 
-export function blockOf(idHash: Buffer, blocks: number): number {
-  return idHash.readUInt32LE(0) % blocks;
+export function blockOf(idHash: Buffer, blocks: number, at = 0): number {
+  return idHash.readUInt32LE(at) % blocks;
 }
 
 /** Returns the numbers of the pages that may hold the id. */
@@ -48,6 +51,6 @@ export function pagesIn(block: Buffer, idHash: Buffer): number[] {
   return pages;
 }
 
-function bitOf(filter: Buffer, idHash: Buffer, probe: number): number {
-  return ((idHash.readInt32LE(8) + Math.imul(probe, idHash.readInt32LE(12))) >>> 1) % (filter.length * 8);
+function bitOf(filter: Buffer, start: number, step: number, probe: number): number {
+  return ((start + Math.imul(probe, step)) >>> 1) % (filter.length * 8);
 }

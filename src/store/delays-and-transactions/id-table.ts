@@ -43,8 +43,12 @@ export class IdTable {
 
 /** A hash table with linear probing that is at most half full. */
 class Shard {
-  /** An entry is `slot + 1`, or 0 if the entry is free. */
-  #entries = new Int32Array(8);
+  /**
+   * Each entry has two words: `slot + 1`, or 0 if the entry is free, and the first word of the hash. The copy saves a cache miss
+   * for each entry that a probe passes.
+   */
+  #entries = new Int32Array(16);
+  #mask = 7;
   #size = 0;
   readonly #hashes: Hashes;
 
@@ -54,29 +58,29 @@ class Shard {
 
   /** Looks up the 16-byte id hash that starts at `data[at]`. Returns its slot number, or -1 if the table does not contain it. */
   find(data: Buffer, at: number): number {
-    const first = data.readUInt32LE(at);
-    const mask = this.#entries.length - 1;
-    for (let probe = first & mask; ; probe = (probe + 1) & mask) {
+    const first = data.readInt32LE(at);
+    for (let probe = first & this.#mask; ; probe = (probe + 1) & this.#mask) {
       const slot = this.#entry(probe) - 1;
-      if (slot < 0 || this.#matches(slot, data, at)) return slot;
+      if (slot < 0 || (this.#word(probe) === first && this.#matches(slot, data, at))) return slot;
     }
   }
 
   link(slot: number): void {
     const old = this.#entries;
     this.#size += 1;
-    if (2 * this.#size > old.length) {
+    if (4 * this.#size > old.length) {
       this.#entries = new Int32Array(2 * old.length);
-      for (const entry of old) if (entry > 0) this.#insert(entry - 1);
+      this.#mask = old.length - 1;
+      for (let at = 0; at < old.length; at += 2)
+        if (old[at] !== 0) this.#insert(old[at] ?? 0, old[at + 1] ?? 0);
     }
-    this.#insert(slot);
+    this.#insert(slot + 1, this.#firstWordOf(slot));
   }
 
-  #insert(slot: number): void {
-    const mask = this.#entries.length - 1;
-    let probe = this.#home(slot);
-    while (this.#entry(probe) !== 0) probe = (probe + 1) & mask;
-    this.#entries[probe] = slot + 1;
+  #insert(entry: number, word: number): void {
+    let probe = word & this.#mask;
+    while (this.#entry(probe) !== 0) probe = (probe + 1) & this.#mask;
+    this.#set(probe, entry, word);
   }
 
   /**
@@ -84,22 +88,31 @@ class Shard {
    * ensure that the slot is in the table.
    */
   unlink(slot: number): void {
-    const mask = this.#entries.length - 1;
-    let hole = this.#home(slot);
+    const mask = this.#mask;
+    let hole = this.#firstWordOf(slot) & mask;
     while (this.#entry(hole) !== slot + 1) hole = (hole + 1) & mask;
     for (let probe = (hole + 1) & mask; this.#entry(probe) !== 0; probe = (probe + 1) & mask) {
-      const home = this.#home(this.#entry(probe) - 1);
+      const home = this.#word(probe) & mask;
       // Skip an entry whose probe sequence starts after the hole, because a lookup could not find the entry in the hole.
       if (((probe - home) & mask) < ((probe - hole) & mask)) continue;
-      this.#entries[hole] = this.#entry(probe);
+      this.#set(hole, this.#entry(probe), this.#word(probe));
       hole = probe;
     }
-    this.#entries[hole] = 0;
+    this.#set(hole, 0, 0);
     this.#size -= 1;
   }
 
   #entry(probe: number): number {
-    return this.#entries[probe] ?? 0;
+    return this.#entries[2 * probe] ?? 0;
+  }
+
+  #word(probe: number): number {
+    return this.#entries[2 * probe + 1] ?? 0;
+  }
+
+  #set(probe: number, entry: number, word: number): void {
+    this.#entries[2 * probe] = entry;
+    this.#entries[2 * probe + 1] = word;
   }
 
   #matches(slot: number, data: Buffer, at: number): boolean {
@@ -108,7 +121,7 @@ class Shard {
     return true;
   }
 
-  #home(slot: number): number {
-    return (this.#hashes.words[slot * 4] ?? 0) & (this.#entries.length - 1);
+  #firstWordOf(slot: number): number {
+    return (this.#hashes.words[slot * 4] ?? 0) | 0;
   }
 }

@@ -28,7 +28,7 @@ interface PendingMessage {
 
 /**
  * A table of the messages that wait for their delivery time or for a transaction outcome. The table is part of the replicated
- * state. Each message occupies a slot, which is an index into several typed arrays. A message therefore takes about 72 bytes and needs
+ * state. Each message occupies a slot, which is an index into several typed arrays. A message therefore takes about 80 bytes and needs
  * no object. Slots are allocated deterministically, so equal states encode to equal bytes on all replicas.
  */
 export class PendingMessages {

@@ -179,6 +179,7 @@ export class Placement {
   /** The index of the chosen queue among the topic's queues in this broker group. */
   #queue = 0;
 
+  /** @param record a copy of the pending record, which `add` modifies */
   constructor(pending: PendingRecords, waiting: Waiting, record: Buffer) {
     this.#pending = pending;
     this.#waiting = waiting;
@@ -197,7 +198,7 @@ export class Placement {
     const queueOffset = tail.next[this.#queue] ?? topic.startOffset;
     tail.next[this.#queue] = queueOffset + 1;
     const queueId = tail.firstQueue + this.#queue;
-    const record = Buffer.from(this.#record);
+    const record = this.#record;
     record.writeUInt8(recordKind.message, messageRecord.kind);
     messageView.assign(record, 0, { queueId, queueOffset, storeTimestampMs: draft.storeMs });
     this.#pending.ending.add(this.#waiting.number);

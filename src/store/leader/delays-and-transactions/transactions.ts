@@ -70,7 +70,7 @@ export class TransactionProcessor {
         if (record === undefined || topic === undefined) return unreadable;
         const refusal = pending.sends.refusal();
         if (refusal !== undefined) return refusal;
-        placement = new Placement(pending, waiting, record);
+        placement = new Placement(pending, waiting, Buffer.from(record));
         placement.add(draft, topic);
         draft.essential = false;
         return undefined;

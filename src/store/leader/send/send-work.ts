@@ -248,7 +248,7 @@ export class SendWork implements Work {
     const half = type === 'TRANSACTION';
     const { firstCheckMs } = this.#processor.context.limits;
     const dueMs = half ? nowMs + (recoveryMs(records, at) ?? firstCheckMs) : deliveryMs(records, at);
-    if (!half && dueMs <= Math.min(storeMs, this.#processor.context.time.wallMs())) return false;
+    if (!half && dueMs <= storeMs && dueMs <= this.#processor.context.time.wallMs()) return false;
     records.writeUInt8(half ? recordKind.half : recordKind.delayed, at + messageRecord.kind);
     // A pending record has no queue yet, so the field holds the producer's choice plus 1, or 0 if the leader may choose.
     const queueId = (this.#request.queue ?? -1) + 1;

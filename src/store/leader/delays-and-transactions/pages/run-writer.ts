@@ -40,7 +40,7 @@ export class RunWriter {
     const index = new IdIndexBuilder(items.length, pagesPerIndexBlock * pageMessages);
     for (const [number, page] of pages.entries()) {
       if (number % recordsInFlightMax === 0) await pause();
-      for (const item of page.items) index.add(this.#buffer.idHashAt(item), number);
+      for (const item of page.items) this.#buffer.addToIndex(index, item, number);
     }
     this.#indexBlocks = index.blocks.length;
     const blocks = index.blocks.map((block) => internalRecord('index', [block.finish()]));

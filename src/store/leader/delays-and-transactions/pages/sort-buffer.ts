@@ -1,5 +1,6 @@
-import { messageView } from '../../../../model/message/message-record.ts';
 import { forEachInTurns, sortInTurns } from '../../../../runtime/map-in-turns.ts';
+import { messageRecord, messageView } from '../../../../model/message/message-record.ts';
+import type { IdIndexBuilder } from '../../../delay-pages/id-index.ts';
 import { numberBytes, writeEntry } from '../../../delay-pages/page-records.ts';
 import { shared } from '../../../delay-pages/page-table.ts';
 import type { LeaderContext } from '../../context.ts';
@@ -63,8 +64,8 @@ export class SortBuffer {
     return this.#data.subarray(this.#starts[item], this.#starts[item + 1]);
   }
 
-  idHashAt(item: number): Buffer {
-    return messageView.idHash(this.#data, (this.#starts[item] ?? 0) + numberBytes);
+  addToIndex(index: IdIndexBuilder, item: number, page: number): void {
+    index.add(this.#data, (this.#starts[item] ?? 0) + numberBytes + messageRecord.idHash, page);
   }
 
   /** Arranges the items of one bucket in pages. */
