@@ -110,7 +110,7 @@ export const defaultLimits: StoreLimits = {
   maxParkedPolls: 10_000,
   sweepSliceItems: 256,
   maxPendingDelays: 1 << 20,
-  delayPaging: { tableMessages: 3 << 17, nearMessages: 1 << 17, pageMessages: 1024, lookaheadMs: 10_000 },
+  delayPaging: { tableMessages: 3 << 16, nearMessages: 3 << 15, pageMessages: 1024, lookaheadMs: 10_000 },
   firstCheckMs: 6000,
   checkIntervalMs: 30_000,
   maxChecks: 15,
