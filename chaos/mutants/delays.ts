@@ -2,7 +2,7 @@ import type { Mutant } from './mutant.ts';
 
 const test = 'test/store/delay/pages.test.ts';
 
-/** Bugs that lose, repeat or reorder the delayed messages in pages. */
+/** Bugs that lose, repeat or reorder the delayed messages in pages, or block their producers. */
 export const delayMutants: readonly Mutant[] = [
   {
     bug: '-',
@@ -30,5 +30,14 @@ export const delayMutants: readonly Mutant[] = [
     file: 'src/store/leader/delays-and-transactions/pages/page-writer.ts',
     old: 'Math.min(offset, ',
     new: 'Math.max(offset, ',
+  },
+  {
+    bug: '-',
+    name: 'throttled send gets no response when leadership ends',
+    test,
+    rule: 'internals/delayed-messages.md',
+    file: 'src/store/leader/send/delay-throttle.ts',
+    old: 'isLarge && !context.closed &&',
+    new: 'isLarge &&',
   },
 ];
