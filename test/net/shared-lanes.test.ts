@@ -4,7 +4,7 @@ import { credentials, Metadata, status, type StatusObject } from '@grpc/grpc-js'
 import test, { type ExecutionContext } from 'ava';
 import { ClientLane } from '../../src/net/lane/client-lane.ts';
 import type { LaneCall } from '../../src/net/lane/server-call.ts';
-import { SharedClientLane } from '../../src/net/lane/shared-client-lane.ts';
+import { openingMax, SharedClientLane } from '../../src/net/lane/shared-client-lane.ts';
 import { sharedLanePath } from '../../src/net/lane/shared-frames.ts';
 import { rawMethod } from '../../src/proto/frame.ts';
 import type { ServerStream } from '../../src/net/streams.ts';
@@ -59,7 +59,7 @@ async function start(t: ExecutionContext, hasTls = false) {
     );
     return { call, received, code };
   };
-  return { served, carrier, open };
+  return { served, carrier, lane, open };
 }
 
 for (const hasTls of [false, true])
@@ -105,4 +105,20 @@ test('a malformed message ends every call on both sides', async (t) => {
   carrier.write(Buffer.from('short'));
   for (const { code } of calls) t.is(await code, status.UNAVAILABLE);
   await eventually(() => served.every(({ wasReset }) => wasReset === true));
+});
+
+test('new streams wait for earlier ones to open, do not delay other calls, and fail with the lane', async (t) => {
+  const { open, served, carrier, lane } = await start(t);
+  const errors = Array.from({ length: 2 * openingMax }, () =>
+    new Promise<StatusObject>((resolve) => void lane.open(method.path, () => new Metadata()).on('error', resolve)),
+  );
+  const other = open();
+  other.call.end();
+  t.is(await other.code, status.OK);
+  t.is(served.length, openingMax + 1);
+  served[0]?.sendMetadata(new Metadata());
+  served[1]?.emit('error', { code: status.UNAVAILABLE });
+  await eventually(() => served.length === openingMax + 3);
+  carrier.write(Buffer.from('short'));
+  for (const { code } of await Promise.all(errors)) t.is(code, status.UNAVAILABLE);
 });

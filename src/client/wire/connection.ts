@@ -98,7 +98,7 @@ export class Connection {
       const error = await channel.openSharedLane();
       if (error !== undefined) return listener.failed(error);
     }
-    const stream = channel.sharedLane?.call(options.path, this.#dialer.metadata());
+    const stream = channel.sharedLane?.open(options.path, () => this.#dialer.metadata());
     if (stream === undefined)
       return this.#open(
         channel.link(),

@@ -14,12 +14,15 @@ import {
   frameTypes,
   heartbeatSecondsMax,
   timeoutMsMax,
+  type CallStart,
 } from './frames.ts';
 import type { Frame } from './lane-input.ts';
 import { cancelFrameType, readSharedFrames, sharedCallsMax, SharedFrameWriter } from './shared-frames.ts';
 
 /** How long a lane without calls stays open for the next one. */
 const lingerMs = 1000;
+/** At most this many streams wait for the server's headers, so that thousands of new streams cannot delay the frames of open ones. */
+export const openingMax = 256;
 const cancelled = errorOf({ code: status.CANCELLED, details: 'the client cancelled the call' });
 const late = errorOf({ code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
 
@@ -29,6 +32,8 @@ export class SharedClientLane {
   readonly #writer: SharedFrameWriter;
   readonly #calls = new Map<number, SharedCall>();
   readonly #idleTimer = setTimeout(() => this.#calls.size > 0 || this.close(), lingerMs).unref();
+  readonly #opening = new Set<SharedCall>();
+  readonly #queued = new Map<SharedCall, () => void>();
   #lastId = 0;
   #isClosed = false;
 
@@ -41,6 +46,7 @@ export class SharedClientLane {
     );
     carrier.once('status', ({ details }: StatusObject) => {
       this.#isClosed = true;
+      this.#queued.clear();
       const error = errorOf({ code: status.UNAVAILABLE, details });
       for (const call of this.#calls.values()) call.finish(error);
     });
@@ -60,12 +66,38 @@ export class SharedClientLane {
 
   /** Starts a call, which requires `hasRoom`. The caller must write the request of a unary call immediately. */
   call(path: string, metadata: Metadata, { timeoutMs = Infinity }: LaneCallOptions = {}): ClientStream {
+    const call = this.#add(timeoutMs);
+    call.start({ path, metadata, timeoutMs });
+    return call;
+  }
+
+  /** Like `call`, for a stream whose caller writes only after the server's headers. The stream may wait for earlier ones to open. */
+  open(path: string, metadata: () => Metadata): ClientStream {
+    const call = this.#add(Infinity);
+    const onResponse = (): void => {
+      call.off('metadata', onResponse).off('status', onResponse);
+      this.#queued.delete(call);
+      this.#opening.delete(call);
+      this.#openNext();
+    };
+    this.#queued.set(call, () => call.start({ path, metadata: metadata(), timeoutMs: Infinity }));
+    this.#openNext();
+    return call.on('metadata', onResponse).on('status', onResponse);
+  }
+
+  #openNext(): void {
+    for (const [call, start] of this.#queued) {
+      if (this.#opening.size === openingMax) return;
+      this.#queued.delete(call);
+      this.#opening.add(call);
+      start();
+    }
+  }
+
+  #add(timeoutMs: number): SharedCall {
     const id = (this.#lastId += 1);
     const call = new SharedCall(this.#writer, id, timeoutMs, () => this.#remove(id));
     this.#calls.set(id, call);
-    this.#writer.write(id, [
-      encodeCall({ path, metadata, timeoutMs, heartbeatSeconds: heartbeatSecondsMax }),
-    ]);
     return call;
   }
 
@@ -100,6 +132,11 @@ class SharedCall extends EventEmitter implements ClientStream {
     this.#onOver = onOver;
     if (timeoutMs <= timeoutMsMax)
       this.#deadline = setTimeout(() => this.cancel(late), Math.max(0, timeoutMs));
+  }
+
+  start(start: Omit<CallStart, 'heartbeatSeconds'>): void {
+    if (!this.#isOver)
+      this.#writer.write(this.#id, [encodeCall({ heartbeatSeconds: heartbeatSecondsMax, ...start })]);
   }
 
   write(message: Buffer, onWritten?: () => void): boolean {
