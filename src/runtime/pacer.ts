@@ -2,8 +2,11 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from './clock.ts';
 
 const sliceMs = 2;
+/** On a saturated event loop, a slice grows to this share of the preceding wait. Otherwise retention would not keep up with sends. */
+const busyShare = 1 / 4;
+const busySliceMsMax = 10;
 
-/** Divides a background task into slices of 2 ms, so that it does not delay requests. */
+/** Divides a background task into slices of 2 to 10 ms, so that it does not delay requests. */
 export class Pacer {
   readonly #clock: Clock;
   readonly #signal: Pick<AbortSignal, 'aborted'>;
@@ -24,7 +27,9 @@ export class Pacer {
   async pause(): Promise<void> {
     if (this.#signal.aborted) throw new FlotillaError('CLOSED', 'the background task was stopped');
     if (!this.isDue) return;
+    const pausedAtMs = this.#clock.monotonicMs();
     await new Promise<void>((resolve) => this.#clock.soon(resolve));
-    this.#sliceEndMs = this.#clock.monotonicMs() + sliceMs;
+    const nowMs = this.#clock.monotonicMs();
+    this.#sliceEndMs = nowMs + Math.max(sliceMs, Math.min(busySliceMsMax, busyShare * (nowMs - pausedAtMs)));
   }
 }

@@ -34,9 +34,10 @@ interface Planned extends TopicRelease {
   readonly noConsumerBytes: number;
 }
 
-const queuesPerTurn = 128;
-/** Each read of a queue's index takes several turns of the event loop, so a topic's queues are searched together. */
+const queuesPerTurn = 512;
+/** Each read of a queue's index takes several turns of the event loop, so several queues of several topics are searched together. */
 const concurrentProbes = 8;
+const concurrentTopics = 4;
 /** Limits the search for expired messages in one queue, so that it cannot delay the floor for long. The next pass continues it. */
 const expiryTurnsMax = 512;
 
@@ -102,22 +103,22 @@ export class ReleasePlanner {
 
   /** Adds the topics' plans to `planned`. Returns false if the pass has stopped early. */
   async #pass(topics: readonly TopicState[], limits: ReleaseLimits, planned: Planned[]): Promise<boolean> {
-    let visited = 0;
-    for (const topic of topics) {
-      let weight = 1;
+    const pass = { visited: 0, isStopped: false };
+    await inParallel(topics, concurrentTopics, async (topic) => {
+      if (pass.isStopped) return;
       try {
         const probes = this.#hasNothingDue(topic, limits) ? [] : this.#probesOf(topic);
-        weight = Math.max(weight, probes.length);
+        pass.visited += Math.max(1, probes.length);
         if (probes.length > 0) planned.push(await this.#topic(topic, probes, limits));
       } catch (error) {
         this.#hooks.onFailed(error, topic.config.name);
       }
-      visited += weight;
-      if (visited < queuesPerTurn) continue;
-      visited = 0;
-      if (!(await this.#hooks.pause())) return false;
-    }
-    return true;
+      // The workers resume one after another in the same turn, so each gets a part of it.
+      if (pass.visited < queuesPerTurn / concurrentTopics) return;
+      if (!(await this.#hooks.pause())) pass.isStopped = true;
+      pass.visited = 0;
+    });
+    return !pass.isStopped;
   }
 
   /** Whether the results of earlier searches suffice to skip the topic. */

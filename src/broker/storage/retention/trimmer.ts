@@ -23,8 +23,8 @@ interface TrimmerDeps {
 const pause = { perTopicMs: 3, perGroupMs: 0.5, maxMs: 30_000 } as const;
 /** How long a pass waits for reads from the archive. Later passes use the results of slower reads. */
 const archiveWaitMs = 250;
-const trimsInFlightMax = 256;
-const topicsPerTurn = 64;
+const trimsInFlightMax = 512;
+const topicsPerTurn = 256;
 
 /** Passes over all topics on the leader, and trims the messages that nothing holds any more. */
 export class Trimmer {
