@@ -64,6 +64,22 @@ test('a waiting receive gets a message in the same log entry that stores it', as
   t.deepEqual(bodies(parked), ['a', 'b']);
 });
 
+test('one log entry leases its messages to a hundred waiting receives', async (t) => {
+  await using world = await open();
+  const topics = Array.from({ length: 100 }, (_, at) => `topic-${at}`);
+  for (const name of topics)
+    await world.value((reply) => world.session.topics.create({ ...plain, name }, reply));
+  const parked = topics.map((topic) => receive(world, { topic }));
+  await turn();
+  await world.settle();
+  for (const topic of topics)
+    world.issue((reply) =>
+      world.session.sends.send({ topic, records: message({ id: topic, topic }), count: 1 }, reply),
+    );
+  round(world);
+  t.deepEqual(parked.flatMap(bodies), topics);
+});
+
 test('messages that do not fit the first receive go to the next one, and the rest stay queued', async (t) => {
   await using world = await open();
   const parked = [receive(world, { batchSize: 2 }), receive(world, { batchSize: 1 })];

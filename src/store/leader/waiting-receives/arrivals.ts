@@ -21,12 +21,9 @@ import { hasJmsGroup } from '../../../model/message/jms-group.ts';
 import { isVisibleTo } from '../../../model/message/recipient.ts';
 import type { PollTable } from './poll-table.ts';
 
-/** The space in a log entry that is reserved for the lease commands of one receive. */
-const leaseRoomBytes = 32 << 10;
-/**
- * The maximum number of queues from which `ArrivalLeases` picks messages for one receive. Each queue needs its own lease command,
- * and this many commands fit in `leaseRoomBytes`.
- */
+/** The space in a log entry that is reserved for one lease command. */
+const commandBytes = 1024;
+/** The maximum number of queues from which `ArrivalLeases` picks messages for one receive. Each queue needs its own lease command. */
 const queuesMax = 32;
 /** The maximum number of consumer groups that are examined for one log entry. The others are served once it is applied. */
 const groupsMax = 256;
@@ -74,15 +71,17 @@ export class ArrivalLeases {
   join(draft: DraftBuilder, roomBytes: number): Work[] {
     const works: Work[] = [];
     if (this.#table.parked === 0) return works;
+    let commands = 0;
     for (const { queues, records } of this.#arrivalsIn(draft)) {
       for (const queue of queues) {
         for (const poll of queue.polls) {
           if (!isIdle(poll) || queue.attempts.has(poll.request.attemptId)) continue;
           if (this.#isolation.withholds(queue, poll.request)) continue;
-          if (roomBytes < (works.length + 1) * leaseRoomBytes) return works;
+          if (roomBytes < (commands + queuesMax) * commandBytes) return works;
           const found = this.#pick(queue, poll, records);
           if (found.length === 0) break;
           mark('leasedOnArrival');
+          commands += found.length;
           works.push(this.#jobs.leaseArrivals(queue, poll, found));
         }
       }
