@@ -60,7 +60,8 @@ function writeKey(pack: Buffer, topicEnd: number): void {
     pack.subarray(crc, crc + 4),
     pack.subarray(contents, fixedBytes),
   ]);
-  hash('md5', identity, 'buffer').copy(pack, packRecord.idHash);
+  // A digest that is returned as a Buffer has its own allocation, which costs more than the hash.
+  pack.write(hash('md5', identity, 'binary'), packRecord.idHash, 'binary');
 }
 
 function checkFrame(pack: Buffer): void {

@@ -31,5 +31,7 @@ export function isWholePack(pack: Buffer): boolean {
 
 /** Returns the dedup key that a packed message would have if it were sent individually. */
 export function singleIdHash(pack: Buffer, index: number): Buffer {
-  return hash('md5', `${messageView.topic(pack, 0)}\0${packedMessageId(pack, index)}`, 'buffer');
+  const identity = `${messageView.topic(pack, 0)}\0${packedMessageId(pack, index)}`;
+  // Converting a string uses the shared pool of small buffers, which a Buffer digest would bypass.
+  return Buffer.from(hash('md5', identity, 'binary'), 'binary');
 }

@@ -118,6 +118,7 @@ export class SharedGroupProcessor {
     this.#sweep.start(this.#context.state.topics.all(), (topic) => {
       if (this.#context.state.relocations.isFenced(topic.config.name)) return;
       const idle = groupsOf(topic).filter((group) => !this.#consumers.has(group));
+      if (idle.length === 0) return;
       const filters = this.#storedFilters(topic, idle);
       for (const group of idle)
         if (!filters.has(group)) this.#inSequence(group, () => this.#deleteIfAbandoned(topic, group));

@@ -177,7 +177,7 @@ export class Picker {
   /** Returns the offsets of the messages that have an unexpired lease from the receive request with this attempt id. */
   offsetsOfAttempt(request: ReceiveRequest, topic: TopicState, progress: QueueProgress): number[] {
     const { attemptId } = request;
-    if (attemptId === '') return [];
+    if (attemptId === '' || progress.leases.size === 0) return [];
     const nowMs = this.#context.clock();
     const ownsGroups = hasGroups(topic, progress) && this.#groups.isSticky(request);
     // `attempts` has only the latest requests. If an owner's retry missed its batch, later messages would overtake that batch.

@@ -81,7 +81,8 @@ export class SuspectIsolation {
   /** Ends the restrictions that a consumer group no longer needs, and makes it serve the queue with the next suspect first. */
   review(queue: PollQueue): void {
     for (const process of this.#restricted.get(queue)) this.#review(process);
-    if (this.#context.clock() >= this.#context.crashes.likeliestUntilMs) return;
+    const { likeliestUntilMs } = this.#context.crashes;
+    if (likeliestUntilMs === 0 || this.#context.clock() >= likeliestUntilMs) return;
     for (const progress of queue.topic.groups.get(queue.group) ?? [])
       if (progress !== undefined && this.#availableLikeliest(progress) !== undefined)
         serveFirst(queue, progress.ref.queueId);
