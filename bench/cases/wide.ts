@@ -49,8 +49,10 @@ async function measure(
   const results: CaseResult[] = [];
   for (const [phase, run] of Object.entries(phases)) {
     const title = `${topics} topics, ${phase}`;
+    const leader = await rig.leaderName();
     const measurement = await stalls.during(rig.cluster, () => run({ rig, client, traffic }));
     log(`  ${title}: ${formatNumbers(measurement.numbers)}`);
+    if ((await rig.leaderName()) !== leader) log(`  ${title}: the leader changed`);
     results.push({ name: `wide-${topics}-${phase}`, title, ...measurement });
   }
   return results;

@@ -1,4 +1,5 @@
-const scrapeMs = 2_000;
+/** Prometheus's default timeout. */
+const scrapeMs = 10_000;
 
 /** Returns the sum of all samples whose metric name matches, or undefined if the process exposes none. */
 export async function readMetric(adminAddress: string, name: RegExp): Promise<number | undefined> {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const timeoutMs = 90_000;
+const timeoutMs = 300_000;
 
 /**
  * Polls until `isDone` returns true.

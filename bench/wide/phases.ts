@@ -39,7 +39,8 @@ export const phases: Readonly<Record<string, (scene: Scene) => Promise<Measureme
 
   async subscribe({ traffic }) {
     traffic.startConsumers();
-    return { numbers: { 'backlog consumed s': await seconds(traffic.drain()) }, targets: [] };
+    const s = await seconds(traffic.drain());
+    return { numbers: { 'backlog consumed s': s, redeliveries: traffic.redeliveries }, targets: [] };
   },
 
   async idle({ rig }) {
@@ -80,7 +81,7 @@ export const phases: Readonly<Record<string, (scene: Scene) => Promise<Measureme
   async join({ rig: { cluster }, client, traffic }) {
     const { name, peerAddress } = await cluster.addBroker();
     await client.admin.members.add({ name, address: peerAddress });
-    return underLoad(traffic, cluster.waitReady({ name, timeoutMs: 120_000 }));
+    return underLoad(traffic, cluster.waitReady({ name, timeoutMs: 300_000 }));
   },
 };
 

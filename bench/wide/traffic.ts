@@ -15,6 +15,8 @@ export class Traffic {
   /** The send time of each message that has not been received, by its sequence number. */
   readonly #undelivered = new Map<number, number>();
   readonly #latency = createHistogram();
+  /** The number of deliveries that were not a message's first attempt. */
+  redeliveries = 0;
   #sent = 0;
   #failure: Error | undefined;
 
@@ -27,7 +29,7 @@ export class Traffic {
     for (const topic of this.topics)
       this.#client
         .consumer(topic, { group: `forgotten-${topic}` })
-        .run(({ value }) => this.#receive(value.readUInt32LE()))
+        .run(({ value, attempt }) => this.#receive(value.readUInt32LE(), attempt))
         .catch((error: unknown) => (this.#failure = toError(error)));
   }
 
@@ -84,7 +86,8 @@ export class Traffic {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  #receive(sequence: number): void {
+  #receive(sequence: number, attempt: number): void {
+    if (attempt > 1) this.redeliveries += 1;
     const sentMs = this.#undelivered.get(sequence);
     if (sentMs !== undefined) this.#latency.record(micros(performance.now() - sentMs));
     this.#undelivered.delete(sequence);
