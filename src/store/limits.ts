@@ -49,7 +49,7 @@ export interface StoreLimits {
   readonly maxEntryBytes: number;
   /** The maximum number of gateways' long polls of each kind, such as those for transaction checks. @default 10,000 */
   readonly maxParkedPolls: number;
-  /** How many timers, topics or queues the leader visits before it yields to the event loop. @default 256 */
+  /** How many timers, topics or queues the leader visits before it yields to the event loop. @default 64 */
   readonly sweepSliceItems: number;
   /** The maximum number of delayed messages in memory, where each uses about 72 bytes. @default 1,048,576 */
   readonly maxPendingDelays: number;
@@ -108,7 +108,7 @@ export const defaultLimits: StoreLimits = {
   maxPendingBytes: 64 * 1024 * 1024,
   maxEntryBytes: Number.MAX_SAFE_INTEGER,
   maxParkedPolls: 10_000,
-  sweepSliceItems: 256,
+  sweepSliceItems: 64,
   maxPendingDelays: 1 << 20,
   delayPaging: { tableMessages: 3 << 16, nearMessages: 3 << 15, pageMessages: 1024, lookaheadMs: 10_000 },
   firstCheckMs: 6000,

@@ -12,7 +12,12 @@ import { prefixOf } from '../../src/net/joined-messages.ts';
 import { ClientLane, type ClientLaneCall } from '../../src/net/lane/client-lane.ts';
 import { readDirectly } from '../../src/net/lane/direct-reads.ts';
 import { encodeCall, preface } from '../../src/net/lane/frames.ts';
-import { idleSecondsMax, ServerLane, type LaneMethod } from '../../src/net/lane/server-lane.ts';
+import {
+  framesPerTurn,
+  idleSecondsMax,
+  ServerLane,
+  type LaneMethod,
+} from '../../src/net/lane/server-lane.ts';
 import { Listener } from '../../src/net/listener.ts';
 import { memoryBudget } from '../../src/net/memory/budget.ts';
 import { receiveInSlabs } from '../../src/net/slab-decoder.ts';
@@ -167,6 +172,23 @@ test('a server closes a lane that starts no call, and one whose client is silent
     lane.tick();
     t.true(server.destroyed);
   }
+});
+
+test('a burst of small requests is served over several turns', async (t) => {
+  const { client, server } = await socketPair(t);
+  const counts = { all: 0, inFirstTurn: 0 };
+  const onData = (): void => {
+    if (counts.all++ === 0) setImmediate(() => (counts.inFirstTurn = counts.all));
+  };
+  const counting: LaneMethod = { isUnary: false, serve: (call) => void call.on('data', onData) };
+  new ServerLane(server, () => counting, {
+    messageBytesMax: 1,
+    silentSecondsMax: 1,
+    isBudgeted: false,
+  }).start();
+  client.write(Buffer.concat([callStart, ...Array.from({ length: 1000 }, () => prefixOf(0))]));
+  await eventually(() => counts.all === 1000 && counts.inFirstTurn > 0);
+  t.true(counts.inFirstTurn <= framesPerTurn);
 });
 
 test('this version of Node.js lets an accepted socket read into a given buffer', async (t) => {

@@ -59,8 +59,8 @@ const deadlineSweepMs = 40;
 const probeEveryMs = 50;
 const aliveFlushMs = 200;
 const aliveBatchMax = 512;
-/** At most this many long polls are retried in one turn, so that they cannot stall a new leader. */
-const pollsPerTurn = 256;
+/** At most this many long polls are retried or ended in one turn, so that they cannot stall a new leader. */
+const pollsPerTurn = 128;
 /** With more calls than that, a long poll that finds no leader waits for up to this long, or until a leader is announced. */
 const crowdedRetryMs = 500;
 
@@ -227,10 +227,12 @@ export class LeaderCalls implements Disposable {
     let polls = 0;
     for (const call of this.#calls.all()) {
       if (call.group !== group || call.target === target) continue;
-      call.abandon();
       this.#calls.resume(call);
-      if (!call.isLongPoll || (polls += 1) <= pollsPerTurn) call.attempt(target);
+      if (call.isLongPoll && (polls += 1) > pollsPerTurn) continue;
+      call.abandon();
+      call.attempt(target);
     }
+    if (polls > pollsPerTurn) this.#arm(waitingSweepMs);
   }
 
   /** Asks a broker of the given broker group to name the current leader, at most once every `probeEveryMs` per broker group. */
@@ -255,12 +257,23 @@ export class LeaderCalls implements Disposable {
     let waiting = false;
     let polls = 0;
     for (const call of this.#calls.active(now)) {
-      if (this.#endIfOver(call, now)) continue;
-      if (call.due(now) && (!call.isLongPoll || (polls += 1) <= pollsPerTurn)) this.#advance(call);
-      if (call.target === undefined) waiting = true;
-      else if (call.isLongPoll) this.#calls.suspend(call, call.deadlineMs);
+      if (call.isLongPoll && polls === pollsPerTurn) waiting = true;
+      else {
+        if (this.#review(call, now) && call.isLongPoll) polls += 1;
+        waiting ||= call.target === undefined;
+      }
     }
     if (this.#calls.size > 0) this.#arm(waiting ? waitingSweepMs : deadlineSweepMs);
+  }
+
+  /** Ends or retries the call if necessary, and returns whether it did. */
+  #review(call: Call, nowMs: number): boolean {
+    if (this.#endIfOver(call, nowMs)) return true;
+    if (call.isLongPoll && call.target !== (this.#leaders.target(call.group) ?? call.target)) call.abandon();
+    const isDue = call.due(nowMs);
+    if (isDue) this.#advance(call);
+    if (call.isLongPoll && call.target !== undefined) this.#calls.suspend(call, call.deadlineMs);
+    return isDue;
   }
 
   #endIfOver(call: Call, nowMs: number): boolean {

@@ -32,7 +32,7 @@ export interface ForwardStats {
 }
 
 /** The session yields after this many entries, because a gateway sends all its long polls to a new leader at once. */
-const entriesPerTurn = 256;
+const entriesPerTurn = 128;
 
 interface Held {
   readonly bytes: number;

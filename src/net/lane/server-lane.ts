@@ -26,6 +26,8 @@ export interface LaneLimits {
 
 /** How long a client may take to start a call, or to close a lane whose last call has ended. */
 export const idleSecondsMax = 10;
+/** A lane yields to the event loop after this many frames, so that a burst of small requests does not stall the process. */
+export const framesPerTurn = 64;
 
 /** The server's end of a lane: a connection that carries one call at a time. */
 export class ServerLane {
@@ -40,6 +42,7 @@ export class ServerLane {
   #isUnary = false;
   #acceptsCalls = true;
   #isDispatching = false;
+  #isYielding = false;
   #heartbeatSeconds = heartbeatSecondsMax;
   #silentTicks = 0;
   #idleTicks = 0;
@@ -135,7 +138,7 @@ export class ServerLane {
   /** The client may receive a unary call's status, and start the next call, before this process learns that the status was written. */
   get #holdsFrames(): boolean {
     const call = this.#call;
-    return call !== undefined && (call.hasStatus ? this.#isUnary : call.isPaused);
+    return this.#isYielding || (call !== undefined && (call.hasStatus ? this.#isUnary : call.isPaused));
   }
 
   get #isPaused(): boolean {
@@ -150,7 +153,8 @@ export class ServerLane {
   }
 
   #dispatch(): void {
-    while (!this.#holdsFrames && !this.socket.destroyed) {
+    for (let count = 0; !this.#holdsFrames && !this.socket.destroyed; count++) {
+      if (count === framesPerTurn) return this.#yield();
       const frame = this.#input.next();
       if (frame === undefined) return;
       const call = this.#call;
@@ -158,6 +162,14 @@ export class ServerLane {
       if (call === undefined) this.#startCall(frame);
       else if (!call.hasStatus) call.deliver(frame, this.#isUnary);
     }
+  }
+
+  #yield(): void {
+    this.#isYielding = true;
+    setImmediate(() => {
+      this.#isYielding = false;
+      this.regulate();
+    });
   }
 
   #startCall({ type, payload }: Frame): void {

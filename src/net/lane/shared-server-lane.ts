@@ -5,13 +5,11 @@ import type { CallOutbox } from '../streams.ts';
 import { decodeCall, frameTypes, type CallStart } from './frames.ts';
 import type { Frame } from './lane-input.ts';
 import { LaneCall } from './server-call.ts';
-import { idleSecondsMax, type LaneMethod } from './server-lane.ts';
+import { framesPerTurn, idleSecondsMax, type LaneMethod } from './server-lane.ts';
 import { cancelFrameType, readSharedFrames, sharedCallsMax, SharedFrameWriter } from './shared-frames.ts';
 
 /** The client may see a call end before the server has removed it, so the server allows more calls than the client may start. */
 const callsMax = 2 * sharedCallsMax;
-/** The lane yields after this many frames, so that thousands of new calls do not stall the process. */
-const framesPerTurn = 64;
 /** The whole lane stops reading if its paused calls hold this many bytes of requests, or if this many are unsent. */
 const heldBytesMax = 4 << 20;
 const unsentBytesMax = 32 << 20;

@@ -19,8 +19,8 @@ interface ApplierEvents {
 
 /** The maximum number of bytes that the applier reads from disk at once, when the entries to apply are no longer cached. */
 const catchUpBytesMax = 4 << 20;
-/** Once this many cached records are applied, the next entry waits for a later event loop turn. */
-const recordsPerTurn = 1024;
+/** Once this many records are applied, the next entry waits for a later event loop turn. */
+const recordsPerTurn = 256;
 /** The delay before retrying a failed read, which gives the background repair time to fix damaged entries. */
 const unreadablePauseMs = 200;
 
@@ -90,11 +90,14 @@ export class Applier {
     const from = toIndex(this.#applied + 1);
     const batches = buggify('applyLater') ? undefined : this.#log.recent(from, this.#target);
     if (batches === undefined) return this.#after(this.#readAndApply(from));
-    let records = 0;
-    const count = batches.findIndex(({ recordCount }) => (records += recordCount) >= recordsPerTurn) + 1;
-    if (count === 0 || count === batches.length) return this.#apply(batches);
-    this.#after(new Promise((resolve) => this.#clock.soon(resolve)));
+    const count = entriesPerTurn(batches);
+    if (count === batches.length) return this.#apply(batches);
+    this.#after(this.#nextTurn());
     this.#apply(batches.slice(0, count));
+  }
+
+  #nextTurn(): Promise<void> {
+    return new Promise((resolve) => this.#clock.soon(resolve));
   }
 
   #after(work: Promise<void>): void {
@@ -109,8 +112,12 @@ export class Applier {
 
   async #readAndApply(from: Index): Promise<void> {
     const restarts = this.#restarts;
-    const batches = await this.#read(from);
-    if (!this.#closing.signal.aborted && restarts === this.#restarts) this.#apply(batches);
+    const batches = [...(await this.#read(from))];
+    while (!this.#closing.signal.aborted && restarts === this.#restarts) {
+      this.#apply(batches.splice(0, entriesPerTurn(batches)));
+      if (batches.length === 0) return;
+      await this.#nextTurn();
+    }
   }
 
   /**
@@ -136,4 +143,12 @@ export class Applier {
     this.#applied = last.index;
     this.#events.onApplied(last.index);
   }
+}
+
+/** Returns how many of the first entries to apply in one turn. */
+function entriesPerTurn(batches: readonly BatchInfo[]): number {
+  let records = 0;
+  return (
+    batches.findIndex(({ recordCount }) => (records += recordCount) >= recordsPerTurn) + 1 || batches.length
+  );
 }

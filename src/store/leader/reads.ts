@@ -10,6 +10,8 @@ import type { Quotas } from './quotas.ts';
  * sooner.
  */
 const timeoutMs = 5000;
+/** The reads that share a confirmation are served in one turn of the event loop. */
+const readsPerConfirmation = 1024;
 const unconfirmed = refused('NOT_LEADER', 'leadership could not be confirmed for a read');
 
 /**
@@ -35,7 +37,7 @@ interface WaitingRead {
 
 /**
  * Serves linearizable reads from the applied state. A leader may have been deposed without noticing, so every read waits for a
- * leadership confirmation (R42). One confirmation is in flight at a time, and all reads that arrive in the meantime share the
+ * leadership confirmation (R42). One confirmation is in flight at a time, and the reads that arrive in the meantime share the
  * next confirmation.
  */
 export class ReadProcessor {
@@ -105,8 +107,7 @@ export class ReadProcessor {
   #requestConfirmation(): void {
     if (this.#isConfirming || this.#waiting.length === 0) return;
     this.#isConfirming = true;
-    this.#inFlight = this.#waiting;
-    this.#waiting = [];
+    this.#inFlight = this.#waiting.splice(0, readsPerConfirmation);
     this.#options.confirm((confirmed) => this.#onConfirmation(confirmed));
   }
 

@@ -30,11 +30,13 @@ test('long polls reach a new leader in slices, and are not visited again before 
   };
   const limits = { deadlineMs: clock.monotonicMs() + 20_000, signal };
   for (let count = 0; count < 1000; count++) void router.call(receive, receiveOf('t', 60_000), limits);
-  const leader = (local.leader = new FakeLeader());
-  view.set({ ...group, leader: 'a' });
-  t.is(leader.receives.length, 256);
-  clock.advance(100);
-  t.is(leader.receives.length, 1000);
+  for (const name of ['a', 'b']) {
+    const leader = (local.leader = new FakeLeader());
+    view.set({ ...group, leader: name });
+    t.is(leader.receives.length, 128);
+    clock.advance(100);
+    t.is(leader.receives.length, 1000);
+  }
   visits = 0;
   clock.advance(19_000);
   t.deepEqual([visits, router.pending], [0, 1000]);

@@ -36,7 +36,7 @@ function open(onDisk: number, recordCount = 0): Rig {
   const log = {
     recent: (from: Index, to: Index) =>
       from <= onDisk ? undefined : range(from, to).map((one) => ({ ...one, recordCount })),
-    read: async (from: Index, to: Index) => range(from, Math.min(to, from + pageEntries - 1)),
+    read: async (from: Index, to: Index) => range(from, Math.min(to, from + pageEntries - 1)).map((one) => ({ ...one, recordCount })),
   };
   const state = {
     apply(batches: readonly BatchInfo[]): void {
@@ -87,11 +87,23 @@ test('a repeated or lower commit index changes nothing', (t) => {
 });
 
 test('cached entries with many records are applied over several turns', async (t) => {
-  const { applier, applied, reported } = open(0, 600);
+  const { applier, applied, reported } = open(0, 150);
   applier.applyTo(toIndex(4));
   applier.applyTo(toIndex(5));
   await turns();
   t.deepEqual(reported, [2]);
   while (applied.length < 5) await setImmediate();
   t.deepEqual([reported, applied], [[2, 4, 5], upTo(5)]);
+});
+
+test('entries from the disk are applied over several turns, and not after a seed has replaced the log', async (t) => {
+  const { applier, applied } = open(3, 1000);
+  applier.applyTo(toIndex(3));
+  await turns();
+  t.deepEqual(applied, [1]);
+  await setImmediate();
+  t.deepEqual(applied, [1, 2]);
+  applier.restartAt(toIndex(10));
+  await setImmediate();
+  t.deepEqual([applied, applier.applied], [[1, 2], 10]);
 });
