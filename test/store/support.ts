@@ -156,6 +156,8 @@ export class World implements AsyncDisposable {
   /** The current leader's host. An election replaces it. */
   host: FakeHost = fakeHost();
   #termAbort = new AbortController();
+  /** Counts the slices of the leader's long loops, so that `settle` can wait for their end. */
+  #slices = 0;
   nowMs = 1_000_000;
   /** Responds when the leader session asks for a leadership confirmation. */
   confirm: ConfirmLeadership = (reply) => reply(true);
@@ -205,7 +207,10 @@ export class World implements AsyncDisposable {
       confirm: (reply) => this.confirm(reply),
       ledUntilMs: this.nowMs - leaderlessMs,
       index,
-      soon: (run) => void setImmediate(run),
+      soon: (run) => {
+        this.#slices += 1;
+        setImmediate(run);
+      },
     });
   }
 
@@ -254,9 +259,10 @@ export class World implements AsyncDisposable {
   /** Proposes and applies until there is nothing to do. */
   async settle(): Promise<void> {
     for (let idle = 0; idle < 3;) {
+      const slices = this.#slices;
       await new Promise((resolve) => setImmediate(resolve));
       const batch = this.propose();
-      idle = batch === undefined ? idle + 1 : 0;
+      idle = batch === undefined && slices === this.#slices ? idle + 1 : 0;
       if (batch !== undefined) this.applyTo(batch.index);
     }
   }
