@@ -32,7 +32,7 @@ export interface ForwardStats {
 }
 
 /** The session yields after this many entries, because a gateway sends all its long polls to a new leader at once. */
-const entriesPerTurn = 128;
+const entriesPerTurn = 256;
 
 interface Held {
   readonly bytes: number;
