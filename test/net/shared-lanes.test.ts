@@ -109,8 +109,12 @@ test('a malformed message ends every call on both sides', async (t) => {
 
 test('new streams wait for earlier ones to open, do not delay other calls, and fail with the lane', async (t) => {
   const { open, served, carrier, lane } = await start(t);
-  const errors = Array.from({ length: 2 * openingMax }, () =>
-    new Promise<StatusObject>((resolve) => void lane.open(method.path, () => new Metadata()).on('error', resolve)),
+  const errors = Array.from(
+    { length: 2 * openingMax },
+    () =>
+      new Promise<StatusObject>(
+        (resolve) => void lane.open(method.path, () => new Metadata()).on('error', resolve),
+      ),
   );
   const other = open();
   other.call.end();

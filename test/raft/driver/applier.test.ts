@@ -36,7 +36,8 @@ function open(onDisk: number, recordCount = 0): Rig {
   const log = {
     recent: (from: Index, to: Index) =>
       from <= onDisk ? undefined : range(from, to).map((one) => ({ ...one, recordCount })),
-    read: async (from: Index, to: Index) => range(from, Math.min(to, from + pageEntries - 1)).map((one) => ({ ...one, recordCount })),
+    read: async (from: Index, to: Index) =>
+      range(from, Math.min(to, from + pageEntries - 1)).map((one) => ({ ...one, recordCount })),
   };
   const state = {
     apply(batches: readonly BatchInfo[]): void {
