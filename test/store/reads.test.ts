@@ -153,3 +153,15 @@ test('a response about a queue fits into a gRPC message, however large its messa
   t.true(first.length > 1000 && first.length < 1200, `${first.length}`);
   t.is(first.length + rest.length, 1200);
 });
+
+test('one confirmation serves at most 1,024 reads, and the next one serves the others', async (t) => {
+  await using world = await World.open();
+  const confirmations = holdConfirmations(world);
+  let served = 0;
+  for (let count = 0; count < 1500; count++) world.session.topics.list(() => void (served += 1));
+  const totals = [0, 1, 2].map((round) => {
+    confirmations[round]?.(true);
+    return served;
+  });
+  t.deepEqual(totals, [1, 1025, 1500]);
+});
