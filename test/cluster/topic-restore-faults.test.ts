@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import test from 'ava';
 import { clusterConnection, withAdmin } from '../../src/cli/shared/cluster-client.ts';
 import { connect } from '../../src/client/index.ts';
+import { listSegments } from '../../src/commitlog/format/paths.ts';
+import { systemDisk } from '../../src/runtime/disk.ts';
 import { flotilla, flotillaInShell, startFlotilla } from '../cli/flotilla.ts';
 import { startInProcess } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -64,9 +66,21 @@ test.serial(
     const at = command.split(' ')[4] ?? '';
     t.regex((await flotillaInShell(`${command} --as stolen`)).stderr, /FORBIDDEN/);
 
+    // The leader uploads a missing object again for as long as its log has the entries.
+    const segments = (): number[] =>
+      cluster.brokers.flatMap(({ dataDir }) => listSegments({ disk: systemDisk, dir: dataDir }));
+    const newest = Math.max(...segments());
+    await client.admin.createTopic({ name: 'filler', queues: 1 });
+    await client.sendAll(
+      'filler',
+      numbers(40).map((body) => body.padEnd(100_000)),
+    );
+    await eventually(waitMs, () => Math.min(...segments()) > newest, 'the topic has left every log');
+
     // An object disappears between the plan and the copy, which stops the copy halfway.
     await withAdmin(options, async (admin) => {
       const request = { name: 'orders', atMs: Date.parse(at), run: 'first' };
+      const seen = new Set<string>();
       const reach = (phase: string, dryRun: boolean): Promise<unknown> =>
         eventually(
           waitMs,
@@ -74,9 +88,10 @@ test.serial(
             const status = await admin
               .call('RestoreTopic', { ...request, dryRun })
               .catch((error: unknown) => ({ phase: String(error) }));
+            seen.add(status.phase);
             return status.phase.includes(phase);
           },
-          phase,
+          () => `${phase}; the responses were: ${[...seen].join('; ')}`,
         );
       await reach('planned', true);
       const object =
