@@ -27,7 +27,10 @@ interface UnaryRequest {
 
 type OnResponse = (error: ServiceError | null, response?: Buffer) => void;
 
-export type StreamOptions = Pick<StreamRequest, 'path' | 'timeoutMs'>;
+export interface StreamOptions extends Pick<StreamRequest, 'path' | 'timeoutMs'> {
+  /** Lets the stream overtake others that wait to open on a shared lane. @default false */
+  readonly isUrgent?: boolean;
+}
 
 export interface OpenListener {
   /** Must attach the stream's listeners before it returns. A stream on a shared lane has no `watch`, because the lane detects failures. */
@@ -98,7 +101,7 @@ export class Connection {
       const error = await channel.openSharedLane();
       if (error !== undefined) return listener.failed(error);
     }
-    const stream = channel.sharedLane?.open(options.path, () => this.#dialer.metadata());
+    const stream = channel.sharedLane?.open(options.path, () => this.#dialer.metadata(), options.isUrgent);
     if (stream === undefined)
       return this.#open(
         channel.link(),

@@ -33,7 +33,8 @@ export class SharedClientLane {
   readonly #calls = new Map<number, SharedCall>();
   readonly #idleTimer = setTimeout(() => this.#calls.size > 0 || this.close(), lingerMs).unref();
   readonly #opening = new Set<SharedCall>();
-  readonly #queued = new Map<SharedCall, () => void>();
+  /** The streams that wait to open: first the urgent ones, then the others. */
+  readonly #queues = [new Map<SharedCall, () => void>(), new Map<SharedCall, () => void>()] as const;
   #lastId = 0;
   #isClosed = false;
 
@@ -46,7 +47,7 @@ export class SharedClientLane {
     );
     carrier.once('status', ({ details }: StatusObject) => {
       this.#isClosed = true;
-      this.#queued.clear();
+      for (const queue of this.#queues) queue.clear();
       const error = errorOf({ code: status.UNAVAILABLE, details });
       for (const call of this.#calls.values()) call.finish(error);
     });
@@ -72,26 +73,28 @@ export class SharedClientLane {
   }
 
   /** Like `call`, for a stream whose caller writes only after the server's headers. The stream may wait for earlier ones to open. */
-  open(path: string, metadata: () => Metadata): ClientStream {
+  open(path: string, metadata: () => Metadata, isUrgent = false): ClientStream {
+    const queue = this.#queues[isUrgent ? 0 : 1];
     const call = this.#add(Infinity);
     const onResponse = (): void => {
       call.off('metadata', onResponse).off('status', onResponse);
-      this.#queued.delete(call);
+      queue.delete(call);
       this.#opening.delete(call);
       this.#openNext();
     };
-    this.#queued.set(call, () => call.start({ path, metadata: metadata(), timeoutMs: Infinity }));
+    queue.set(call, () => call.start({ path, metadata: metadata(), timeoutMs: Infinity }));
     this.#openNext();
     return call.on('metadata', onResponse).on('status', onResponse);
   }
 
   #openNext(): void {
-    for (const [call, start] of this.#queued) {
-      if (this.#opening.size === openingMax) return;
-      this.#queued.delete(call);
-      this.#opening.add(call);
-      start();
-    }
+    for (const queue of this.#queues)
+      for (const [call, start] of queue) {
+        if (this.#opening.size === openingMax) return;
+        queue.delete(call);
+        this.#opening.add(call);
+        start();
+      }
   }
 
   #add(timeoutMs: number): SharedCall {

@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { connect, type ConnectOptions } from '../../../src/client/index.ts';
 import { preface } from '../../../src/net/lane/frames.ts';
+import { openingMax } from '../../../src/net/lane/shared-client-lane.ts';
 import { call, startGateway } from '../../gateway/harness.ts';
 import { eventually } from '../../gateway/wait.ts';
 import { message } from '../../support/messages.ts';
@@ -68,6 +69,29 @@ test.serial('a broken shared lane is reported for each consumer, and all of them
   await world.deliver(2);
   t.true(world.opened.lanes + world.opened.grpc <= 16);
 });
+
+test.serial(
+  'a consumer that holds a message reconnects before the idle ones that wait to open',
+  async (t) => {
+    const { client, proxy, send } = await start(t);
+    const idle = 3 * openingMax;
+    for (let at = 0; at < idle; at += 1)
+      void client.consumer('t0', { group: `idle-${at}` }).run(() => undefined);
+    await send('t1', Buffer.from('held'));
+    await new Promise((started) => {
+      void client.consumer('t1', { group: 'holder' }).run(() => new Promise(() => started(undefined)));
+    });
+    let requests = '';
+    proxy.cut();
+    proxy.alter = (chunk, to) => {
+      if (to === 'server') requests += chunk.toString('latin1');
+      return chunk;
+    };
+    const lastIdle = `idle-${idle - 1}`;
+    await eventually(() => requests.includes('holder') && requests.includes(lastIdle));
+    t.true(requests.indexOf('holder') < requests.indexOf(lastIdle));
+  },
+);
 
 test.serial('without lanes, consumers share gRPC connections', async (t) => {
   const world = await start(t, { transport: 'grpc' });

@@ -25,6 +25,8 @@ export interface ConsumeConnectionOptions {
 }
 
 interface ConnectionListener {
+  /** Whether the consumer has leases, which expire unless a stream carries their renewals or acknowledgements. */
+  hasLeases(): boolean;
   /**
    * Called when the consumer has connected or reconnected. Returns the initial flow-control credit, which is the number of
    * messages and bytes that the server may send.
@@ -167,7 +169,8 @@ export class ConsumeConnection {
   /** Opens the `flotilla.v1.Consume` stream. If the server does not support that stream, falls back to RocketMQ's consumer calls. */
   async #open(limits: AttemptLimits, listener: TransportListener): Promise<Outcome<ConsumeTransport>> {
     const { cluster, open } = this.#options;
-    const opened = await openConsumeStream(cluster, limits, listener, this.#openTime);
+    const isUrgent = this.#listener.hasLeases();
+    const opened = await openConsumeStream(cluster, { isUrgent, ...limits }, listener, this.#openTime);
     if (opened.kind !== 'refused' || opened.code !== 'UNSUPPORTED') return opened;
     return done(new ConsumeCalls(cluster, open, listener, this.#attempt));
   }

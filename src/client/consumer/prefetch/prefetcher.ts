@@ -99,6 +99,7 @@ export class Prefetcher<Out> {
     this.#checks = new LeaseChecks(this.#settler, ({ batch }) => this.#dropBatch(batch));
     this.manual = new ManualSettler(this.#settler, this.#leases, (message) => this.forget(message));
     this.#connection = new ConsumeConnection(options, {
+      hasLeases: () => this.#hasLeases,
       onOpen: () => {
         this.#scheduleFlush();
         return this.#grant() ?? noCredit;
@@ -341,11 +342,14 @@ export class Prefetcher<Out> {
     this.#checks.run(this.#held.all(), this.#inbox.deliveryBatches(), nowMs);
     this.#listener.onReady();
     this.#flush();
-    this.#setIdle(oldest === undefined && !this.#hasWork);
+    this.#setIdle(!this.#hasLeases && !this.#needsCredit);
   }
 
-  get #hasWork(): boolean {
-    if (!this.#held.isEmpty || this.#settler.open > 0) return true;
+  get #hasLeases(): boolean {
+    return !this.#held.isEmpty || this.#settler.open > 0 || this.#inbox.deliveryBatches().length > 0;
+  }
+
+  get #needsCredit(): boolean {
     return (
       this.#window !== undefined && this.#window.credit <= 0 && !this.#isPaused && this.#connection.isOpen
     );

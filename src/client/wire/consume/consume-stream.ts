@@ -10,7 +10,7 @@ import { decodeConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { ConsumeTransport, TransportListener } from './consume-transport.ts';
 import type { ConnectTime } from '../connect-time.ts';
 import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
-import type { CallInFlight, Connection } from '../connection.ts';
+import type { CallInFlight, Connection, StreamOptions } from '../connection.ts';
 import { warnOnce } from '../../arguments/warnings.ts';
 
 const tickMs = 1000;
@@ -34,7 +34,7 @@ const quietMs = 60_000;
  */
 export async function openConsumeStream(
   cluster: ClusterConnection,
-  limits: AttemptLimits,
+  { isUrgent = false, ...limits }: AttemptLimits & Pick<StreamOptions, 'isUrgent'>,
   listener: TransportListener,
   time: ConnectTime,
 ): Promise<Outcome<ConsumeTransport>> {
@@ -44,7 +44,7 @@ export async function openConsumeStream(
   return new Promise((resolve) => {
     cluster.negotiate(
       connection,
-      { path: consumeMethod.path, timeoutMs: time.ms },
+      { path: consumeMethod.path, timeoutMs: time.ms, isUrgent },
       {
         opened(stream, _headers, watch) {
           time.succeeded();
