@@ -109,14 +109,12 @@ export const generalSections = [
   },
   {
     title: 'Cluster',
-    note: '[Flow control](../flow-control.md) lists the limits on requests in flight, which cause temporary refusals under load. Only administrators can add users and devices.',
+    note: '[Flow control](../flow-control.md) lists the limits on requests in flight, which cause temporary refusals under load.',
     parts: [
       [
         store,
         {
-          maxUsers: 'Users',
           maxResumedBytes: 'Total size of the sessions that one request resumes',
-          maxDevices: '[MQTT devices](../mqtt.md#devices)',
           maxRulesPerUser: 'Access rules per user',
           maxPendingDelays: '[Delayed messages in memory](messages.md#delayed-messages) per broker group',
           dedupWindow: 'Message ids per broker group for [deduplication](resources.md#deduplication-window)',
@@ -145,11 +143,11 @@ export const generalSections = [
   },
   {
     title: 'Quotas',
-    note: 'These are the defaults of the tables that a broker group shares. One user, topic or consumer group may take 80 % of a table, unless you set the key of its share. [Flow control](../flow-control.md#table-quotas) explains what happens at a limit.',
+    note: 'These are the defaults of the tables that a broker group shares. One user, topic or consumer group may take 80 % of a table, unless you set the key of its share. Users and devices count for the whole cluster and have no shares, because only administrators can add them. [Flow control](../flow-control.md#table-quotas) explains what happens at a limit.',
     header: ['limit', 'value', 'key', 'share'],
     parts: quotaNames.map((name) => {
       const { noun } = quotaSpecs[name];
-      const keys = [name, shareName(name)].map((key) => `\`limits.${key}\``);
+      const keys = [name, shareName(name)].map((key) => (key === undefined ? '' : `\`limits.${key}\``));
       return [store.quotas, { [name]: noun[0].toUpperCase() + noun.slice(1) }, keys];
     }),
   },

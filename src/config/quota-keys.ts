@@ -20,13 +20,17 @@ const rowsMax = 10_000_000;
 function keysOf(name: QuotaName): [string, Key<number | undefined>][] {
   const { max, ceiling = rowsMax, noun, per } = quotaSpecs[name];
   const rows = z.coerce.number().int().min(1);
+  if (per === undefined) {
+    const about = `The maximum number of ${noun} in the cluster.`;
+    return [[`limits.${name}`, key(rows.max(ceiling), { type: 'integer', about, fallback: String(max) })]];
+  }
   const text = { type: 'integer', scope: 'group' } as const;
   const total = `The maximum number of ${noun} in the broker group.`;
   const share = `The part of \`limits.${name}\` that one ${holderNouns[per]} may take. The default is ${100 * userShare} % of it.`;
   return [
     [`limits.${name}`, key(rows.max(ceiling), { about: total, fallback: String(max), ...text })],
     [
-      `limits.${shareName(name)}`,
+      `limits.${name}Per${per}`,
       key(rows.max(Math.max(ceiling, rowsMax)).optional(), { about: share, ...text }),
     ],
   ];
@@ -41,6 +45,7 @@ export function readQuotas(
   const limits = { ...defaultQuotas };
   for (const quota of quotaNames)
     for (const name of [quota, shareName(quota)]) {
+      if (name === undefined) continue;
       const value = values[`limits.${name}`];
       if (value !== undefined) limits[name] = value;
     }

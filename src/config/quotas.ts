@@ -6,7 +6,8 @@ export interface QuotaSpec {
   readonly max: number;
   /** The highest value that the keys accept. @default 10,000,000 */
   readonly ceiling?: number;
-  readonly per: keyof typeof holderNouns;
+  /** Absent for a table without shares, which only administrators fill and every broker group copies. */
+  readonly per?: keyof typeof holderNouns;
   /** What the quota counts, in the plural. */
   readonly noun: string;
   /** What to do at the limit, apart from raising it. */
@@ -15,7 +16,8 @@ export interface QuotaSpec {
   readonly code: 'LIMIT_EXCEEDED' | 'OVERLOADED';
 }
 
-const stored = { max: 125_000, per: 'User', advice: 'delete unused ones', code: 'LIMIT_EXCEEDED' } as const;
+const permanent = { advice: 'delete unused ones', code: 'LIMIT_EXCEEDED' } as const;
+const stored = { ...permanent, max: 125_000, per: 'User' } as const;
 const running = { per: 'Topic', advice: 'retry later', code: 'OVERLOADED' } as const;
 const waiting = { max: 125_000, per: 'User', advice: 'run fewer consumers', code: 'OVERLOADED' } as const;
 
@@ -58,10 +60,18 @@ const specs = {
   waitingReceives: { ...waiting, noun: 'waiting receives' },
   waitingPulls: { ...waiting, noun: 'waiting classic pulls', max: 625_000 },
   waitingReaders: { ...waiting, noun: 'waiting readers' },
+  // A NameServer fetches all users in one response.
+  users: { ...permanent, noun: 'users', max: 10_000, ceiling: 50_000 },
+  // Broker groups exchange a whole hash bucket, a 64th of the devices, in one response.
+  devices: { ...permanent, noun: 'MQTT devices', max: 250_000, ceiling: 1_000_000 },
 } as const satisfies Record<string, QuotaSpec>;
 
 export type QuotaName = keyof typeof specs;
-export type ShareName = { [Name in QuotaName]: `${Name}Per${(typeof specs)[Name]['per']}` }[QuotaName];
+export type ShareName = {
+  [Name in QuotaName]: (typeof specs)[Name] extends { per: infer Holder extends string }
+    ? `${Name}Per${Holder}`
+    : never;
+}[QuotaName];
 
 /** The tables that the clients of a broker group share. Keys, refusals, metrics, findings and the reference derive from this list. */
 export const quotaSpecs: Readonly<Record<QuotaName, QuotaSpec>> = specs;
@@ -69,9 +79,10 @@ export const quotaNames: readonly QuotaName[] = Object.keys(specs).filter(
   (name): name is QuotaName => name in specs,
 );
 
-export function shareName(name: QuotaName): ShareName {
+export function shareName(name: QuotaName): ShareName | undefined {
+  const { per } = quotaSpecs[name];
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- TypeScript cannot relate a name to its own holder
-  return `${name}Per${specs[name].per}` as ShareName;
+  return per && (`${name}Per${per}` as ShareName);
 }
 
 /** The maximum number of rows in each table, and the part of it that one holder may take. */
@@ -88,7 +99,8 @@ export const defaultQuotas = Object.fromEntries(
 export const userShare = 0.8;
 
 export function shareLimit(limits: QuotaLimits, name: QuotaName): number {
-  return limits[shareName(name)] ?? Math.ceil(limits[name] * userShare);
+  const share = shareName(name);
+  return (share && limits[share]) ?? Math.ceil(limits[name] * userShare);
 }
 
 /** The replicated tables whose rows record the user that owns them. */

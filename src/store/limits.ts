@@ -75,9 +75,6 @@ export interface StoreLimits {
   /** How many messages may wait for an offline MQTT session before the oldest are dropped. @default 0, which means no limit */
   readonly maxOfflineMessages: number;
   readonly quotas: QuotaLimits;
-  /** @default 10,000 */
-  readonly maxUsers: number;
-  readonly maxDevices: number;
   /** The total size of the sessions that one request may resume. Its response must fit in a message between brokers. @default 32 MiB */
   readonly maxResumedBytes: number;
   /** The maximum number of access rules per user. @default 1,000 */
@@ -120,8 +117,6 @@ export const defaultLimits: StoreLimits = {
   reconnectGraceMs: defaultReconnectGraceMs,
   maxOfflineMessages: 0,
   quotas: defaultQuotas,
-  maxUsers: 10_000,
-  maxDevices: 250_000,
   maxResumedBytes: 32 * 1024 * 1024,
   maxRulesPerUser: 1000,
   avoid: defaultAvoidTable,

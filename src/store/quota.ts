@@ -2,7 +2,6 @@ import {
   holderNouns,
   quotaSpecs,
   shareLimit,
-  shareName,
   userShare,
   type QuotaLimits,
   type QuotaName,
@@ -59,9 +58,11 @@ interface QuotaUse {
 
 /** Names a holder, or the broker group for '', and the configuration key that limits it. */
 export function subjectOf(name: QuotaName, holder: string): { readonly who: string; readonly key: string } {
+  const { per } = quotaSpecs[name];
+  if (per === undefined) return { who: 'the cluster', key: `limits.${name}` };
   return holder === ''
     ? { who: 'the broker group', key: `limits.${name}` }
-    : { who: `${holderNouns[quotaSpecs[name].per]} ${holder}`, key: `limits.${shareName(name)}` };
+    : { who: `${holderNouns[per]} ${holder}`, key: `limits.${name}Per${per}` };
 }
 
 /** Limits a shared table, in total and for each holder, so that one holder cannot use it up (S53). */

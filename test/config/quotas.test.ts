@@ -2,7 +2,7 @@ import test from 'ava';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
 import { defaultQuotas } from '../../src/config/quotas.ts';
 
-test('each table has a key for the broker group and a key per user', (t) => {
+test('each table has a key for the broker group and a key per user if users share it', (t) => {
   const members = [{ name: 'a', clientAddress: '127.0.0.1:10911', peerAddress: '127.0.0.1:10912' }];
   const flags = { cluster: 'test', group: 'g0', name: 'a', dataDir: 'data', members };
   const sets = [
@@ -18,6 +18,8 @@ test('each table has a key for the broker group and a key per user', (t) => {
     'limits.retainedPerUser=14',
     'limits.locks=25',
     'limits.locksPerUser=15',
+    'limits.users=26',
+    'limits.devices=27',
   ];
   t.deepEqual(resolveBrokerConfig({ env: {}, flags, sets }).quotas, {
     ...defaultQuotas,
@@ -33,6 +35,8 @@ test('each table has a key for the broker group and a key per user', (t) => {
     retainedPerUser: 14,
     locks: 25,
     locksPerUser: 15,
+    users: 26,
+    devices: 27,
   });
   t.throws(() => resolveBrokerConfig({ env: {}, flags, sets: ['limits.topics=0'] }), {
     message: /limits.topics/,

@@ -1,6 +1,7 @@
 import test from 'ava';
 import type { AccessChange } from '../../src/store/settings/access-codec.ts';
 import type { AccessSnapshot } from '../../src/store/api.ts';
+import { defaultQuotas } from '../../src/config/quotas.ts';
 import { World } from './support.ts';
 import type { AccessRule } from '../../src/model/access.ts';
 import { dumpState } from './state-dump.ts';
@@ -86,7 +87,7 @@ test('changes to an unknown user are refused, even if the user is deleted in the
 });
 
 test('users and rules are bounded, and names are validated', async (t) => {
-  await using world = await World.open({ maxUsers: 1, maxRulesPerUser: 1 });
+  await using world = await World.open({ quotas: { ...defaultQuotas, users: 1 }, maxRulesPerUser: 1 });
   const code = async (wanted: AccessChange) => {
     const outcome = await change(world, wanted);
     return outcome.kind === 'refused' ? outcome.code : outcome.kind;
@@ -94,6 +95,7 @@ test('users and rules are bounded, and names are validated', async (t) => {
   t.is(await code(alice({ user: 'a b' })), 'INVALID_ARGUMENT');
   t.is(await code(alice()), 'done');
   t.is(await code(alice({ user: 'bob' })), 'LIMIT_EXCEEDED');
+  t.regex(world.session.quotas.problems().join(), /the cluster uses 100 % of limits.users/);
   t.is(await code({ kind: 'setRule', user: 'alice', rule: allowOrders }), 'done');
   const other: AccessRule = { ...allowOrders, name: 'other' };
   t.is(await code({ kind: 'setRule', user: 'alice', rule: other }), 'LIMIT_EXCEEDED');

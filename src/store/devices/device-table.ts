@@ -14,7 +14,7 @@ import { partOf, RecordSums } from '../settings/record-sums.ts';
 /** The row's `topic` names its hash bucket, and is never the name of a real topic. */
 export type DeviceRow = DeviceRecord & RowKey;
 
-/** The tombstones per hash bucket. There is room for more of them than for devices, so that deleting a whole fleet drops none. */
+/** The tombstones per hash bucket. Together they exceed the default of `limits.devices`, so deleting such a fleet drops none. */
 export const tombstonesPerBucket = 4500;
 
 const deviceFormat: RowFormat<DeviceRow> = {

@@ -96,15 +96,14 @@ export class AccessProcessor {
   }
 
   #problem(change: NewChange): Outcome<never> | undefined {
-    const { state, limits } = this.#context;
+    const { state, limits, quotas } = this.#context;
     const { users } = state.access;
     const fault = userNameProblem(change.user);
     if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
     const gap = this.#formatGap(formatOfChange(change));
     if (gap !== undefined) return gap;
     const known = users.get(change.user);
-    if (known === undefined && creates(change) && users.size >= limits.maxUsers)
-      return refused('LIMIT_EXCEEDED', `the cluster has reached its maximum of ${limits.maxUsers} users`);
+    if (known === undefined && creates(change)) return quotas.users.refusal('');
     if (known === undefined || change.kind !== 'setRule') return undefined;
     const others = known.rules.filter((rule) => keyOf(rule) !== keyOf(change.rule));
     if (others.length < limits.maxRulesPerUser) return undefined;

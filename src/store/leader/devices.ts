@@ -132,16 +132,11 @@ export class DeviceProcessor {
   }
 
   #decide(records: Records, reply: Reply<Records>): void {
-    const { settingsSync, state, limits } = this.#context;
+    const { settingsSync, state, quotas } = this.#context;
     const { devices } = state;
     const added = records.filter((record) => !isTombstone(record) && devices.find(record.name) === undefined);
-    if (added.length > 0 && devices.count + added.length > limits.maxDevices)
-      return reply(
-        refused(
-          'LIMIT_EXCEEDED',
-          `the cluster can store at most ${limits.maxDevices} devices; delete unused ones`,
-        ),
-      );
+    const refusal = quotas.devices.refusal('', added.length);
+    if (refusal !== undefined) return reply(refusal);
     const withVersions = (nowMs: number): Records => {
       const knownMs = Math.max(...records.map(({ name }) => devices.stored(name)?.versionMs ?? 0));
       const versionMs = settingsSync.newVersion(nowMs, knownMs).ms;

@@ -31,6 +31,8 @@ export class Quotas {
   /** The keys of the topics, consumer groups and locks that those entries create. */
   readonly creating = new Set<string>();
   readonly saved: Readonly<Record<keyof Amount, Quota>>;
+  readonly users: Quota;
+  readonly devices: Quota;
   readonly leases: LeaseLimitReport;
   readonly #limits: QuotaLimits;
   readonly #all: Quota[] = [];
@@ -39,6 +41,14 @@ export class Quotas {
   constructor(state: ReplicatedState, limits: StoreLimits, clock: () => number) {
     this.#limits = limits.quotas;
     this.leases = new LeaseLimitReport(state, limits.maxLeasesPerQueue, clock);
+    this.users = this.track(
+      'users',
+      unownedMeter(() => state.access.users.size),
+    );
+    this.devices = this.track(
+      'devices',
+      unownedMeter(() => state.devices.count),
+    );
     const { byTopic } = state.sessions.saved;
     this.saved = {
       rows: this.track('savedMessages', byTopic.rows),
@@ -114,6 +124,10 @@ export class Quotas {
   #named(name: QuotaName): Quota[] {
     return this.#all.filter((quota) => quota.name === name);
   }
+}
+
+function unownedMeter(total: () => number): Meter {
+  return { total, of: () => 0, holders: () => [] };
 }
 
 function ownedMeter(state: ReplicatedState, table: QuotaTable, added: Usage, unit: keyof Amount): Meter {

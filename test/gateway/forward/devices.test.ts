@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
+import { defaultQuotas } from '../../../src/config/quotas.ts';
 import { DeviceAuthenticator } from '../../../src/gateway/access/device-authenticator.ts';
 import { SecretBox } from '../../../src/gateway/access/secret-box.ts';
 import { deleteDevices, importDevices } from '../../../src/gateway/admin/devices.ts';
@@ -187,7 +188,7 @@ test('a broker group without data format 7 gets neither devices nor the mqtt rul
 });
 
 test('the leader refuses a device beyond the limit or before data format 7', async (t) => {
-  await using world = await World.open({ maxDevices: 1 });
+  await using world = await World.open({ quotas: { ...defaultQuotas, devices: 1 } });
   await world.request((reply) => world.session.access.change(createUser, reply));
   const userCreatedMs = world.store.state.access.records.get(user)?.stamp.ms ?? 0;
   const put = (name: string) =>
@@ -199,8 +200,9 @@ test('the leader refuses a device beyond the limit or before data format 7', asy
     );
   t.like(
     [await put('a'), await put('b'), await put('a')],
-    [{ kind: 'done' }, { code: 'LIMIT_EXCEEDED' }, { kind: 'done' }],
+    [{ kind: 'done' }, { code: 'LIMIT_EXCEEDED', limit: 'limits.devices' }, { kind: 'done' }],
   );
+  t.deepEqual(world.session.quotas.ratios('devices'), [['', 1]]);
   world.format = dataFormats.sessions;
   t.like(await put('a'), { code: 'CHANGE_PENDING' });
 });
