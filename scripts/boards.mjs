@@ -163,6 +163,9 @@ const boards = {
       lines('Refusals by quotas', 'cps', [
         [`sum by (table) (${rate('flotilla_quota_refusals_total')})`, '{{table}}'],
       ]),
+      lines('Queues blocked by a limit', 'short', [
+        [`sum by (limit) (flotilla_blocked_queues${at})`, '{{limit}}'],
+      ]),
       lines('Log size', 'bytes', [[`flotilla_log_bytes${at}`]]),
       lines('Entries deleted by retention', 'short', [[`flotilla_log_floor_index${at}`]]),
       states('Disk space', `flotilla_disk_full${at}`, [

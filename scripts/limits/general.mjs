@@ -160,7 +160,8 @@ export const generalSections = [
         {
           maxLeasesPerQueue:
             'Unacknowledged messages per consumer group and queue, without retries (`limits.leasesPerQueue`)',
-          maxWaitingPerQueue: 'Blocked FIFO messages per consumer group and queue, at which delivery pauses',
+          maxWaitingPerQueue:
+            'Blocked FIFO messages per consumer group and queue, at which delivery pauses (`limits.blockedPerQueue`)',
         },
       ],
       [
@@ -199,10 +200,17 @@ export const generalSections = [
           filterTerms: 'Properties, values and NULL tests in an SQL filter',
           filterDepth: 'Nesting depth of parentheses, NOT and signs',
           filterPatternChars: 'All LIKE patterns of a filter together',
-          selectorWindow: 'Undelivered messages per queue that JMS selectors or message groups can skip',
         },
       ],
-      [store, { filterWindow: 'Messages per queue that wait for another filter (FIFO: as for selectors)' }],
+      [
+        store,
+        {
+          selectorWindow:
+            'Undelivered messages per queue that JMS selectors or message groups can skip (`limits.selectorWindow`)',
+          filterWindow:
+            'Messages per queue that wait for another filter (`limits.filterWindow`; FIFO: as for selectors)',
+        },
+      ],
       [
         groupFilterLimits,
         {

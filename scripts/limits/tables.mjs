@@ -24,7 +24,6 @@ const exhaustive = [
   [
     store,
     [
-      'selectorWindow',
       'maxEntryBytes',
       'sweepSliceItems',
       'parkingThreshold',

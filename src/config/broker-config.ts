@@ -181,7 +181,12 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     maxDelayMs: values['messages.maxDelay'],
     memoryBudgetBytes: values['memory.budgetBytes'],
     immediateRedeliveries: values['consumerGroups.immediateRedeliveries'],
-    maxLeasesPerQueue: values['limits.leasesPerQueue'],
+    limits: {
+      maxLeasesPerQueue: values['limits.leasesPerQueue'],
+      maxWaitingPerQueue: values['limits.blockedPerQueue'],
+      selectorWindow: values['limits.selectorWindow'],
+      filterWindow: values['limits.filterWindow'],
+    },
     reconnectGraceMs: values['consumerGroups.reconnectGrace'],
     ackTimeoutMs: values['consumerGroups.ackTimeout'],
     avoid: values['sends.avoid'],

@@ -12,6 +12,15 @@ export const neverMs = Number.MAX_SAFE_INTEGER;
 export const defaultAckTimeoutMs = 24 * 3_600_000;
 export const defaultReconnectGraceMs = 8000;
 export const defaultLeasesPerQueue = 20_000;
+export const defaultBlockedPerQueue = 1024;
+export const defaultSelectorWindow = 10_000;
+export const defaultFilterWindow = 100_000;
+
+/**
+ * A limit on a queue's undelivered messages. The minimum exceeds `parkingThreshold`, because one retry could otherwise block a queue.
+ * @param max how many of them one lease command can list and still fit in the smallest segment
+ */
+const undelivered = (max: number): z.ZodType<number> => z.coerce.number().int().min(100).max(max);
 
 const parse = (text: string): ReturnType<typeof parseDuration> =>
   text === 'never' ? neverMs : parseDuration(text);
@@ -47,6 +56,27 @@ export const consumerGroupKeys = {
     about:
       'How many unacknowledged messages of one queue a consumer group may hold, apart from waiting retries.',
     fallback: String(defaultLeasesPerQueue),
+  }),
+  'limits.blockedPerQueue': key(undelivered(50_000), {
+    type: 'integer',
+    scope: 'group',
+    about:
+      'How many FIFO messages of one queue may wait behind the unacknowledged messages of a consumer group, from 100 to 50,000.',
+    fallback: String(defaultBlockedPerQueue),
+  }),
+  'limits.selectorWindow': key(undelivered(50_000), {
+    type: 'integer',
+    scope: 'group',
+    about:
+      'How many undelivered messages of one queue JMS selectors or message groups can skip, from 100 to 50,000.',
+    fallback: String(defaultSelectorWindow),
+  }),
+  'limits.filterWindow': key(undelivered(200_000), {
+    type: 'integer',
+    scope: 'group',
+    about:
+      'How many messages of one queue may wait for another filter of their consumer group, from 100 to 200,000. FIFO topics use `limits.selectorWindow` instead.',
+    fallback: String(defaultFilterWindow),
   }),
   'consumerGroups.filterExpiry': key(quantity(parse, ['0s', 'never', '5m or never']), {
     type: 'duration|never',

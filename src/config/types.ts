@@ -277,8 +277,13 @@ export interface BrokerConfig {
   readonly ackTimeoutMs?: number;
   /** How long an SDK consumer keeps its messages after its connection has broken. @default 8 s */
   readonly reconnectGraceMs?: number;
-  /** How many unacknowledged messages of one queue a consumer group may hold. @default 20,000 */
-  readonly maxLeasesPerQueue?: number;
+  /** The limits per consumer group and queue. `StoreLimits` describes them and their defaults. */
+  readonly limits?: {
+    readonly maxLeasesPerQueue: number;
+    readonly maxWaitingPerQueue: number;
+    readonly selectorWindow: number;
+    readonly filterWindow: number;
+  };
   /** The offline queue limit of MQTT sessions. The leader applies it even if it does not serve MQTT itself. @default no limit */
   readonly maxOfflineMessages?: number;
   readonly quotas?: QuotaLimits;

@@ -218,6 +218,11 @@ export const storageMetrics = {
     kind: 'gauge',
     help: 'Pending dead letters in the last tenth of their retention. Only the leader counts them.',
   },
+  flotilla_blocked_queues: {
+    kind: 'gauge',
+    help: 'Queues in which `limits.blockedPerQueue` or `limits.selectorWindow` stops a consumer group. Only the leader counts them, up to 1,024.',
+    labels: ['limit'],
+  },
   flotilla_quota_used_ratio: {
     kind: 'gauge',
     help: "Used fraction of a table's quota, for the broker group (empty user) and for the user, topic or consumer group that has the most. Only the leader reports it.",

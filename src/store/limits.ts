@@ -1,5 +1,11 @@
 import { defaultImmediateRedeliveries } from '../model/jms.ts';
-import { defaultLeasesPerQueue, defaultReconnectGraceMs } from '../config/consumer-group-keys.ts';
+import {
+  defaultBlockedPerQueue,
+  defaultFilterWindow,
+  defaultLeasesPerQueue,
+  defaultReconnectGraceMs,
+  defaultSelectorWindow,
+} from '../config/consumer-group-keys.ts';
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 import { defaultFilterExpiryMs } from '../model/filter/group-filters.ts';
@@ -98,9 +104,9 @@ export const defaultLimits: StoreLimits = {
   dedupWindow: 1 << 20,
   maxLeasesPerQueue: defaultLeasesPerQueue,
   parkingThreshold: 32,
-  maxWaitingPerQueue: 1024,
-  selectorWindow: 10_000,
-  filterWindow: 100_000,
+  maxWaitingPerQueue: defaultBlockedPerQueue,
+  selectorWindow: defaultSelectorWindow,
+  filterWindow: defaultFilterWindow,
   filterExpiryMs: defaultFilterExpiryMs,
   maxPendingBytes: 64 * 1024 * 1024,
   maxEntryBytes: Number.MAX_SAFE_INTEGER,

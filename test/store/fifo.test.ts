@@ -3,6 +3,8 @@ import type { AckResult, Delivery, SendResult } from '../../src/store/api.ts';
 import { decodeCommand, encodeCommand } from '../../src/store/commands/commands.ts';
 import type { FifoLeaseCommand } from '../../src/store/commands/leases.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
+import { isAtLimit } from '../../src/store/quota.ts';
+import { start, tick } from './selectors/support.ts';
 import { bodyOf, receiveRequest, sendGroup, World } from './support.ts';
 import type { GroupStatus } from '../../src/model/groups.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
@@ -278,6 +280,24 @@ test('when too many messages wait, later ones stay queued and no request is refu
   await ack(world, a0);
   t.deepEqual(idsOf(await receive(world)), ['a1', 'a2', 'a3', 'b0']);
   t.is(progress?.waiting, 0);
+});
+
+test('a queue that stays blocked is reported, and only a stream gets the reason', async (t) => {
+  await using world = await open(['a0', 'a1', 'a2', 'a3', 'b0'], { maxWaitingPerQueue: 2 });
+  const { quotas } = world.session;
+  const [a0] = await receive(world, { batchSize: 1, invisibleMs: 60_000 });
+  const unary = start(world, receiveRequest({ pollMs: 20_000 }));
+  const stream = start(world, receiveRequest({ pollMs: 20_000, runBytes: 1024 }));
+  await tick(world);
+  await tick(world, 4000);
+  t.deepEqual(quotas.notices(), []);
+  await tick(world, 16_000);
+  t.deepEqual([unary, stream.map(isAtLimit)], [[{ kind: 'done', value: [] }], [true]]);
+  t.regex(quotas.notices().join(), /workers uses 100 % of limits.blockedPerQueue .* in topic orders/);
+  t.deepEqual([quotas.problems(), quotas.blocked.count('limits.blockedPerQueue')], [[], 1]);
+  await ack(world, a0);
+  await receive(world);
+  t.deepEqual(quotas.notices(), []);
 });
 
 test('messages that wait do not count as leased, and are not committed', async (t) => {

@@ -93,7 +93,6 @@ interface ReplicaConfig
       | 'maxOfflineMessages'
       | 'quotas'
       | 'reconnectGraceMs'
-      | 'maxLeasesPerQueue'
       | 'site'
     > {
   readonly archive?: ArchiveDeps['settings'] | undefined;
@@ -419,7 +418,6 @@ async function openStorage(
       immediateRedeliveries: config.immediateRedeliveries ?? defaultImmediateRedeliveries,
       ...(config.filterExpiryMs !== undefined && { filterExpiryMs: config.filterExpiryMs }),
       idleExpiryMs: config.idleExpiryMs ?? Infinity,
-      ...(config.maxLeasesPerQueue !== undefined && { maxLeasesPerQueue: config.maxLeasesPerQueue }),
       ...(config.reconnectGraceMs !== undefined && { reconnectGraceMs: config.reconnectGraceMs }),
       maxOfflineMessages: config.maxOfflineMessages ?? 0,
       ...(config.quotas && { quotas: config.quotas }),

@@ -1,4 +1,3 @@
-import { defaultLimits } from '../../store/limits.ts';
 import { filterLimits } from '../../model/filter/limits.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { groupLimits } from '../../model/groups.ts';
@@ -57,5 +56,4 @@ export const limits = {
   filterTerms: filterLimits.terms,
   filterDepth: filterLimits.depth,
   filterPatternChars: filterLimits.patternChars,
-  selectorWindow: defaultLimits.selectorWindow,
 } as const;

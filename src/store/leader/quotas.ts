@@ -12,6 +12,7 @@ import { sessionLimits } from '../../model/sessions/session.ts';
 import { Quota, subjectOf, type Meter } from '../quota.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { StoreLimits } from '../limits.ts';
+import { BlockedQueues } from './leases/blocked-queues.ts';
 import { LeaseLimitReport } from './leases/lease-limit-report.ts';
 
 /** The size limits at the default number of rows. They grow with a higher limit on the rows. */
@@ -34,6 +35,7 @@ export class Quotas {
   readonly users: Quota;
   readonly devices: Quota;
   readonly leases: LeaseLimitReport;
+  readonly blocked: BlockedQueues;
   readonly #limits: QuotaLimits;
   readonly #all: Quota[] = [];
   readonly #owned: Record<QuotaTable, { readonly rows: Quota; readonly bytes: Quota | undefined }>;
@@ -41,6 +43,7 @@ export class Quotas {
   constructor(state: ReplicatedState, limits: StoreLimits, clock: () => number) {
     this.#limits = limits.quotas;
     this.leases = new LeaseLimitReport(state, limits.maxLeasesPerQueue, clock);
+    this.blocked = new BlockedQueues(state, clock);
     this.users = this.track(
       'users',
       unownedMeter(() => state.access.users.size),
@@ -95,14 +98,17 @@ export class Quotas {
   /** Describes each table and each share that is full, or that is nearly full and has caused refusals in this term. */
   problems(): string[] {
     const tables = this.#highUses().flatMap(({ isReached, text }) => (isReached ? text : []));
-    return [...tables, ...this.leases.problems()].map((text) => `${quotaProblem}: ${text}`);
+    return [...tables, ...this.leases.problems(), ...this.blocked.problems()].map(
+      (text) => `${quotaProblem}: ${text}`,
+    );
   }
 
-  /** Describes the other nearly full tables and shares. They affect no client yet, so they must not fail a health check. */
+  /** Describes the other nearly full tables and shares, and the blocked queues. No client has failed, so they must not fail a health check. */
   notices(): string[] {
-    return this.#highUses().flatMap(({ isReached, text }) =>
+    const tables = this.#highUses().flatMap(({ isReached, text }) =>
       isReached ? [] : `a quota is nearly used up: ${text}; ${quotaAdvice}`,
     );
+    return [...tables, ...this.blocked.notices()];
   }
 
   #highUses(): { readonly isReached: boolean; readonly text: string }[] {

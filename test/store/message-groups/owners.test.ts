@@ -125,11 +125,14 @@ for (const JMSXGroupSeq of ['-1', '4294967295'])
   });
 
 test('a busy group blocks other groups only beyond the window', async (t) => {
-  const { send, receive, progress } = await setUp(t, { selectorWindow: 3 });
+  const { world, send, receive, progress } = await setUp(t, { selectorWindow: 3 });
   await send('a1 a2 a3 b1 a4 a5 b2');
   await receive('A', { batchSize: 1 });
   t.deepEqual([await receive('B'), await receive('B'), progress()?.waiting], ['b1', '', 3]);
+  await tick(world, 5000);
+  t.regex(world.session.quotas.notices().join(), /100 % of limits.selectorWindow/);
   t.deepEqual([await receive('A', { batchSize: 2 }), await receive('B')], ['a2 a3', 'b2']);
+  t.deepEqual(world.session.quotas.notices(), []);
 });
 
 test('a selective consumer owns groups, and respects those of other consumers', async (t) => {

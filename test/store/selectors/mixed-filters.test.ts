@@ -148,6 +148,7 @@ for (const type of ['NORMAL', 'FIFO'] as const) {
     await tick(world, 5000);
     t.is(await work(world, 'e'), '');
     t.regex(problems(world), /a queue is blocked/);
+    t.regex(problems(world), type === 'FIFO' ? /limits.selectorWindow/ : /limits.filterWindow/);
     t.deepEqual([await work(world, 's'), await work(world, 'e')], ['s1 s2 s3', 'e2']);
     await tick(world, 10_000);
     t.is(problems(world), '');

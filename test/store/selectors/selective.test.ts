@@ -77,8 +77,12 @@ test('a full window refuses a selector that matches nothing in it, and loses not
   t.is(shown(waiting), 'waiting', 'another consumer has moved the window');
   await tick(world, 1000);
   t.is(shown(waiting), 'LIMIT_EXCEEDED');
+  const { quotas } = world.session;
+  t.regex(quotas.problems().join(), /workers uses 100 % of limits.selectorWindow/);
+  t.is(quotas.blocked.count('limits.selectorWindow'), 1);
   t.is(await receive(world), 'm0:1 m1:1');
   t.is(await receive(world, byId('m5')), 'm5:1');
+  t.deepEqual(quotas.problems(), []);
 });
 
 test('expired messages are discarded and free the window, also after a failover', async (t) => {

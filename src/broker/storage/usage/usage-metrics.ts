@@ -7,6 +7,7 @@ import type { Leader } from '../../../store/leader/leader.ts';
 import type { Store } from '../../../store/store.ts';
 import { ExpiringDeadLetters } from './expiring-dead-letters.ts';
 import type { UsageMonitor } from './usage-monitor.ts';
+import { blockingKeys } from '../../../store/leader/leases/blocked-queues.ts';
 import { quotaNames } from '../../../config/quotas.ts';
 import { BackgroundValue } from '../../../runtime/background-value.ts';
 
@@ -42,6 +43,9 @@ export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: Us
     discardReasons.map((reason): Sample => [{ reason }, replica.store.discards.countOf(reason)]),
   );
   metrics.observe('flotilla_dead_letters_expiring', () => expiring ?? []);
+  metrics.observe('flotilla_blocked_queues', () =>
+    blockingKeys.map((limit): Sample => [{ limit }, replica.leader?.quotas.blocked.count(limit) ?? 0]),
+  );
   metrics.observe('flotilla_quota_used_ratio', () =>
     quotaNames.flatMap(
       (table) =>

@@ -1,5 +1,6 @@
 import { done, refusedAtLimit, type Outcome } from '../../../errors/outcome.ts';
 import { buggify } from '../../../marks/buggify.ts';
+import { isOrdered } from '../../../model/topics.ts';
 import type { Delivery, PeekResult, ReceiveRequest } from '../../api.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { Growth } from '../../topics/growth.ts';
@@ -116,7 +117,7 @@ export class Availability {
     growth: Growth | undefined,
   ): 'open' | 'full' | 'nothing' {
     const { topic, group } = queue;
-    const { barriers, limits } = this.#context;
+    const { barriers, limits, quotas } = this.#context;
     const progress = topic.progress(group, queueId);
     const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, outstanding: 0 };
     const hasNew =
@@ -129,6 +130,7 @@ export class Availability {
       (this.#groups.planOf(queue, progress)?.hasMessagesFor(clientId) ??
         this.#picker.hasExpiredLease(topic, progress));
     if (hasOld) return 'open';
+    if (hasNew && isBlocked) quotas.blocked.record('limits.selectorWindow', progress, 'waits');
     return this.#withoutRoom(progress, hasNew, isBlocked);
   }
 
@@ -151,6 +153,8 @@ export class Availability {
     const isFull = at.outstanding + inFlight.messages >= this.#context.limits.maxLeasesPerQueue;
     if (hasNew && !isBlocked && !isFull) return 'open';
     if (this.#mayRedeliver(topic, progress, inFlight)) return 'open';
+    if (hasNew && isBlocked && isOrdered(topic.config.type))
+      this.#context.quotas.blocked.record('limits.blockedPerQueue', progress, 'waits');
     return this.#withoutRoom(progress, hasNew, isBlocked);
   }
 
@@ -187,12 +191,16 @@ export function withoutMessages(
 ): Outcome<readonly Delivery[]> {
   const { topic, group } = queue;
   // A front repeats a refused drain, so its client would wait until the message can be read.
-  if (context.unreadable.isEmpty || request.isDrain === true || isWithheld(context, queue)) return done([]);
+  if (request.isDrain === true) return done([]);
+  // A stream's gateway turns the refusal into a warning and polls again. Any other client would see an error.
+  const isStream = (request.runBytes ?? 0) > 0 && request.pollMs > 0;
+  const blocked = isStream ? context.quotas.blocked.refusal(topic, group) : undefined;
+  if ((context.unreadable.isEmpty && blocked === undefined) || isWithheld(context, queue)) return done([]);
   for (const queueId of topic.queueIds) {
     const range = unreadableAt(context, topic, queueId, topic.progress(group, queueId)?.next ?? 0);
     if (range !== undefined) return unreadable(topic.config.name, range.error);
   }
-  return done([]);
+  return blocked ?? done([]);
 }
 
 /** Returns the i-th queue in serving order: highest priority first in a PRIORITY topic, and round-robin in other topics. */

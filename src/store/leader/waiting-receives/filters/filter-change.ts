@@ -163,7 +163,9 @@ export class FilterChange {
     const passed: number[] = [];
     for await (const slice of this.#slices(turnLookups, range(start, next)))
       passed.push(...slice.filter((offset) => !leases.has(offset)));
-    const room = recovers ? Math.min(this.#room, memberWindowOf(this.#context, topic) - progress.waiting) : 0;
+    const room = recovers
+      ? Math.min(this.#room, this.#context.limits[memberWindowOf(topic)] - progress.waiting)
+      : 0;
     const offsets: number[] = [];
     const messageGroups: number[] = [];
     let bytes = limits.bytes / this.#queues.length;

@@ -13,6 +13,7 @@ import { hasMemberFilter, type MixedFilters, type PollQueue } from '../waiting-r
 import type { Work } from '../../work-queue.ts';
 import { FilterChange } from './filter-change.ts';
 import { matchesAny, memberFilter, Members, noFilter, without, type MemberFilter } from './members.ts';
+import { memberWindowOf } from '../selectors/selector-window.ts';
 import { Sweep } from '../../scheduling/sweep.ts';
 
 /*
@@ -178,7 +179,9 @@ export class FilterRegistry {
     const texts =
       missed !== undefined && nowMs < missed.atMs + groupFilterLimits.reportMs ? [missedText(missed)] : [];
     if (nowMs < (this.#find({ topic, group })?.blockedAtMs ?? -Infinity) + blockedReportMs)
-      texts.push('a queue is blocked, because too many of its messages wait for a slow or stopped consumer');
+      texts.push(
+        `a queue is blocked, because the messages that wait for a slow or stopped consumer have reached limits.${memberWindowOf(topic)}`,
+      );
     return texts.map((what) => ({ topic: topic.config.name, group, what }));
   }
 

@@ -1,4 +1,4 @@
-import { refused, type Outcome } from '../../../../errors/outcome.ts';
+import { refusedAtLimit, type Outcome } from '../../../../errors/outcome.ts';
 import type { MessageFilter } from '../../../../model/filter/message-filter.ts';
 import type { ReceiveRequest } from '../../../api.ts';
 import type { LeaderContext } from '../../context.ts';
@@ -203,9 +203,13 @@ export class QueueSelector {
 
   #atWindowEnd({ matches }: Search, { pollMs, topic, group }: ReceiveRequest, nowMs: number): Finding {
     if (!this.#window.isFull) return none;
-    const { end, queueId } = this.#window;
+    const { end, queueId, progress } = this.#window;
+    const { blocked } = this.#context.quotas;
     // The selector has matches, but they wait for their message groups.
-    if (matches.some((offset) => offset < end && this.#isAvailable(offset, nowMs))) return none;
+    if (matches.some((offset) => offset < end && this.#isAvailable(offset, nowMs))) {
+      blocked.record('limits.selectorWindow', progress, 'waits');
+      return none;
+    }
     if (!this.#queue.isFree(queueId) || this.#index.nextExpiryMs <= nowMs) return pending;
     if (end !== this.#stalled.end) this.#stalled = { end, sinceMs: nowMs };
     this.#queue.waiter.wakeAt(nowMs + stalledMaxMs - ((nowMs - this.#stalled.sinceMs) % stalledMaxMs));
@@ -216,8 +220,12 @@ export class QueueSelector {
     if (pollMs > 0 && nowMs - this.#stalled.sinceMs < stalledMaxMs) return none;
     const text =
       `the selector matches none of the oldest ${this.#context.limits.selectorWindow} messages that wait for consumer group ` +
-      `${group} in topic ${topic}, and cannot search further; consume those messages without a selector, and send replies ` +
-      'with a time to live or to temporary queues';
-    return { kind: 'failed', refuse: () => refused('LIMIT_EXCEEDED', text) };
+      `${group} in topic ${topic}, and cannot search further; consume those messages without a selector, send replies ` +
+      'with a time to live or to temporary queues, or raise limits.selectorWindow';
+    const refuse = (): Outcome<never> => {
+      blocked.record('limits.selectorWindow', progress, 'fails');
+      return refusedAtLimit('limits.selectorWindow', 'LIMIT_EXCEEDED', text);
+    };
+    return { kind: 'failed', refuse };
   }
 }

@@ -7,9 +7,9 @@ import type { MixedFilters, PollQueue } from '../waiting-receives.ts';
 import { isOrdered } from '../../../../model/topics.ts';
 import { growthAhead } from '../growth-ahead.ts';
 
-/** Returns how many messages of a queue may wait for other filters. Each FIFO receive scans them all, so it allows fewer. */
-export function memberWindowOf({ limits }: LeaderContext, { config }: TopicState): number {
-  return isOrdered(config.type) ? limits.selectorWindow : limits.filterWindow;
+/** Names the limit on a queue's messages that wait for other filters. Each FIFO receive scans them all, so it allows fewer. */
+export function memberWindowOf({ config }: TopicState): 'selectorWindow' | 'filterWindow' {
+  return isOrdered(config.type) ? 'selectorWindow' : 'filterWindow';
 }
 
 /**
@@ -37,7 +37,7 @@ export class SelectorWindow {
   ) {
     this.waiter = waiter;
     this.mixed = mixed;
-    this.#size = mixed === undefined ? context.limits.selectorWindow : memberWindowOf(context, topic);
+    this.#size = context.limits[mixed === undefined ? 'selectorWindow' : memberWindowOf(topic)];
     this.#context = context;
     this.#name = { topic: topic.config.name, queueId };
     this.group = group;
