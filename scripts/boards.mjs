@@ -290,6 +290,7 @@ const boards = {
       lines('Dropped messages', 'cps', [
         [`sum by (reason) (${rate('flotilla_protocol_messages_dropped_total')})`, '{{reason}}'],
       ]),
+      lines('Paused subscribers', 'short', [[`flotilla_protocol_paused_subscribers${at}`]]),
       lines('Transactions', 'cps', [
         [
           `sum by (protocol, outcome) (${rate('flotilla_protocol_transactions_total')})`,

@@ -216,14 +216,15 @@ export const protocolSections = [
           transactionMessages: 'Sends, and separately acknowledgements, per transaction',
           transactionBytes: 'All messages of a transaction together',
           bufferedMessages:
-            'Unacknowledged messages per topic subscriber or temporary queue, at which delivery pauses',
-          bufferedBytes: 'Size of those messages, at which delivery pauses',
+            'Unacknowledged messages per topic subscriber or temporary queue, at which delivery pauses (`limits.leasesPerQueue`)',
+          bufferedBytes: 'Size of those messages, at which delivery pauses; raised with that key',
         },
       ],
       [
         store,
         {
-          maxLeasesPerQueue: 'Unacknowledged messages per queue, at which delivery pauses',
+          maxLeasesPerQueue:
+            'Unacknowledged messages per queue, at which delivery pauses (`limits.leasesPerQueue`)',
         },
       ],
       [

@@ -41,6 +41,7 @@ import { recordHistory } from './time-series/record-history.ts';
 import { localReplica } from './local-replica.ts';
 import { followOwnGroup } from './local-view.ts';
 import { MemberAdmin, type MemberAdminDeps } from './members/member-admin.ts';
+import type { FrontDeps } from './mqtt.ts';
 import { serveOptionalFronts } from './optional-fronts.ts';
 import { openPortOf } from './open-ports.ts';
 import { reportIdleness } from './idle.ts';
@@ -128,7 +129,7 @@ interface MemberParts {
   readonly recentSends: RecentSends;
 }
 
-interface GatewayParts {
+interface GatewayParts extends Pick<FrontDeps, 'frontNotices'> {
   readonly gateway: Gateway;
   readonly authenticator: ReturnType<Security['authenticator']>;
   readonly subjects: ReturnType<Security['subjects']>;
@@ -298,6 +299,7 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
   const busyClients = new BusyClientTable(gatewayClock);
   const mode = (): MemberMode =>
     replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
+  const frontNotices: FrontDeps['frontNotices'] = [];
   const gateway = new Gateway({
     backend: router,
     authenticator,
@@ -316,7 +318,14 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     local: {
       secrets: security.secrets,
       diagnostics: () => security.diagnostics(authenticator),
-      replica: localReplica(config, replica, { readiness, recentSends, busyClients, directory, lineage }),
+      replica: localReplica(config, replica, {
+        readiness,
+        recentSends,
+        busyClients,
+        directory,
+        lineage,
+        frontNotices,
+      }),
       history: stack.use(
         recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger, onFatal }),
       ),
@@ -338,14 +347,14 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     directory.view.groups.some((other) => other.name !== config.group && hasLeader(other));
   if (security.secrets !== undefined && replica.membership !== 'none')
     await usersKnown(() => accounts.users() !== undefined || !hasOthers());
-  return { gateway, authenticator, subjects, mode };
+  return { gateway, authenticator, subjects, mode, frontNotices };
 }
 
 /** Opens the client ports and the dashboard, and registers with the NameServers. */
 async function serveClients(
   base: ProcessParts,
   parts: MemberParts,
-  { gateway, authenticator, subjects, mode }: GatewayParts,
+  { gateway, authenticator, subjects, mode, frontNotices }: GatewayParts,
 ): Promise<Pick<Parts, 'clientPort' | 'optionalFronts' | 'drain'>> {
   const {
     config,
@@ -397,6 +406,7 @@ async function serveClients(
     logger,
     metrics,
     store: replica.store,
+    frontNotices,
   });
   stack.use(optionalFronts);
   await serveVipPort(config, { clientPort, directory, logger, stack });

@@ -26,6 +26,7 @@ interface LocalReplicaParts {
   readonly busyClients: BusyClientTable;
   readonly directory: { readonly view: ClusterView };
   readonly lineage: Pick<Lineage, 'problem'>;
+  readonly frontNotices: readonly (() => readonly string[])[];
 }
 
 /**
@@ -90,7 +91,7 @@ export async function readLog(replica: Replica, part: LogPart): Promise<Buffer> 
 function statusOf(
   config: BrokerConfig,
   replica: Replica,
-  { readiness, directory, lineage }: Pick<LocalReplicaParts, 'readiness' | 'directory' | 'lineage'>,
+  { readiness, directory, lineage, frontNotices }: Omit<LocalReplicaParts, 'recentSends' | 'busyClients'>,
 ): BrokerStatus {
   const { name, group, commitLog } = config;
   const { node, log, seeding, membership } = replica;
@@ -124,7 +125,7 @@ function statusOf(
       ...(replica.leader?.quotas.problems() ?? []),
       ...(replica.leader?.filterProblems.all() ?? []).slice(0, filterProblemsMax).map(filterProblemText),
     ],
-    notices: replica.leader?.quotas.notices() ?? [],
+    notices: [...(replica.leader?.quotas.notices() ?? []), ...frontNotices.flatMap((read) => read())],
     clockMs: Date.now(),
     storeTimeLeadMs: replica.time.storeTimeLeadMs,
     version: readVersion(),

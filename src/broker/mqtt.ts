@@ -14,6 +14,8 @@ export interface FrontDeps {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly store: Store;
+  /** A front adds a function that returns its current notices for the health check. */
+  readonly frontNotices: (() => readonly string[])[];
 }
 
 /** Loads and starts the MQTT front, and registers its metrics. */

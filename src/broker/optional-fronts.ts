@@ -1,6 +1,7 @@
 import type { BrokerConfig } from '../config/types.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { observeProtocols, ProtocolMetrics } from '../metrics/protocols.ts';
+import { several } from '../model/figures.ts';
 import { serveMqtt, type FrontDeps } from './mqtt.ts';
 
 const destinationFronts = [
@@ -34,6 +35,7 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
       brokerName,
       ackTimeoutMs,
       immediateRedeliveries: config.immediateRedeliveries,
+      maxLeasesPerQueue: config.limits?.maxLeasesPerQueue,
       createTopicsOnUse,
       separateQueuesAndTopics,
       logger,
@@ -42,6 +44,8 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
   deps.metrics.observe('flotilla_protocol_messages_dropped_total', () =>
     Object.entries(destinations.dropped).map(([reason, count]) => [{ reason }, count]),
   );
+  deps.metrics.observe('flotilla_protocol_paused_subscribers', () => destinations.countPaused());
+  deps.frontNotices.push(() => pausedNotices(destinations.countPaused()));
   observeProtocols(deps.metrics, new Map(enabled.map(({ protocol, metrics }) => [protocol, metrics])));
   for (const { address, metrics, load } of enabled) {
     const start = await load();
@@ -56,4 +60,11 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
       }),
     );
   }
+}
+
+function pausedNotices(count: number): string[] {
+  if (count === 0) return [];
+  return [
+    `limits.leasesPerQueue pauses delivery to ${several(count, 'subscriber')} of topics or temporary queues; make these AMQP or STOMP clients acknowledge sooner, or raise that key`,
+  ];
 }

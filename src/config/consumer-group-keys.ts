@@ -54,7 +54,7 @@ export const consumerGroupKeys = {
     type: 'integer',
     scope: 'group',
     about:
-      'How many unacknowledged messages of one queue a consumer group may hold, apart from waiting retries.',
+      'How many unacknowledged messages of one queue a consumer group may hold, apart from waiting retries. Also applies to each AMQP or STOMP topic subscriber and temporary queue.',
     fallback: String(defaultLeasesPerQueue),
   }),
   'limits.blockedPerQueue': key(undelivered(50_000), {

@@ -465,6 +465,10 @@ export const protocolMetrics = {
     help: 'Messages that this broker delivered to AMQP and STOMP clients, including redeliveries.',
     labels: ['protocol'],
   },
+  flotilla_protocol_paused_subscribers: {
+    kind: 'gauge',
+    help: 'AMQP and STOMP topic subscribers and temporary queues whose deliveries `limits.leasesPerQueue` pauses.',
+  },
   flotilla_protocol_messages_dropped_total: {
     kind: 'counter',
     help: 'Messages discarded instead of delivered to an AMQP or STOMP consumer. The reasons are expired and undeliverable (rejected or out of attempts at a non-durable subscriber or temporary queue).',

@@ -2,9 +2,10 @@ import test from 'ava';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
 import { defaultQuotas } from '../../src/config/quotas.ts';
 
+const members = [{ name: 'a', clientAddress: '127.0.0.1:10911', peerAddress: '127.0.0.1:10912' }];
+const flags = { cluster: 'test', group: 'g0', name: 'a', dataDir: 'data', members };
+
 test('each table has a key for the broker group and a key per user if users share it', (t) => {
-  const members = [{ name: 'a', clientAddress: '127.0.0.1:10911', peerAddress: '127.0.0.1:10912' }];
-  const flags = { cluster: 'test', group: 'g0', name: 'a', dataDir: 'data', members };
   const sets = [
     'limits.topics=20',
     'limits.topicsPerUser=10',
@@ -38,7 +39,19 @@ test('each table has a key for the broker group and a key per user if users shar
     users: 26,
     devices: 27,
   });
-  t.throws(() => resolveBrokerConfig({ env: {}, flags, sets: ['limits.topics=0'] }), {
-    message: /limits.topics/,
-  });
+});
+
+test('a limit outside its range is refused', (t) => {
+  const values = {
+    topics: 0,
+    users: 50_001,
+    devices: 1_000_001,
+    blockedPerQueue: 99,
+    selectorWindow: 50_001,
+    filterWindow: 200_001,
+  };
+  for (const [name, value] of Object.entries(values))
+    t.throws(() => resolveBrokerConfig({ env: {}, flags, sets: [`limits.${name}=${value}`] }), {
+      message: new RegExp(`limits.${name}`),
+    });
 });

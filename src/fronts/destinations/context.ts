@@ -20,6 +20,9 @@ export interface BrokerContext {
   /** How long a client may hold its oldest message, or keep a transaction open. */
   readonly ackTimeoutMs: number;
   readonly immediateRedeliveries: number;
+  readonly maxLeasesPerQueue: number;
+  /** The local queues that are at their limit while a consumer has credit. */
+  readonly paused: Set<object>;
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
   readonly wallMs: () => number;

@@ -160,5 +160,7 @@ export interface Dropped {
 /** Disposing it closes all clients, so that must precede the shutdown of the gateway. */
 export interface Destinations extends AsyncDisposable {
   readonly dropped: Readonly<Dropped>;
+  /** Counts the topic subscribers and temporary queues that have credit, but too many unacknowledged messages. */
+  countPaused(): number;
   connect(options: ClientOptions, listener: ClientListener): Promise<Outcome<Client>>;
 }

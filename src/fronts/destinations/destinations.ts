@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { defaultAckTimeoutMs } from '../../config/consumer-group-keys.ts';
+import { defaultAckTimeoutMs, defaultLeasesPerQueue } from '../../config/consumer-group-keys.ts';
 import { refused, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { isOverQuota, isTransient } from '../../errors/retry-policy.ts';
 import { detachedLimits, type Gateway, type GatewayLogger } from '../../gateway/api.ts';
@@ -29,6 +29,8 @@ export interface DestinationsOptions {
   readonly ackTimeoutMs?: number | undefined;
   /** How often a message that an AMQP or STOMP consumer fails is redelivered before the default retry delays start. @default 3 */
   readonly immediateRedeliveries?: number | undefined;
+  /** How many unacknowledged messages pause a topic subscriber or temporary queue. @default 20,000 */
+  readonly maxLeasesPerQueue?: number | undefined;
   readonly logger: GatewayLogger;
 }
 
@@ -91,6 +93,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
 
   return {
     dropped: context.dropped,
+    countPaused: () => context.paused.size,
     connect,
     async [Symbol.asyncDispose]() {
       isStopping = true;
@@ -111,6 +114,7 @@ function createContext(
     separateQueuesAndTopics = true,
     ackTimeoutMs = defaultAckTimeoutMs,
     immediateRedeliveries = defaultImmediateRedeliveries,
+    maxLeasesPerQueue = defaultLeasesPerQueue,
     logger,
   }: DestinationsOptions,
   signal: AbortSignal,
@@ -123,6 +127,8 @@ function createContext(
     separateQueuesAndTopics,
     ackTimeoutMs,
     immediateRedeliveries,
+    maxLeasesPerQueue,
+    paused: new Set(),
     logger,
     dropped: { expired: 0, undeliverable: 0 },
 

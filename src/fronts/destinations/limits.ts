@@ -1,3 +1,4 @@
+import { defaultLeasesPerQueue } from '../../config/consumer-group-keys.ts';
 import { commitLimits } from '../../model/commit-limits.ts';
 import { envelopeBytesMax } from '../../model/message/jms-envelope.ts';
 
@@ -14,7 +15,7 @@ export const destinationLimits = {
   pendingSendBytes: 8 * MiB,
   temporariesPerConnection: 1024,
   /** The waiting and unsettled messages at which a non-durable subscriber, temporary queue or browser stops reading. */
-  bufferedMessages: 20_000,
+  bufferedMessages: defaultLeasesPerQueue,
   bufferedBytes: 32 * MiB,
   transactionsPerConnection: 1024,
   /** The number of sends, and separately the number of settlements, in one transaction. */

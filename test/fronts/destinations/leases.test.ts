@@ -1,10 +1,10 @@
 import test from 'ava';
 import { flotilla } from '../../cli/flotilla.ts';
 import { within } from '../../support/wait.ts';
-import { sharedBroker } from '../broker.ts';
+import { sharedBroker, startBroker } from '../broker.ts';
 import { StompClient } from '../stomp/client.ts';
 import { countConfirmed, startFront, startGroups } from './cluster.ts';
-import { codeOf, valueOf, waitMs } from './support.ts';
+import { codeOf, Front, numbered, valueOf, waitMs } from './support.ts';
 
 const broker = sharedBroker({
   stomp: true,
@@ -88,3 +88,40 @@ for (const address of ['/queue/jobs', '/topic/jobs'])
     t.deepEqual(await receiver.take(1), ['a#2']);
     t.true(performance.now() - startMs >= 900);
   });
+
+test('limits.leasesPerQueue pauses a temporary queue, but unmatched messages do not count', async (t) => {
+  const { gateway } = startFront(t, await startGroups(t, 'g0'));
+  const front = new Front(t, gateway, { brokerName: 'b', maxLeasesPerQueue: 2 });
+  const app = await front.connect();
+  const { name } = valueOf(await app.client.createTemporary('queue'));
+  const receiver = await app.open(name, { selector: "text LIKE 'm%'" });
+  await app.send(name, ...numbered(3));
+  t.deepEqual(await receiver.drain(), []);
+  await app.send(name, 'm1', 'm2');
+  t.deepEqual(await receiver.take(2), ['m1', 'm2']);
+  await app.send(name, 'm3');
+  t.deepEqual(await receiver.drain(), []);
+  receiver.settle(1, 'accepted');
+  t.deepEqual([await receiver.take(1), front.destinations.countPaused()], [['m3'], 0]);
+});
+
+test('a higher limits.leasesPerQueue lets a subscriber hold more messages', async (t) => {
+  const { gateway } = startFront(t, await startGroups(t, 'g0'));
+  const app = await new Front(t, gateway, { brokerName: 'b', maxLeasesPerQueue: 30_000 }).connect();
+  const receiver = await app.open('/topic/flood');
+  await app.send('/topic/flood', ...numbered(22_000));
+  t.is((await receiver.drain(30_000)).length, 22_000);
+});
+
+test('the health check reports a paused topic subscriber', async (t) => {
+  t.timeout(2 * waitMs);
+  const { stompAddress, clientAddress } = await startBroker(t, {
+    stomp: true,
+    sets: ['limits.leasesPerQueue=1'],
+  });
+  const client = await StompClient.connect(t, stompAddress);
+  await client.request('SUBSCRIBE', { destination: '/topic/ready', id: 1, ack: 'client' });
+  await client.send('SEND', { destination: '/topic/ready' }, 'm').bodies(1);
+  const { stdout, stderr } = await flotilla(['cluster', 'health', '--namesrv', clientAddress]);
+  t.regex(stdout + stderr, /limits.leasesPerQueue pauses delivery to 1 subscriber /);
+});

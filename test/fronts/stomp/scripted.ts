@@ -76,6 +76,7 @@ export class Scripted {
         return Promise.resolve(done(this.client));
       },
       dropped: { expired: 0, undeliverable: 0 },
+      countPaused: () => 0,
       [Symbol.asyncDispose]: unused,
     };
     const options = {

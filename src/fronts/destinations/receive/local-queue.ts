@@ -28,11 +28,24 @@ export interface Receiver {
   fail(failure: Failure): void;
 }
 
-const { bufferedMessages, bufferedBytes } = destinationLimits;
-const clogged = refused(
-  'LIMIT_EXCEEDED',
-  `the temporary queue has reached its limit of ${bufferedMessages} messages or ${bufferedBytes} bytes that no selector matches; consume them`,
-);
+interface Capacity {
+  readonly messages: number;
+  readonly bytes: number;
+}
+
+/** The buffer grows with `limits.leasesPerQueue`. It never shrinks, because consumers fail once unmatched messages fill it. */
+function capacityOf({ maxLeasesPerQueue }: ClientScope): Capacity {
+  const { bufferedMessages, bufferedBytes } = destinationLimits;
+  const messages = Math.max(bufferedMessages, maxLeasesPerQueue);
+  return { messages, bytes: Math.floor((bufferedBytes * messages) / bufferedMessages) };
+}
+
+function clogged({ messages, bytes }: Capacity): Failure {
+  return refused(
+    'LIMIT_EXCEEDED',
+    `the temporary queue has reached its limit of ${messages} messages or ${bytes} bytes that no selector matches; consume them, or raise limits.leasesPerQueue above ${messages}`,
+  );
+}
 
 /**
  * Buffers a cursor's messages until they are settled, for non-durable subscribers, temporary queues and browsers. It reads only
@@ -42,6 +55,7 @@ export class LocalQueue {
   readonly cursor: Cursor;
   readonly receivers = new Set<Receiver>();
   readonly #context: ClientScope;
+  readonly #capacity: Capacity;
   readonly #memory = new Account(() => this.#context.fail(refused('OVERLOADED', evictionText)));
   readonly #admission = new Admission(() => this.wake());
   /** The messages that wait for a retry, and the monotonic time at which each is due. */
@@ -60,6 +74,7 @@ export class LocalQueue {
 
   constructor(context: ClientScope, cursor: Cursor) {
     this.#context = context;
+    this.#capacity = capacityOf(context);
     this.cursor = cursor;
     context.tickers.add(this);
   }
@@ -106,6 +121,7 @@ export class LocalQueue {
     this.#memory.close();
     this.#admission.close();
     this.#context.tickers.delete(this);
+    this.#context.paused.delete(this);
   }
 
   #retry(entry: Entry, immediateRedeliveries: number): void {
@@ -127,17 +143,28 @@ export class LocalQueue {
     this.#isSorted = false;
   }
 
+  get #isFull(): boolean {
+    return this.#count >= this.#capacity.messages || this.#bytes >= this.#capacity.bytes;
+  }
+
+  get #isAtLimit(): boolean {
+    const unacknowledged = this.#count - this.#waiting.length - this.#delayed.size;
+    return this.#isFull || unacknowledged >= this.#context.maxLeasesPerQueue;
+  }
+
   async #dispatch(): Promise<void> {
     this.#isScheduled = false;
     if (this.#isClosed) return;
     this.#offerWaiting();
-    const isFull = this.#count >= bufferedMessages || this.#bytes >= bufferedBytes;
-    const isStalled = isFull || (this.#bytes >= deliveryMemoryLimits.smallBytes && deliveryMemory.isFull);
+    const isAtLimit = this.#isAtLimit;
+    const isStalled = isAtLimit || (this.#bytes >= deliveryMemoryLimits.smallBytes && deliveryMemory.isFull);
     const starved = [...this.receivers].filter(({ wantsMessages }) => wantsMessages);
+    if (isAtLimit && starved.length > 0) this.#context.paused.add(this);
+    else this.#context.paused.delete(this);
     const isClogged =
-      isFull && this.#waiting.length === this.#count && starved.length === this.receivers.size;
+      this.#isFull && this.#waiting.length === this.#count && starved.length === this.receivers.size;
     for (const receiver of this.receivers) receiver.offered(isStalled);
-    if (isClogged) this.#fail(clogged);
+    if (isClogged) this.#fail(clogged(this.#capacity));
     else if (!isStalled && starved.length > 0) await this.#read();
   }
 

@@ -153,9 +153,14 @@ export class Availability {
     const isFull = at.outstanding + inFlight.messages >= this.#context.limits.maxLeasesPerQueue;
     if (hasNew && !isBlocked && !isFull) return 'open';
     if (this.#mayRedeliver(topic, progress, inFlight)) return 'open';
-    if (hasNew && isBlocked && isOrdered(topic.config.type))
-      this.#context.quotas.blocked.record('limits.blockedPerQueue', progress, 'waits');
+    if (hasNew && isBlocked) this.#recordBlocked(topic, progress);
     return this.#withoutRoom(progress, hasNew, isBlocked);
+  }
+
+  /** In other topics, the waiting messages were only skipped, and the next ordinary receive takes them. */
+  #recordBlocked({ config }: TopicState, progress: QueueProgress | undefined): void {
+    if (isOrdered(config.type))
+      this.#context.quotas.blocked.record('limits.blockedPerQueue', progress, 'waits');
   }
 
   /** Many blocked messages are normal behind a busy consumer, so a receive fails only if the retry quota keeps them from being parked. */
@@ -193,14 +198,17 @@ export function withoutMessages(
   // A front repeats a refused drain, so its client would wait until the message can be read.
   if (request.isDrain === true) return done([]);
   // A stream's gateway turns the refusal into a warning and polls again. Any other client would see an error.
-  const isStream = (request.runBytes ?? 0) > 0 && request.pollMs > 0;
-  const blocked = isStream ? context.quotas.blocked.refusal(topic, group) : undefined;
+  const blocked = isStreamPoll(request) ? context.quotas.blocked.refusal(topic, group) : undefined;
   if ((context.unreadable.isEmpty && blocked === undefined) || isWithheld(context, queue)) return done([]);
   for (const queueId of topic.queueIds) {
     const range = unreadableAt(context, topic, queueId, topic.progress(group, queueId)?.next ?? 0);
     if (range !== undefined) return unreadable(topic.config.name, range.error);
   }
   return blocked ?? done([]);
+}
+
+function isStreamPoll({ runBytes = 0, pollMs }: ReceiveRequest): boolean {
+  return runBytes > 0 && pollMs > 0;
 }
 
 /** Returns the i-th queue in serving order: highest priority first in a PRIORITY topic, and round-robin in other topics. */
