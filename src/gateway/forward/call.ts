@@ -211,7 +211,7 @@ export class Call {
       this.#maybeDone = true;
       this.#wait(hint);
     } else if (isUnavailable(outcome.code)) this.#retry(outcome, hint);
-    else this.#finish(this.#refusal(outcome.code, outcome.message));
+    else this.#finish(this.#refusal(outcome));
   }
 
   #retry(refusal: Refusal, hint: LeaderHint | undefined): void {
@@ -225,8 +225,9 @@ export class Call {
     this.#host.onWaiting(this, hint);
   }
 
-  #refusal(code: ErrorCode, message: string): Outcome<unknown> {
-    if (!this.#maybeDone || !this.operation.changes) return refused(code, message);
+  #refusal(refusal: Refusal): Outcome<unknown> {
+    if (!this.#maybeDone || !this.operation.changes) return refusal;
+    const { code, message } = refusal;
     mark('forwardRefusalWithheld');
     return (
       this.operation.repeated?.(code) ??
@@ -237,7 +238,7 @@ export class Call {
   #giveUp(code: ErrorCode, message: string): void {
     if (this.#settled) return;
     this.#withdrawAttempt();
-    this.#finish(this.#refusal(code, message));
+    this.#finish(this.#refusal(refused(code, message)));
   }
 
   #withdrawAttempt(): void {
