@@ -103,6 +103,21 @@ test('messages are given back, rejected and held longer', async (t) => {
   t.like(await stream.settle('acknowledge', { ...third, handle }), { kind: 'done', value: { lost: [] } });
 });
 
+test('the give-backs of one request share a response', async (t) => {
+  await using gateway = await startGateway();
+  await store(gateway, 20);
+  using stream = TestStream.open(gateway.client);
+  const change = { action: 'giveBack', first: 0, count: 1, durationMs: 60_000 } as const;
+  const settlements = (await stream.messages(20)).map(({ run: { handle } }, at) => ({
+    sequence: at + 1,
+    handle,
+    ...change,
+  }));
+  stream.send({ settlements });
+  await eventually(() => stream.settled.length === 20);
+  t.is(stream.responseCount, 1);
+});
+
 test('a stopping consumer receives and settles all messages in flight, then leaves', async (t) => {
   await using gateway = await startGateway();
   await store(gateway, 5);

@@ -9,7 +9,7 @@ import {
   type ConsumeRequest,
   type Settlement,
 } from '../../../proto/consume/requests.ts';
-import { creditBytes, type ConsumeResponse } from '../../../proto/consume/responses.ts';
+import { creditBytes, type ConsumeResponse, type Settled } from '../../../proto/consume/responses.ts';
 import { advertiseFormats } from '../../../proto/format-headers.ts';
 import { streamBelow } from '../../../net/joined-messages.ts';
 import { LaneCall } from '../../../net/lane/server-call.ts';
@@ -96,6 +96,7 @@ export class ConsumeSession {
   #requestTick = 0;
   #deliveryTick: number | undefined;
   #settling = 0;
+  readonly #unreported: (readonly Settled[])[] = [];
   #paused = false;
   /**
    * Set once the stream has begun to shut down, after which the session leases no more messages. `reason` is the error to end the
@@ -338,7 +339,7 @@ export class ConsumeSession {
     for (const result of settler.settle(settlements, detachedLimits(this.#deps.caller.clock, operationMs))) {
       this.#settling += 1;
       result
-        .then((settled) => this.#responses.send({ ...nothing, settled }))
+        .then((settled) => this.#report(settled))
         .catch((error: unknown) => this.#failInternally(error))
         .finally(() => {
           this.#settling -= 1;
@@ -347,6 +348,13 @@ export class ConsumeSession {
         });
     }
     this.#regulate();
+  }
+
+  /** The results that arrive together share a response, so that a failing handler does not cause a write per message. */
+  async #report(settled: readonly Settled[]): Promise<void> {
+    if (this.#unreported.push(settled) > 1) return;
+    await Promise.resolve();
+    this.#responses.send({ ...nothing, settled: this.#unreported.splice(0).flat() });
   }
 
   #onDrain(): void {

@@ -79,7 +79,7 @@ export class StreamSettler {
     const { action, first, count, durationMs, isUntouched, isByPolicy, error } = settlement;
     const run = { handle: laterHandle(settlement.handle, first), count };
     if (action === 'giveBack') {
-      const request = { ...run, invisibleMs: durationMs, isUntouched, isByPolicy, error };
+      const request = { invisibleMs: durationMs, isUntouched, isByPolicy, error, ...run };
       const outcome = await this.#subscription.giveBack(request, callLimits);
       return mapDone(outcome, (lost) => ({ lost: shifted(lost, first), handles: [] }));
     }
