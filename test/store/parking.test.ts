@@ -173,6 +173,20 @@ for (const [name, type, consumer] of [
     });
 }
 
+for (const type of ['NORMAL', 'FIFO'] as const)
+  test(`every due ${type} message is retried once before any is retried twice`, async (t) => {
+    await using queue = await open(type);
+    await queue.fail(128);
+    const ids: string[] = [];
+    for (let batches = 0; batches < 8; batches++) {
+      queue.world.nowMs += retryMs;
+      const batch = await queue.receive();
+      ids.push(...idsOf(batch));
+      await queue.giveBack(batch);
+    }
+    t.deepEqual(ids, [...names('old', 128), ...names('old', 128)]);
+  });
+
 test('prefetched FIFO messages that are released behind a retry do not block the queue', async (t) => {
   await using queue = await open('FIFO', { maxWaitingPerQueue: 40 });
   await queue.send([...names('a.', 64), 'b.0']);

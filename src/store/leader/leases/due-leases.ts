@@ -26,6 +26,11 @@ interface Search {
 
 /** Where the searches of a table start, and since when they have found the same first lease there. */
 const rotations = new WeakMap<RetryTable, { from: number; first: number; sinceMs: number }>();
+/**
+ * When each table's current round began. The leases that were due by then go first. Otherwise, the lowest offsets would use up all
+ * their attempts during an outage, while the others wait for their first retry.
+ */
+const rounds = new WeakMap<RetryTable, number>();
 
 /** The leases that a search for redeliveries considers, in offset order: all active ones, and a batch of the parked ones that are due. */
 export class DueLeases implements Iterable<[number, Lease]> {
@@ -73,24 +78,34 @@ export class DueLeases implements Iterable<[number, Lease]> {
   }
 
   #collect(): void {
-    const { progress, max, isSticky } = this.#search;
+    const { progress, max } = this.#search;
     const { room, busy } = this.#survey();
     this.nextDueMs = this.#nowMs + recheckMs;
     if (room <= 0) return void this.#context.atLeaseLimit.add(progress);
     let wanted = Math.min(max, room, dueBatch);
     let stop: number | undefined;
-    for (const [offset, lease] of this.#dueHeads()) {
+    const roundMs = Math.min(this.#nowMs, rounds.get(this.#table) ?? Infinity);
+    let isRoundOver = true;
+    for (const [offset, lease] of this.#dueHeads(roundMs)) {
       if (busy.has(lease.messageGroup)) continue;
       if (wanted <= 0 || this.parked.length >= dueBatch) {
         stop = offset;
         break;
       }
-      wanted -= this.#addGroup(offset, lease, isSticky === true ? membersMin : Math.max(membersMin, wanted));
+      const added = this.#addGroup(offset, lease, wanted);
+      if (added > 0 && lease.deadlineMs <= roundMs) isRoundOver = false;
+      wanted -= added;
     }
+    rounds.set(this.#table, isRoundOver ? this.#nowMs : roundMs);
+    this.#endBatch(stop, wanted > 0);
+  }
+
+  /** @param stop the first due lease that the batch omits */
+  #endBatch(stop: number | undefined, isShort: boolean): void {
     if (stop === undefined) {
       this.nextDueMs = this.#table.nextDueAfter(this.#nowMs);
       rotations.delete(this.#table);
-    } else if (this.parked.length >= dueBatch) this.#rotate(stop, wanted > 0);
+    } else if (this.parked.length >= dueBatch) this.#rotate(stop, isShort);
     this.parked.sort(([a], [b]) => a - b);
   }
 
@@ -115,16 +130,23 @@ export class DueLeases implements Iterable<[number, Lease]> {
     return { room: Math.min(Math.ceil(limit / 2) - retried, 2 * limit + dueBatch - unexpired), busy };
   }
 
-  *#dueHeads(): Generator<[number, Lease]> {
+  *#dueHeads(roundMs: number): Generator<[number, Lease]> {
+    yield* this.#dueBy(roundMs);
+    if (roundMs === this.#nowMs) return;
+    for (const head of this.#dueBy(this.#nowMs)) if (head[1].deadlineMs > roundMs) yield head;
+  }
+
+  *#dueBy(timeMs: number): Generator<[number, Lease]> {
     const { topic, progress } = this.#search;
     const kept = minOffset(topic, this.#context.queues, progress.ref.queueId);
     const from = Math.max(kept, rotations.get(this.#table)?.from ?? 0);
-    yield* this.#table.due(this.#nowMs, from);
-    if (from > kept) yield* this.#table.due(this.#nowMs, kept, from);
+    yield* this.#table.due(timeMs, from);
+    if (from > kept) yield* this.#table.due(timeMs, kept, from);
   }
 
   /** Adds a due lease and the next ones of its message group. Returns how many of them are deliverable. */
-  #addGroup(first: number, head: Lease, membersMax: number): number {
+  #addGroup(first: number, head: Lease, wanted: number): number {
+    const membersMax = this.#search.isSticky === true ? membersMin : Math.max(membersMin, wanted);
     const { messageGroup } = head;
     let [offset, count, isDue] = [first, 0, true];
     for (let lease: Lease | undefined = head; lease !== undefined && isDue && count < membersMax; count++) {
@@ -158,7 +180,9 @@ export class DueLeases implements Iterable<[number, Lease]> {
     const last = rotations.get(this.#table);
     if (last === undefined || (last.first !== first && !isShort))
       rotations.set(this.#table, { from: last?.from ?? 0, first, sinceMs: this.#nowMs });
-    else if (this.#nowMs >= last.sinceMs + recheckMs)
+    else if (this.#nowMs >= last.sinceMs + recheckMs) {
       rotations.set(this.#table, { from: stop, first: stop, sinceMs: this.#nowMs });
+      rounds.delete(this.#table);
+    }
   }
 }
