@@ -7,7 +7,7 @@ export { topic, type Codec, type Of, type Plain, type To, type Topic } from './m
 export type { BatchOptions, Consumer, ConsumerOptions, ReceiveOptions } from './consumer/consumer.ts';
 export type { Delivery } from './consumer/prefetch/delivery.ts';
 export type { Filter } from './messages/message.ts';
-export type { Message, MessageOptions, Position, Receipt } from './messages/message.ts';
+export type { Message, MessageOptions, Position, Recallable, Receipt } from './messages/message.ts';
 export type { Output, Outputs } from './messages/output.ts';
 export type { Reply, ReplyOptions, RequestOptions } from './requests/request.ts';
 export type { Check, HalfMessage, Transactions, Verdict } from './producer/transactions/transactions.ts';

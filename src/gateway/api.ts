@@ -40,7 +40,7 @@ export type { ClientStream } from './clients/sessions.ts';
 export type { UnreadBytes } from './clients/unread-bytes.ts';
 export type { Gateway } from './gateway.ts';
 export type { GatewayLogger } from './logger.ts';
-export { messageHandles } from './message-handle.ts';
+export { messageHandles } from '../model/message/message-handle.ts';
 export type { Batch, Feed, FeedHost, FeedOptions } from './receive/feed.ts';
 export type { ConsumerHost, HostedConsumer } from './receive/hosted-consumer.ts';
 export type { PollCall } from './receive/long-poll.ts';

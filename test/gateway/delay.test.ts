@@ -2,7 +2,7 @@ import test from 'ava';
 import { refused, unknown } from '../../src/errors/outcome.ts';
 import { prepareMessages } from '../support/prepare-messages.ts';
 import { messageType } from '../../src/model/message/fields.ts';
-import { parseMessageHandle } from '../../src/gateway/message-handle.ts';
+import { parseMessageHandle } from '../../src/model/message/message-handle.ts';
 import { unassigned } from '../../src/gateway/operations/records.ts';
 import { Reader, Writer } from '../../src/bytes/bytes.ts';
 import { recordKind } from '../../src/commitlog/format/layout.ts';

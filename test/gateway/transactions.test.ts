@@ -1,7 +1,7 @@
 import { status, type ClientDuplexStream } from '@grpc/grpc-js';
 import test from 'ava';
 import { refused, unknown } from '../../src/errors/outcome.ts';
-import { parseMessageHandle } from '../../src/gateway/message-handle.ts';
+import { parseMessageHandle } from '../../src/model/message/message-handle.ts';
 import { createMessagingService } from '../../src/fronts/rocketmq5/messaging-service.ts';
 import { Publishers } from '../../src/gateway/clients/publishers.ts';
 import type { ClientStream } from '../../src/gateway/clients/sessions.ts';

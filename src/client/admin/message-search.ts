@@ -1,6 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { searchLimits, type MessageSearch } from '../../model/message-search.ts';
+import { storedHandle } from '../../model/message/message-handle.ts';
 import { storedMessage } from '../../model/message/stored-message.ts';
 import { delayedKind, messageKind, messageRecord } from '../../model/message/message-record.ts';
 import type { AdminResponse } from '../../proto/admin-codec.ts';
@@ -158,7 +159,7 @@ export function foundMessage(brokerGroup: string, record: Buffer): FoundMessage 
     place: waitsFor === undefined ? { queueId, offset } : undefined,
     waitsFor,
     // A pending delayed record has no queue offset, and stores its delivery time in that field.
-    ...(waitsFor === 'delivery' && { deliverAt: new Date(offset) }),
+    ...(waitsFor === 'delivery' && { deliverAt: new Date(offset), recallHandle: storedHandle(record) }),
     storedAt: new Date(storeTimestamp),
     bornAt: new Date(bornMs),
     tag,

@@ -62,6 +62,9 @@ export interface Receipt {
   readonly duplicate?: boolean;
 }
 
+/** The receipt of a delayed send, or a message that `admin.delayedMessages` has listed. */
+export type Recallable = Pick<Receipt, 'topic'> & Partial<Receipt>;
+
 /** A stored message. */
 export interface Message<out Out = Buffer> extends Position {
   readonly topic: string;

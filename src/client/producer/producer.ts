@@ -1,4 +1,4 @@
-import type { MessageOptions, Receipt } from '../messages/message.ts';
+import type { MessageOptions, Recallable, Receipt } from '../messages/message.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import type { Check, Transactions } from './transactions/transactions.ts';
 import type { Plain, To, Topic } from '../messages/topic.ts';
@@ -58,7 +58,7 @@ export interface Producer {
    * Cancels a delayed message. The message's id cannot be used again.
    * @throws FlotillaError RECALL_INVALID if the message was already delivered
    */
-  recall(delayed: Receipt, options?: CallOptions): Promise<void>;
+  recall(delayed: Recallable, options?: CallOptions): Promise<void>;
   /**
    * Returns an object that sends transactional messages to a MIXED or TRANSACTION topic. If a producer dies in the middle
    * of a transaction, the cluster calls `check` to find out whether to commit or roll back.

@@ -4,7 +4,7 @@ import type { Outcome } from '../../errors/outcome.ts';
 import { keyIn } from '../../model/resource-key.ts';
 import { callback, expect } from '../arguments/expect.ts';
 import type { Producer, RoomOptions } from './producer.ts';
-import type { MessageOptions, Receipt } from '../messages/message.ts';
+import type { MessageOptions, Recallable, Receipt } from '../messages/message.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import type { Reply, RequestOptions } from '../requests/request.ts';
 import { Requester } from '../requests/requester.ts';
@@ -159,14 +159,14 @@ export class SendingProducer implements Producer {
     return this.#requester.request(to, value, options);
   }
 
-  async recall(delayed: Receipt, options: CallOptions = {}): Promise<void> {
+  async recall(delayed: Recallable, options: CallOptions = {}): Promise<void> {
     expect('receipt', delayed, receiptRule);
     expect('options', options, callOptions);
     const { topic, recallHandle } = delayed;
     if (recallHandle === undefined)
       throw new FlotillaError(
         'INVALID_ARGUMENT',
-        'the receipt has no recall handle: its message is not delayed',
+        'the argument has no recall handle; pass the receipt of a delayed send, or a message from admin.delayedMessages that was not sent by a classic producer',
       );
     const { hooks, identity, namespace, cluster } = this.#session;
     const sent = { topic: keyIn(namespace, topic), recallHandle };

@@ -3,7 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { keyIn } from '../../model/resource-key.ts';
 import { expect } from '../arguments/expect.ts';
 import type { Producer, RoomOptions } from '../producer/producer.ts';
-import type { MessageOptions, Receipt } from '../messages/message.ts';
+import type { MessageOptions, Recallable, Receipt } from '../messages/message.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import type { Check, Transactions } from '../producer/transactions/transactions.ts';
 import { nameOf, topicOrName, type Plain, type To, type Topic } from '../messages/topic.ts';
@@ -99,7 +99,7 @@ export class TracedProducer implements Producer {
     return during(span, () => this.#inner.request(to, value, withContext(span, options)));
   }
 
-  recall(delayed: Receipt, options?: CallOptions): Promise<void> {
+  recall(delayed: Recallable, options?: CallOptions): Promise<void> {
     return this.#inner.recall(delayed, options);
   }
 

@@ -3,7 +3,7 @@ import { delay } from '../../runtime/clock.ts';
 import type { CheckedEntry, TransactionCheck } from '../../store/api.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { noteChecks, pollChecks } from '../operations/transactions.ts';
-import { messageHandles } from '../message-handle.ts';
+import { messageHandles } from '../../model/message/message-handle.ts';
 import type { Publishers } from './publishers.ts';
 import { storeHostOf } from '../view/topics.ts';
 import { messageRecord, messageView } from '../../model/message/message-record.ts';

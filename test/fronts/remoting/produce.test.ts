@@ -189,6 +189,17 @@ test.serial('the first send creates a MIXED topic, unless that is turned off', a
   });
 });
 
+test.serial('the SDK recalls a listed delayed message, unless a classic producer sent it', async (t) => {
+  const topic = await create('listed');
+  await flotilla.send(topic, 'sdk', { delayMs: 600_000 });
+  await call(send(topic, 'classic', { TIMER_DELAY_SEC: '3600' }));
+  const [sdk, classic] = (await flotilla.admin.delayedMessages({ topic })).messages;
+  if (sdk === undefined || classic === undefined) return t.fail('both messages should be listed');
+  await flotilla.recall(sdk);
+  await t.throwsAsync(flotilla.recall(classic), { code: 'INVALID_ARGUMENT', message: /classic producer/ });
+  t.like(await flotilla.admin.delayedMessages({ topic }), { total: 1, messages: [{ id: classic.id }] });
+});
+
 test.serial(
   'delayed messages enter the chosen queue when they are due, unless they are recalled',
   async (t) => {

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { foundMessage } from '../../../src/client/admin/message-search.ts';
 import { defaultQuotas } from '../../../src/config/quotas.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import { pageTopic, type DelayedRecords, type DuePlace } from '../../../src/model/delayed-messages.ts';
@@ -242,6 +243,20 @@ test('format 7 keeps every message in the table, and finalizing pages them out',
   t.is(world.store.state.delays.size, 1);
   await run(world, hour);
   t.deepEqual(enqueued(world).sort(), [...idsOf('a', 200), 'b:0'].sort());
+});
+
+test('a listed message has its recall handle, also if it is paged', async (t) => {
+  await using world = await open(['a']);
+  const ids = idsOf('a', 80);
+  await send(world, ids, (i) => world.nowMs + hour + i);
+  await run(world);
+  t.not(world.store.state.delayed.pagesOf('a').length, 0);
+  const listing = { topic: 'a', after: { dueMs: 0, number: 0 }, max: 80 };
+  const page: DelayedRecords = await read((reply) => world.session.history.listDelayed(listing, reply));
+  t.deepEqual(
+    page.found.map(({ record }) => foundMessage('g0', record).recallHandle),
+    ids.map((id) => `1.${Buffer.from(`a\0${id}`).toString('base64url')}`),
+  );
 });
 
 test('limits.delaysPerTopic and limits.delays count paged messages, and leave room for classic retries', async (t) => {

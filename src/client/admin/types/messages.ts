@@ -68,6 +68,8 @@ export interface FoundMessage extends Omit<Message, 'value' | keyof Position> {
   readonly waitsFor: 'delivery' | 'transaction' | undefined;
   /** The delivery time of a pending delayed message. */
   readonly deliverAt?: Date;
+  /** The handle with which `recall` cancels a pending delayed message. Undefined if a classic producer sent the message. */
+  readonly recallHandle?: string | undefined;
   readonly storedAt: Date;
   /** Set to the error text if the compressed body cannot be decompressed. `body` then contains the bytes as they are stored. */
   readonly bodyError?: string;

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { messageRecord, messageView } from '../model/message/message-record.ts';
+import { messageRecord, messageView } from './message-record.ts';
 
 /** The decoded contents of a recall handle or a transaction id. Both identify a stored message by its topic and message id. */
 interface MessageHandle {
@@ -50,4 +50,12 @@ export function parseMessageHandle(text: string): MessageHandle | undefined {
     messageId: identity.toString('utf8', topicEnd + 1),
     idHash: hash('md5', identity, 'buffer'),
   };
+}
+
+/** Returns a stored record's handle, or undefined if its `idHash` does not derive from its id, as with classic messages. */
+export function storedHandle(record: Buffer): string | undefined {
+  const [handle = ''] = messageHandles(record);
+  return parseMessageHandle(handle)?.idHash.equals(messageView.idHash(record, 0)) === true
+    ? handle
+    : undefined;
 }
