@@ -9,6 +9,7 @@ import { beingMigrated, noTopic, notLeader } from '../refusals.ts';
 import { PageFinder } from './pages/page-finder.ts';
 import { pageTopic } from '../../../model/delayed-messages.ts';
 
+const notPending = refused('RECALL_INVALID', 'no delayed message with this id is pending');
 const recallBytes = 64;
 /** A recall starts again if its message moves between the table and a page meanwhile. */
 const attemptsMax = 3;
@@ -84,7 +85,9 @@ export class RecallProcessor {
       idHash,
       bytes: recallBytes,
       reply,
-      add(draft) {
+      add(draft, { slot }) {
+        // A classic handle contains the hash itself, and the gateway has authorized only the topic.
+        if (context.state.delays.topicAt(slot) !== request.topic) return notPending;
         addRecord(draft, encodeCommand({ kind: 'recall', idHash }));
         return undefined;
       },
@@ -101,7 +104,7 @@ export class RecallProcessor {
     if (delays.migrating.has(waiting)) return beingMigrated;
     if (waiting >= 0 || delayed.isRecentlyPaged(name, idHash, 0)) return undecided;
     const slot = findInIncarnation(ids, topic, { data: idHash, at: 0 });
-    if (slot < 0) return refused('RECALL_INVALID', 'no delayed message with this id is pending');
+    if (slot < 0) return notPending;
     if (ids.queueIdAt(slot) === notInQueue) return done(null);
     const place = `queue ${ids.queueIdAt(slot)} at offset ${ids.queueOffsetAt(slot)}`;
     return refused('RECALL_INVALID', `the message was already delivered to ${place}`);
