@@ -332,7 +332,7 @@ export const messageMetrics = {
   },
   flotilla_consumer_inflight_messages: {
     kind: 'gauge',
-    help: 'Messages that consumers of the group have received but not yet acknowledged.',
+    help: 'Messages that consumers of the group have received but not yet acknowledged, including those that wait for a retry.',
     labels: ['topic', 'group'],
   },
   flotilla_standby_lag_seconds: {

@@ -71,7 +71,7 @@ export interface GroupStatus {
     readonly committedOffset: number;
     readonly maxOffset: number;
     /**
-     * The number of unacknowledged messages in the queue, including those that are currently leased to consumers (`leased`). On
+     * The number of unacknowledged messages in the queue, including those that consumers hold or that await a retry (`leased`). On
      * the group's own dead-letter topic, it is the number of pending dead letters, which are not part of the group's lag.
      */
     readonly lag: number;

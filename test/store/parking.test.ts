@@ -300,6 +300,14 @@ test('limits.retriesPerGroup pauses only its consumer group, which learns why, a
   t.is(new Set(await queue.drain()).size, 400);
 });
 
+test('the lag cause explains that waiting retries count as in flight', async (t) => {
+  await using queue = await open('NORMAL');
+  await queue.fail(200);
+  const status = await queue.describe();
+  t.is(status.queues[0]?.leased, 200);
+  t.regex(lagCauses(status)[0]?.what ?? '', /200 messages .* wait for a retry .* no consumer holds them/);
+});
+
 test('a consumer that holds the whole lease limit does not starve the others', async (t) => {
   await using queue = await open('NORMAL');
   await queue.send(names('m', 300));

@@ -151,10 +151,13 @@ function retries(stalls: readonly QueueStall[]): LagCause | undefined {
   const [stall] = failing.toSorted((a, b) => b.attempt - a.attempt);
   if (stall === undefined) return undefined;
   const { topic, queueId, offset } = stall;
+  const waiting = failing.some(({ retryInMs }) => retryInMs !== undefined)
+    ? ' While they wait for a retry they count as in flight (in hand), although no consumer holds them.'
+    : '';
   return {
     kind: 'retries',
     topic,
-    what: `Consumers failed to process ${several(sum(failing, 'retrying'), 'message')} of ${topic}. The message at queue ${queueId}, offset ${offset} ${stateOf(stall)}.`,
+    what: `Consumers failed to process ${several(sum(failing, 'retrying'), 'message')} of ${topic}.${waiting} The message at queue ${queueId}, offset ${offset} ${stateOf(stall)}.`,
     next: 'fix the handler or the service that it calls; the messages are retried until they run out of delivery attempts',
     stall,
   };
