@@ -51,8 +51,11 @@ export class Counts implements Meter {
 }
 
 /** The use of a whole table, if `holder` is '', or of one holder's share. */
-interface QuotaUse {
+export interface QuotaUse {
   readonly holder: string;
+  readonly used: number;
+  readonly max: number;
+  readonly noun: string;
   readonly ratio: number;
 }
 
@@ -71,6 +74,8 @@ export class Quota {
   readonly max: number;
   readonly maxPerHolder: number;
   refusals = 0;
+  /** How many of the refusals were caused by a holder's share. */
+  #shareRefusals = 0;
   readonly #meter: Meter;
   readonly #noun: string;
 
@@ -107,6 +112,7 @@ export class Quota {
     this.refusals += 1;
     const { advice, code } = quotaSpecs[this.name];
     const isShare = growth > this.#shareRoom(holder);
+    if (isShare) this.#shareRefusals += 1;
     const { who, key } = subjectOf(this.name, isShare ? holder : '');
     const max = isShare ? this.maxPerHolder : this.max;
     return refusedAtLimit(
@@ -123,8 +129,16 @@ export class Quota {
       const used = one === '' ? 0 : this.#meter.of(one);
       if (used > most) [holder, most] = [one, used];
     }
-    const whole = { holder: '', ratio: this.#meter.total() / this.max };
-    return holder === '' ? [whole] : [whole, { holder, ratio: most / this.maxPerHolder }];
+    const whole = this.#use('', this.#meter.total(), this.max);
+    return holder === '' ? [whole] : [whole, this.#use(holder, most, this.maxPerHolder)];
+  }
+
+  hasRefusedAt(limit: 'total' | 'share'): boolean {
+    return limit === 'share' ? this.#shareRefusals > 0 : this.refusals > this.#shareRefusals;
+  }
+
+  #use(holder: string, used: number, max: number): QuotaUse {
+    return { holder, used, max, noun: this.#noun, ratio: used / max };
   }
 
   #shareRoom(holder: string): number {

@@ -52,6 +52,16 @@ test('a nearly full quota fails the health check only once it has refused a requ
   t.deepEqual(quotas.notices(), []);
 });
 
+test('a full share is reported with its count and limit, and the table only as nearly full', async (t) => {
+  await using world = await open({ groupSettings: 10 });
+  const { quotas } = world.session;
+  for (let i = 0; i < 9; i++) await configure(world, 'ann', `g${i}`);
+  await configure(world, 'bob', 'b');
+  t.is(quotas.problems().length, 1);
+  t.regex(quotas.problems().join(), /ann uses 100 % of limits.groupSettingsPerUser \(8 of 8 /);
+  t.regex(quotas.notices().join(), /uses 90 % of limits.groupSettings \(9 of 10 /);
+});
+
 test('group settings count against their user until they are deleted', async (t) => {
   await using world = await open({ groupSettings: 2, groupSettingsPerUser: 1 });
   t.is(await configure(world, 'ann', 'a'), '');

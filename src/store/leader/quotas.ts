@@ -2,14 +2,14 @@ import type { Refusal } from '../../errors/outcome.ts';
 import {
   perTable,
   quotaNames,
-  quotaSpecs,
   type QuotaLimits,
   type QuotaName,
   type QuotaTable,
 } from '../../config/quotas.ts';
+import { count } from '../../model/figures.ts';
 import { quotaAdvice, quotaProblem, Usage, type Amount } from '../../model/quotas.ts';
 import { sessionLimits } from '../../model/sessions/session.ts';
-import { Quota, subjectOf, type Meter } from '../quota.ts';
+import { Quota, subjectOf, type Meter, type QuotaUse } from '../quota.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { StoreLimits } from '../limits.ts';
 import { BlockedQueues } from './leases/blocked-queues.ts';
@@ -87,12 +87,16 @@ export class Quotas {
 
   /** Returns the used fraction of a quota under the name '', followed by that of the holder with the highest one. */
   ratios(name: QuotaName): (readonly [holder: string, ratio: number])[] {
+    return this.#uses(name).map(({ holder, ratio }) => [holder, ratio]);
+  }
+
+  #uses(name: QuotaName): QuotaUse[] {
     const uses = this.#named(name)
       .flatMap((quota) => quota.uses())
       .sort((a, b) => b.ratio - a.ratio);
-    return [uses.find(({ holder }) => holder === ''), uses.find(({ holder }) => holder !== '')]
-      .filter((use) => use !== undefined)
-      .map(({ holder, ratio }) => [holder, ratio]);
+    return [uses.find(({ holder }) => holder === ''), uses.find(({ holder }) => holder !== '')].filter(
+      (use) => use !== undefined,
+    );
   }
 
   /** Describes each table and each share that is full, or that is nearly full and has caused refusals in this term. */
@@ -113,17 +117,15 @@ export class Quotas {
 
   #highUses(): { readonly isReached: boolean; readonly text: string }[] {
     return quotaNames.flatMap((name) =>
-      this.ratios(name)
-        .map(([holder, ratio]) => ({ holder, ratio, isReached: ratio >= 1 || this.refusals(name) > 0 }))
+      this.#uses(name).flatMap(({ holder, used, max, noun, ratio }) => {
+        const limit = holder === '' ? 'total' : 'share';
+        const isReached = ratio >= 1 || this.#named(name).some((quota) => quota.hasRefusedAt(limit));
         // A consumer group's long polls are refused at exactly this ratio.
-        .filter(({ ratio, isReached }) => (isReached ? ratio >= warningRatio : ratio > warningRatio))
-        .map(({ holder, ratio, isReached }) => {
-          const { who, key } = subjectOf(name, holder);
-          return {
-            isReached,
-            text: `${who} uses ${Math.floor(100 * ratio)} % of ${key} (${quotaSpecs[name].noun})`,
-          };
-        }),
+        if (isReached ? ratio < warningRatio : ratio <= warningRatio) return [];
+        const { who, key } = subjectOf(name, holder);
+        const amount = `${count(used)} of ${count(max)} ${noun}`;
+        return { isReached, text: `${who} uses ${Math.floor(100 * ratio)} % of ${key} (${amount})` };
+      }),
     );
   }
 
