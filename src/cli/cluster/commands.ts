@@ -55,7 +55,12 @@ function addReading(cluster: CliCommand): void {
     .runs(async () => (await import('./status.ts')).clusterStatus);
   withBrokerGroup(cluster.command('health'))
     .description('check the cluster for problems; exit code 4 if any are found (read-only)')
-    .addOption(durationOption('--wait <duration>', 'maximum time to wait for the cluster to become healthy'))
+    .addOption(
+      durationOption(
+        '--wait <duration>',
+        'maximum time to wait for the cluster to become healthy; quota and filter problems then only print a notice, so that they do not block a rolling restart',
+      ),
+    )
     .option('--without <broker>', 'check whether this broker can be stopped safely now')
     .examples(
       'flotilla cluster health',
