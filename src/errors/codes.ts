@@ -25,7 +25,7 @@ export const errorCodes = {
     retry: 'yes',
     isUnavailable: true,
     meaning: 'No leader was available before the request timed out; nothing was stored.',
-    next: 'check which brokers are reachable with `flotilla cluster status`',
+    next: 'check which brokers are reachable with `flotilla cluster status`; if every broker group has a leader, raise the timeout',
   },
   OUTCOME_UNKNOWN: {
     retry: 'unknown',
@@ -40,8 +40,8 @@ export const errorCodes = {
   },
   OVERLOADED: {
     retry: 'yes',
-    meaning: "One of the broker's internal queues is full; nothing was stored.",
-    next: 'retry after a delay, and reduce the send rate',
+    meaning: "One of the broker's internal queues or tables is full; nothing was stored.",
+    next: 'if the error names a `limits` key, see docs/runbooks/quota-full.md; otherwise retry after a delay, and reduce the send rate',
   },
   QUOTA_EXCEEDED: {
     retry: 'yes',

@@ -13,3 +13,8 @@ test('the output of Node.js for an uncaught error names the next step and has no
     /next: '[^']+',\n +messageId: 'm'\n\}$/,
   );
 });
+
+test('the advice covers a full quota for OVERLOADED, and a short timeout for NO_LEADER', (t) => {
+  t.regex(new FlotillaError('OVERLOADED', 'raise limits.delays').next, /quota-full\.md/);
+  t.regex(new FlotillaError('NO_LEADER', 'no response').next, /raise the timeout/);
+});
