@@ -27,7 +27,8 @@ function reason(error: z.ZodError): string {
   const issue = error.issues.find(({ code }) => code === 'unrecognized_keys') ?? error.issues[0];
   if (issue === undefined) return 'invalid value';
   const path = issue.path.length === 0 ? '' : `${issue.path.join('.')}: `;
-  return path + issue.message;
+  const isNotNumeric = issue.code === 'invalid_type' && issue.expected === 'number';
+  return path + (isNotNumeric ? 'expected a number; write it without separators or a suffix' : issue.message);
 }
 
 function shown(raw: unknown): string {

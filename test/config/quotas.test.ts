@@ -55,3 +55,10 @@ test('a limit outside its range is refused', (t) => {
       message: new RegExp(`limits.${name}`),
     });
 });
+
+test('the error for a limit that is not a number says how to write one', (t) => {
+  for (const value of ['10k', '1_000_000'])
+    t.throws(() => resolveBrokerConfig({ env: {}, flags, sets: [`limits.retries=${value}`] }), {
+      message: /limits.retries.*without separators or a suffix/,
+    });
+});
