@@ -1,4 +1,5 @@
 import test from 'ava';
+import { HeldPorts } from '../../../src/local-cluster/ports.ts';
 import { flotilla } from '../../cli/flotilla.ts';
 import { within } from '../../support/wait.ts';
 import { sharedBroker, startBroker } from '../broker.ts';
@@ -113,15 +114,21 @@ test('a higher limits.leasesPerQueue lets a subscriber hold more messages', asyn
   t.is((await receiver.drain(30_000)).length, 22_000);
 });
 
-test('the health check reports a paused topic subscriber', async (t) => {
+test('the health check and the metrics report a paused topic subscriber', async (t) => {
   t.timeout(2 * waitMs);
+  await using held = new HeldPorts();
+  const port = await held.hold();
+  await held.release([port]);
   const { stompAddress, clientAddress } = await startBroker(t, {
     stomp: true,
-    sets: ['limits.leasesPerQueue=1'],
+    sets: ['limits.leasesPerQueue=1', `adminListen=127.0.0.1:${port}`],
   });
   const client = await StompClient.connect(t, stompAddress);
   await client.request('SUBSCRIBE', { destination: '/topic/ready', id: 1, ack: 'client' });
   await client.send('SEND', { destination: '/topic/ready' }, 'm').bodies(1);
   const { stdout, stderr } = await flotilla(['cluster', 'health', '--namesrv', clientAddress]);
   t.regex(stdout + stderr, /limits.leasesPerQueue pauses delivery to 1 subscriber /);
+  const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  t.regex(metrics, /^flotilla_protocol_paused_subscribers 1$/m);
+  t.regex(metrics, /^flotilla_blocked_queues\{limit="limits.blockedPerQueue"\} 0$/m);
 });
