@@ -1,5 +1,4 @@
 import { done, refusedAtLimit, type Outcome } from '../../../errors/outcome.ts';
-import { buggify } from '../../../marks/buggify.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import type { Delivery, PeekResult, ReceiveRequest } from '../../api.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
@@ -8,7 +7,6 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { unreadable } from '../refusals.ts';
 import type { UnreadableRange } from '../unreadable-ranges.ts';
-import { maxBatch } from '../../queues/allowance.ts';
 import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picker } from './picker.ts';
@@ -146,7 +144,7 @@ export class Availability {
     const at = progress ?? { next: topic.baseOffset(queueId), waiting: 0, outstanding: 0 };
     const next = inFlight.next ?? at.next;
     const isWorth =
-      this.#context.barriers.openEnd(queue, queueId, growth) - next >= leastBehind(inFlight) &&
+      this.#context.barriers.openEnd(queue, queueId, growth) - next >= inFlight.batchMin &&
       unreadableAt(this.#context, topic, queueId, next) === undefined;
     const hasNew = isWorth && !hasSkipped(progress, inFlight, this.#context.unreadable);
     const isBlocked = at.waiting >= this.#context.limits.maxWaitingPerQueue;
@@ -243,14 +241,6 @@ export function findingOf({ config }: TopicState, open: ReadonlySet<number>): Pe
   const [first] = open;
   if (first === undefined) return nothing;
   return { has: 'messages', queueId: config.type === 'PRIORITY' ? first : 0 };
-}
-
-/**
- * Returns the minimum number of new messages that justifies a lease command on a queue. Each command has a fixed cost, so while
- * one command is in flight, the next command requires a full batch.
- */
-function leastBehind({ leases }: QueueAhead): number {
-  return leases === 0 || buggify('smallLease') ? 1 : maxBatch;
 }
 
 /** Whether one request's result shows that no other request can get new messages either, so a pump need not visit them. */

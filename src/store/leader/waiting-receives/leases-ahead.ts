@@ -1,6 +1,8 @@
+import { buggify } from '../../../marks/buggify.ts';
 import { mark } from '../../../marks/marks.ts';
 import { noMessageGroup } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
+import { maxBatch } from '../../queues/allowance.ts';
 import type { UnreadableRanges } from '../unreadable-ranges.ts';
 import type { Pick, Picked } from './picked.ts';
 
@@ -18,6 +20,8 @@ export interface QueueAhead {
   readonly hasRedeliveries: boolean;
   /** Whether any of the lease commands in flight leaves skipped messages for other consumers. */
   readonly hasSkipped: boolean;
+  /** How many new messages justify another lease command. Each has a fixed cost, so it needs a full batch while one is in flight. */
+  readonly batchMin: number;
 }
 
 const nothing: QueueAhead = {
@@ -26,6 +30,7 @@ const nothing: QueueAhead = {
   messages: 0,
   hasRedeliveries: false,
   hasSkipped: false,
+  batchMin: 1,
 };
 
 /**
@@ -116,6 +121,7 @@ function summaryOf(leases: readonly Picked[]): QueueAhead {
     messages: leases.reduce((sum, { picks }) => sum + newOf(picks), 0),
     hasRedeliveries: leases.some(({ again }) => again.length > 0),
     hasSkipped: leases.some(({ skipped }) => skipped !== undefined),
+    batchMin: buggify('smallLease') ? 1 : maxBatch,
   };
 }
 
