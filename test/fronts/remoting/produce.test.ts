@@ -1,5 +1,6 @@
 import { deflateSync } from 'node:zlib';
 import test from 'ava';
+import { assert } from '../../../src/errors/flotilla-error.ts';
 import { ClassicError } from '../../../src/classic-client/classic-error.ts';
 import { rawRequest, type ClassicRequest } from '../../../src/classic-client/request.ts';
 import { getMaxOffset, pullMessages } from '../../../src/classic-client/requests/consume.ts';
@@ -194,7 +195,7 @@ test.serial('the SDK recalls a listed delayed message, unless a classic producer
   await flotilla.send(topic, 'sdk', { delayMs: 600_000 });
   await call(send(topic, 'classic', { TIMER_DELAY_SEC: '3600' }));
   const [sdk, classic] = (await flotilla.admin.delayedMessages({ topic })).messages;
-  if (sdk === undefined || classic === undefined) return t.fail('both messages should be listed');
+  assert(sdk !== undefined && classic !== undefined, 'both messages should be listed');
   await flotilla.recall(sdk);
   await t.throwsAsync(flotilla.recall(classic), { code: 'INVALID_ARGUMENT', message: /classic producer/ });
   t.like(await flotilla.admin.delayedMessages({ topic }), { total: 1, messages: [{ id: classic.id }] });
