@@ -19,7 +19,11 @@ export const unknownResolution: HistoryCheck = {
         const hasMigrated = (value: string): boolean =>
           op.waits && facts.brokerGroupsWith(value).some((group) => group !== replica.brokerGroup);
         const isMissing = (value: string, at: number): boolean => times[at] === 0 && !hasMigrated(value);
-        if (times.some((count) => count > 0) && op.values.some(isMissing)) {
+        // A value that retention deleted was stored only in the broker group of its queue.
+        const wasStored = (value: string, at: number): boolean =>
+          replica.positionsOf(value).length > 0 ||
+          (times[at] === 1 && facts.replicasFor(value).includes(replica));
+        if (op.values.some(wasStored) && op.values.some(isMissing)) {
           list.add(`${op.values[0]}: stored in part on ${replica.node}`, op.events);
         }
       }

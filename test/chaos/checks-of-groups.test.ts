@@ -51,6 +51,16 @@ const deleted = (awayMs: number): HistoryBuilder =>
     .drain(['n1', 'n2'], 0, ['a'])
     .inGroup('g1')
     .drain(['m1', 'm2'], 1024, [], 1);
+/** Retention has deleted the first message of a send from g1. */
+const cutByFloor = (inG0: readonly string[], inG1: readonly string[]): HistoryBuilder =>
+  start()
+    .begin('p1', 'a', 'b')
+    .unknown('p1')
+    .poll('g', 'a', [1024, 0])
+    .inGroup('g0')
+    .drain(['n1', 'n2'], 0, inG0)
+    .inGroup('g1')
+    .drain(['m1', 'm2'], 1024, inG1, 1);
 const retried = (history: HistoryBuilder): HistoryBuilder => history.unknown('p1', 2);
 
 /** Consumer group `g` receives `z` from broker group g1, which then retires. */
@@ -125,6 +135,12 @@ const cases: readonly Case[] = [
     name: 'a value came from a broker group that does not store it any more, and is stored in another',
     bad: deleted(5_000),
     nearMiss: deleted(12_000),
+  },
+  {
+    id: 'C17',
+    name: 'the rest of a partly deleted send is in another broker group',
+    bad: cutByFloor(['b'], []),
+    nearMiss: cutByFloor([], ['b']),
   },
   {
     id: 'C17',
