@@ -54,12 +54,19 @@ const unitMs = new Map([
  */
 export class DirectServer {
   readonly #methods = new Map<string, Method>();
+  /**
+   * The paths of the bidirectional streams, whose deadlines only clients enforce. The Java client sets a 60-year timeout on its
+   * Telemetry stream. That overflows the 32 bits in which grpc-js stores it, so grpc-js would end the stream immediately.
+   */
+  readonly #untimed = new Set<string>();
   readonly #messageBytesMax: number;
 
   constructor(services: readonly DirectService[], messageBytesMax: number) {
     this.#messageBytesMax = messageBytesMax;
     for (const { definition, unary = {}, streaming = {} } of services)
-      for (const [name, { path, requestDeserialize, responseSerialize }] of Object.entries(definition)) {
+      for (const [name, method] of Object.entries(definition)) {
+        const { path, requestDeserialize, responseSerialize } = method;
+        if (method.requestStream && method.responseStream) this.#untimed.add(path);
         const [handleUnary, handleStream] = [unary[name], streaming[name]];
         if (handleUnary === undefined && handleStream === undefined) continue;
         this.#methods.set(path, (call, request) => {
@@ -77,6 +84,7 @@ export class DirectServer {
     const others = server.listeners('stream');
     server.removeAllListeners('stream');
     server.on('stream', (stream, received, ...rest) => {
+      if (this.#untimed.has(received[':path'] ?? '')) delete received['grpc-timeout'];
       // A stream that is reset within a connection's first bytes has already closed, and responding to it would throw.
       if (stream.closed || stream.destroyed) stream.on('error', () => undefined).destroy();
       else if (!this.#take(stream, received))

@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import type { ServerOptions } from '@grpc/grpc-js';
 import { GrpcEndpoint, type GrpcService } from '../../net/grpc-server.ts';
-import { ignoreStreamDeadlines } from '../../net/stream-deadlines.ts';
 import type { Front } from '../front.ts';
 import { decompressInTurn } from './request-buffers.ts';
 import { limitUpload, requestBytesMax, type SendMethod } from './stream-upload.ts';
@@ -30,7 +29,7 @@ const serverOptions: ServerOptions = {
   'grpc.max_receive_message_length': requestBytesMax,
   'grpc.max_send_message_length': -1,
   'grpc.max_concurrent_streams': 10_000,
-  interceptors: [ignoreStreamDeadlines, decompressInTurn],
+  interceptors: [decompressInTurn],
 };
 
 /**
