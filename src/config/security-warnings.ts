@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { hasLiteralAsterisk } from '../model/subjects.ts';
 import { isLoopback } from '../net/address.ts';
 import type { Values, namesrvKeys } from './keys.ts';
 
@@ -16,6 +17,12 @@ export function* securityWarnings(values: SecurityValues): Generator<string> {
     yield 'auth.certificates.caFile and peerTls.caFile contain the same CA: every client certificate also grants cluster membership; use a separate CA for clients';
   if (forwardsInPlaintext(values))
     yield 'auth.oidc or auth.certificates is set, but tls.caFile is not: the dashboard and relayed commands call other machines in plaintext, where tokens and client certificates are refused; set tls.caFile';
+  const mappings = [
+    ...values['auth.oidc'].flatMap(({ users }) => users),
+    ...values['auth.certificates.users'],
+  ];
+  for (const { claim, value } of mappings.filter(hasLiteralAsterisk))
+    yield `the mapping of ${claim} "${value}" has a * that matches only a literal asterisk; for a wildcard, write PREFIX* or *@DOMAIN`;
 }
 
 /** Returns the base64 text of each certificate. The code that loads the file reports if it is unreadable. */

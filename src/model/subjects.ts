@@ -17,21 +17,37 @@ export interface Subject {
 
 export type Claims = Readonly<Record<string, unknown>>;
 
-/** Selects a stored user for the subjects that have a claim with this value. A trailing `*` in the value matches any suffix. */
+/** Selects a stored user for the subjects that have a claim with this value. */
 export interface UserMapping {
   readonly claim: string;
+  /** A trailing `*` matches any suffix, and `*@example.com` matches the addresses of that domain. */
   readonly value: string;
   readonly user: string;
 }
 
-/** Returns the user of the first mapping that matches. */
-export function mappedUser(mappings: readonly UserMapping[], claims: Claims): string | undefined {
-  return mappings.find(({ claim, value }) => {
-    const { match, name } = parsePattern(value);
-    return claimValues(claims, claim).some((one) =>
-      match === 'prefix' ? one.startsWith(name) : one === name,
-    );
-  })?.user;
+const domainPattern = /^\*@[^@*]+$/;
+
+export function matchesMapping({ claim, value }: UserMapping, claims: Claims): boolean {
+  const values = claimValues(claims, claim);
+  if (domainPattern.test(value)) return values.some((one) => domainOf(one) === domainOf(value));
+  const { match, name } = parsePattern(value);
+  return values.some((one) => (match === 'prefix' ? one.startsWith(name) : one === name));
+}
+
+/** Lowercases only ASCII letters, because `toLowerCase` would also turn the Kelvin sign into `k`. */
+function domainOf(address: string): string | undefined {
+  return /^[^@]+@([^@]+)$/.exec(address)?.[1]?.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
+}
+
+/** Returns whether a mapping would trust the domain of an email address that the token's issuer has not verified. */
+export function trustsUnverifiedEmail({ claim, value }: UserMapping, claims: Claims): boolean {
+  const isEmailDomain = claim.endsWith('email') && domainPattern.test(value);
+  return isEmailDomain && !claimValues(claims, `${claim}_verified`).includes('true');
+}
+
+/** Returns whether a mapping's value has a `*` that is not a wildcard. */
+export function hasLiteralAsterisk({ value }: UserMapping): boolean {
+  return !domainPattern.test(value) && value.slice(0, -1).includes('*');
 }
 
 /** Returns the values of a claim. A name such as `realm_access.roles` selects a nested claim, whose parts may contain dots too. */

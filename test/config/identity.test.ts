@@ -122,6 +122,29 @@ for (const [name, read] of Object.entries(processes)) {
     t.notRegex(warningsFor('CCCC'), /contain the same CA/);
   });
 
+  test(`${name}: a warning names each mapping with an asterisk that is not a wildcard`, (t) => {
+    const literal = ['*.example.com', 'mq-*-admins', '*@*.example.com', '*@example.*'];
+    const entries = ['*', 'mq-*', '*@example.com', ...literal].map((value) => ({
+      claim: 'email',
+      value,
+      user: 'staff',
+    }));
+    const warnings: string[] = [];
+    read({
+      sets: [
+        ...auth,
+        oidc({ users: entries }),
+        'auth.certificates.caFile=/devices.crt',
+        `auth.certificates.users=${JSON.stringify(entries)}`,
+      ],
+      onWarning: (warning) => warnings.push(warning),
+    });
+    t.deepEqual(
+      warnings.flatMap((warning) => /"(.+)" has a \*/.exec(warning)?.[1] ?? []),
+      [...literal, ...literal],
+    );
+  });
+
   test(`${name}: a warning names tls.caFile if tokens or certificates would be forwarded in plaintext`, (t) => {
     const warns = (...sets: string[]): boolean => {
       const warnings: string[] = [];

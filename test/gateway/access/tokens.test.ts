@@ -6,6 +6,7 @@ import { passwordCredentials, UserAuthenticator } from '../../../src/gateway/acc
 import { afterKeyFetch, rightsOf, type Presented } from '../../../src/gateway/access/presented.ts';
 import { authorize, type Rights } from '../../../src/gateway/access/rights.ts';
 import { RightsWatcher } from '../../../src/gateway/access/rights-watcher.ts';
+import { mapSubject } from '../../../src/gateway/access/subjects/grant.ts';
 import { Issuer } from '../../../src/gateway/access/subjects/issuer.ts';
 import {
   SubjectAuthenticator,
@@ -143,6 +144,52 @@ test('S82 each invalid token is refused with its reason, which never contains th
     t.regex(text, reason);
     t.false(token.split('.').some((part) => part.length > 10 && text.includes(part)));
   }
+});
+
+test('a domain matches only its own addresses, and an email address only if it is verified', async (t) => {
+  const provider = await TestIssuer.start(t);
+  const users = [
+    ...['email', 'profile.email', 'upn'].map((claim) => ({
+      claim,
+      value: '*@Kiwi.example',
+      user: 'operators',
+    })),
+    { claim: 'email', value: 'bob@kiwi.example', user: 'billing' },
+  ];
+  const { logIn } = await serverOf(t, provider, { users });
+  const resultOf = (claims: object): string => textOf(logIn(provider.sign({ sub: 'id', ...claims })));
+  const email = 'ada@kiwi.EXAMPLE';
+  for (const claims of [{ email, email_verified: true }, { email, email_verified: 'true' }, { upn: email }])
+    t.is(resultOf(claims), 'id as operators');
+  for (const verified of [false, 'false', undefined])
+    t.regex(
+      resultOf({ email, email_verified: verified }),
+      /^UNAUTHORIZED: .* email_verified claim is not true/,
+    );
+  t.regex(resultOf({ profile: { email }, email_verified: true }), /profile.email_verified claim is not true/);
+  t.is(resultOf({ email: 'bob@kiwi.example' }), 'id as billing');
+  for (const other of [
+    'a@notkiwi.example',
+    'a@eu.kiwi.example',
+    'a@kiwi.example.org',
+    'a@b@kiwi.example',
+    'a@\u212Aiwi.example',
+    '@kiwi.example',
+    'kiwi.example',
+  ])
+    t.regex(resultOf({ email: other, email_verified: true }), /^UNAUTHORIZED: no entry/, other);
+});
+
+test("a domain matches a certificate's address, and a wildcard DNS name matches only itself", (t) => {
+  const subject = { name: 'ada', method: 'certificate', issuer: 'ca', expiresAtMs: 0 } as const;
+  const users = [
+    { claim: 'email', value: '*@example.com', user: 'staff' },
+    { claim: 'dns', value: '*.example.com', user: 'proxy' },
+  ];
+  const settings = { users, key: 'auth.certificates.users' };
+  t.is(mapSubject(subject, { email: ['ada@example.com'] }, settings), 'staff');
+  t.is(mapSubject(subject, { dns: ['*.example.com'] }, settings), 'proxy');
+  t.like(mapSubject(subject, { dns: ['laptop.example.com'] }, settings), { code: 'UNAUTHORIZED' });
 });
 
 test('a token inside other text is refused as such, but surrounding whitespace is ignored', async (t) => {

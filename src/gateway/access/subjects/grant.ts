@@ -1,7 +1,8 @@
 import { refused, type Refusal } from '../../../errors/outcome.ts';
 import {
-  mappedUser,
+  matchesMapping,
   subjectNameProblem,
+  trustsUnverifiedEmail,
   type Claims,
   type Subject,
   type UserMapping,
@@ -55,7 +56,17 @@ export function mapSubject(
       'UNAUTHORIZED',
       `the ${subject.method} has no usable subject: ${fault}; check subjectClaim`,
     );
+  const matching = users.filter((mapping) => matchesMapping(mapping, claims));
+  // A certificate's CA vouches for its addresses.
+  const selected = matching.find(
+    (mapping) => subject.method === 'certificate' || !trustsUnverifiedEmail(mapping, claims),
+  );
+  if (selected !== undefined) return selected.user;
+  const [unverified] = matching;
   const checked = [...new Set(users.map(({ claim }) => claim))].join(', ');
-  const unmapped = `no entry of ${key} matches the ${subject.method}; the entries compare ${checked}`;
-  return mappedUser(users, claims) ?? { ...refused('UNAUTHORIZED', unmapped), subject: subject.name };
+  const text =
+    unverified === undefined
+      ? `no entry of ${key} matches the ${subject.method}; the entries compare ${checked}`
+      : `the token's ${unverified.claim}_verified claim is not true; verify the address at the provider, or map another claim`;
+  return { ...refused('UNAUTHORIZED', text), subject: subject.name };
 }
