@@ -149,6 +149,7 @@ const mappings = (claim) =>
 const issuer = section({
   issuer: text.min(1),
   audience: z.union([text.min(1), texts.min(1)]),
+  clientsWithoutAudience: z.array(text.min(1)),
   users: mappings(text.min(1)).min(1),
   subjectClaim: text.min(1),
   clockSkew: parsedTypes.duration,

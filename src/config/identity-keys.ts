@@ -45,6 +45,7 @@ function mappings(claim: z.ZodType<string>): z.ZodType<readonly UserMapping[]> {
 const issuerFields = entryOf({
   issuer: text,
   audience: z.union([text.transform((one) => [one]), z.array(text).min(1)], 'expected one or more audiences'),
+  clientsWithoutAudience: z.array(text, 'expected a list of client ids').optional(),
   users: mappings(text).refine((users) => users.length > 0, 'expected at least one mapping to a user'),
   subjectClaim: text.default('sub'),
   clockSkew: duration('0s', '10m', '60s').default(60_000),

@@ -192,6 +192,25 @@ test("a domain matches a certificate's address, and a wildcard DNS name matches 
   t.like(mapSubject(subject, { dns: ['laptop.example.com'] }, settings), { code: 'UNAUTHORIZED' });
 });
 
+test('a token needs no audience only if its client is listed', async (t) => {
+  const provider = await TestIssuer.start(t);
+  const users = [{ claim: 'sub', value: 'app', user: 'billing' }];
+  const { logIn } = await serverOf(t, provider, { users, clientsWithoutAudience: ['app'] });
+  const service = { sub: 'app', client_id: 'app', aud: undefined };
+  const resultOf = (claims: object): string => textOf(logIn(provider.sign({ ...service, ...claims })));
+  t.is(resultOf({}), 'app as billing');
+  t.is(resultOf({ client_id: 'other', aud: 'flotilla' }), 'app as billing');
+  t.regex(
+    resultOf({ client_id: 'other' }),
+    /^UNAUTHORIZED: .* "other" in the issuer's clientsWithoutAudience/,
+  );
+  t.regex(resultOf({ client_id: undefined }), /audience is \(none\)/);
+  t.regex(resultOf({ aud: 'other' }), /audience is "other"/);
+  t.regex(resultOf({ sub: 'other' }), /^UNAUTHORIZED: no entry/);
+  const unlisted = await serverOf(t, provider, { users, audience: 'app' });
+  t.regex(textOf(unlisted.logIn(provider.sign(service))), /^UNAUTHORIZED: the token has no audience/);
+});
+
 test('a token inside other text is refused as such, but surrounding whitespace is ignored', async (t) => {
   const provider = await TestIssuer.start(t);
   const { logIn } = await serverOf(t, provider);

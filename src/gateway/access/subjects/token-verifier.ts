@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { verify } from 'jsonwebtoken';
+import type { IssuerSettings } from '../../../config/identity-keys.ts';
 import { refused, type Refusal } from '../../../errors/outcome.ts';
 import { decodeToken, isWrappedToken, lapseTexts } from '../../../model/jwt.ts';
 import {
@@ -123,13 +124,13 @@ export class TokenVerifier {
 
 /** Checks the claims of a token whose signature is valid. The caller checks the expiry time, as it must for a cached grant. */
 function grantOf(clock: Clock, { settings }: Issuer, claims: Claims, key: HeldKey): Grant | LoginRefusal {
-  const { issuer, audience, subjectClaim, clockSkew, users } = settings;
+  const { issuer, subjectClaim, clockSkew, users } = settings;
   // A service's token often lacks the claim that names a person.
   const [name = ''] = [...claimValues(claims, subjectClaim), ...claimValues(claims, 'sub')];
-  const { exp, nbf = 0, aud } = claims;
+  const { exp, nbf = 0 } = claims;
   const refuse = (text: string): LoginRefusal => ({ ...unauthorized(text), subject: name });
-  if (!claimValues(claims, 'aud').some((one) => audience.includes(one)))
-    return refuse(`the token's audience is ${quote(aud)}, but must include ${audience.join(' or ')}`);
+  const problem = audienceProblem(settings, claims);
+  if (problem !== undefined) return refuse(problem);
   if (typeof exp !== 'number') return refuse('the token has no expiry time');
   if (typeof nbf !== 'number' || 1000 * nbf > clock.wallMs() + clockSkew)
     return refuse("the token is not valid yet; compare this server's clock with the provider's");
@@ -139,6 +140,21 @@ function grantOf(clock: Clock, { settings }: Issuer, claims: Claims, key: HeldKe
   return typeof user === 'string'
     ? { kind: 'granted', subject, user, untilMs: expiresAtMs + clockSkew, key }
     : user;
+}
+
+/** Returns why a token is not intended for this cluster, or undefined if it is. */
+function audienceProblem(
+  { audience, clientsWithoutAudience = [] }: IssuerSettings,
+  claims: Claims,
+): string | undefined {
+  const { aud, client_id: clientId } = claims;
+  if (aud === undefined && typeof clientId === 'string')
+    return clientsWithoutAudience.includes(clientId)
+      ? undefined
+      : `the token has no audience; have the provider add ${audience.join(' or ')}, or list the client ${quote(clientId)} in the issuer's clientsWithoutAudience`;
+  return claimValues(claims, 'aud').some((one) => audience.includes(one))
+    ? undefined
+    : `the token's audience is ${quote(aud)}, but must include ${audience.join(' or ')}`;
 }
 
 /** Formats a value that the client controls. A deeply nested one would overflow the stack of `JSON.stringify`. */
