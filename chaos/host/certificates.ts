@@ -16,6 +16,8 @@ export interface TestAuthority {
   readonly cert: string;
   /** Issues a certificate for localhost and 127.0.0.1. By default, it has the authority's validity period. */
   issue(name: string, validity?: Validity): Identity;
+  /** Creates an intermediate authority. By default, it has this authority's validity period. */
+  intermediate(name: string, validity?: Validity): TestAuthority;
 }
 
 interface AuthorityOptions {
@@ -32,17 +34,27 @@ interface KeyPair {
 
 /** Creates a certificate authority at run time, so that the repository contains no certificates that could expire. */
 export function testAuthority(name = 'test authority', options: AuthorityOptions = {}): TestAuthority {
+  return newAuthority(name, options);
+}
+
+function newAuthority(
+  name: string,
+  options: AuthorityOptions,
+  parent?: { name: string; keys: KeyPair },
+): TestAuthority {
   const own = newKeys();
   const cert = certificate({
     ...options,
     subject: name,
-    issuer: name,
+    issuer: parent?.name ?? name,
     keys: own,
-    signer: own,
+    signer: parent?.keys ?? own,
     authority: true,
   });
   return {
     cert,
+    intermediate: (subject, validity = options.validity) =>
+      newAuthority(subject, { ...options, validity }, { name, keys: own }),
     issue(subject, validity = options.validity) {
       const keys = newKeys();
       return {

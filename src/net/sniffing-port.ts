@@ -11,6 +11,7 @@ import { readHead, setRemoteAddress } from './connection-head.ts';
 import { generatedCertificate } from './generated-certificate.ts';
 import { markEncrypted } from './socket-security.ts';
 import type { TlsFiles } from './tls-files.ts';
+import { setServerContext } from './trust-anchors.ts';
 
 export interface PortTls {
   /** The configured certificate. If undefined, the port uses a generated one. */
@@ -59,7 +60,7 @@ export class SniffingPort {
     this.#accept = accept;
     this.#protocols = protocols;
     const reload = (): void =>
-      void this.#context().then((context) => this.#tlsServer?.setSecureContext(context));
+      void this.#context().then((context) => this.#tlsServer && setServerContext(this.#tlsServer, context));
     this.#stopFollowing = [tls.files, tls.clientAuthorities].map((files) => files?.onMaterial(reload));
   }
 
@@ -118,13 +119,14 @@ export class SniffingPort {
 
   #createServer(context: SecureContextOptions): TlsServer {
     const { clientCertificates, clientAuthorities } = this.#tls;
-    return createTlsServer({
-      ...context,
+    const server = createTlsServer({
       ALPNProtocols: [...this.#protocols],
       requestCert: clientCertificates || clientAuthorities !== undefined,
       rejectUnauthorized: clientCertificates,
       handshakeTimeout: handshakeMs,
-    })
+    });
+    setServerContext(server, context);
+    return server
       .on('secureConnection', (socket: TLSSocket) => {
         if (this.#tls.isTrustedProxy !== undefined) setRemoteAddress(socket, underlyingSocket(socket));
         try {

@@ -10,6 +10,7 @@ import {
 import { CallCredentials, ChannelCredentials, experimental } from '@grpc/grpc-js';
 import type { HostPort } from './address.ts';
 import { handshakeCause } from './connection-causes.ts';
+import { trustAnchors } from './trust-anchors.ts';
 
 /**
  * TLS credentials for gRPC clients. They replace the built-in credentials of grpc-js, which send the host as the TLS server name
@@ -61,7 +62,7 @@ export function clientContext(options: SecureContextOptions): SecureContext {
   // oxlint-disable-next-line node/no-process-env -- they belong to gRPC, not to the configuration
   const { GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: roots = '', GRPC_SSL_CIPHER_SUITES: ciphers } = process.env;
   const ca = options.ca ?? (roots === '' ? undefined : readFileSync(roots));
-  return createSecureContext({ ...options, ca, ciphers });
+  return createSecureContext({ ...options, ...trustAnchors(ca), ciphers });
 }
 
 function connectionOptions(host: string, secureContext: SecureContext): ConnectionOptions {

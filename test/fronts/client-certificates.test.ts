@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import test from 'ava';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
+import { certificateGrant } from '../../src/gateway/access/subjects/certificates.ts';
 import { plainDialer } from '../../src/net/dialer.ts';
 import { markEncrypted, securityOf } from '../../src/net/socket-security.ts';
 import { tlsCredentials } from '../../src/net/tls-credentials.ts';
@@ -46,6 +47,18 @@ test('one field of a certificate cannot pass for another', (t) => {
   // This is how Node.js reports a malformed list of alternative names.
   const malformed = Object.assign(socket.getPeerCertificate(), { subjectaltname: null });
   t.notThrows(() => markEncrypted({ authorized: false, getPeerCertificate: () => malformed }, true));
+});
+
+test('the SPIFFE ID names a certificate that lacks the subject claim', (t) => {
+  const grantOf = (cn: string[], uri: string[]): ReturnType<typeof certificateGrant> =>
+    certificateGrant(
+      { claims: { cn, uri, o: ['Acme'], ou: [], dns: [], email: [] }, issuer: '', expiresAtMs: 1, fault: '' },
+      { caFile: '', subjectClaim: 'cn', users: [{ claim: 'o', value: 'Acme', user: 'fleet' }] },
+    );
+  const id = 'spiffe://example.com/ns/shop/sa/billing';
+  t.like(grantOf([], [id]), { user: 'fleet', subject: { name: id } });
+  t.like(grantOf(['sensor-1'], [id]), { user: 'fleet', subject: { name: 'sensor-1' } });
+  t.like(grantOf([], ['https://example.com']), { kind: 'refused' });
 });
 
 test('a certificate works through a relay, and a replaced CA file applies without a restart', async (t) => {

@@ -17,9 +17,16 @@ import { channelOptions, openClient } from '../../src/net/channel.ts';
 import { connectionProblem } from '../../src/net/connected.ts';
 import { rawMethod } from '../../src/proto/frame.ts';
 import { GrpcServer } from '../../src/net/grpc-server.ts';
+import { tlsCredentials } from '../../src/net/tls-credentials.ts';
 import { TlsFiles } from '../../src/net/tls-files.ts';
 import type { TlsPaths } from '../../src/net/tls-material.ts';
-import { replaceFile, testAuthority, writeIdentity } from '../../chaos/host/certificates.ts';
+import {
+  replaceFile,
+  testAuthority,
+  writeIdentity,
+  type TestAuthority,
+} from '../../chaos/host/certificates.ts';
+import { eventually } from '../support/wait.ts';
 
 const echo = rawMethod('/test.Echo/Stream', { requestStream: true, responseStream: true });
 const authority = testAuthority();
@@ -42,12 +49,12 @@ interface World {
 
 async function listen(
   t: ExecutionContext,
-  options: { required?: boolean; clientCertificates?: boolean } = {},
+  options: { required?: boolean; clientCertificates?: boolean; issuer?: TestAuthority } = {},
 ): Promise<World> {
   const dir = mkdtempSync(join(tmpdir(), 'flotilla-tls-'));
-  const paths = writeIdentity(dir, 'server', authority.issue('first'), authority);
+  const { required = false, clientCertificates = false, issuer = authority } = options;
+  const paths = writeIdentity(dir, 'server', issuer.issue('first'), issuer);
   const { files, problems } = await open(t, paths);
-  const { required = false, clientCertificates = false } = options;
   const stream = (call: ServerDuplexStream<Buffer, Buffer>): void => {
     call.on('data', (frame: Buffer) => call.write(frame));
     call.on('end', () => call.end());
@@ -263,4 +270,30 @@ test('a port in use is named in the error, with TLS too', async (t) => {
     instanceOf: FlotillaError,
   });
   t.is(error.code, 'PORT_IN_USE');
+});
+
+test('an intermediate CA is a trust anchor that excludes its siblings, also after a reload', async (t) => {
+  const [brokers, laptops] = [authority.intermediate('brokers'), authority.intermediate('laptops')];
+  const expired = authority.intermediate('expired', [-9, -1]);
+  const { port, paths, problems } = await listen(t, { clientCertificates: true, issuer: brokers });
+  const connects = async (
+    issuer: TestAuthority,
+    { ca = brokers.cert, chain = issuer.cert + authority.cert } = {},
+  ): Promise<boolean> => {
+    const { cert, key } = issuer.issue('client', [-1, 1]);
+    return Buffer.isBuffer(
+      await new Echo(t, port, tlsCredentials({ ca, cert: cert + chain, key })).send(frame),
+    );
+  };
+  t.true(await connects(brokers));
+  t.false(await connects(laptops));
+  t.false(await connects(authority, { chain: '' }));
+  t.false(await connects(brokers, { ca: laptops.cert }));
+
+  replaceFile(paths.caFile, laptops.cert + expired.cert);
+  await eventually(30_000, () => problems.includes('changed'), 'the CA file is reloaded');
+  t.true(await connects(laptops));
+  t.true(await connects(laptops, { chain: '' }));
+  t.false(await connects(brokers));
+  t.false(await connects(expired));
 });

@@ -16,6 +16,7 @@ import { toolsGroup } from '../../gateway/classic/names.ts';
 import { addressProblem } from '../../net/address.ts';
 import { parseCertificates, pemOf } from '../../net/pem.ts';
 import { parseFile } from '../../net/tls-material.ts';
+import { trustAnchors } from '../../net/trust-anchors.ts';
 import { responseCodes } from '../../proto/remoting/codes.ts';
 import type { MessageQueue } from '../../proto/remoting/fastjson.ts';
 import type { DecodedMessage } from '../../proto/remoting/message.ts';
@@ -260,7 +261,7 @@ function clientOptions({ from, fromCa, fromCredentials, timeout }: MigrateOption
     tls:
       fromCa === undefined
         ? undefined
-        : { ca: pemOf(parseFile(fromCa, readFile(fromCa, '--from-ca'), parseCertificates)) },
+        : trustAnchors(pemOf(parseFile(fromCa, readFile(fromCa, '--from-ca'), parseCertificates))),
     credentials: fromCredentials === undefined ? undefined : credentialsIn(fromCredentials),
   };
 }

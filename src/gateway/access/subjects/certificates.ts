@@ -39,7 +39,8 @@ export function certificateGrant(
     return refused('UNAUTHORIZED', `the client certificate is not trusted: ${why} (${fault})`);
   }
   const subject: Subject = {
-    name: claims[subjectClaim][0] ?? '',
+    // A SPIFFE certificate may have no other name than its URI.
+    name: claims[subjectClaim][0] ?? claims.uri.find((uri) => uri.startsWith('spiffe://')) ?? '',
     method: 'certificate',
     issuer,
     expiresAtMs,
