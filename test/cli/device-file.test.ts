@@ -44,3 +44,22 @@ test('an invalid or ambiguous file is refused without quoting its passwords', (t
     t.notRegex(t.throws(() => parseDeviceFile(text, 'f'), { code: 'USAGE', message }).message, /hunter2/);
   t.throws(() => parseDeviceFile('a:b,x', 'f.csv'), { message: /needs a header/ });
 });
+
+test('the hashes of a table with a salt column never become passwords', (t) => {
+  const digest = 'a1'.repeat(32);
+  const header = 'username,password,salt\n';
+  for (const row of [`a,${digest},x`, `a,${digest},`, `a,${digest},NULL`, 'a,aGFzaA==,x'])
+    t.throws(() => parseDeviceFile(header + row, 'f'), {
+      code: 'USAGE',
+      message: /line 2: the "salt" column/,
+    });
+  t.throws(() => parseDeviceFile(`user_id,password_hash,salt\na,${digest},x`, 'f'), {
+    message: /unsupported/,
+  });
+  t.like(parseDeviceFile(`${header}a,p,\nb,q,NULL\nc,${hash},x`, 'f'), [
+    { password: 'p' },
+    { password: 'q' },
+    { passwordHash: hash },
+  ]);
+  t.like(parseDeviceFile(`username,password\na,${digest}`, 'f'), [{ password: digest }]);
+});

@@ -11,6 +11,13 @@ const headerLinesMax = 20;
 const reportedFaultsMax = 10;
 /** Also matches unsupported hashes, which would otherwise be imported as passwords. */
 const hashPrefix = /^(\$(\d[a-z]?|y|apr1|argon2\w*|scrypt|pbkdf2[\w-]*)\$|PBKDF2\$|\{S?SHA\d*\})/;
+const saltedHashFault =
+  'the "salt" column indicates a password hash that Flotilla cannot verify; import the plaintext passwords, without that column';
+
+/** Whether the text has the form of a hexadecimal MD5, SHA-1 or SHA-2 digest. A random password can have that form too. */
+export function looksLikeDigest(text: string): boolean {
+  return [32, 40, 56, 64, 96, 128].includes(text.length) && /^[\da-f]+$/i.test(text);
+}
 
 /**
  * Parses a Mosquitto password file, `NAME:PASSWORD` lines, or CSV with a header.
@@ -76,6 +83,7 @@ function csvParser(header: string, separator: string): LineParser | undefined {
   const nameAt = nameHeadings.map((heading) => headings.indexOf(heading)).find((at) => at >= 0);
   const [passwordAt, hashAt] = [headings.indexOf('password'), headings.indexOf('passwordhash')];
   if (nameAt === undefined || Math.max(passwordAt, hashAt) < 0) return undefined;
+  const saltAt = headings.findIndex((heading) => heading === 'salt' || heading === 'passwordsalt');
   return (line) => {
     const cells = cellsOf(line, separator);
     if (cells === undefined) return 'a quoted value must end with a quote; write a quote inside it as ""';
@@ -83,8 +91,16 @@ function csvParser(header: string, separator: string): LineParser | undefined {
     if (line === header || cells.every((cell) => cell === '')) return undefined;
     if (cells.slice(headings.length).some((cell) => cell !== ''))
       return 'the row has more values than the header; quote each value that contains the separator';
-    return credentialsOf(cells[nameAt] ?? '', cells[passwordAt] ?? '', cells[hashAt]);
+    const password = cells[passwordAt] ?? '';
+    if (saltAt >= 0 && isBareHash(password, cells[saltAt] ?? '')) return saltedHashFault;
+    return credentialsOf(cells[nameAt] ?? '', password, cells[hashAt]);
   };
+}
+
+/** Whether a password in a table with a salt column is a hash that does not name its algorithm. SQL exports write no salt as NULL or \N. */
+function isBareHash(password: string, salt: string): boolean {
+  if (password === '' || hashPrefix.test(password)) return false;
+  return looksLikeDigest(password) || !/^(null|\\N)?$/i.test(salt);
 }
 
 /** Moves the rest of a quoted value with line breaks to the row's first line. */

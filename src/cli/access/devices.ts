@@ -11,7 +11,7 @@ import { note, print, printList, type OutputOptions } from '../shared/format.ts'
 import type { ClusterOptions } from '../shared/options.ts';
 import { Progress } from '../shared/progress.ts';
 import { several } from '../shared/table.ts';
-import { parseDeviceFile } from './device-file.ts';
+import { looksLikeDigest, parseDeviceFile } from './device-file.ts';
 import { requireUser } from './users.ts';
 
 interface ImportOptions extends ClusterOptions {
@@ -23,6 +23,7 @@ interface ImportOptions extends ClusterOptions {
 export async function importFile(user: string, path: string, options: ImportOptions): Promise<void> {
   const { dryRun, prune, yes } = options;
   const devices = await readDevices(path);
+  warnAboutDigests(devices);
   warnAboutRules(await requireUser(user, options), devices);
   const { added, replaced, unchanged, deleted } = await withAdmin(options, async (admin) => {
     const names = new Set(devices.map(({ name }) => name));
@@ -53,6 +54,14 @@ function byBucket<T extends { readonly name: string }>(devices: readonly T[]): r
     .map((device) => ({ device, part: partOf(device.name) }))
     .toSorted((a, b) => a.part - b.part)
     .map(({ device }) => device);
+}
+
+function warnAboutDigests(devices: readonly DeviceCredentials[]): void {
+  const count = devices.filter(({ password = '' }) => looksLikeDigest(password)).length;
+  if (count > 0)
+    note(
+      `warning: ${several(count, 'password')} may be hashed with MD5 or SHA, but devices must send exactly the text in the file; if it contains hashes, import the plaintext passwords instead`,
+    );
 }
 
 function warnAboutRules({ name: user, rules }: UserInfo, devices: readonly DeviceCredentials[]): void {

@@ -78,6 +78,8 @@ tür@site:1234`;
   const result = { code: 0, stdout: '4 added, 0 replaced, 0 unchanged, 1 deleted\n' };
   t.like(await run(t, [...command, '--dry-run'], file), result);
   t.regex((await run(t, command, file)).stderr, /pass --yes to delete 1 device/);
+  const digests = await run(t, [...command, '--dry-run'], `a:${'a1'.repeat(32)}\nb:1234`);
+  t.regex(digests.stderr, /1 password may be hashed/);
   t.deepEqual(await users.listDevices('cli'), [{ name: 'surplus', user: 'cli' }]);
   t.like(await run(t, [...command, '--yes'], file), result);
   for (const name of ['old', 'a4:cf:12', 'slow', 'tür@site']) {
