@@ -89,7 +89,8 @@ export const archiveKeys = {
       type: 'name',
       hidesRefused: true,
       scope: 'broker',
-      about: "The bucket's region. Default: AWS_REGION, and otherwise us-east-1.",
+      about:
+        "The bucket's region. Default: AWS_REGION, AWS_DEFAULT_REGION, the AWS profile's region, and otherwise us-east-1.",
     },
   ),
   'archive.pathStyle': key(flag.optional(), {

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { FlotillaError, toError } from '../errors/flotilla-error.ts';
+import { DiagnosedError } from './diagnosed-error.ts';
 
 /** The time that a request may wait for its turn, and then the time that it may take apart from its body. */
 export const requestTimeoutMs = 30_000;
@@ -160,6 +161,7 @@ function aborted(): FlotillaError {
 
 function failure(what: string, error: unknown): FlotillaError {
   const message = `${what}: ${toError(error).message}`;
+  if (error instanceof DiagnosedError) return new DiagnosedError(error.code, message, { next: error.next });
   if (FlotillaError.is(error, 'CLOSED')) return new FlotillaError('CLOSED', message);
   const code = FlotillaError.is(error, 'CONFIG_INVALID') ? 'CONFIG_INVALID' : 'STORAGE_FAILED';
   return new FlotillaError(code, message, { next: adviceByCode[code] });

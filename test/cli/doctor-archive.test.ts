@@ -50,6 +50,14 @@ test('doctor detects a store that returns wrong results', async (t) => {
   const cases: readonly (readonly [(real: ObjectStore) => Partial<ObjectStore>, RegExp])[] = [
     [() => ({ get: () => Promise.resolve(Buffer.alloc(4096)) }), /did not return the object/],
     [(real) => ({ get: (key, signal) => real.get(key, signal) }), /wrong bytes for a range/],
+    [
+      (real) => ({ get: async (...args) => (await real.get(...args)) ?? denied() }),
+      /^get failed: access denied/,
+    ],
+    [
+      (real) => ({ get: async (...args) => (await real.get(...args)) ?? Buffer.alloc(0) }),
+      /key that does not exist/,
+    ],
     [() => ({ list: () => Promise.resolve([]) }), /the listing omits/],
     [() => ({ delete: () => Promise.resolve() }), /still lists/],
   ];

@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { inspect, promisify } from 'node:util';
 import type { Worker } from 'node:worker_threads';
 import test, { type ExecutionContext } from 'ava';
+import { checkArchive } from '../../src/cli/doctor/archive.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import { objectStores } from '../../src/object-store/open.ts';
 import type { ObjectStore } from '../../src/runtime/object-store.ts';
@@ -72,7 +73,11 @@ function open(t: ExecutionContext, ...settings: Parameters<typeof objectStores>)
 }
 
 /** Reads one object in a new process, which does not close its store. */
-function readInProcess(root: string, endpoint: string): Promise<{ stdout: string; stderr: string }> {
+function readInProcess(
+  root: string,
+  endpoint: string,
+  variables: Record<string, string> = {},
+): Promise<{ stdout: string; stderr: string }> {
   const script = `
     const { objectStores } = await import(${JSON.stringify(join(root, 'object-store/open.js'))});
     const store = objectStores({ endpoint: '${endpoint}' })('s3://bucket');
@@ -81,6 +86,7 @@ function readInProcess(root: string, endpoint: string): Promise<{ stdout: string
     AWS_ACCESS_KEY_ID: accessKey,
     AWS_SECRET_ACCESS_KEY: secretKey,
     AWS_EC2_METADATA_DISABLED: 'true',
+    ...variables,
   };
   return promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], {
     env,
@@ -161,6 +167,113 @@ test.serial(
       (request.url?.includes('list-type') === true ? succeed : fail(404, 'NoSuchKey'))(response, request);
     t.is(await store.get('key', signal), undefined);
     await store.delete('key', signal);
+  },
+);
+
+const listed =
+  (key: string): Respond =>
+  (response) =>
+    void response.end(
+      listing(
+        `<Contents><Key>prod/${key}</Key><Size>7</Size><LastModified>2027-01-01T00:00:00Z</LastModified></Contents><IsTruncated>false</IsTruncated>`,
+      ),
+    );
+const failWith =
+  (status: number, code: string, inner: string): Respond =>
+  (response) =>
+    void response.writeHead(status).end(`<Error><Code>${code}</Code>${inner}</Error>`);
+const redirect =
+  (region: string): Respond =>
+  (response, request) =>
+    fail(301, 'PermanentRedirect')(response.setHeader('x-amz-bucket-region', region), request);
+const kmsDenial = failWith(
+  403,
+  'AccessDenied',
+  `<Message>User: ${'role/'.repeat(50)} is not authorized to perform: kms:Decrypt</Message>`,
+);
+
+test.serial('a 403 means that an object is missing only if a listing omits its key', async (t) => {
+  const server = await serve(t);
+  const store = open(t, server.access);
+  const deny = fail(403, 'AccessDenied');
+  const script = (list: Respond, ...object: Respond[]): void => {
+    server.respond = (response, request) => {
+      const prefix = new URL(request.url ?? '', server.access.endpoint).searchParams.get('prefix');
+      if (prefix === null) (object.shift() ?? deny)(response, request);
+      else (prefix === 'prod/key' ? list : succeed)(response, request);
+    };
+  };
+  for (const list of [succeed, listed('key2')]) {
+    script(list);
+    t.is(await store.get('key', signal), undefined);
+    await store.delete('key', signal);
+  }
+  script(succeed, (response) => void response.writeHead(403).end());
+  t.is(await store.get('key', signal), undefined);
+  const notS3: Respond = (response) => void response.end('<html></html>');
+  for (const list of [listed('key'), deny, notS3]) {
+    script(list);
+    await t.throwsAsync(store.get('key', signal), { code: 'CONFIG_INVALID' });
+    await t.throwsAsync(store.delete('key', signal), { code: 'CONFIG_INVALID' });
+  }
+  for (const specific of [kmsDenial, fail(403, 'InvalidObjectState'), fail(403, 'SignatureDoesNotMatch')]) {
+    script(succeed, specific);
+    await t.throwsAsync(store.get('key', signal), { message: /HTTP 403/ });
+  }
+  script(listed('key'), deny, succeed);
+  t.is(String(await store.get('key', signal)), 'content', 'the object was created after the denial');
+});
+
+test.serial('errors and doctor name the right region, a KMS problem and cold storage', async (t) => {
+  const server = await serve(t);
+  const store = open(t, server.access);
+  const cases: readonly (readonly [Respond, RegExp])[] = [
+    [redirect('eu-west-1'), /in the region eu-west-1 [^]*--region to eu-west-1/],
+    [failWith(400, 'AuthorizationHeaderMalformed', '<Region>garage</Region>'), /--region to garage/],
+    [fail(403, 'InvalidObjectState'), /in cold storage [^]*restore the object/],
+    [fail(400, 'KMS.DisabledException'), /KMS key exists, is enabled/],
+    [kmsDenial, /lack the permission kms:Decrypt [^]*grant kms:/],
+  ];
+  for (const [respond, expected] of cases) {
+    server.respond = respond;
+    const text = inspect(await t.throwsAsync(store.get('key', signal)));
+    t.regex(text, expected);
+    t.notRegex(text, /free space|the-secret-key/);
+  }
+  const [check] = await checkArchive('s3://bucket/prod', () => store);
+  t.regex(check?.next ?? '', /^grant kms:/);
+});
+
+test.serial(
+  'the region comes from the environment or the profile, and only an inherited one falls back',
+  async (t) => {
+    const server = await serve(t);
+    const file = join(tempDir(t), 'config');
+    writeFileSync(file, '[profile prod]\nregion = eu-west-3\n');
+    const profile = {
+      AWS_CONFIG_FILE: file,
+      AWS_SHARED_CREDENTIALS_FILE: `${file}.keys`,
+      AWS_PROFILE: 'prod',
+    };
+    writeFileSync(
+      `${file}.keys`,
+      `[prod]\naws_access_key_id = ${accessKey}\naws_secret_access_key = ${secretKey}\n`,
+    );
+    const cases: readonly (readonly [Record<string, string>, string, RegExp])[] = [
+      [{ AWS_DEFAULT_REGION: '' }, 'eu-west-3', /^content/],
+      [{ AWS_DEFAULT_REGION: 'eu-west-2' }, 'eu-west-2', /^content/],
+      [{}, 'us-east-1', /^content/],
+      [{ AWS_REGION: 'eu-west-1', AWS_DEFAULT_REGION: 'us-east-1' }, 'us-east-1', /in the region us-east-1/],
+    ];
+    for (const [variables, region, expected] of cases) {
+      server.respond = (response, request) =>
+        (request.headers.authorization?.includes(`/${region}/`) === true ? succeed : redirect(region))(
+          response,
+          request,
+        );
+      const { stdout } = await readInProcess(source, server.access.endpoint, { ...profile, ...variables });
+      t.regex(stdout, expected);
+    }
   },
 );
 

@@ -83,7 +83,10 @@ function addRestore(backup: CliCommand): void {
 function withArchive<T extends Command>(command: T): T {
   const options = [
     new Option('--endpoint <url>', 'address of an S3-compatible service (default: Amazon S3)'),
-    new Option('--region <name>', "the bucket's region (default: AWS_REGION, then us-east-1)"),
+    new Option(
+      '--region <name>',
+      "the bucket's region (default: AWS_REGION, AWS_DEFAULT_REGION, the AWS profile, then us-east-1)",
+    ),
     new Option('--path-style <bool>', 'name the bucket in the path (default: true with --endpoint)').choices([
       'true',
       'false',

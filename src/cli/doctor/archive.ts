@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
+import { DiagnosedError } from '../../object-store/diagnosed-error.ts';
 import type { ObjectStore, OpenObjectStore } from '../../runtime/object-store.ts';
 import type { Check } from './check.ts';
 
@@ -74,6 +75,9 @@ function operationsOn(store: ObjectStore, key: string): Record<Operation, () => 
         part?.equals(data.subarray(range.at, range.at + range.bytes)) === true,
         'the store returned the wrong bytes for a range',
       );
+      // A new archive starts by reading keys that do not exist.
+      const missing = await store.get(`${key}-missing`, signal);
+      expect(missing === undefined, 'the store returned an object for a key that does not exist');
     },
     list: async () => expect(await isListed(), 'the listing omits an object that the store had accepted'),
     async delete() {
@@ -87,7 +91,9 @@ function expect(isMet: boolean, fault: string): void {
   if (!isMet) throw new FlotillaError('CHECK_FAILED', fault);
 }
 
-function advice(url: string, operation: Operation, { code }: FlotillaError): string {
+function advice(url: string, operation: Operation, error: FlotillaError): string {
+  if (error instanceof DiagnosedError) return error.next;
+  const { code } = error;
   if (code === 'CHECK_FAILED')
     return 'use a store with read-after-write consistency, and no caching proxy in front of it';
   if (url.startsWith('file:'))

@@ -7,27 +7,28 @@ import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import type { StoreAccess } from '../../runtime/object-store.ts';
 import { connectionsMax } from './messages.ts';
 
-/** Provides the SDK's client, and replaces it when the credentials file changes. All clients share the same connections. */
+/** Provides the SDK's client, and replaces it when the credentials file or the region changes. All clients share the same connections. */
 export class Clients {
   readonly #access: StoreAccess;
   #agents: { httpAgent: HttpAgent; httpsAgent: HttpsAgent } | undefined;
-  #current: { readonly keys: string | undefined; readonly client: S3Client } | undefined;
+  #current:
+    { readonly keys: string | undefined; readonly region: string; readonly client: S3Client } | undefined;
 
   constructor(access: StoreAccess) {
     this.#access = access;
   }
 
   /** @throws FlotillaError CONFIG_INVALID if the credentials file or the CA file is unusable */
-  current(): S3Client {
+  current(region: string): S3Client {
     const { credentialsFile } = this.#access;
     const keys = credentialsFile === undefined ? undefined : readText(credentialsFile, 'credentials file');
-    if (this.#current === undefined || this.#current.keys !== keys)
-      this.#current = { keys, client: this.#create(keys) };
+    if (this.#current?.region !== region || this.#current.keys !== keys)
+      this.#current = { keys, region, client: this.#create(keys, region) };
     return this.#current.client;
   }
 
-  #create(keys: string | undefined): S3Client {
-    const { endpoint, region, pathStyle, caFile } = this.#access;
+  #create(keys: string | undefined, region: string): S3Client {
+    const { endpoint, pathStyle, caFile } = this.#access;
     const options = { keepAlive: true, maxSockets: connectionsMax };
     this.#agents ??= {
       httpAgent: new HttpAgent(options),
@@ -36,8 +37,7 @@ export class Clients {
     return new S3Client({
       ...(endpoint !== undefined && { endpoint }),
       ...(keys !== undefined && { credentials: parseKeys(keys) }),
-      // oxlint-disable-next-line node/no-process-env -- the standard variable of AWS, and the default of `archive.region`
-      region: [region, process.env['AWS_REGION']].find(Boolean) ?? 'us-east-1',
+      region,
       forcePathStyle: pathStyle ?? endpoint !== undefined,
       // The default checksums break other vendors' stores (aws-sdk-js-v3#6810). Uploads send Content-MD5 instead.
       requestChecksumCalculation: 'WHEN_REQUIRED',

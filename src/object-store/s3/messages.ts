@@ -24,5 +24,10 @@ export type ToThread = { readonly id: number } & (Operation | { readonly kind: '
 export type FromThread = { readonly id: number } & (
   | { readonly kind: 'received'; readonly bytes: number }
   | { readonly kind: 'done'; readonly result: Result }
-  | { readonly kind: 'failed'; readonly isMisconfigured: boolean; readonly message: string }
+  | {
+      readonly kind: 'failed';
+      readonly isMisconfigured: boolean;
+      readonly message: string;
+      readonly next: string | undefined;
+    }
 );

@@ -11,8 +11,9 @@ import {
 import { FlotillaError, toError, unreachable } from '../../errors/flotilla-error.ts';
 import type { ByteRange, ListRequest, StoredObject } from '../../runtime/object-store.ts';
 import { Clients } from './clients.ts';
-import { explain, statusOf } from './failures.ts';
+import { explain, isDenied, mayNeedRegion, statusOf } from './failures.ts';
 import type { Operation, Result, ThreadStart } from './messages.ts';
+import { defaultRegion, Region } from './region.ts';
 
 /** How much of a body arrives between two extensions of its deadline. */
 const progressBytes = 512 * 1024;
@@ -29,24 +30,33 @@ export class S3Bucket {
   /** The URL's path, which is '' or ends with a slash. */
   readonly #root: string;
   readonly #clients: Clients;
+  readonly #region: Region;
   #isVerified = false;
+  /** Once the store has accepted the region, no stray response may change it. */
+  #hasSucceeded = false;
 
   constructor({ url, access }: ThreadStart) {
     const [name = '', ...folders] = url.slice('s3://'.length).split('/');
     this.#name = name;
     this.#root = folders.map((folder) => `${folder}/`).join('');
     this.#clients = new Clients(access);
+    this.#region = new Region(access.region);
   }
 
   async run(operation: Operation, abortSignal: AbortSignal, onReceived: Call['onReceived']): Promise<Result> {
-    const call = { client: this.#clients.current(), abortSignal, onReceived };
+    const region = await this.#region.current();
+    const call = { client: this.#clients.current(region), abortSignal, onReceived };
     const secrets = await secretsOf(call.client);
     try {
       // Some servers create a missing bucket on a put, or report its objects as missing. A listing detects a wrong bucket.
       if (!this.#isVerified) await this.#list(call, { prefix: '', limit: 1 });
       this.#isVerified = true;
+      this.#hasSucceeded = true;
       return await this.#dispatch(call, operation);
     } catch (error) {
+      if (!this.#hasSucceeded && mayNeedRegion(error, defaultRegion)) this.#region.dropInherited();
+      // The region changes at most once.
+      if ((await this.#region.current()) !== region) return this.run(operation, abortSignal, onReceived);
       const failure = explain(error, secrets);
       if (failure.code === 'CONFIG_INVALID') this.#isVerified = false;
       throw failure;
@@ -58,7 +68,11 @@ export class S3Bucket {
       case 'put':
         return this.#put(call, operation.key, Buffer.from(operation.data));
       case 'get':
-        return { data: await this.#get(call, operation.key, operation.range) };
+        return {
+          data: await this.#ifExists(call, operation.key, () =>
+            this.#get(call, operation.key, operation.range),
+          ),
+        };
       case 'list':
         return { objects: await this.#list(call, operation.request) };
       case 'delete':
@@ -79,7 +93,7 @@ export class S3Bucket {
     return {};
   }
 
-  async #get(call: Call, key: string, range: ByteRange | undefined): Promise<ArrayBuffer | undefined> {
+  async #get(call: Call, key: string, range: ByteRange | undefined): Promise<ArrayBuffer> {
     // HTTP cannot express an empty range.
     const header = range && `bytes=${range.at}-${range.at + Math.max(range.bytes, 1) - 1}`;
     try {
@@ -92,7 +106,6 @@ export class S3Bucket {
       const at = response.ContentRange === undefined ? range.at : 0;
       return at === 0 && body.byteLength <= range.bytes ? body : body.slice(at, at + range.bytes);
     } catch (error) {
-      if (toError(error).name === 'NoSuchKey') return undefined;
       if (statusOf(error) === 416) return new ArrayBuffer(0);
       throw error;
     }
@@ -130,13 +143,31 @@ export class S3Bucket {
     });
   }
 
-  async #delete({ client, abortSignal }: Call, key: string): Promise<Result> {
-    try {
-      await client.send(new DeleteObjectCommand(this.#object(key)), { abortSignal });
-    } catch (error) {
-      if (toError(error).name !== 'NoSuchKey') throw error;
-    }
+  async #delete(call: Call, key: string): Promise<Result> {
+    const { client, abortSignal } = call;
+    await this.#ifExists(call, key, () =>
+      client.send(new DeleteObjectCommand(this.#object(key)), { abortSignal }),
+    );
     return {};
+  }
+
+  /**
+   * Runs a request for one object, and resolves to undefined if the object does not exist. Some stores return 403 for a missing key,
+   * so a denial counts as absence, but only if a listing succeeds and omits the key.
+   */
+  async #ifExists<T>(call: Call, key: string, request: () => Promise<T>): Promise<T | undefined> {
+    for (let isRetry = false; ; isRetry = true) {
+      try {
+        return await request();
+      } catch (error) {
+        if (toError(error).name === 'NoSuchKey') return undefined;
+        if (isRetry || !isDenied(error)) throw error;
+      }
+      // A key sorts before all other keys that start with it.
+      const [first] = await this.#list(call, { prefix: key, limit: 1 });
+      if (first?.key !== key) return undefined;
+      // Another broker may have created the object after the denial, so only a second denial is conclusive.
+    }
   }
 }
 

@@ -7,6 +7,7 @@ import type {
   StoreAccess,
   StoredObject,
 } from '../../runtime/object-store.ts';
+import { DiagnosedError } from '../diagnosed-error.ts';
 import { type Deadline, Requests, Slots } from '../requests.ts';
 import {
   connectionsMax,
@@ -76,6 +77,11 @@ function transferable(data: Buffer): ArrayBuffer {
   return isWhole ? buffer : new Uint8Array(data).buffer;
 }
 
+function errorOf({ isMisconfigured, message, next }: Extract<FromThread, { kind: 'failed' }>): FlotillaError {
+  const code = isMisconfigured ? 'CONFIG_INVALID' : 'STORAGE_FAILED';
+  return next === undefined ? new FlotillaError(code, message) : new DiagnosedError(code, message, { next });
+}
+
 interface Call {
   readonly deadline: Deadline;
   readonly resolve: (result: Result) => void;
@@ -136,10 +142,7 @@ class S3Thread {
     }
     this.#calls.delete(message.id);
     if (message.kind === 'done') call?.resolve(message.result);
-    else
-      call?.reject(
-        new FlotillaError(message.isMisconfigured ? 'CONFIG_INVALID' : 'STORAGE_FAILED', message.message),
-      );
+    else call?.reject(errorOf(message));
   }
 
   #onExit(reason: string): void {

@@ -1,6 +1,7 @@
 // The entry point of the worker thread that makes an S3Store's requests.
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert, FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { DiagnosedError } from '../diagnosed-error.ts';
 import type { S3Bucket } from './s3-bucket.ts';
 import type { FromThread, Operation, ThreadStart, ToThread } from './messages.ts';
 
@@ -47,7 +48,8 @@ async function serve(id: number, operation: Operation): Promise<void> {
     reply({ id, kind: 'done', result: await bucket.run(operation, request.signal, onReceived) });
   } catch (error) {
     const isMisconfigured = FlotillaError.is(error, 'CONFIG_INVALID');
-    reply({ id, kind: 'failed', isMisconfigured, message: toError(error).message });
+    const next = error instanceof DiagnosedError ? error.next : undefined;
+    reply({ id, kind: 'failed', isMisconfigured, next, message: toError(error).message });
   } finally {
     running.delete(id);
   }
