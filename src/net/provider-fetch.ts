@@ -23,7 +23,7 @@ export function providerUrlProblem(text: string): string | undefined {
 }
 
 /**
- * Returns a `fetch` for an identity provider, because the global one cannot trust a private CA. It follows no redirects.
+ * Returns a `fetch` for an identity provider, because the global one cannot trust a private CA or use a proxy. It follows no redirects.
  * @param caFile is read for each request, so it can be replaced at any time. @default the CAs that Node.js trusts
  */
 export function providerFetch(caFile?: string): (url: string, request: ProviderRequest) => Promise<Response> {
@@ -32,11 +32,13 @@ export function providerFetch(caFile?: string): (url: string, request: ProviderR
     if (fault !== undefined) throw new Error(fault);
     const ca =
       caFile === undefined ? undefined : pemOf(parseFile(caFile, await readFile(caFile), parseCertificates));
-    const { request } = await (new URL(url).protocol === 'https:'
-      ? import('node:https')
-      : import('node:http'));
+    const { protocol } = new URL(url);
+    const { outboundAgent } = await import('./outbound-agent.ts');
+    const agent = outboundAgent(protocol, {}, signal);
+    const { request } = await (protocol === 'https:' ? import('node:https') : import('node:http'));
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(url, { method, headers, ca, signal, agent: false }, resolve)
+      // Common firewall rules block requests that have no User-Agent.
+      request(url, { method, headers: { ...headers, 'user-agent': 'flotilla' }, ca, signal, agent }, resolve)
         .on('error', reject)
         .on('close', () => reject(new Error('the connection closed without a response')))
         .end(body instanceof URLSearchParams ? body.toString() : (body ?? undefined));

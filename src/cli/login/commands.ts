@@ -17,6 +17,10 @@ export function addLoginCommands(program: CliCommand): void {
       '--client-id <id>',
       "the provider's public client (default: cliClientId or clientId in auth.oidc)",
     )
+    .option(
+      '--client-secret-file <file>',
+      "read the client's secret from this file, if the provider requires one, as Google does",
+    )
     .option('--scope <scopes>', 'the scopes to request, separated by spaces (default: scope in auth.oidc)')
     .addHelpText(
       'after',

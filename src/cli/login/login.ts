@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { whoami } from '../../client/admin/whoami.ts';
 import { expandHome } from '../../config/home-path.ts';
+import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { LoginProvider, WhoAmI } from '../../model/subjects.ts';
 import { bearerDialer, type Dialer } from '../../net/dialer.ts';
@@ -18,6 +19,7 @@ interface LoginOptions extends ClusterOptions, OutputOptions {
   readonly issuer?: string | undefined;
   readonly issuerCa?: string | undefined;
   readonly clientId?: string | undefined;
+  readonly clientSecretFile?: string | undefined;
   readonly scope?: string | undefined;
 }
 
@@ -31,8 +33,9 @@ export async function login(options: LoginOptions): Promise<void> {
   const access = clusterAccess(options);
   const channel = access.tokenChannel();
   const caFile = issuerCaOf(options);
+  const clientSecret = clientSecretOf(options);
   const { scope, ...client } = chooseProvider(await offeredProviders(options, channel), options);
-  const provider = await Provider.discover({ ...client, caFile });
+  const provider = await Provider.discover({ ...client, clientSecret, caFile });
   const tokens = await provider.logIn(scope, ({ verification_uri, verification_uri_complete, user_code }) => {
     note(`To log in at ${client.issuer}, open ${verification_uri_complete ?? verification_uri}`);
     note(`and ${verification_uri_complete === undefined ? 'enter' : 'confirm'} the code ${user_code}`);
@@ -41,7 +44,7 @@ export async function login(options: LoginOptions): Promise<void> {
   const file = new LoginFile(access.target);
   const binding = { cluster: access.fingerprint, allowsPlaintext: options.allowPlaintextTokens === true };
   await file.locked(() =>
-    file.write({ ...binding, ...client, caFile, ...token, refreshToken: tokens.refresh_token }),
+    file.write({ ...binding, ...client, clientSecret, caFile, ...token, refreshToken: tokens.refresh_token }),
   );
   if (tokens.refresh_token === undefined)
     note(
@@ -56,6 +59,14 @@ function issuerCaOf({ issuerCa }: LoginOptions): string | undefined {
   if (issuerCa === undefined) return undefined;
   parseFile(issuerCa, readFile(issuerCa, '--issuer-ca'), parseCertificates);
   return resolve(expandHome(issuerCa));
+}
+
+function clientSecretOf({ clientSecretFile }: LoginOptions): string | undefined {
+  if (clientSecretFile === undefined) return undefined;
+  const flag = '--client-secret-file';
+  const secret = decodeText(readFile(clientSecretFile, flag), flag).trim();
+  if (/^[^{\n].*$/.test(secret)) return secret;
+  throw new FlotillaError('USAGE', `${flag} must contain only the client's secret, on one line`);
 }
 
 async function offeredProviders(options: LoginOptions, channel: Dialer): Promise<readonly LoginProvider[]> {

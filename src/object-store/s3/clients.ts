@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
-import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
+import type { Agent } from 'node:http';
 import { S3Client } from '@aws-sdk/client-s3';
 import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { outboundAgent } from '../../net/outbound-agent.ts';
 import type { StoreAccess } from '../../runtime/object-store.ts';
 import { connectionsMax } from './messages.ts';
 
 /** Provides the SDK's client, and replaces it when the credentials file or the region changes. All clients share the same connections. */
 export class Clients {
   readonly #access: StoreAccess;
-  #agents: { httpAgent: HttpAgent; httpsAgent: HttpsAgent } | undefined;
+  #agents: { httpAgent: Agent; httpsAgent: Agent } | undefined;
   #current:
     { readonly keys: string | undefined; readonly region: string; readonly client: S3Client } | undefined;
 
@@ -31,8 +31,11 @@ export class Clients {
     const { endpoint, pathStyle, caFile } = this.#access;
     const options = { keepAlive: true, maxSockets: connectionsMax };
     this.#agents ??= {
-      httpAgent: new HttpAgent(options),
-      httpsAgent: new HttpsAgent({ ...options, ca: caFile === undefined ? undefined : readCa(caFile) }),
+      httpAgent: outboundAgent('http:', options),
+      httpsAgent: outboundAgent('https:', {
+        ...options,
+        ca: caFile === undefined ? undefined : readCa(caFile),
+      }),
     };
     return new S3Client({
       ...(endpoint !== undefined && { endpoint }),

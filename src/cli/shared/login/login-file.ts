@@ -18,6 +18,7 @@ const schema = z.object({
   allowsPlaintext: z.boolean(),
   issuer: z.string(),
   clientId: z.string(),
+  clientSecret: z.string().optional(),
   parameters: z.string(),
   caFile: z.string().optional(),
   /** Which of the provider's tokens the cluster accepts. */

@@ -1,11 +1,13 @@
 import * as oidc from 'openid-client';
+import { z } from 'zod';
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { tokenTimes } from '../../../model/jwt.ts';
+import { ProxyError } from '../../../net/outbound-proxy.ts';
 import { providerFetch, providerUrlProblem } from '../../../net/provider-fetch.ts';
 import { codeOf } from '../user-files.ts';
 import type { StoredLogin } from './login-file.ts';
 
-type Settings = Pick<StoredLogin, 'issuer' | 'clientId' | 'parameters' | 'caFile'>;
+type Settings = Pick<StoredLogin, 'issuer' | 'clientId' | 'clientSecret' | 'parameters' | 'caFile'>;
 export type Tokens = oidc.TokenEndpointResponse;
 
 const timeoutSeconds = 10;
@@ -13,23 +15,27 @@ const timeoutSeconds = 10;
 const clockToleranceSeconds = 365 * 86_400;
 
 const again = 'run `flotilla login` again';
+const passSecret = 'pass --client-secret-file to `flotilla login`';
 const publicClient =
   'set cliClientId in auth.oidc to a public client that may use the device authorization grant';
 /** The next step for each OAuth error code. */
 const advice: Readonly<Record<string, string>> = {
-  invalid_client: publicClient,
+  invalid_client: `${publicClient}; if the client has a secret, ${passSecret}`,
   unauthorized_client: publicClient,
   invalid_scope: 'correct the scope in auth.oidc, or pass --scope',
 };
 
-/** The CLI's client of an OpenID Connect provider. It has no client secret. */
+const googleIssuer = 'https://accounts.google.com';
+const googleDeviceResponse = z.looseObject({ verification_url: z.string() });
+
+/** The CLI's client of an OpenID Connect provider. */
 export class Provider {
   readonly #settings: Settings;
   readonly #config: oidc.Configuration;
 
   /** @throws FlotillaError, as all methods do */
   static async discover(settings: Settings): Promise<Provider> {
-    const { issuer, clientId, caFile } = settings;
+    const { issuer, clientId, clientSecret, caFile } = settings;
     const fault = providerUrlProblem(issuer);
     if (fault !== undefined) throw new FlotillaError('USAGE', `cannot use the issuer ${issuer}: ${fault}`);
     const config = await explained(`discover ${issuer}`, () =>
@@ -37,9 +43,9 @@ export class Provider {
         new URL(issuer),
         clientId,
         { [oidc.clockTolerance]: clockToleranceSeconds },
-        oidc.None(),
+        clientSecret === undefined ? oidc.None() : oidc.ClientSecretPost(clientSecret),
         {
-          [oidc.customFetch]: providerFetch(caFile),
+          [oidc.customFetch]: (url, request) => providerFetch(caFile)(url, request).then(standardized),
           timeout: timeoutSeconds,
           // oxlint-disable-next-line typescript/no-deprecated -- `providerFetch` allows http only on loopback
           execute: [oidc.allowInsecureRequests],
@@ -74,8 +80,8 @@ export class Provider {
       (one) => metadata.scopes_supported?.includes(one) === true,
     );
     request.set('scope', scope || ['openid', ...optional].join(' '));
-    // Keycloak can require PKCE in this flow too. Other providers ignore the parameters.
-    if (metadata.supportsPKCE()) {
+    // Keycloak can require PKCE in this flow too. Google documents it only for other flows.
+    if (metadata.supportsPKCE() && issuer !== googleIssuer) {
       const verifier = oidc.randomPKCECodeVerifier();
       request.set('code_challenge', await oidc.calculatePKCECodeChallenge(verifier));
       request.set('code_challenge_method', 'S256');
@@ -140,6 +146,18 @@ export function tokenOf(
   };
 }
 
+/** Google returns `verification_url` where RFC 8628 requires `verification_uri`. */
+async function standardized(response: Response): Promise<Response> {
+  const body: unknown = await response
+    .clone()
+    .json()
+    .catch(() => undefined);
+  const { data } = googleDeviceResponse.safeParse(body);
+  return data === undefined
+    ? response
+    : Response.json({ verification_uri: data.verification_url, ...data }, { status: response.status });
+}
+
 /** Converts the library's errors. It keeps only their text, because their causes can hold a response with tokens. */
 async function explained<T>(action: string, request: () => Promise<T>, secret?: string): Promise<T> {
   try {
@@ -152,13 +170,22 @@ async function explained<T>(action: string, request: () => Promise<T>, secret?: 
       throw new FlotillaError(
         'UNAUTHORIZED',
         secret === undefined ? text : text.replaceAll(secret, '(hidden)'),
-        { next: advice[code] ?? again },
+        { next: description?.includes('client_secret') === true ? passSecret : (advice[code] ?? again) },
       );
     }
     throw new FlotillaError('UNREACHABLE', `cannot ${action}: ${causeOf(toError(thrown))}`, {
-      next: 'check that this machine can reach the provider; if it uses a private CA, pass --issuer-ca to `flotilla login`',
+      next: nextStepAfter(toError(thrown)),
     });
   }
+}
+
+function nextStepAfter(error: Error): string {
+  if (error.cause instanceof ProxyError) return 'check the proxy, HTTPS_PROXY and NO_PROXY';
+  if (error.cause instanceof Response)
+    return "check the issuer's URL, the provider's status and any firewall in front of it";
+  if (error instanceof oidc.ClientError && /INVALID_RESPONSE|PARSE_ERROR|COMPARISON/.test(error.code ?? ''))
+    return "the provider is reachable, but its response is invalid; check the issuer's URL, or pass --token-file";
+  return 'check that this machine can reach the provider; if it uses a private CA, pass --issuer-ca to `flotilla login`';
 }
 
 function oauthErrorOf(

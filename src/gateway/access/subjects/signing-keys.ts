@@ -5,6 +5,7 @@ import { z } from 'zod';
 import type { IssuerSettings } from '../../../config/identity-keys.ts';
 import { decodeText } from '../../../config/text-file.ts';
 import { toError } from '../../../errors/flotilla-error.ts';
+import { ProxyError } from '../../../net/outbound-proxy.ts';
 import { providerFetch } from '../../../net/provider-fetch.ts';
 
 export interface SigningKey {
@@ -60,8 +61,13 @@ async function discoverKeyUrl(settings: IssuerSettings, signal: AbortSignal): Pr
 async function get(url: string, { caFile, tokenFile }: IssuerSettings, signal: AbortSignal): Promise<string> {
   const headers = tokenFile === undefined ? {} : { authorization: `Bearer ${await readToken(tokenFile)}` };
   const response = await providerFetch(caFile)(url, { headers, signal }).catch((error: unknown) => {
-    throw new Error(`cannot get ${url}: ${signal.aborted ? 'the request timed out' : causeOf(error)}`);
+    const isTimeout = signal.aborted && !(error instanceof ProxyError);
+    throw new Error(`cannot get ${url}: ${isTimeout ? 'the request timed out' : causeOf(error)}`);
   });
+  if (response.status === 403)
+    throw new Error(
+      `${url} responded with HTTP 403; check whether a firewall blocks the request, or the provider requires a valid tokenFile`,
+    );
   if (response.status !== 200) throw new Error(`${url} responded with HTTP ${response.status}`);
   return response.text();
 }
