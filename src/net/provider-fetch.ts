@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { isLoopback } from './address.ts';
 import { parseCertificates, pemOf } from './pem.ts';
 import { parseFile } from './tls-material.ts';
+import { trustAnchors } from './trust-anchors.ts';
 
 const responseBytesMax = 1024 * 1024;
 
@@ -34,11 +35,11 @@ export function providerFetch(caFile?: string): (url: string, request: ProviderR
       caFile === undefined ? undefined : pemOf(parseFile(caFile, await readFile(caFile), parseCertificates));
     const { protocol } = new URL(url);
     const { outboundAgent } = await import('./outbound-agent.ts');
-    const agent = outboundAgent(protocol, {}, signal);
+    const agent = outboundAgent(protocol, trustAnchors(ca), signal);
     const { request } = await (protocol === 'https:' ? import('node:https') : import('node:http'));
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       // Common firewall rules block requests that have no User-Agent.
-      request(url, { method, headers: { ...headers, 'user-agent': 'flotilla' }, ca, signal, agent }, resolve)
+      request(url, { method, headers: { ...headers, 'user-agent': 'flotilla' }, signal, agent }, resolve)
         .on('error', reject)
         .on('close', () => reject(new Error('the connection closed without a response')))
         .end(body instanceof URLSearchParams ? body.toString() : (body ?? undefined));

@@ -80,7 +80,7 @@ async function startProxy(t: ExecutionContext, password = 'hunter%402'): Promise
 }
 
 async function putTwice(endpoint: string, caFile: string): Promise<void> {
-  const client = new Clients({ endpoint, caFile, region: 'us-east-1' }).current();
+  const client = new Clients({ endpoint, caFile }).current('us-east-1');
   for (const body of ['1', '2'])
     await client.send(new PutObjectCommand({ Bucket: 'b', Key: 'k', Body: Buffer.from(body) }));
 }
@@ -98,16 +98,19 @@ test.serial('a plaintext S3 endpoint uses HTTP_PROXY without a tunnel', async (t
   t.deepEqual(seen.slice(1), [`PUT ${endpoint}/b/k 1`, `PUT ${endpoint}/b/k 2`]);
 });
 
-test.serial('servers on loopback are reached directly, while STS uses the proxy', async (t) => {
-  const seen = await startProxy(t);
-  const authority = testAuthority();
-  const caFile = file(t, `${cert}\n${authority.cert}`);
-  for (const { url } of [await TestIssuer.start(t), await TestIssuer.start(t, authority.issue('server'))]) {
-    t.is((await providerFetch(caFile)(`${url}/keys`, {})).status, 200);
-    await putTwice(url, caFile);
-  }
-  t.deepEqual(seen, ['sts.corp.invalid:443', 'sts.corp.invalid:443']);
-});
+test.serial(
+  'servers on loopback are reached directly with an intermediate CA, while STS uses the proxy',
+  async (t) => {
+    const seen = await startProxy(t);
+    const authority = testAuthority().intermediate('servers');
+    const caFile = file(t, `${cert}\n${authority.cert}`);
+    for (const { url } of [await TestIssuer.start(t), await TestIssuer.start(t, authority.issue('server'))]) {
+      t.is((await providerFetch(caFile)(`${url}/keys`, {})).status, 200);
+      await putTwice(url, caFile);
+    }
+    t.deepEqual(seen, ['sts.corp.invalid:443', 'sts.corp.invalid:443']);
+  },
+);
 
 test.serial('a provider request has a User-Agent, and verifies the server through the tunnel', async (t) => {
   await startProxy(t);

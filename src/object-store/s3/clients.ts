@@ -4,6 +4,7 @@ import { S3Client } from '@aws-sdk/client-s3';
 import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { outboundAgent } from '../../net/outbound-agent.ts';
+import { trustAnchors } from '../../net/trust-anchors.ts';
 import type { StoreAccess } from '../../runtime/object-store.ts';
 import { connectionsMax } from './messages.ts';
 
@@ -34,7 +35,7 @@ export class Clients {
       httpAgent: outboundAgent('http:', options),
       httpsAgent: outboundAgent('https:', {
         ...options,
-        ca: caFile === undefined ? undefined : readCa(caFile),
+        ...trustAnchors(caFile === undefined ? undefined : readCa(caFile)),
       }),
     };
     return new S3Client({

@@ -188,3 +188,12 @@ test.serial('a client certificate, a token file and a secret key each identify t
     });
   }
 });
+
+test.serial("a client secret file with Google's whole JSON download is refused", async (t) => {
+  const clientSecretFile = join(tempDir(t), 'client.json');
+  writeFileSync(clientSecretFile, '{"installed":{"client_secret":"secret"}}');
+  await t.throwsAsync(login({ ...inContext(t), clientSecretFile }), {
+    code: 'USAGE',
+    message: /only the client's secret/,
+  });
+});
