@@ -13,7 +13,7 @@
  * Acknowledgements of ranges. Sites. The archive. Users with an old secret key or with none, and rules about subjects.
  * 8. Topic restores, queues inherited from a decommissioned broker group, topics bound to one broker group, and messages
  * that are archived again in a later history. Messages that are redriven to one consumer group. Crash records.
- * Pages of delayed messages. Record checksums in the ConsumeQueues.
+ * Pages of delayed messages. Record checksums in the ConsumeQueues. Fewer writes of an idle archive's head.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -82,5 +82,6 @@ export const dataFormats = {
   pushBatches: 8,
   delayPages: 8,
   recordChecksums: 8,
+  idleHeads: 8,
   newest: 8,
 } as const;

@@ -52,6 +52,8 @@ interface World {
   /** The broker at b:2. */
   peer?: Description;
   histories?: readonly HistoryState[] | Error;
+  isReadOnly?: boolean;
+  probes?: string[];
   leader?: string | undefined;
 }
 
@@ -65,6 +67,10 @@ function depsOf(t: ExecutionContext, world: World): WatchDeps & { clock: FakeClo
       listings: () => Promise.resolve(world.listing === undefined ? [] : [world.listing]),
       peer: (address) => Promise.resolve(address === 'b:2' ? world.peer : undefined),
       histories: () => Promise.resolve(world.histories ?? []),
+      probe: (ids) => {
+        world.probes?.push(...ids);
+        return Promise.resolve(world.isReadOnly !== true);
+      },
     },
     status: () => ({
       term,
@@ -155,6 +161,24 @@ test('R72 a broker that never had a leader recovers only after the archive has b
   watch.check();
   world.leader = undefined;
   t.is(await afterWrite(1), 'none', 'a real member may fence a site that is only cut off');
+});
+
+test('R72 a broker probes an idle leader every minute, and waits for its next write if it cannot', async (t) => {
+  for (const [isReadOnly, seconds] of [
+    [false, 15],
+    [true, 315],
+  ] as const) {
+    const world: World = { isReadOnly, probes: [] };
+    const deps = depsOf(t, world);
+    world.histories = [{ ...archived, writtenMs: deps.clock.wallMs() + 1 }];
+    using watch = new LineageWatch(configOf(), deps);
+    await pass(deps, seconds - 1);
+    t.is(watch.recoveryProblem(), archiveCheckPending);
+    await pass(deps, 2);
+    t.is(watch.recoveryProblem(), undefined);
+    await pass(deps, 60);
+    if (!isReadOnly) t.deepEqual(world.probes, ['h', 'h']);
+  }
 });
 
 test('R72 a lost archive prevents no recovery, and only the configured one is taken over', async (t) => {

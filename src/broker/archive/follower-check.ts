@@ -1,12 +1,13 @@
 import { archiveProblem, type ArchivedHistory } from '../../model/archive.ts';
 import { span } from '../../model/figures.ts';
 import type { ArchiveDeps } from './context.ts';
+import { idleHeadMs } from './log-uploader.ts';
 import { folderUrl } from './presence.ts';
 import { anyError, type Tasks } from '../../runtime/tasks.ts';
 
 const intervalMs = 10_000;
 const retryMs = 1000;
-/** The leader rewrites the head every 10 seconds. The head is stale if it stays the same for this much longer than `archive.interval`. */
+/** The head is stale if it stays the same for this much longer than `archive.interval`, plus `idleHeadMs` if it includes every entry. */
 const staleMs = 60_000;
 
 /** Checks that a follower sees the store to which the leader uploads, because it needs that store as soon as it leads. */
@@ -15,7 +16,9 @@ export class FollowerCheck {
   readonly #signal: AbortSignal;
   #hasFailed = false;
   #problem: string | undefined;
-  #head: { readonly completeMs: number | undefined; readonly sinceMs: number } | undefined;
+  #head:
+    | { readonly completeMs: number | undefined; readonly isCaughtUp: boolean; readonly sinceMs: number }
+    | undefined;
 
   constructor(deps: ArchiveDeps, tasks: Tasks) {
     this.#deps = deps;
@@ -60,18 +63,20 @@ export class FollowerCheck {
   }
 
   async #check(history: ArchivedHistory): Promise<string | undefined> {
-    const { clock, archives, settings } = this.#deps;
+    const { clock, node, archives, settings } = this.#deps;
     const signal = this.#signal;
     const folder = archives.folderOf(history);
     const advice =
       'give this broker the same share or bucket as the leader, unless the leader reports a problem too';
     if ((await folder.presence(signal)) === 'absent')
       return `lacks the folder ${folderUrl(history)}; ${advice}`;
-    const completeMs = (await folder.readHead(signal))?.completeMs;
-    if (this.#head === undefined || this.#head.completeMs !== completeMs)
-      this.#head = { completeMs, sinceMs: clock.monotonicMs() };
+    const head = await folder.readHead(signal);
+    const completeMs = head?.completeMs;
+    const isCaughtUp = head !== undefined && head.last.index >= node.applied;
+    if (this.#head?.isCaughtUp !== isCaughtUp || this.#head.completeMs !== completeMs)
+      this.#head = { completeMs, isCaughtUp, sinceMs: clock.monotonicMs() };
     const ageMs = clock.monotonicMs() - this.#head.sinceMs;
-    return ageMs > settings.intervalMs + staleMs
+    return ageMs > settings.intervalMs + staleMs + (isCaughtUp ? idleHeadMs : 0)
       ? `has shown no upload in ${folderUrl(history)} for ${span(ageMs)}; ${advice}`
       : undefined;
   }

@@ -122,11 +122,11 @@ export class LeaderArchive {
     const adopting = this.#repeat('base', () => repair.adopt());
     const scrub = new ArchiveScrub(this.context, uploaders);
     const checkMs = Math.min(sweepMs, check.shortestMs);
-    const writeHead = (): Promise<void> => this.#stopIfSuperseded(own).then(() => log.writeHead());
+    const refreshHead = (): Promise<void> => this.#stopIfSuperseded(own).then(() => log.refreshHead());
     await Promise.all([
       this.#repeat('log', () => log.run(() => this.#recover('log'))),
       adopting.then(() => this.#repeat('base', () => bases.update(), { everyMs: baseIntervalMs })),
-      this.#repeat('head', writeHead, { everyMs: Math.min(headIntervalMs, 10 * settings.intervalMs) }),
+      this.#repeat('head', refreshHead, { everyMs: Math.min(headIntervalMs, 10 * settings.intervalMs) }),
       sweeping,
       adopting.then(() => this.#keepChecking(repair, checkMs, sweepMs)),
       this.#repeat('scrub', async () => this.#report('scrub', await scrub.step()), { everyMs: checkMs }),

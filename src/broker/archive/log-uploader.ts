@@ -2,11 +2,15 @@ import type { ArchiveFolder, LogObject } from '../../commitlog/archive/folder.ts
 import { endOf, LogChain, readEntries } from '../../commitlog/archive/log-chain.ts';
 import type { LogEnd } from '../../commitlog/read/log-facts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { formatOf } from '../../raft/core/membership/config-stack.ts';
 import { toIndex, type Index } from '../../raft/core/types.ts';
 import { delay } from '../../runtime/clock.ts';
 import { commit, untilAborted, type ArchiveContext } from './context.ts';
 
 export const logObjectBytes: number = 8 * 1024 * 1024;
+/** After this long without an upload or a probe, the head is rewritten only this often, because a versioned bucket keeps every write. */
+export const idleHeadMs = 300_000;
 const uploadsMax = 4;
 const pollMs = 50;
 
@@ -29,6 +33,12 @@ export class LogUploader {
   #oldestMs: number | undefined;
   /** When the latest upload started, on the monotonic clock. */
   #startedMs = -Infinity;
+  /** The latest head that this leader has written. `writtenMs` is on the monotonic clock. */
+  #head: { readonly index: Index; readonly completeMs: number; readonly writtenMs: number } | undefined;
+  #probe: { readonly token: string | undefined; readonly seenMs: number } = {
+    token: undefined,
+    seenMs: -Infinity,
+  };
 
   constructor(context: ArchiveContext, folder: ArchiveFolder) {
     this.#context = context;
@@ -91,9 +101,25 @@ export class LogUploader {
     }
   }
 
+  /** Rewrites the head, unless the broker group is idle and the store still has a recent one. */
+  async refreshHead(): Promise<void> {
+    const { clock, node, signal } = this.#context;
+    const head = this.#head;
+    const nowMs = clock.monotonicMs();
+    const canSkip =
+      // Brokers of earlier releases may expect a write every 10 seconds.
+      formatOf(node.config) >= dataFormats.idleHeads &&
+      head?.index === node.applied &&
+      nowMs - this.#startedMs >= idleHeadMs &&
+      !(await this.#isProbed(nowMs)) &&
+      nowMs - head.writtenMs < idleHeadMs &&
+      (await this.#folder.readHead(signal))?.completeMs === head.completeMs;
+    if (!canSkip) await this.writeHead();
+  }
+
   async writeHead(): Promise<void> {
     const { clock, node, log, signal } = this.#context;
-    const nowMs = clock.wallMs();
+    const nowMs = Math.floor(clock.wallMs());
     // Only a confirmed leader knows that nothing else has been committed.
     const committed = await untilAborted<Index | undefined>(signal, (reply) => node.readIndex(reply));
     const last = this.#archived;
@@ -101,7 +127,14 @@ export class LogUploader {
     const [next] = last.index < committed ? await this.#read(toIndex(last.index + 1)) : [];
     const completeMs = last.index >= committed ? nowMs : Math.max(0, (next?.storeTimestampMs ?? 0) - 1);
     const { segmentBytes } = log.identity;
-    await this.#folder.writeHead({ last, completeMs: Math.floor(completeMs), segmentBytes }, signal);
+    await this.#folder.writeHead({ last, completeMs, segmentBytes }, signal);
+    this.#head = { index: last.index, completeMs, writtenMs: clock.monotonicMs() };
+  }
+
+  async #isProbed(nowMs: number): Promise<boolean> {
+    const token = await this.#folder.readProbe(this.#context.signal);
+    if (token !== this.#probe.token) this.#probe = { token, seenMs: nowMs };
+    return nowMs - this.#probe.seenMs < idleHeadMs;
   }
 
   /** A damaged last object is uploaded again. */

@@ -9,6 +9,7 @@ import {
 } from '../../model/lineage.ts';
 import type { CoreStatus } from '../../raft/core/status.ts';
 import { writeWholeDurably } from '../../runtime/disk.ts';
+import { idleHeadMs } from '../archive/log-uploader.ts';
 import { ownAddresses } from '../discovery.ts';
 import type { LineageDeps } from './bootstrap.ts';
 import { rehearsalAdvice } from './copies.ts';
@@ -16,7 +17,9 @@ import type { HistoryState } from './surroundings.ts';
 import { Tasks } from '../../runtime/tasks.ts';
 
 const checkMs = 1000;
-/** A leader rewrites its history's head at least every 10 s, so it counts as stopped after this long. */
+/** A probe is renewed this often, because it affects the leader only for `idleHeadMs`. */
+const probeMs = 60_000;
+/** A probed leader rewrites its history's head at least every 10 s, so it counts as stopped after this long. */
 const quietMs = 15_000;
 /** A head of this age needs no watching, even if the store's clock is somewhat wrong. */
 const staleMs = 900_000;
@@ -45,6 +48,8 @@ export class LineageWatch implements Disposable {
   #histories: readonly HistoryState[] | undefined;
   /** The newest head's time, when this broker first and last saw it, and whether it had seen an earlier one. */
   #head: { writtenMs: number; sinceMs: number; seenMs: number; hasChanged: boolean } | undefined;
+  /** When the first and the last of the consecutive successful probes were written. */
+  #probes: { readonly firstMs: number; readonly lastMs: number } | undefined;
 
   constructor(config: BrokerConfig, deps: WatchDeps) {
     this.#config = config;
@@ -83,10 +88,20 @@ export class LineageWatch implements Disposable {
     const leader = this.#deps.listing()?.leader ?? this.#config.name;
     if (leader !== this.#config.name)
       return `the broker group is still running: a NameServer lists "${leader}" as its leader; ${next}`;
+    return this.#writerProblem(next);
+  }
+
+  #writerProblem(next: string): string | undefined {
     if (this.#histories === undefined) return archiveCheckPending;
     const head = this.#head;
-    if (head === undefined || head.seenMs - head.sinceMs >= quietMs) return undefined;
-    if (head.hasChanged)
+    if (head === undefined) return undefined;
+    // Without a probe, an idle leader may not write for `idleHeadMs`.
+    const dueMs = Math.min(
+      head.sinceMs + idleHeadMs,
+      Math.max(head.sinceMs, this.#probes?.firstMs ?? Infinity),
+    );
+    if (head.seenMs - dueMs >= quietMs) return undefined;
+    if (head.hasChanged && head.seenMs - head.sinceMs < quietMs)
       return `the broker group is still running: its leader wrote to ${this.#config.archive?.url} in the last ${quietMs / 1000} s; ${next}`;
     return this.#deps.clock.wallMs() - head.writtenMs < staleMs ? archiveCheckPending : undefined;
   }
@@ -112,8 +127,20 @@ export class LineageWatch implements Disposable {
 
   async #readArchive(): Promise<void> {
     const histories = await this.#deps.surroundings.histories();
+    if (!(histories instanceof Error)) await this.#probe(histories);
     // An archive that was lost with the other brokers must not prevent the recovery.
     this.#onHistories(histories instanceof Error ? [] : histories);
+  }
+
+  async #probe(histories: readonly HistoryState[]): Promise<void> {
+    const { clock, surroundings } = this.#deps;
+    const ids = histories.filter(({ writtenMs }) => writtenMs !== undefined).map(({ id }) => id);
+    const ageMs = clock.monotonicMs() - (this.#probes?.lastMs ?? -Infinity);
+    if (this.#hasHadLeader || this.#tasks.signal.aborted || ids.length === 0 || ageMs < probeMs) return;
+    if (ageMs >= idleHeadMs) this.#probes = undefined;
+    const isStored = await surroundings.probe(ids);
+    const lastMs = clock.monotonicMs();
+    this.#probes = isStored ? { firstMs: this.#probes?.firstMs ?? lastMs, lastMs } : undefined;
   }
 
   #onHistories(histories: readonly HistoryState[]): void {

@@ -1,5 +1,6 @@
+import { randomUUID } from 'node:crypto';
 import { filter, firstValueFrom, timeout } from 'rxjs';
-import { listHistories } from '../../commitlog/archive/folder.ts';
+import { ArchiveFolder, listHistories } from '../../commitlog/archive/folder.ts';
 import type { BrokerConfig } from '../../config/types.ts';
 import { toError } from '../../errors/flotilla-error.ts';
 import type { Security } from '../../gateway/access/security.ts';
@@ -18,13 +19,15 @@ export interface HistoryState {
   readonly writtenMs: number | undefined;
 }
 
-/** Read-only queries for what others know about a broker's broker group. None of them rejects. */
+/** Queries for what others know about a broker's broker group. None of them rejects. */
 export interface Surroundings {
   /** Returns the broker group as each responding NameServer lists it. */
   listings(timeoutMs: number): Promise<readonly BrokerGroupInfo[]>;
   peer(address: string, timeoutMs: number): ReturnType<typeof describePeer>;
   /** Returns the broker group's histories at `archive.url`. */
   histories(): Promise<readonly HistoryState[] | Error>;
+  /** Asks the leaders of these histories to rewrite their heads even while idle. Returns whether the store accepted the probes. */
+  probe(ids: readonly string[]): Promise<boolean>;
 }
 
 export function surroundingsOf(config: BrokerConfig, security: Security): Surroundings {
@@ -44,7 +47,20 @@ export function surroundingsOf(config: BrokerConfig, security: Security): Surrou
       (await Promise.all(namesrv.map((each) => listing(each, timeoutMs)))).flat(),
     peer: (address, timeoutMs) => describePeer(address, security.peerDialer.credentials, timeoutMs),
     histories: () => historiesOf(config).catch(toError),
+    probe: (ids) => probe(config, ids).catch(() => false),
   };
+}
+
+async function probe(
+  { archive, clusterName: cluster, group }: BrokerConfig,
+  ids: readonly string[],
+): Promise<boolean> {
+  if (archive?.url === undefined) return false;
+  await using store = objectStores(archive.access)(archive.url);
+  const signal = AbortSignal.timeout(archiveTimeoutMs);
+  for (const id of ids)
+    await new ArchiveFolder(store, { cluster, group, id }).writeProbe(randomUUID(), signal);
+  return true;
 }
 
 async function historiesOf({ archive, clusterName, group }: BrokerConfig): Promise<readonly HistoryState[]> {

@@ -88,7 +88,7 @@ function report({ url }: OpenArchive, surveys: readonly HistorySurvey[], options
       'CHECK_FAILED',
       `the archive at ${url} has ${several(problems.length, 'problem')}`,
       {
-        next: 'restore the named objects from a version or a copy of the bucket, and remove any lifecycle rule from its prefix',
+        next: 'restore the named objects from a version or a copy of the bucket, and remove any lifecycle rule that expires current objects',
       },
     );
 }

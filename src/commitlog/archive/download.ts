@@ -210,6 +210,8 @@ async function notRestorable(
   return new FlotillaError(
     'USAGE',
     `the history ${folder.place.id} cannot be restored to ${time}; its restorable times are ${periodsText(periods)}`,
-    { next: 'choose one of these times with --at; `flotilla backup status` lists all histories' },
+    {
+      next: 'choose one of these times with --at, or omit it for the latest state; `flotilla backup status` lists all histories',
+    },
   );
 }

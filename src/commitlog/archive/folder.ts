@@ -75,6 +75,15 @@ export class ArchiveFolder {
     return this.store.put(`${this.prefix}head`, encodeHead(head), signal);
   }
 
+  /** Asks an idle leader to rewrite the head (R72). The token must differ from the previous one. */
+  writeProbe(token: string, signal: AbortSignal): Promise<void> {
+    return this.store.put(`${this.prefix}probe`, Buffer.from(token), signal);
+  }
+
+  async readProbe(signal: AbortSignal): Promise<string | undefined> {
+    return (await this.store.get(`${this.prefix}probe`, signal))?.toString();
+  }
+
   /** Writes the object by which brokers recognize the store. No upload recreates it as a side effect. */
   mark(signal: AbortSignal): Promise<void> {
     return this.store.put(this.prefix + marker, Buffer.from(this.place.id), signal);

@@ -61,21 +61,32 @@ export function keysOf(bucket: SimBucket, part = ''): string[] {
 /** Three simulated brokers with an archive, and a backlog that nobody consumes. */
 export class Scenario {
   readonly #failures: unknown[] = [];
-  readonly cluster: SimCluster = new SimCluster(plan, {
-    trace: new Trace(0),
-    sabotage: [],
-    onFailure: (error) => this.#failures.push(error),
-  });
-  readonly bucket: SimBucket = new SimBucket(this.cluster.loop);
+  readonly cluster: SimCluster;
+  readonly bucket: SimBucket;
   /** The brokers that see another store than `bucket`. */
   readonly mounts = new Map<SimNode, SimBucket>();
-  readonly #clients = new SimClients(this.cluster, new SimHistory(this.cluster.loop), plan.options);
+  /** The brokers' requests to the store. */
+  readonly requests = { put: 0, get: 0, list: 0, delete: 0 };
+  readonly #clients: SimClients;
+
+  private constructor(options: SimPlan['options']) {
+    this.cluster = new SimCluster(
+      { ...plan, options },
+      {
+        trace: new Trace(0),
+        sabotage: [],
+        onFailure: (error) => this.#failures.push(error),
+      },
+    );
+    this.bucket = new SimBucket(this.cluster.loop);
+    this.#clients = new SimClients(this.cluster, new SimHistory(this.cluster.loop), options);
+  }
 
   /** Starts the brokers and the producer, and waits for the first base. */
-  static async start(): Promise<Scenario> {
-    const scenario = new Scenario();
+  static async start(intervalMs = 200, options: Partial<SimPlan['options']> = {}): Promise<Scenario> {
+    const scenario = new Scenario({ ...plan.options, ...options });
     const clients = scenario.#clients;
-    for (const node of scenario.cluster.nodes) scenario.#boot(node);
+    for (const node of scenario.cluster.nodes) scenario.#boot(node, intervalMs);
     clients.createTopic();
     await scenario.until(() => clients.topicMade && keysOf(scenario.bucket, '/bases/').length > 0);
     clients.startGroups();
@@ -217,17 +228,20 @@ export class Scenario {
     });
   }
 
-  #boot(node: SimNode): void {
+  #boot(node: SimNode, intervalMs: number): void {
     const archive: NodeArchive = {
-      settings: { url: 's3://sim', intervalMs: 200, restoreWindowMs: 86_400_000, maxLocalBytes: Infinity },
+      settings: { url: 's3://sim', intervalMs, restoreWindowMs: 86_400_000, maxLocalBytes: Infinity },
       watch: () => undefined,
       connect: (incarnation) => {
-        const store = (): SimObjectStore => this.#connect(this.mounts.get(node) ?? this.bucket, incarnation);
+        const store = (kind: keyof Scenario['requests']): SimObjectStore => {
+          this.requests[kind] += 1;
+          return this.#connect(this.mounts.get(node) ?? this.bucket, incarnation);
+        };
         return {
-          put: (...request) => store().put(...request),
-          get: (...request) => store().get(...request),
-          list: (...request) => store().list(...request),
-          delete: (...request) => store().delete(...request),
+          put: (...request) => store('put').put(...request),
+          get: (...request) => store('get').get(...request),
+          list: (...request) => store('list').list(...request),
+          delete: (...request) => store('delete').delete(...request),
           [Symbol.asyncDispose]: () => Promise.resolve(),
         };
       },
