@@ -261,6 +261,14 @@ test('histories are found among other objects', async (t) => {
   ]);
 });
 
+test('a probe does not hide a history that holds only queue files', async (t) => {
+  const { folder } = await open(t);
+  const earlier = new ArchiveFolder(folder.store, { cluster: 'prod', group: 'g1', id: 'earlier' });
+  await folder.store.put(`${earlier.prefix}queues/x`, Buffer.from('x'), signal);
+  await earlier.writeProbe('token', signal);
+  t.like(await listHistories(folder.store, signal, 'prod/g1/'), [{ prefix: earlier.prefix }]);
+});
+
 test('a restore fails if a background sync fails, although the final sync would succeed', async (t) => {
   const archive = await open(t, undefined, 200);
   await archive.upload(0, entries / 2);

@@ -130,7 +130,7 @@ export function foreignChanges(
   return changes.filter(({ key, change }) => {
     if (running === undefined || !key.startsWith(`${running.cluster}/`)) return true;
     if (change === 'deleted') return (before.get(key)?.modifiedMs ?? 0) > running.windowStartMs;
-    return change === 'added' ? key.endsWith('/superseded') : !/\/(head|probe)$/.test(key);
+    return change === 'added' ? key.endsWith('/superseded') : !/\/(head|wakeup)$/.test(key);
   });
 }
 

@@ -11,8 +11,9 @@ import { decodeBase, decodeHead, encodeBase, encodeHead, type Base, type Head } 
 const pageObjects = 1000;
 /** Sorts after every character of a key's name, so that a listing can skip a folder or a number. */
 const highest = '~';
-/** This name sorts after all others in a history's folder, and does not make the folder count as a history. */
+/** These names sort after all others in a history's folder, and do not make the folder count as a history. */
 const marker = 'writable';
+const probe = 'wakeup';
 
 /** The positions or offsets [start, end). */
 export interface Extent {
@@ -77,11 +78,11 @@ export class ArchiveFolder {
 
   /** Asks an idle leader to rewrite the head (R72). The token must differ from the previous one. */
   writeProbe(token: string, signal: AbortSignal): Promise<void> {
-    return this.store.put(`${this.prefix}probe`, Buffer.from(token), signal);
+    return this.store.put(this.prefix + probe, Buffer.from(token), signal);
   }
 
   async readProbe(signal: AbortSignal): Promise<string | undefined> {
-    return (await this.store.get(`${this.prefix}probe`, signal))?.toString();
+    return (await this.store.get(this.prefix + probe, signal))?.toString();
   }
 
   /** Writes the object by which brokers recognize the store. No upload recreates it as a side effect. */

@@ -30,7 +30,7 @@ test('an idle leader rarely writes its head, but repairs it, responds to a probe
   t.like(await count(20), { put: 1 });
   t.deepEqual(await scenario.verify(), []);
 
-  scenario.spoil(beside('probe'), Buffer.from('token'));
+  scenario.spoil(beside('wakeup'), Buffer.from('token'));
   for (let round = 0; round < 3; round++) t.like(await count(10), { put: 1 });
 
   scenario.spoil(beside('superseded'), Buffer.from('other'));
