@@ -7,9 +7,11 @@ WORKDIR /src
 COPY . .
 RUN npm ci && npm pack --silent --pack-destination /tmp
 WORKDIR /app
-# Of the optional dependencies, the image needs only the S3 client.
-RUN s3=$(node -p "require('/src/package.json').optionalDependencies['@aws-sdk/client-s3']") \
-  && npm install --omit=dev --omit=optional /tmp/flotilla-*.tgz "@aws-sdk/client-s3@$s3" && mkdir /data
+# The lockfile pins every dependency. The image does not need the optional RocketMQ client.
+RUN cp /src/package.json /src/package-lock.json . \
+  && npm pkg delete scripts devDependencies peerDependencies optionalDependencies.rocketmq-client-nodejs \
+  && npm ci && mkdir node_modules/flotilla /data \
+  && tar -xzf /tmp/flotilla-*.tgz --strip-components=1 -C node_modules/flotilla
 
 # The base image has no shell or package manager. Its `nonroot` user has id 65532.
 FROM gcr.io/distroless/nodejs24-debian13:nonroot

@@ -197,6 +197,8 @@ const resources = (schema) =>
 const values = section({
   // Helm passes this value to a chart that is a dependency of another chart.
   global: z.looseObject({}),
+  // A parent chart uses this value as the dependency's condition. The templates ignore it.
+  enabled: flag,
   image: section({
     repository: text,
     tag: text,
@@ -228,12 +230,14 @@ const values = section({
     podSecurityContext: z.looseObject({}),
   }),
   clusterDomain: text.min(1),
+  ipv6: flag,
   external: section({
     enabled: flag,
     type: z.enum(['LoadBalancer', 'NodePort']),
     port,
     nodePort,
     annotations: textMap,
+    loadBalancerClass: text,
     loadBalancerSourceRanges: texts,
     externalTrafficPolicy: z.enum(['Cluster', 'Local']),
     hosts: texts,
@@ -284,7 +288,12 @@ const values = section({
     remoteNamesrv: z.array(text.regex(/^[^\s,;/]+:\d+$/)),
     domain: text.regex(/^((\{service\}|[a-z0-9-])+(\.(\{service\}|[a-z0-9-])+)*)?$/),
     allowFrom: peers,
-    loadBalancers: section({ enabled: flag, annotations: textMap, loadBalancerSourceRanges: texts }),
+    loadBalancers: section({
+      enabled: flag,
+      annotations: textMap,
+      loadBalancerClass: text,
+      loadBalancerSourceRanges: texts,
+    }),
   }),
   backup: section({
     enabled: flag,

@@ -231,7 +231,43 @@ helmTest('the extension points reach every object and pod', (t) => {
   t.regex(brokers, /FLOTILLA_NAME.*"sidecar"/);
 });
 
+helmTest('the restored volume has the annotations with which Helm and Argo CD keep it', (t) => {
+  const restore = { enabled: true, claimName: 'backup', directory: 'old' };
+  const claim = render({ restore, broker: { join: true } }).get('PersistentVolumeClaim/data-flotilla-g0-0');
+  t.like(claim?.metadata['annotations'], {
+    'helm.sh/resource-policy': 'keep',
+    'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
+  });
+});
+
+helmTest('ipv6 applies to every port', (t) => {
+  const objects = render({ ipv6: true, mqtt: { enabled: true } });
+  t.false(JSON.stringify([...objects]).includes('0.0.0.0'));
+  t.like(brokerConfig(t, objects), { listen: '[::]:10911', mqtt: { listen: '[::]:1883' } });
+});
+
+helmTest('the chart accepts the values that a parent chart passes', (t) => {
+  t.notThrows(() => renderText({ enabled: true, global: { team: 'payments' } }));
+});
+
+helmTest('every load balancer has the configured class', (t) => {
+  const balancer = { enabled: true, loadBalancerClass: 'example.com/internal' };
+  const objects = render({
+    security,
+    external: balancer,
+    broker: { classic: { address: 'g0.example.com:9000' } },
+    site: { name: 'main', domain: 'example.com', loadBalancers: balancer },
+  });
+  for (const name of ['external', 'g0-classic', 'g0-0', 'namesrv-0'])
+    t.like(objects.get(`Service/flotilla-${name}`), { spec: { loadBalancerClass: 'example.com/internal' } });
+});
+
+test('the image installs its dependencies only from the lockfile', (t) => {
+  t.notRegex(read('Dockerfile'), /npm install/);
+});
+
 refuses([
+  [{ external: { type: 'NodePort', loadBalancerClass: 'internal' } }, /loadBalancerClass requires/],
   [{ image: {} }, /set image.repository/],
   [{ brokers: {} }, /brokers/],
   [{ broker: { size: 2 } }, /size/],

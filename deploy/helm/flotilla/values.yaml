@@ -187,6 +187,9 @@ security:
 # The Kubernetes cluster's DNS domain. It is used for the names in cert-manager certificates, and for the default token issuer.
 clusterDomain: cluster.local
 
+# Listens on IPv6 as well as IPv4. Required if the primary address of a pod or a Service is an IPv6 address.
+ipv6: false
+
 # One address for the SDK, the CLI and official gRPC clients outside Kubernetes.
 external:
   enabled: false
@@ -196,6 +199,8 @@ external:
   # 0 lets Kubernetes choose.
   nodePort: 0
   annotations: {}
+  # Selects the load balancer implementation. Kubernetes cannot change the class of an existing Service.
+  loadBalancerClass: ''
   loadBalancerSourceRanges: []
   # Local preserves the clients' IP addresses.
   externalTrafficPolicy: Cluster
@@ -317,6 +322,7 @@ site:
     enabled: false
     # {host} stands for the pod's POD.DOMAIN, as ExternalDNS needs it.
     annotations: {}
+    loadBalancerClass: ''
     loadBalancerSourceRanges: []
 
 # A CronJob that backs up every broker group incrementally. Prefer the archive, which retention cannot outrun.

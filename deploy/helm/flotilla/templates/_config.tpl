@@ -1,3 +1,8 @@
+{{/* The address on which a server listens. Takes (list ROOT PORT). */}}
+{{- define "flotilla.listen" -}}
+{{ if (first .).Values.ipv6 }}[::]{{ else }}0.0.0.0{{ end }}:{{ last . }}
+{{- end }}
+
 {{/* The configuration keys that brokers and NameServers share. */}}
 {{- define "flotilla.sharedConfig" -}}
 cluster: {{ include "flotilla.cluster" . | quote }}
@@ -29,8 +34,8 @@ peerTls:
 
 {{- define "flotilla.namesrvConfig" -}}
 {{- $config := include "flotilla.sharedConfig" . | fromYaml }}
-{{- $_ := set $config "listen" "0.0.0.0:9876" }}
-{{- $_ = set $config "adminListen" "0.0.0.0:9877" }}
+{{- $_ := set $config "listen" (include "flotilla.listen" (list . 9876)) }}
+{{- $_ = set $config "adminListen" (include "flotilla.listen" (list . 9877)) }}
 {{- if .Values.ingress.enabled }}
   {{- $_ = set $config "dashboardUrl" (print "https://" .Values.ingress.host) }}
 {{- end }}
@@ -43,11 +48,11 @@ peerTls:
 {{- $config := include "flotilla.sharedConfig" $root | fromYaml }}
 {{- $_ := set $config "group" (index . 1) }}
 {{- $_ = set $config "dataDir" "/var/lib/flotilla" }}
-{{- $_ = set $config "listen" "0.0.0.0:10911" }}
-{{- $_ = set $config "peerListen" "0.0.0.0:10912" }}
-{{- $_ = set $config "adminListen" "0.0.0.0:10913" }}
+{{- $_ = set $config "listen" (include "flotilla.listen" (list $root 10911)) }}
+{{- $_ = set $config "peerListen" (include "flotilla.listen" (list $root 10912)) }}
+{{- $_ = set $config "adminListen" (include "flotilla.listen" (list $root 10913)) }}
 {{- range $protocol, $port := include "flotilla.protocolPorts" $root | fromYaml }}
-  {{- $_ = set $config $protocol (dict "listen" (print "0.0.0.0:" $port)) }}
+  {{- $_ = set $config $protocol (dict "listen" (include "flotilla.listen" (list $root $port))) }}
 {{- end }}
 {{- with include "flotilla.archiveConfig" $root | fromYaml }}{{ $_ = set $config "archive" . }}{{ end }}
 {{- with ($root.Values.site).name }}{{ $_ = set $config "site" . }}{{ end }}

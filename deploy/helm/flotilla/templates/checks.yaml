@@ -28,8 +28,10 @@
 {{- if and .Values.external.enabled (not $security.auth.secretName) (not .Values.external.allowUnauthenticated) }}
   {{- fail "external.enabled would give anyone who reaches the address full access; set security.auth.secretName, or confirm with external.allowUnauthenticated" }}
 {{- end }}
-{{- if and .Values.external.loadBalancerSourceRanges (ne .Values.external.type "LoadBalancer") }}
-  {{- fail "external.loadBalancerSourceRanges requires external.type LoadBalancer" }}
+{{- range list "loadBalancerClass" "loadBalancerSourceRanges" }}
+  {{- if and (get $.Values.external .) (ne $.Values.external.type "LoadBalancer") }}
+    {{- fail (printf "external.%s requires external.type LoadBalancer" .) }}
+  {{- end }}
 {{- end }}
 {{- if and .Values.ingress.enabled (not (and $security.auth.secretName (include "flotilla.tlsSecret" (list . "tls")))) }}
   {{- fail "ingress.enabled requires security.auth.secretName and security.tls, because the dashboard accepts remote logins only over TLS" }}

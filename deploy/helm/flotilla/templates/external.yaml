@@ -11,9 +11,7 @@ metadata:
 spec:
   type: {{ $external.type }}
   externalTrafficPolicy: {{ $external.externalTrafficPolicy }}
-  {{- with $external.loadBalancerSourceRanges }}
-  loadBalancerSourceRanges: {{ toJson . }}
-  {{- end }}
+  {{- include "flotilla.fields" (pick $external "loadBalancerClass" "loadBalancerSourceRanges") | indent 2 }}
   selector: {{- .selector | nindent 4 }}
   ports:
     # Some load balancers and service meshes infer the protocol from the name, and this port carries more than gRPC.

@@ -33,6 +33,9 @@ metadata:
   labels: {{- merge (include "flotilla.selector" (list $ "broker" $name) | fromYaml) ($.Values.commonLabels | default dict) | toYaml | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
+    # Argo CD ignores Helm's annotation when it prunes, and this claim leaves the manifests when the restore ends.
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec: {{- include "flotilla.claimSpec" $group.storage | nindent 2 }}
 ---
 apiVersion: batch/v1

@@ -70,7 +70,7 @@ spec:
   externalTrafficPolicy: Local
   # A broker must be reachable before it is added, and during a failover.
   publishNotReadyAddresses: true
-  {{- include "flotilla.fields" (pick $balancers "loadBalancerSourceRanges") | indent 2 }}
+  {{- include "flotilla.fields" (pick $balancers "loadBalancerClass" "loadBalancerSourceRanges") | indent 2 }}
   selector: { statefulset.kubernetes.io/pod-name: {{ $pod }} }
   ports:
     {{- if $isBroker }}
