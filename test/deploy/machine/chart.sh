@@ -45,11 +45,11 @@ nodes_of() { k get pods --selector "flotilla/broker-group=$1" --output 'jsonpath
 revisions() {
   k get statefulset/flotilla-{g0,namesrv} pod/flotilla-g0-{0,1,2} --output 'jsonpath={.items[*].metadata.uid} {.items[*].status.updateRevision}'
 }
-# Usage: report_ready POD...
-# Reports the pods as ready, as a kubelet would.
+# Usage: report_ready True|False POD...
+# Reports whether the pods are ready, as a kubelet would.
 report_ready() {
-  for pod; do
-    k patch pod "$pod" --subresource status --patch '{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}' >/dev/null
+  for pod in "${@:2}"; do
+    k patch pod "$pod" --subresource status --patch "status: { phase: Running, conditions: [{ type: Ready, status: '$1' }] }" >/dev/null
   done
 }
 # Usage: report_success JOB
@@ -85,7 +85,7 @@ refused 'cannot change the storage' release --reuse-values --set broker.storage.
 refused 'cannot change the storage' release --reuse-values --set broker.storage.className=fast
 refused 'would stop the running broker group' release --reuse-values --set broker.join=true \
   --set restore.enabled=true,restore.claimName=backup,restore.directory=old
-report_ready flotilla-g0-{0,1,2}
+report_ready True flotilla-g0-{0,1,2}
 eventually 3 k get statefulset flotilla-g0 --output 'jsonpath={.status.readyReplicas}'
 refused 'would lose its majority' release --reuse-values --set brokerGroups.g0.size=1
 
@@ -205,6 +205,73 @@ namespace=flotilla
 kubectl apply --kustomize "$released/deploy/kubernetes" >/dev/null
 kubectl apply --validate=strict --warnings-as-errors --kustomize deploy/kubernetes >/dev/null
 eventually "$(echo broker-{0..2} namesrv-{0,1})" names pods
+
+# Usage: expect_pending [POD...]
+# Waits until exactly these brokers are pending. A replaced pod is pending until report_ready reports it.
+expect_pending() { eventually "$*" names pods --selector "$brokers" --field-selector status.phase=Pending; }
+# Usage: finish_rollout POD...
+finish_rollout() {
+  for next; do
+    expect_pending "$next"
+    report_ready True "$next"
+  done
+}
+# Usage: fail_first_broker STATEFULSET
+fail_first_broker() {
+  report_ready False "$1-0"
+  report_ready True "$1"-{1,2}
+  eventually 2 k get statefulset "$1" --output 'jsonpath={.status.readyReplicas}'
+}
+
+echo 'without a safeguard, an upgrade restarts a second broker while the first is down'
+brokers=flotilla/broker-group=g0
+chart=$released/$chart install rollout
+expect_pending flotilla-g0-{0..2}
+fail_first_broker flotilla-g0
+chart=$released/$chart release --set image.tag=unsafe >/dev/null
+finish_rollout flotilla-g0-{2,1,0}
+
+echo 'Helm refuses that upgrade, and OnDelete repairs the broker'
+fail_first_broker flotilla-g0
+refused 'wait for flotilla-g0-0 to become ready' release --reuse-values --set image.tag=repair
+k patch statefulset flotilla-g0 --patch '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}' >/dev/null
+release --reuse-values --set image.tag=repair >/dev/null
+k delete pod flotilla-g0-0 >/dev/null
+finish_rollout flotilla-g0-0
+eventually flotilla:repair k get pod flotilla-g0-0 --output 'jsonpath={.spec.containers[0].image}'
+k patch statefulset flotilla-g0 --patch '{"spec":{"updateStrategy":null}}' >/dev/null
+finish_rollout flotilla-g0-{2,1}
+
+echo 'Helm allows an upgrade that restarts no broker, and the policy pauses a rollback'
+kubectl apply --validate=strict --warnings-as-errors --filename deploy/rollout-policy.yaml >/dev/null
+fail_first_broker flotilla-g0
+release --reuse-values --set namesrv.replicas=3 >/dev/null
+paused() { k get events --field-selector reason=FailedDelete | grep -o 'would lose its majority' | sort -u; }
+helm --namespace "$namespace" rollback flotilla 1 >/dev/null
+eventually 'would lose its majority' paused
+expect_pending
+report_ready True flotilla-g0-0
+finish_rollout flotilla-g0-{2,1,0}
+
+echo 'both safeguards allow the repair of the last broker, and of a group that is down'
+report_ready False flotilla-g0-2
+release --set image.tag=last >/dev/null
+finish_rollout flotilla-g0-{2,1,0}
+report_ready False flotilla-g0-{0..2}
+release --set image.tag=all >/dev/null
+finish_rollout flotilla-g0-{2,1,0}
+
+echo 'the policy pauses an update of the plain manifests until the failed pod is replaced, and allows scaling down'
+namespace=flotilla brokers=app.kubernetes.io/name=broker
+k delete pods --selector "$brokers" >/dev/null
+expect_pending broker-{0..2}
+fail_first_broker broker
+k set image statefulset/broker broker=flotilla:repair >/dev/null
+eventually 'would lose its majority' paused
+k delete pod broker-0 >/dev/null
+finish_rollout broker-{0,2,1}
+k scale statefulset broker --replicas 0 >/dev/null
+eventually '' names pods --selector "$brokers"
 
 echo 'the scheduler never puts two brokers of a group on one node'
 kubectl delete statefulsets --all --all-namespaces >/dev/null

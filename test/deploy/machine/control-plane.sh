@@ -62,7 +62,7 @@ until kubectl --kubeconfig kubeconfig --cache-dir cache get --raw /readyz &>/dev
 done
 common=(--kubeconfig kubeconfig --leader-elect=false --secure-port 0)
 kube-controller-manager "${common[@]}" --controllers '*,-node-lifecycle-controller' --root-ca-file tls.crt \
-  --flex-volume-plugin-dir plugins &>kube-controller-manager.log &
+  --use-service-account-credentials --flex-volume-plugin-dir plugins &>kube-controller-manager.log &
 kube-scheduler "${common[@]}" &>kube-scheduler.log &
 touch started
 wait -n

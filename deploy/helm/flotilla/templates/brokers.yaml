@@ -26,13 +26,11 @@ metadata:
 spec:
   selector: {{- include "flotilla.selector" (list . "broker") | nindent 4 }}
   ports: [{ name: tcp-client, port: 10911, appProtocol: tcp }{{ range $protocol, $port := include "flotilla.protocolPorts" $ | fromYaml }}, { name: {{ $protocol }}, port: {{ $port }} }{{ end }}]
-{{- $podName := fromYaml "{ name: FLOTILLA_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }" }}
-{{- /* A broker reads its advertised address only at startup, so a new domain must restart it. */}}
-{{- $domain := (.Values.site).domain | default "" }}
 {{- range $name, $group := include "flotilla.groups" . | fromYaml }}
 {{- $setName := print (include "flotilla.fullname" $) "-" $name }}
 {{- $selector := include "flotilla.selector" (list $ "broker" $name) }}
 {{- $config := include "flotilla.brokerConfig" (list $ $name $group) }}
+{{- $pod := include "flotilla.brokerPod" (list $ $name $group) }}
 {{- $topology := include "flotilla.topologyConfig" (list $ $name $group) }}
 ---
 # The broker group's address in classic routes. Unlike a pod's address, it stays valid when a broker stops.
@@ -78,6 +76,7 @@ metadata:
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
   annotations:
     flotilla/cluster: {{ include "flotilla.cluster" $ | quote }}
+    flotilla/pod-checksum: {{ sha256sum $pod | quote }}
     flotilla/storage: {{ toJson $group.storage | quote }}
 spec:
   replicas: {{ ternary 0 $group.size $.Values.restore.enabled }}
@@ -86,39 +85,7 @@ spec:
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- $selector | nindent 6 }}
-  template:
-    metadata:
-      labels: {{- include "flotilla.podLabels" (list $ $selector $group) | nindent 8 }}
-      annotations: {{- merge (dict "checksum/config" (sha256sum (print $config $domain))) $group.podAnnotations | toYaml | nindent 8 }}
-    spec:
-      # Must cover the preStop hook and the shutdown, in which a broker moves its leadership and clients away.
-      terminationGracePeriodSeconds: {{ int $group.terminationGracePeriodSeconds }}
-      {{- include "flotilla.podSpec" (list $ (include "flotilla.withSpread" (list $group $selector) | fromYaml)) | nindent 6 }}
-      {{- include "flotilla.fields" (dict "initContainers" $group.extraInitContainers) | indent 6 }}
-      containers:
-        - name: broker
-          args: [broker, start, -c, /etc/flotilla/broker.yaml]
-          ports:
-            - { name: tcp-client, containerPort: 10911 }
-            - { name: tcp-vip, containerPort: 10909 }
-            - { name: peer, containerPort: 10912 }
-            - { name: admin, containerPort: 10913 }
-            {{- range $protocol, $port := include "flotilla.protocolPorts" $ | fromYaml }}
-            - { name: {{ $protocol }}, containerPort: {{ $port }} }
-            {{- end }}
-          {{- include "flotilla.lifecycle" (list $group "/readyz") | nindent 10 }}
-          {{- include "flotilla.container" (list $ $group $podName) | nindent 10 }}
-            - { name: config, mountPath: /etc/flotilla, readOnly: true }
-            - { name: data, mountPath: /var/lib/flotilla }
-            {{- include "flotilla.secretMounts" (list $ "server") | indent 12 }}
-            {{- include "flotilla.archiveMounts" (list $ ($.Values.archive).readOnly) | indent 12 }}
-        {{- include "flotilla.items" $group.extraContainers | indent 8 }}
-      volumes:
-        {{- include "flotilla.items" $group.extraVolumes | indent 8 }}
-        - name: config
-          configMap: { name: {{ $setName }} }
-        {{- include "flotilla.secretVolumes" (list $ "server") | indent 8 }}
-        {{- include "flotilla.archiveVolumes" $ | indent 8 }}
+  template: {{- $pod | nindent 4 }}
   # The volumes are retained when the pods or the StatefulSet are deleted.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   volumeClaimTemplates:

@@ -86,6 +86,26 @@
     {{- if le (mul 2 $size) (int (dig "status" "readyReplicas" 0 .)) }}
       {{- fail (printf "broker group %s would lose its majority; first remove the other brokers with `flotilla cluster remove`, and wait until their pods are not ready" $name) }}
     {{- end }}
+
+    {{- /* A rolling update restarts the last pod first, even if other pods are down (kubernetes/kubernetes#96218). */}}
+    {{- $checksum := include "flotilla.brokerPod" (list $ $name $group) | sha256sum }}
+    {{- if and (ne $checksum (dig "annotations" "flotilla/pod-checksum" "" .metadata)) (eq .spec.updateStrategy.type "RollingUpdate") }}
+      {{- $down := list }}
+      {{- $podName := "" }}
+      {{- range until $size }}
+        {{- $podName = printf "%s-%s-%d" $fullname $name . }}
+        {{- $pod := lookup "v1" "Pod" $.Release.Namespace $podName }}
+        {{- $isReady := false }}
+        {{- range dig "status" "conditions" list $pod }}
+          {{- if eq .type "Ready" }}{{ $isReady = eq .status "True" }}{{ end }}
+        {{- end }}
+        {{- if or (not $isReady) $pod.metadata.deletionTimestamp }}{{ $down = append $down $podName }}{{ end }}
+      {{- end }}
+      {{- /* A group that has already lost its majority may need the update to recover. */}}
+      {{- if and $down (eq (len $down) (div $size 2)) (not (has $podName $down)) }}
+        {{- fail (printf "the upgrade would restart %s, and broker group %s would lose its majority; wait for %s to become ready, or follow the repair steps in docs/reference/kubernetes.md#rolling-updates" $podName $name (join " and " $down)) }}
+      {{- end }}
+    {{- end }}
   {{- end }}
   {{- with and (not $.Values.restore.enabled) (lookup "batch/v1" "Job" $.Release.Namespace (printf "%s-%s-restore" $fullname $name)) }}
     {{- if not (dig "status" "succeeded" 0 .) }}
