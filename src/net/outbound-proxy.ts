@@ -21,6 +21,8 @@ const alwaysDirect = [
 /** A failure to connect through a proxy. The message names the proxy, without its credentials. */
 export class ProxyError extends Error {}
 
+export const proxyAdvice = 'check the proxy, HTTPS_PROXY and NO_PROXY';
+
 /** Returns the name of the variable that sets a proxy for the protocol, such as `https:`, if there is one. */
 export function proxyVariable(protocol: string, env = environment): string | undefined {
   const name = protocol.replace(':', '_proxy');

@@ -54,7 +54,7 @@ test('the hashes of a table with a salt column never become passwords', (t) => {
       message: /line 2: the "salt" column/,
     });
   t.throws(() => parseDeviceFile(`user_id,password_hash,salt\na,${digest},x`, 'f'), {
-    message: /unsupported/,
+    message: /the "salt" column/,
   });
   t.like(parseDeviceFile(`${header}a,p,\nb,q,NULL\nc,${hash},x`, 'f'), [
     { password: 'p' },

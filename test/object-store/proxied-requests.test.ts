@@ -12,6 +12,7 @@ import { testAuthority } from '../../chaos/host/certificates.ts';
 import { Provider } from '../../src/cli/shared/login/provider.ts';
 import { providerFetch } from '../../src/net/provider-fetch.ts';
 import { Clients } from '../../src/object-store/s3/clients.ts';
+import { explain } from '../../src/object-store/s3/failures.ts';
 import { TestIssuer } from '../support/issuer.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
@@ -132,7 +133,8 @@ test.serial('a request can be aborted while the proxy does not respond', async (
 test.serial('a refused tunnel names the proxy without its credentials', async (t) => {
   await startProxy(t, 'wrong');
   const message = /the proxy http:\/\/127\.0\.0\.1:\d+ did not connect to \S+ it responded with HTTP 407/;
-  await t.throwsAsync(putTwice('https://s3.corp.invalid', file(t, cert)), { message });
+  const error = await t.throwsAsync(putTwice('https://s3.corp.invalid', file(t, cert)), { message });
+  t.regex(explain(error, []).next, /^check the proxy/);
   const login = Provider.discover({ issuer: 'https://login.corp.invalid', clientId: 'cli', parameters: '' });
   t.like(await t.throwsAsync(login, { message }), { next: 'check the proxy, HTTPS_PROXY and NO_PROXY' });
 });

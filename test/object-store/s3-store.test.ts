@@ -232,6 +232,7 @@ test.serial('errors and doctor name the right region, a KMS problem and cold sto
     [failWith(400, 'AuthorizationHeaderMalformed', '<Region>garage</Region>'), /--region to garage/],
     [fail(403, 'InvalidObjectState'), /in cold storage [^]*restore the object/],
     [fail(400, 'KMS.DisabledException'), /KMS key exists, is enabled/],
+    [fail(403, 'AccessDenied'), /cannot be listed[^]*grant s3:ListBucket/],
     [kmsDenial, /lack the permission kms:Decrypt [^]*grant kms:/],
   ];
   for (const [respond, expected] of cases) {

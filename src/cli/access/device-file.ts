@@ -92,7 +92,8 @@ function csvParser(header: string, separator: string): LineParser | undefined {
     if (cells.slice(headings.length).some((cell) => cell !== ''))
       return 'the row has more values than the header; quote each value that contains the separator';
     const password = cells[passwordAt] ?? '';
-    if (saltAt >= 0 && isBareHash(password, cells[saltAt] ?? '')) return saltedHashFault;
+    if (saltAt >= 0 && [password, cells[hashAt] ?? ''].some((one) => isBareHash(one, cells[saltAt] ?? '')))
+      return saltedHashFault;
     return credentialsOf(cells[nameAt] ?? '', password, cells[hashAt]);
   };
 }

@@ -1,4 +1,5 @@
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { proxyAdvice, ProxyError } from '../../net/outbound-proxy.ts';
 import { DiagnosedError } from '../diagnosed-error.ts';
 
 const detailCharsMax = 200;
@@ -99,11 +100,12 @@ export function explain(thrown: unknown, secrets: readonly (string | undefined)[
   if (status === undefined) {
     const code = 'code' in error ? String(error.code) : error.name;
     const detail = clear(error.message === '' ? code : error.message);
+    if (error instanceof ProxyError)
+      return new DiagnosedError('STORAGE_FAILED', detail, { next: proxyAdvice });
     return untrustedCertificate.test(code)
-      ? new FlotillaError(
-          'CONFIG_INVALID',
-          `the endpoint's certificate is not trusted (${detail}); check the CA file`,
-        )
+      ? new DiagnosedError('CONFIG_INVALID', `the endpoint's certificate is not trusted (${detail})`, {
+          next: 'check that the certificate is valid for the endpoint, and set archive.caFile or --archive-ca to its CA',
+        })
       : new FlotillaError('STORAGE_FAILED', `the request failed (${detail})`);
   }
   // Without an S3 error document, the SDK reports only how its parser failed.

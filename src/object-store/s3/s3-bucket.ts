@@ -10,6 +10,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { FlotillaError, toError, unreachable } from '../../errors/flotilla-error.ts';
 import type { ByteRange, ListRequest, StoredObject } from '../../runtime/object-store.ts';
+import { DiagnosedError } from '../diagnosed-error.ts';
 import { Clients } from './clients.ts';
 import { explain, isDenied, mayNeedRegion, statusOf } from './failures.ts';
 import type { Operation, Result, ThreadStart } from './messages.ts';
@@ -48,10 +49,7 @@ export class S3Bucket {
     const call = { client: this.#clients.current(region), abortSignal, onReceived };
     const secrets = await secretsOf(call.client);
     try {
-      // Some servers create a missing bucket on a put, or report its objects as missing. A listing detects a wrong bucket.
-      if (!this.#isVerified) await this.#list(call, { prefix: '', limit: 1 });
-      this.#isVerified = true;
-      this.#hasSucceeded = true;
+      if (!this.#isVerified) await this.#verify(call, secrets);
       return await this.#dispatch(call, operation);
     } catch (error) {
       if (!this.#hasSucceeded && mayNeedRegion(error, defaultRegion)) this.#region.dropInherited();
@@ -61,6 +59,24 @@ export class S3Bucket {
       if (failure.code === 'CONFIG_INVALID') this.#isVerified = false;
       throw failure;
     }
+  }
+
+  /** Some servers create a missing bucket on a put, or report its objects as missing. A listing detects a wrong bucket. */
+  async #verify(call: Call, secrets: readonly (string | undefined)[]): Promise<void> {
+    try {
+      await this.#list(call, { prefix: '', limit: 1 });
+    } catch (error) {
+      if (!isDenied(error)) throw error;
+      throw new DiagnosedError(
+        'CONFIG_INVALID',
+        `${explain(error, secrets).message}, so the bucket cannot be listed`,
+        {
+          next: "check the archive's URL and credentials, and grant s3:ListBucket for its prefix",
+        },
+      );
+    }
+    this.#isVerified = true;
+    this.#hasSucceeded = true;
   }
 
   async #dispatch(call: Call, operation: Operation): Promise<Result> {

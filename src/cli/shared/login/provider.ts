@@ -2,7 +2,7 @@ import * as oidc from 'openid-client';
 import { z } from 'zod';
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { tokenTimes } from '../../../model/jwt.ts';
-import { ProxyError } from '../../../net/outbound-proxy.ts';
+import { proxyAdvice, ProxyError } from '../../../net/outbound-proxy.ts';
 import { providerFetch, providerUrlProblem } from '../../../net/provider-fetch.ts';
 import { codeOf } from '../user-files.ts';
 import type { StoredLogin } from './login-file.ts';
@@ -180,7 +180,7 @@ async function explained<T>(action: string, request: () => Promise<T>, secret?: 
 }
 
 function nextStepAfter(error: Error): string {
-  if (error.cause instanceof ProxyError) return 'check the proxy, HTTPS_PROXY and NO_PROXY';
+  if (error.cause instanceof ProxyError) return proxyAdvice;
   if (error.cause instanceof Response)
     return "check the issuer's URL, the provider's status and any firewall in front of it";
   if (error instanceof oidc.ClientError && /INVALID_RESPONSE|PARSE_ERROR|COMPARISON/.test(error.code ?? ''))
