@@ -1,4 +1,5 @@
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { field } from '../../net/joined-messages.ts';
 import { proxyAdvice, ProxyError } from '../../net/outbound-proxy.ts';
 import { DiagnosedError } from '../diagnosed-error.ts';
 
@@ -26,11 +27,7 @@ export function statusOf(error: unknown): number | undefined {
 }
 
 function fieldOf(root: unknown, ...path: readonly string[]): unknown {
-  return path.reduce(
-    (value, name): unknown =>
-      typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined,
-    root,
-  );
+  return path.reduce<unknown>((owner, name) => field(owner, name), root);
 }
 
 /** Returns whether the store denied access without a more specific reason, as some stores do for a missing key. */
