@@ -39,6 +39,8 @@ test('an invalid or ambiguous file is refused without quoting its passwords', (t
     ['user,password\na,"hunter2\nb,x', /line 2: .*quote/],
     ['user,password\na,"hunter2\nb,x"', /line 2: .*line break/],
     ['user,password\n', /no devices/],
+    ['[\n  {"user_id": "a", "password": "hunter2"}\n]', /is JSON; convert it to CSV/],
+    ['{"a":"hunter2"}', /is JSON/],
     ['hunter2\n'.repeat(12), /line 10: .*\n +and 2 more$/],
   ] as const)
     t.notRegex(t.throws(() => parseDeviceFile(text, 'f'), { code: 'USAGE', message }).message, /hunter2/);

@@ -24,6 +24,11 @@ export function looksLikeDigest(text: string): boolean {
  * @throws FlotillaError USAGE; the message has line numbers but never quotes the text, which is secret
  */
 export function parseDeviceFile(text: string, path: string): readonly DeviceCredentials[] {
+  if (/^\s*(\[\s*)?\{\s*"/.test(text))
+    throw new FlotillaError(
+      'USAGE',
+      `${path} is JSON; convert it to CSV with the columns "username" and "password"`,
+    );
   const { lines, parse } = detectFormat(text.split('\n'), path);
   const devices: DeviceCredentials[] = [];
   const lineOf = new Map<string, number>();
