@@ -28,7 +28,7 @@ export class FollowerCheck {
       name: "the follower's archive check",
       retries: anyError,
       retryMs,
-      onRetry: ({ message }) => this.#report(`cannot be read: ${message}`),
+      onRetry: ({ message }) => this.#report(`is unavailable: ${message}`),
       run: () => this.#run(),
     });
   }
