@@ -12,6 +12,8 @@ interface Upgrade {
   readonly segmentBytes?: number;
   /** The consumer groups that need not make progress during the upgrade. */
   readonly stalledGroups?: readonly string[];
+  /** Whether to roll every process back before the upgrade is finalized, and then upgrade again. */
+  readonly rollsBack?: boolean;
   /** Runs while all processes use the old release. */
   readonly before: (client: Flotilla) => Promise<void>;
   /** Runs once the upgrade is finalized. */
@@ -40,7 +42,15 @@ async function committed({ admin }: Flotilla, phase: string, stalled: readonly s
 /** Upgrades a cluster broker by broker under load from every protocol, and checks that it loses no message. */
 export async function rollingUpgrade(
   t: ExecutionContext,
-  { release, sets = [], segmentBytes = 4 << 20, stalledGroups = [], before, after }: Upgrade,
+  {
+    release,
+    sets = [],
+    segmentBytes = 4 << 20,
+    stalledGroups = [],
+    rollsBack = false,
+    before,
+    after,
+  }: Upgrade,
 ): Promise<void> {
   t.timeout(600_000);
   const program = buildRelease(release);
@@ -62,9 +72,10 @@ export async function rollingUpgrade(
   await using load = await ProtocolLoad.start(t, cluster);
   const { members } = client.admin;
 
-  const upgrade = async (name: string): Promise<void> => {
+  /** Restarts a process with the given build, or with the current one. */
+  const restart = async (name: string, build?: string): Promise<void> => {
     await cluster.kill(name, 'SIGTERM');
-    cluster.restart(name);
+    cluster.restart(name, build);
     await cluster.waitReady({ name });
   };
   const verify = async (phase: string, leader: string): Promise<void> => {
@@ -89,12 +100,19 @@ export async function rollingUpgrade(
 
   await verify('only old brokers', 'broker-2');
   await before(client);
-  for (const { name } of cluster.namesrvs) await upgrade(name);
-  await upgrade('broker-0');
+  for (const { name } of cluster.namesrvs) await restart(name);
+  await restart('broker-0');
   await verify('a new leader behind old gateways', 'broker-0');
-  await upgrade('broker-1');
+  await restart('broker-1');
   await verify('an old leader behind new gateways', 'broker-2');
-  await upgrade('broker-2');
+  await restart('broker-2');
+  if (rollsBack) {
+    const processes = [...cluster.namesrvs, ...cluster.brokers];
+    await verify('only new brokers in the old data format', 'broker-2');
+    for (const { name } of processes) await restart(name, program);
+    await verify('only old brokers after a rollback', 'broker-2');
+    for (const { name } of processes) await restart(name);
+  }
   await members.finalizeUpgrade(dataFormats.newest, { timeoutMs: 60_000 });
   await after(client);
   await verify('only new brokers', 'broker-2');

@@ -12,12 +12,13 @@ const release = '87a54707';
 
 /** A shallow clone does not have the release. */
 (hasRelease(release) ? test.serial : test.skip)(
-  'a cluster of data format 7 is upgraded broker by broker under load from every protocol, and loses no message',
+  'a cluster of data format 7 is upgraded and rolled back broker by broker under load from every protocol, and loses no message',
   async (t) => {
     const root = tempDir(t);
     const bodies = Array.from({ length: 80 }, (_, number) => `${number} `.padEnd(200_000, 'x'));
     await rollingUpgrade(t, {
       release,
+      rollsBack: true,
       sets: [
         `archive.url=file://${root}`,
         'commitLog.retention.maxBytes=8MiB',
