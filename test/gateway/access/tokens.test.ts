@@ -259,7 +259,7 @@ test('a request waits for a new key, and a withdrawn key ends its logins', async
   issuer.refresh();
   await issuer.fetched();
   t.regex(authorize(login, 'pub', 'topic', 'orders')?.message ?? '', /withdrawn the token's signing key/);
-  t.not(logIn(old).kind, 'done');
+  t.regex(textOf(logIn(old)), /^UNAUTHORIZED/, 'the refusal needs no further fetch');
 });
 
 test('unknown key ids cause at most one fetch per pause', async (t) => {

@@ -30,7 +30,7 @@ export class Issuer implements Disposable {
   readonly #closed = new AbortController();
   #keys: readonly HeldKey[] = [];
   #problem = '';
-  /** The key ids that tokens have named in vain, and whether a fetch has since confirmed that the issuer lacks them. */
+  /** The key ids that were withdrawn or that tokens have named in vain, and whether a fetch has confirmed that the issuer lacks them. */
   readonly #unknownIds = new Map<string | undefined, boolean>();
   #timer: Scheduled | undefined;
   #dueMs = Infinity;
@@ -123,7 +123,10 @@ export class Issuer implements Disposable {
     const held = keys.map(
       (key) => this.#keys.find((old) => isSameKey(old, key)) ?? { ...key, isWithdrawn: false },
     );
-    for (const old of this.#keys) old.isWithdrawn = !held.includes(old);
+    for (const old of this.#keys) {
+      old.isWithdrawn = !held.includes(old);
+      if (old.isWithdrawn) this.#unknownIds.set(old.id, true);
+    }
     this.#keys = held;
   }
 
