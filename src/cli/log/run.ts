@@ -1,6 +1,7 @@
+import { listGenerations } from '../../commitlog/backup/generations.ts';
 import { holderOf } from '../../commitlog/open/dir-lock.ts';
 import { dumpLog, dumpQueueFiles, type DumpOptions } from '../../commitlog/offline/dump.ts';
-import { paths, type DataDir } from '../../commitlog/format/paths.ts';
+import type { DataDir } from '../../commitlog/format/paths.ts';
 import { inspectLog, type LogSummary } from '../../commitlog/offline/inspect.ts';
 import {
   summarizeQueueFiles,
@@ -29,8 +30,8 @@ interface DumpFlags {
 }
 
 /**
- * Calls `read` on a broker's data directory. Reports an I/O error as a storage failure, so that it is not mistaken for damaged
- * data.
+ * Calls `read` on a broker's data directory, or on a backup's newest generation. Reports an I/O error as a storage failure, so that it
+ * is not mistaken for damaged data.
  */
 export function reading<T>(dir: string, read: (home: DataDir) => T): T {
   try {
@@ -41,14 +42,16 @@ export function reading<T>(dir: string, read: (home: DataDir) => T): T {
 }
 
 function dataDir(dir: string): DataDir {
-  if (!systemDisk.exists(paths.identity(dir)))
+  const [newest] = listGenerations({ disk: systemDisk, dir });
+  if (newest === undefined)
     throw new FlotillaError('USAGE', `${dir} is not a data directory: it has no identity file`);
   const holder = holderOf(dir);
   if (holder !== undefined)
     note(
       `note: ${dir} is in use: ${holder}; data that the broker is still writing may be reported as damaged`,
     );
-  return { disk: systemDisk, dir };
+  if (newest.dir !== dir) note(`note: reading ${newest.dir}, the backup's newest generation`);
+  return newest;
 }
 
 function plainFields(object: object): Record<string, unknown> {

@@ -20,6 +20,16 @@ test('a directory without broker data is a usage error, not corruption', async (
   }
 });
 
+test('the commands read the newest generation of a backup', async (t) => {
+  const [{ dir }, newer] = [await makeLog(t, logOptions, 3), await makeLog(t, logOptions, 5)];
+  cpSync(newer.dir, join(dir, 'generation-2'), { recursive: true });
+  const run = await flotilla(['log', 'verify', dir, '--json']);
+  t.like(JSON.parse(run.stdout), { lastIndex: 5 });
+  t.regex(run.stderr, /reading .*generation-2/);
+  rmSync(paths.identity(dir));
+  t.like(await flotilla(['log', 'dump', dir]), { code: 0 }, 'generation 1 is deleted');
+});
+
 test('an unreadable file is a disk error, not a usage error or corruption', async (t) => {
   const { dir } = await makeLog(t, logOptions, 5);
   for (const path of [paths.identity(dir), paths.floor(dir), paths.segment(dir, 0)]) {
