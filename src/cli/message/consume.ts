@@ -8,6 +8,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 import { consumeMessages, type ConsumeCounts } from './consumer.ts';
 import { checkFilterFlags } from './filter-flags.ts';
 import { messagePrinter } from './message-printer.ts';
+import { ReceiveOutage } from './receive-outage.ts';
 
 interface ConsumeOptions extends ClusterOptions, OutputOptions {
   readonly group?: string | undefined;
@@ -83,18 +84,14 @@ async function receiveAll(topic: string, group: string, options: ConsumeOptions)
   const { timeout: timeoutMs, follow, max = Infinity, filter, sql } = options;
   const write = messagePrinter(options);
   const signal = interruption();
-  const outage = new OutageNotes();
+  const outage = new ReceiveOutage(note);
   // The SDK itself warns if it cannot renew a token.
   const hooks: Hooks = {
     repeated: ({ code, reason }) => (code === 'UNAUTHORIZED' ? undefined : outage.begin(reason)),
   };
   await using flotilla = await connect({ ...clusterConnection(options), hooks });
   await using consumer = flotilla.consumer(topic, { group, filter: sql === undefined ? filter : { sql } });
-  const receive: typeof consumer.receive = async (call) => {
-    const messages = await consumer.receive(call);
-    outage.end();
-    return messages;
-  };
+  const receive: typeof consumer.receive = (call) => outage.receive(() => consumer.receive(call));
   const counts: ConsumeCounts = { acknowledged: 0, returned: 0, again: 0 };
   let failed = true;
   try {
@@ -112,21 +109,6 @@ async function receiveAll(topic: string, group: string, options: ConsumeOptions)
   }
   if (follow || signal.aborted || counts.acknowledged >= max) return;
   (await missingGroups(flotilla, topic, timeoutMs)).throwIfAny();
-}
-
-/** Prints a note when receives start to fail, and another when they succeed again. */
-class OutageNotes {
-  #isOutage = false;
-
-  begin(reason: string): void {
-    if (!this.#isOutage) note(`cannot receive messages, retrying: ${reason}`);
-    this.#isOutage = true;
-  }
-
-  end(): void {
-    if (this.#isOutage) note('receiving messages again');
-    this.#isOutage = false;
-  }
 }
 
 function checkUsage({ group, from, follow, filter, sql }: ConsumeOptions): void {
