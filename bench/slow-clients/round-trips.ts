@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from '../../src/client/index.ts';
+import { connect, type Hooks } from '../../src/client/index.ts';
 import { toError } from '../../src/errors/flotilla-error.ts';
 
 export interface RoundTrips {
@@ -10,6 +10,13 @@ export interface RoundTrips {
 
 const pauseMs = 250;
 
+const report = (text: string): void =>
+  console.log(`${Math.round(process.uptime())} s: small messages: ${text}`);
+const hooks: Hooks = {
+  disconnected: ({ reason }) => report(`disconnected: ${reason}`),
+  repeated: ({ call, reason }) => report(`retrying ${call}: ${reason}`),
+};
+
 /** Sends, receives and acknowledges one message at a time with the SDK's defaults, until the signal aborts. */
 export async function roundTrips(
   address: string,
@@ -19,7 +26,7 @@ export async function roundTrips(
 ): Promise<RoundTrips> {
   const durationsMs: number[] = [];
   const errors: string[] = [];
-  const flotilla = await connect({ addresses: address, wait: false });
+  const flotilla = await connect({ addresses: address, wait: false, hooks });
   const consumer = flotilla.consumer(topic, { group: topic });
   while (!signal.aborted) {
     const startedAt = performance.now();
