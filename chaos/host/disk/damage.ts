@@ -1,4 +1,4 @@
-import { cp, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { cp, open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HostError } from '../exec.ts';
 import type { FaultName } from '../catalog.ts';
@@ -58,13 +58,10 @@ export function restoreCopy(folder: string, copy: string): Fault {
   return {
     name: 'stale-copy',
     async inject() {
-      const incoming = `${folder}.incoming`;
-      const outgoing = `${folder}.outgoing`;
-      await cp(copy, incoming, { recursive: true, preserveTimestamps: true });
-      await rename(folder, outgoing);
-      await rename(incoming, folder);
-      const differs = await differences(folder, outgoing);
-      await rm(outgoing, { recursive: true });
+      const differs = await differences(copy, folder);
+      // A small disk has no room for both versions.
+      await rm(folder, { recursive: true });
+      await saveCopy(copy, folder);
       return {
         effect: async () => ({ effective: differs > 0, evidence: `${differs} files are older or missing` }),
         async heal() {},
