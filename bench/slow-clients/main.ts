@@ -4,10 +4,16 @@ import { parseOptions } from './options.ts';
 import { run } from './run.ts';
 
 /**
- * The arguments with which `unshare` runs a program on a private loopback interface with Ethernet's MTU. With the usual MTU of
- * 64 KiB, the kernel buffers megabytes per connection, which hides slow readers from the broker and exhausts the host's TCP memory.
+ * Gives a private loopback interface Ethernet's MTU and small socket buffers. The kernel otherwise buffers megabytes per connection,
+ * which hides slow readers from the broker and exhausts the TCP memory that the brokers and all clients share.
  */
-const inNamespace = ['--net', 'sh', '-c', 'ip link set lo up mtu 1500 && exec "$@"', 'sh'];
+const networkSetup = [
+  'ip link set lo up mtu 1500',
+  'echo 4096 65536 131072 > /proc/sys/net/ipv4/tcp_rmem',
+  'echo 4096 16384 131072 > /proc/sys/net/ipv4/tcp_wmem',
+].join(' && ');
+/** The arguments for `unshare`. */
+const inNamespace = ['--net', 'sh', '-c', `${networkSetup} && exec "$@"`, 'sh'];
 
 const options = parseOptions();
 const stop = new AbortController();

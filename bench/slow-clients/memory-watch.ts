@@ -4,8 +4,8 @@ import type { LocalBroker, LocalCluster } from '../../src/local-cluster/local-cl
 
 /** A broker that grows past this size is killed, to protect a host that enforces no limit. */
 const killBytes = 3 * 2 ** 30;
-/** By default, Linux drops packets of all connections when TCP buffers take 9 % of the memory. */
-const socketBytesMax = 0.08 * totalmem();
+/** By default, Linux starts to drop packets of any connection when TCP buffers take 6 % of the memory. */
+const socketBytesMax = 0.06 * totalmem();
 const pageBytes = 4096;
 const checkMs = 100;
 const scrapeMs = 4000;
