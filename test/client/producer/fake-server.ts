@@ -2,9 +2,13 @@ import { Metadata, Server, type ServerDuplexStream } from '@grpc/grpc-js';
 import type { ExecutionContext } from 'ava';
 import { connect, type ConnectOptions, type Flotilla } from '../../../src/client/index.ts';
 import { createProduceService } from '../../../src/fronts/native/produce/produce.ts';
+import { messageView } from '../../../src/model/message/message-record.ts';
+import { isPack } from '../../../src/model/message/pack/layout.ts';
 import type { TopicType } from '../../../src/model/topics.ts';
+import { PackedRecords } from '../../../src/store/messages/packed-records.ts';
 import { FakeLeader } from '../../gateway/forward/fake-leader.ts';
 import { FakeView, groupInfo, topic } from '../../gateway/forward/harness.ts';
+import { bodyOf } from '../../store/support.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
 
@@ -61,6 +65,20 @@ export async function fakeServer(
     });
   };
   return { leader, address: `127.0.0.1:${port}`, firstAttempts, reportLeader, stop };
+}
+
+/** Decodes the stored bodies, in order. A search of the raw records would also match the random bytes of their hashes. */
+export function storedBodies({ leader }: FakeServer): string[] {
+  return leader.sends.flatMap(({ records }) => {
+    if (isPack(records)) {
+      const pack = new PackedRecords(records);
+      return Array.from({ length: pack.count }, (_, index) => bodyOf(pack.record(index)));
+    }
+    const bodies: string[] = [];
+    for (let at = 0; at < records.length; at += messageView.bytes(records, at))
+      bodies.push(bodyOf(records.subarray(at)));
+    return bodies;
+  });
 }
 
 /** A client that is connected to the servers; it ends with the test. */

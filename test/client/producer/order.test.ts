@@ -1,17 +1,16 @@
 import test from 'ava';
 import { refused } from '../../../src/errors/outcome.ts';
 import { until } from '../../gateway/forward/harness.ts';
-import { clientOf, fakeServer } from './fake-server.ts';
+import { clientOf, fakeServer, storedBodies } from './fake-server.ts';
 
 test('messages of a message group are stored in the order of the calls, also when a neighbour is refused', async (t) => {
   const server = await fakeServer(t, { type: 'FIFO' });
   const client = await clientOf(t, [server]);
   const sends = Array.from({ length: 40 }, (_, n) =>
-    client.send('t', n === 17 ? '' : `<${n}>`, { messageGroup: n % 2 === 0 ? 'even' : 'odd' }),
+    client.send('t', n === 17 ? '' : String(n), { messageGroup: n % 2 === 0 ? 'even' : 'odd' }),
   );
   const ends = await Promise.allSettled(sends);
-  const stored = Buffer.concat(server.leader.sends.map(({ records }) => records)).toString('latin1');
-  const order = [...stored.matchAll(/<(\d+)>/g)].map(([, n]) => Number(n));
+  const order = storedBodies(server).map(Number);
   const evens = Array.from({ length: 20 }, (_, n) => 2 * n);
   t.deepEqual(
     order.filter((n) => n % 2 === 0),

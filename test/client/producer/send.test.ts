@@ -2,7 +2,7 @@ import test from 'ava';
 import { outcomeOf } from '../../../src/client/index.ts';
 import { isPack } from '../../../src/model/message/pack/layout.ts';
 import { until } from '../../gateway/forward/harness.ts';
-import { clientOf, fakeServer } from './fake-server.ts';
+import { clientOf, fakeServer, storedBodies } from './fake-server.ts';
 import { freezeTime } from '../../support/frozen-time.ts';
 
 test('sends in one event loop turn form one pack, and each gets its own position', async (t) => {
@@ -29,12 +29,11 @@ test('a refused message does not fail the others in its pack', async (t) => {
     bodies.map((body) => (body === '' ? 'rejected' : 'fulfilled')),
   );
   t.like(ends[2], { reason: { code: 'INVALID_ARGUMENT', outcome: 'refused' } });
-  const stored = Buffer.concat(server.leader.sends.map(({ records }) => records)).toString('latin1');
   t.is(
     server.leader.sends.reduce((sum, { count }) => sum + count, 0),
     5,
   );
-  t.true(stored.includes('f'));
+  t.deepEqual(storedBodies(server).toSorted(), ['a', 'b', 'd', 'e', 'f']);
 });
 
 test('a value that cannot be encoded fails only its own send', async (t) => {
