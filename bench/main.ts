@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { cpus, tmpdir, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -59,6 +60,7 @@ const program = new Command('bench')
   .action(main);
 
 const stop = new AbortController();
+const stopped = once(stop.signal, 'abort');
 
 async function main(flags: Flags): Promise<void> {
   const interrupt = (): void => stop.abort();
@@ -140,10 +142,9 @@ async function attempt(
   }
 }
 
-function interrupted(): Promise<never> {
-  return new Promise((_, reject) => {
-    stop.signal.addEventListener('abort', () => reject(new Error('interrupted')));
-  });
+async function interrupted(): Promise<never> {
+  await stopped;
+  throw new Error('interrupted');
 }
 
 function printTable(results: readonly CaseResult[]): void {
