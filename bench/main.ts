@@ -98,12 +98,12 @@ async function measure(chosen: readonly BenchCase[], flags: Flags, folder: strin
   const results: CaseResult[] = [];
   let warm = false;
   for (const one of chosen) {
-    if (stop.signal.aborted) break;
     if (one.skipsWarmUp !== true && !warm) {
       console.log('warming up');
-      await Promise.race([warmUp(rig), interrupted()]);
+      await Promise.race([warmUp(rig), stopped]);
       warm = true;
     }
+    if (stop.signal.aborted) break;
     results.push(
       ...(await attempt(one, rig, {
         earlier: results,
