@@ -50,7 +50,7 @@ export const flowMutants: readonly Mutant[] = [
   {
     bug,
     name: 'added queues do not wait for earlier messages',
-    test: 'test/store/fifo-model.test.ts',
+    test: 'test/store/topic-update.test.ts',
     rule: 'C11',
     file: 'src/store/leader/waiting-receives/growth-ahead.ts',
     old: 'Math.min(end, ahead.ends[queueId - topic.firstQueue] ?? 0)',
