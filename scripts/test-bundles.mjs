@@ -6,7 +6,6 @@ import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { nodeFlags } from '../dist/src/local-cluster/process.js';
 
 /** The packages with the most modules that ava or Flotilla loads, by module format. Only their main entry point may be imported. */
 const packages = {
@@ -81,38 +80,56 @@ const requireBuiltins = {
   },
 };
 
-/** Compiles every function of the script that its argument names, and prints the code cache. V8 rejects a cache if any flag differs. */
-const printCodeCache = `
-  v8.setFlagsFromString('--no-lazy');
-  const script = new vm.Script(fs.readFileSync(process.argv[1], 'latin1'), { filename: process.argv[1] });
-  v8.setFlagsFromString('--lazy');
-  process.stdout.write(script.createCachedData());`;
+/** The programs that the tests start most often. They share one bundle. */
+const programs = ['dist/src/cli/main.js', 'dist/test/cli/command-host.js'];
+const warmUp = 'dist/test/runner/warm-up.js';
+
+/**
+ * Runs the warm-up in the bundle that its argument names, and saves the functions that V8 has compiled. A cache of all functions
+ * would be over twice as large, and loading it would take longer than compiling the rest on demand. V8 must keep the bytecode
+ * during the warm-up, and must have its default flags when it writes the cache.
+ */
+const saveCodeCache = `
+  const [, filename, root] = process.argv;
+  const bundle = new vm.Script(fs.readFileSync(filename, 'latin1'), { filename });
+  const run = bundle.runInThisContext();
+  run('${warmUp}', require, root, url.pathToFileURL(root).href).then(() => {
+    v8.setFlagsFromString('--flush-bytecode');
+    fs.writeFileSync(filename + '.cache', bundle.createCachedData());
+  });`;
 
 /** V8 loads an ASCII source faster, and stores it in half the memory. */
 const toAscii = (code) =>
   code.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /**
- * Bundles `program` into `outdir`, with a V8 code cache for processes that have the environment `env` and a broker's flags. Node.js
- * 20 caches only scripts, so the bundle is a script. It evaluates to an async function that takes `require` and the location of
- * the checkout, which differs in a container.
+ * Bundles the programs into `outdir`, with a V8 code cache. Node.js 20 caches only scripts, so the bundle is a script. It evaluates
+ * to an async function that takes a program's path, `require` and the location of the checkout, which differs in a container.
  */
-export async function bundleProgram(program, outdir, env) {
-  const outfile = join(outdir, encodeURIComponent(relative(root, program)));
+export async function bundlePrograms(outdir) {
+  const outfile = join(outdir, 'programs.js');
+  const choices = [...programs, warmUp].map(
+    (path) => `if (programPath === '${path}') await import('./${path}');`,
+  );
   const { outputFiles } = await build({
-    entryPoints: [program],
+    stdin: { contents: choices.join('\n'), resolveDir: root },
     write: false,
     bundle: true,
     platform: 'node',
     // Only this format allows top-level await.
     format: 'esm',
     supported: { 'dynamic-import': false },
+    minifyWhitespace: true,
+    lineLimit: 200,
     plugins: [keepLocations('checkoutPath', 'checkoutUrl'), requireBuiltins],
   });
   await writeFile(
     outfile,
-    `(async function (require, checkoutPath, checkoutUrl) { 'use strict';\n${toAscii(outputFiles[0].text)}})`,
+    `(async function (programPath, require, checkoutPath, checkoutUrl) { 'use strict';\n${toAscii(outputFiles[0].text)}})`,
   );
-  const args = [...nodeFlags, '--eval', printCodeCache, outfile];
-  await writeFile(`${outfile}.cache`, execFileSync(process.execPath, args, { env, maxBuffer: Infinity }));
+  execFileSync(process.execPath, ['--no-flush-bytecode', '--eval', saveCodeCache, outfile, root], {
+    env: { PATH: process.env.PATH, XDG_CONFIG_HOME: outdir },
+    stdio: 'pipe',
+  });
+  await writeFile(`${outfile}.json`, JSON.stringify(programs));
 }

@@ -12,7 +12,7 @@ import { shareThreads, withoutEntryName } from '../dist/test/runner/threads.js';
 import { seed } from '../dist/test/support/seed.js';
 import { stagesOf, suites } from '../dist/test/support/test-files.js';
 import { FailedTests, textOf } from './failed-tests.mjs';
-import { bundlePackages, bundleProgram } from './test-bundles.mjs';
+import { bundlePackages, bundlePrograms } from './test-bundles.mjs';
 
 const named = /^--suites=(.*)/.exec(process.argv[2] ?? '')?.[1].split(',');
 const isVerbose = process.argv.includes('--verbose');
@@ -132,9 +132,7 @@ async function runSuite(suite) {
   await bundlePackages(bundles);
   env.FLOTILLA_TEST_BUNDLES = bundles;
   // The other suites start few brokers, and run their modules as they are shipped.
-  if (suite === 'smoke' || suite === 'system')
-    for (const program of ['dist/src/cli/main.js', 'dist/test/cli/command-host.js'])
-      await bundleProgram(join(root, program), bundles, env);
+  if (suite === 'smoke' || suite === 'system') await bundlePrograms(bundles);
 
   const stages = stagesOf(suite);
   const total = stages.reduce((sum, { files }) => sum + files.length, 0);
