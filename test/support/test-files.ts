@@ -45,7 +45,7 @@ const exclusive = /^test\/(chaos\/runs\/|cluster\/(stalled-follower|upgrade-and-
 
 /** These tests need a responsive cluster, but one core is enough for it. */
 const paired =
-  /^test\/(chaos\/runs\/(archive|ci|guests|join-and-leave|soak|target|wipe)|cluster\/(backup|operations-matrix))/;
+  /^test\/(chaos\/runs\/(archive|ci|guests|join-and-leave|soak|target|wipe)|cluster\/(backup|certificates|operations-matrix))/;
 
 /** These tests use little CPU time, so one of them runs beside the shared stage. */
 const serial = [
@@ -86,7 +86,8 @@ export function stagesOf(suite: Suite): readonly Stage[] {
   const stage = (name: Stage['name'], concurrency: number): Stage => ({
     name,
     concurrency,
-    filesPerThread: isInProcess || name === 'background' ? 24 : name === 'shared' ? 12 : 1,
+    filesPerThread:
+      isInProcess || name === 'background' ? 24 : name === 'shared' || name === 'serial' ? 12 : 1,
     files: files.filter((file) => stageOf(file) === name),
   });
   return [
