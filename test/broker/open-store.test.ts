@@ -22,6 +22,7 @@ import { systemRandom } from '../../src/runtime/random.ts';
 import type { Leader } from '../../src/store/leader/leader.ts';
 import { openLevelDb } from '../../src/store/checkpoint/state-db.ts';
 import { LogDriver, logOptions, segmentBytes, tempDir } from '../commitlog/helpers.ts';
+import { threadlessWriter } from '../commitlog/writers.ts';
 import { nothingListed, plain, sendGroup } from '../store/support.ts';
 import { dumpState } from '../store/state-dump.ts';
 import { fakeHost } from '../store/fake-host.ts';
@@ -48,7 +49,7 @@ function storeOptions(dir: string, log: LogDriver): { errors: string[]; options:
 }
 
 async function open(dir: string): Promise<Opened> {
-  const log = await LogDriver.open(logOptions(dir));
+  const log = await LogDriver.open(logOptions(dir, { writer: threadlessWriter }));
   const { errors, options } = storeOptions(dir, log);
   const opened = await openStore(options);
   const { store } = opened;

@@ -8,9 +8,12 @@ import { logOptions } from './helpers.ts';
 
 export type MakeOptions = typeof logOptions;
 
+/** Writes to the real disk without a thread, whose startup would dominate a test that reopens a log many times. */
+export const threadlessWriter = inlineWriter({ disk: systemDisk, clock: systemClock, syncMs: () => 1 });
+
 const writers: Readonly<Record<string, CommitLogOptions['writer']>> = {
   thread: threadWriter,
-  inline: inlineWriter({ disk: systemDisk, clock: systemClock, syncMs: () => 1 }),
+  inline: threadlessWriter,
 };
 
 /** The same test with each log writer; its options are like those of `logOptions`. */
