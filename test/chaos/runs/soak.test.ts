@@ -7,7 +7,8 @@ import { tempDir } from '../../support/temp-dir.ts';
 import { field, oneRun, startScript, type Started } from '../soak/script.ts';
 
 const testTimeoutMs = 900_000;
-const shortChaos = '--only chaos --profiles kill-all --groups 1 --duration 1 --rate 100';
+/** This profile restarts no broker and sends no bursts, so it takes little CPU time. */
+const cheapChaos = '--only chaos --profiles pause-leader --groups 1 --rate 30';
 
 function start(t: ExecutionContext, command: string, env = process.env): Started {
   t.timeout(testTimeoutMs);
@@ -15,7 +16,7 @@ function start(t: ExecutionContext, command: string, env = process.env): Started
 }
 
 test.serial('a sabotaged chaos run fails the soak, and the printed command repeats that run', async (t) => {
-  const soak = start(t, `${oneRun} ${shortChaos} --sabotage no-dedup --out ${tempDir(t)}`);
+  const soak = start(t, `${oneRun} ${cheapChaos} --duration 1 --sabotage no-dedup --out ${tempDir(t)}`);
   t.is(await soak.exitCode, 4, soak.output());
   t.regex(soak.output(), /^ {2}C6, /mu);
   for (const name of ['history.ndjson', 'report.html', 'data'])
@@ -30,11 +31,7 @@ test.serial('a sabotaged chaos run fails the soak, and the printed command repea
 
 for (const [name, flags, progress] of [
   ['simulation', '--only sim --first-seed 1 --batch 100000 --threads 1', /^/u],
-  [
-    'chaos run',
-    '--only chaos --profiles kill-all --groups 1 --duration 3600 --rate 100',
-    /brokers are running/u,
-  ],
+  ['chaos run', `${cheapChaos} --duration 3600`, /brokers are running/u],
 ] as const)
   test.serial(
     `Ctrl-C stops the ${name}, which does not count as passed, and prints the summary`,
