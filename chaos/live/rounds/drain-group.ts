@@ -103,7 +103,8 @@ export async function untilLeft(admin: AdminClient, group: string): Promise<void
   await waitFor(
     `broker group ${group} to leave the cluster`,
     async () => (await admin.clusterStatus()).groups.every(({ name }) => name !== group),
-    { timeoutMs: moveMs(), everyMs: 200 },
+    // This takes a minute or more, and each poll queries every broker group.
+    { timeoutMs: moveMs(), everyMs: 1_000 },
   );
 }
 
