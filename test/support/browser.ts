@@ -10,6 +10,21 @@ const quiet = [
   '--disable-sync',
   '--disable-quic',
 ];
+/** Chromium reads only the last `--disable-features`, so this repeats the features that Playwright disables on Linux and macOS. */
+const playwrightFeatures = [
+  'AimEnabled,LensOverlay,MediaRouter,NetworkTimeServiceQuerying,OptimizationHints,PreconnectToSearch',
+  'AvoidCorsURLLoaderRestartOnRedirect,AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose',
+  'HttpsFirstBalancedModeAutoEnable,HttpsUpgrades,PaintHolding,SuppressFullscreenFromUnfocusedView',
+  'ThirdPartyStoragePartitioning',
+];
+/** Each of these features starts a renderer process that no test uses. */
+const unusedFeatures = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'SpareRendererForSitePerProcess'];
+/** Saves CPU time. Without the first two flags, Chromium emulates a GPU. */
+const lean = [
+  '--disable-gpu',
+  '--disable-software-rasterizer',
+  `--disable-features=${[...playwrightFeatures, ...unusedFeatures].join()}`,
+];
 
 /** Returns the browser's path from `CHROMIUM` or else from PATH, or undefined if no browser is found. */
 export function findBrowser(): string | undefined {
@@ -28,7 +43,7 @@ export function findBrowser(): string | undefined {
 }
 
 export function openBrowser(path: string): Promise<Browser> {
-  return chromium.launch({ executablePath: path, args: quiet });
+  return chromium.launch({ executablePath: path, args: [...quiet, ...lean] });
 }
 
 /** Opens a page and collects its faults: errors, blocked resources, dialogs and requests to other hosts. */
