@@ -18,6 +18,13 @@ const browserTest = browserPath === undefined ? test.skip : test;
 const without = browserPath === undefined ? ' (skipped: no chromium in PATH; set CHROMIUM)' : '';
 const screenshots = process.env['FLOTILLA_TEST_SCREENSHOTS'];
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+/** Ends the live updates of a page after the first one, because rendering and applying the others would slow down axe-core. */
+const firstUpdateOnly = `window.EventSource = class extends EventSource {
+  constructor(url) {
+    super(url);
+    for (const type of ['page', 'same']) this.addEventListener(type, () => this.close());
+  }
+}`;
 
 /** The part of axe-core's result that the test reads. The package's own types need the DOM library. */
 interface AxeResults {
@@ -94,13 +101,12 @@ function kindOf({ pathname, searchParams }: URL): string {
 async function problemsOf(page: Page, kind: string): Promise<readonly string[]> {
   const problems: string[] = [];
   if ((await page.locator('footer code').count()) === 0) problems.push(`${kind}: no equivalent command`);
-  await page.evaluate(axeSource);
   await page.evaluate("document.querySelectorAll('details').forEach((details) => (details.open = true))");
   for (const { name, colorScheme, width, rules } of variants) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 900 });
     // Only the violations are transferred, because the whole result lists every rule and its sample nodes.
-    const options = JSON.stringify({ resultTypes: ['violations'], ...rules });
+    const options = JSON.stringify({ resultTypes: ['violations'], selectors: false, ...rules });
     const { violations } = await page.evaluate<AxeResults>(
       `axe.run(${options}).then(({ violations }) => ({ violations }))`,
     );
@@ -125,6 +131,8 @@ browserTest(
     await leaveSession(cluster.brokers[0]?.mqttAddress);
     await using browser = await openBrowser(browserPath ?? '');
     const { page, faults } = await openPage(browser);
+    await page.addInitScript(axeSource);
+    await page.addInitScript(firstUpdateOnly);
     const origin = `http://${cluster.brokers[0]?.adminAddress}`;
     const pages = new Map<string, string>();
     const add = (href: string): void => {
