@@ -22,14 +22,15 @@ const lockfile = z.object({
 });
 
 function run(cwd: string, command: string, args: readonly string[]): string {
-  const env = { PATH: process.env['PATH'], HOME: cwd };
+  // GOGC makes the TypeScript compiler collect garbage less often.
+  const env = { PATH: process.env['PATH'], HOME: cwd, GOGC: '400' };
   return execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
 }
 
-/** Copies the tracked and untracked source files, without build output and test files. */
+/** Copies the tracked and untracked files, without build output and the code of the tests and benchmarks. */
 function copySources(target: string): void {
   const listed = run(root, 'git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard']);
-  const files = listed.split('\0').filter((name) => name !== '' && !name.endsWith('.test.ts'));
+  const files = listed.split('\0').filter((name) => name !== '' && !/^(test|bench)\/.*\.ts$/.test(name));
   for (const file of files.filter((name) => existsSync(join(root, name)))) {
     mkdirSync(dirname(join(target, file)), { recursive: true });
     cpSync(join(root, file), join(target, file));
@@ -100,34 +101,40 @@ export const isLate = (error: unknown): boolean => FlotillaError.is(error, 'OUTC
 const compilers = { 'TypeScript 5.4': 'typescript-5.4', 'the newest TypeScript': 'typescript' } as const;
 const resolutions = { nodenext: 'nodenext', bundler: 'esnext' } as const;
 
+/** Creates a strict project that contains `program` and the README's example, and returns its folder. */
+function createProject(name: string, moduleResolution: string, module: string): string {
+  const project = join(folder, name);
+  mkdirSync(project);
+  writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
+  writeFileSync(join(project, 'main.ts'), program);
+  const [, example = ''] = /^```ts\n(.*?)^```/ms.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? [];
+  writeFileSync(join(project, 'readme.ts'), example);
+  const types = join(folder, 'node_modules/@types');
+  if (!existsSync(types)) symlinkSync(join(root, 'node_modules/@types'), types);
+  const strictness = { strict: true, skipLibCheck: false, exactOptionalPropertyTypes: true };
+  const compilerOptions = {
+    target: 'es2022',
+    module,
+    moduleResolution,
+    types: ['node'],
+    skipDefaultLibCheck: true,
+    ...strictness,
+  };
+  writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
+  return project;
+}
+
 for (const [title, compiler] of Object.entries(compilers))
-  for (const [moduleResolution, module] of Object.entries(resolutions))
-    test.serial(
-      `a strict project outside the checkout compiles with ${title} and ${moduleResolution}`,
-      (t) => {
-        const project = join(folder, `${compiler}-${moduleResolution}`);
-        mkdirSync(project);
-        writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
-        writeFileSync(join(project, 'main.ts'), program);
-        const [, example = ''] =
-          /^```ts\n(.*?)^```/ms.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? [];
-        writeFileSync(join(project, 'readme.ts'), example);
-        const types = join(folder, 'node_modules/@types');
-        if (!existsSync(types)) symlinkSync(join(root, 'node_modules/@types'), types);
-        const strictness = { strict: true, skipLibCheck: false, exactOptionalPropertyTypes: true };
-        const compilerOptions = {
-          target: 'es2022',
-          module,
-          moduleResolution,
-          types: ['node'],
-          skipDefaultLibCheck: true,
-          ...strictness,
-        };
-        writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
-        const tsc = join(root, 'node_modules', compiler, 'bin/tsc');
-        t.notThrows(() => run(project, process.execPath, [tsc, '-p', project]));
-      },
-    );
+  test.serial(
+    `a strict project outside the checkout compiles with ${title}, for nodenext and bundler`,
+    (t) => {
+      const projects = Object.entries(resolutions).map(([moduleResolution, module]) =>
+        createProject(`${compiler}-${moduleResolution}`, moduleResolution, module),
+      );
+      const tsc = join(root, 'node_modules', compiler, 'bin/tsc');
+      t.notThrows(() => run(folder, process.execPath, [tsc, '--build', ...projects]));
+    },
+  );
 
 /** Makes Node.js print the URL of each module that is imported afterwards. */
 const hook = `import { writeSync } from 'node:fs';
