@@ -1,11 +1,12 @@
 import test from 'ava';
 import { credentials } from '@grpc/grpc-js';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { openClient } from '../../src/net/channel.ts';
 import type { DeliveredRun } from '../../src/proto/consume/responses.ts';
 import { PackReader } from '../../src/model/message/pack/pack-reader.ts';
 import { TestStream } from '../gateway/consume/stream.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { within } from '../support/wait.ts';
+import { makeLeader } from './leadership.ts';
 import { PackLoad } from './pack-load.ts';
 
 const packsPerRound = 60;
@@ -24,10 +25,11 @@ test.serial(
   'a consume stream survives a failover: each message is acknowledged, and none is redelivered',
   async (t) => {
     t.timeout(300_000);
-    const cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 16 << 20 });
+    const leader = 'broker-0';
+    const cluster = await startInProcess({ brokers: 3, processes: [leader], segmentBytes: 16 << 20 });
     t.teardown(() => cluster.stop());
     await cluster.createTopic({ name: 'orders', queues: 4 });
-    const leader = await cluster.leader();
+    await makeLeader(cluster, leader);
     const address = cluster.brokers.find(({ name }) => name !== leader)?.clientAddress ?? '';
     const load = new PackLoad('orders');
     await load.send(address, packsPerRound);

@@ -4,23 +4,27 @@ import { join } from 'node:path';
 import test from 'ava';
 import { MessageStamp, messageIdOf } from '../../chaos/client/messages.ts';
 import { MessagingClient } from '../../chaos/client/messaging-client.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { statusCode } from '../../src/fronts/rocketmq5/status.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
+import { makeLeader } from './leadership.ts';
 
 test('a leader whose fsync fails exits at once, acknowledges nothing more, and recovers fully (S15)', async (t) => {
   t.timeout(300_000);
   const failDir = tempDir(t);
   const preload = new URL('fail-fsync.js', import.meta.url).href;
-  const cluster = await LocalCluster.start({
+  const victimName = 'broker-0';
+  const cluster = await startInProcess({
     brokers: 3,
+    processes: [victimName],
     segmentBytes: 4 << 20,
     env: { NODE_OPTIONS: `--import=${preload}`, FLOTILLA_TEST_FAIL_DIR: failDir },
   });
   t.teardown(async () => cluster.stop());
   await cluster.createTopic({ name: 'orders', queues: 1 });
-  const victimName = await cluster.leader();
+  await makeLeader(cluster, victimName);
   const broker = (name: string): LocalCluster['brokers'][number] => {
     const found = cluster.brokers.find((each) => each.name === name);
     if (found === undefined) throw new Error(`no broker ${name}`);
