@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { status as grpcStatus } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
-import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import { message } from '../../support/messages.ts';
 import { RawClient, receiveOf, type Receive, type Telemetry } from '../../support/raw/client.ts';
 import { sharedCluster } from '../../support/raw/cluster.ts';
 import { within, soon } from '../../support/wait.ts';
 
-const raw = sharedCluster();
+const segmentBytes = 4 << 20;
+const raw = sharedCluster({ segmentBytes });
 const long = { longPollingTimeout: { seconds: 20 } };
 
 interface Streams {
@@ -259,12 +259,12 @@ test.serial(
 
 test.serial('a legal message that fits no segment is refused, and no broker exits', async (t) => {
   t.timeout(300_000);
-  await using cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 4 << 20 });
-  await cluster.createTopic({ name: 'orders', queues: 1 });
+  const { cluster } = raw();
+  const topic = await raw().topic('oversized', { queues: 1 });
   const [broker] = cluster.brokers;
   using client = new RawClient(broker?.clientAddress ?? '');
   const response = await client.call('SendMessage', {
-    messages: [message('orders', { body: Buffer.alloc(4 << 20, 1) })],
+    messages: [message(topic, { body: Buffer.alloc(segmentBytes, 1) })],
   });
   t.is(response.status?.code, 'PAYLOAD_TOO_LARGE', response.status?.message);
   t.true(cluster.brokers.every(({ running }) => running));
