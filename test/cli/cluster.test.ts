@@ -7,6 +7,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { splitAddress } from '../../src/net/address.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { RawClient, receiveOf } from '../support/raw/client.ts';
 import { onlyMessage } from '../support/messages.ts';
 import { loopbackHosts } from '../support/loopback.ts';
@@ -99,7 +100,7 @@ async function resetsOfProgress(
 }
 
 test.serial('topics, messages and status over a cluster of one broker', async (t) => {
-  await using cluster = await LocalCluster.start({ brokers: 1, segmentBytes: 2 ** 20 });
+  await using cluster = await startInProcess({ brokers: 1, segmentBytes: 2 ** 20 });
   const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };
   const run = async (...args: readonly string[]): Promise<Run> => flotilla(args, env);
 

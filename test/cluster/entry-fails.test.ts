@@ -8,6 +8,7 @@ import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cl
 import type { BrokerStatus } from '../../src/model/brokers.ts';
 import { flotilla } from '../cli/flotilla.ts';
 import { appendEntries, stored, unknownCommand } from '../store/append-entries.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { eventually } from '../support/wait.ts';
 
@@ -68,7 +69,7 @@ test('the runbook recovers a broker group, its backup and its archive from an en
   const setting = await settingFor(join(dataDir, 'broker-0'), join(out, 'skipped'));
   t.regex(readFileSync(join(out, 'skipped'), 'utf8'), /"body":"gap"/);
   sets.push(setting, 'commitLog.retention.maxBytes=2MiB', 'commitLog.retention.minSegments=1');
-  await using cluster = await LocalCluster.start({ brokers: 3, dataDir, segmentBytes, sets });
+  await using cluster = await startInProcess({ brokers: 3, dataDir, segmentBytes, sets });
   await using client = await connect({ addresses: cluster.namesrvAddresses });
   const ids = ['a', 'b', (await client.send('orders', 'gap')).messageId];
   await settled(cluster, isArchived);
@@ -107,7 +108,7 @@ test('the runbook recovers a broker group, its backup and its archive from an en
 
   for (const { dir } of copies) {
     t.is(await settingFor(join(dir, 'broker-0'), join(dir, 'skipped')), setting);
-    await using restored = await LocalCluster.start({
+    await using restored = await startInProcess({
       brokers: 1,
       dataDir: dir,
       segmentBytes,
