@@ -16,7 +16,9 @@ function logsIn(dir: string): readonly string[] {
 test.serial(`the demo passes without a process warning on Node.js ${process.versions.node}`, async (t) => {
   t.timeout(300_000);
   const temp = tempDir(t);
-  const { code, stdout, stderr } = await flotilla(['demo', '--keep-data'], { TMPDIR: temp });
+  const { code, stdout, stderr } = await flotilla(['demo', '--duration', '6s', '--keep-data'], {
+    TMPDIR: temp,
+  });
   t.is(code, 0, stdout + stderr);
   const logs = readdirSync(temp).flatMap((name) => logsIn(join(temp, name)));
   t.true(logs.length >= 4);
