@@ -1,12 +1,14 @@
 import { within } from '../support/wait.ts';
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
+import { startInProcess, threeBrokers } from '../support/in-process-cluster.ts';
 import { isLinux } from '../support/platform.ts';
 import { MessageStamp, messageIdOf } from '../../chaos/client/messages.ts';
 import { MessagingClient, type CallEnd } from '../../chaos/client/messaging-client.ts';
 import { receiveRequest } from '../../chaos/client/requests.ts';
 import type { SendResponse } from '../../chaos/client/responses.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import { inParallel } from '../../src/lifecycle/in-parallel.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { statusCode } from '../../src/fronts/rocketmq5/status.ts';
 
@@ -15,7 +17,7 @@ const mebibyte = 1 << 20;
 const callMs = 120_000;
 
 async function start(t: ExecutionContext, brokers: 1 | 3): Promise<LocalCluster> {
-  const cluster = await LocalCluster.start({ brokers, segmentBytes: 64 * mebibyte });
+  const cluster = await startInProcess({ brokers, processes: threeBrokers, segmentBytes: 64 * mebibyte });
   t.teardown(async () => cluster.stop());
   return cluster;
 }
@@ -159,7 +161,8 @@ linuxTest('10,000 topics are created, routed and restored after a restart in bou
     codeOf(
       await messaging.send(new MessageStamp(`topic-${topic}`, 64).request([messageIdOf(sender, 0)]), callMs),
     );
-  for (let i = 0; i < topics; i += 10) t.is(await send(i, 'before'), statusCode.OK);
+  const everyTenth = Array.from({ length: topics / 10 }, (_, i) => i * 10);
+  await inParallel(everyTenth, 32, async (topic) => void t.is(await send(topic, 'before'), statusCode.OK));
   t.true(peakMiB(broker.pid) < 768, `used ${peakMiB(broker.pid)} MiB`);
   await cluster.kill(broker.name);
   cluster.restart(broker.name);

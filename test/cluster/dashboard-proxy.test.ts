@@ -17,7 +17,7 @@ async function start(
   sets: readonly string[],
 ): Promise<TlsCluster & { admin: string; secretKey: string }> {
   t.timeout(200_000);
-  const world = await startTlsCluster(t, { brokers: 1, sets });
+  const world = await startTlsCluster(t, { brokers: 1, sets, processes: [] });
   const [, secretKey = ''] = readFileSync(world.adminFile, 'utf8').split(':');
   return { ...world, admin: world.cluster.brokers[0]?.adminAddress ?? '', secretKey };
 }

@@ -52,7 +52,9 @@ const title = 'clients in another network namespace lose nothing through HAProxy
   reason === undefined ? title : `${title} (${reason})`,
   async (t) => {
     t.timeout(300_000);
+    const leader = 'broker-0';
     const { cluster, dir, caFile, adminFile, run } = await startTlsCluster(t, {
+      processes: [leader],
       sets: [`classic.address=${address}`],
     });
     const outside = (...args: string[]): Promise<Run> =>
@@ -72,7 +74,6 @@ const title = 'clients in another network namespace lose nothing through HAProxy
     startHaproxy(t, dir, cluster.brokers);
     await succeeds('cluster', 'health', '--wait', '60s');
     // The leader also holds all connections, which is the worst case for the clients.
-    const leader = 'broker-0';
     await succeeds('cluster', 'transfer-leader', '--to', leader);
 
     const [accessKey = '', secretKey = ''] = readFileSync(adminFile, 'utf8').split(':');

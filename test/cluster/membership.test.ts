@@ -8,6 +8,7 @@ import { waitForConvergence } from '../../chaos/live/watch/convergence.ts';
 import { Probe } from '../../chaos/live/watch/probe.ts';
 import type { LocalCluster, LocalBroker } from '../../src/local-cluster/local-cluster.ts';
 import { flotilla } from '../cli/flotilla.ts';
+import { makeLeader } from './leadership.ts';
 import { findDamage, Load, type LoadOptions } from './load.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
@@ -78,10 +79,12 @@ async function judge(
 }
 
 test.serial('a broker whose disk was wiped is replaced under load, under the same name', async (t) => {
-  const fixture = await setUp(t, 3, { processes: threeBrokers });
+  const name = 'broker-2';
+  const fixture = await setUp(t, 3, { processes: [name] });
   const { cluster, load, run, broker } = fixture;
+  await makeLeader(cluster, 'broker-0');
   await load.more(200);
-  const { name, peerAddress } = await fixture.follower();
+  const { peerAddress } = broker(name);
   await cluster.kill(name);
   cluster.wipe(name);
   cluster.restart(name);

@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import test from 'ava';
 import { connect, type FindMessages, type Flotilla } from '../../src/client/index.ts';
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
-import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { flotilla as cli, startFlotilla } from '../cli/flotilla.ts';
 import { wordsOf } from '../dashboard/support.ts';
 import { findBrowser, openBrowser, openPage } from '../support/browser.ts';
+import { startInProcess } from '../support/in-process-cluster.ts';
 
 const browserPath = findBrowser();
 const browserTest = browserPath === undefined ? test.serial.skip : test.serial;
@@ -17,7 +18,9 @@ let origin: string;
 let env: Record<string, string>;
 
 test.before(async () => {
-  cluster = opened.use(await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 2 ** 20 }));
+  cluster = opened.use(
+    await startInProcess({ brokers: 1, groups: 2, processes: ['broker-1'], segmentBytes: 2 ** 20 }),
+  );
   await cluster.groupsMet();
   flotilla = opened.use(await connect({ addresses: cluster.namesrvAddresses }));
   origin = `http://${cluster.brokers[0]?.adminAddress}`;

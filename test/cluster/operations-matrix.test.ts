@@ -82,7 +82,7 @@ for (const size of [1, 3, 5] as const)
   test.serial(
     `a group of ${size} is backed up, restored under both names, and has a broker replaced`,
     async (t) => {
-      const { cluster, operator, names } = await start(t, size, [0, size]);
+      const { cluster, operator, names } = await start(t, size, size === 1 ? [] : [size]);
       const backup = tempDir(t);
       await operator.must('backup', 'create', backup);
       for (const name of ['broker-0', 'renamed']) await restoreAs(t, backup, name);
@@ -91,7 +91,7 @@ for (const size of [1, 3, 5] as const)
       await operator.must('cluster', 'replace', 'broker-0', fresh.name, fresh.peerAddress, '--yes');
       const members = [...names.slice(1), fresh.name];
       await operator.expect(members);
-      await cluster.kill('broker-0');
+      await cluster.kill('broker-0', 'SIGINT');
       await operator.must('cluster', 'health', '--wait', '60s');
 
       if (size === 1) {

@@ -3,9 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
-import type { LocalClusterOptions } from '../../src/local-cluster/options.ts';
 import { flotilla, type Run } from '../cli/flotilla.ts';
 import { testAuthority, writeIdentity, type TestAuthority } from '../../chaos/host/certificates.ts';
+import { startInProcess, type InProcessOptions } from '../support/in-process-cluster.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 export interface TlsCluster {
@@ -19,10 +19,13 @@ export interface TlsCluster {
   readonly renewPeers: (validity?: Parameters<TestAuthority['issue']>[1]) => void;
 }
 
-/** Starts processes with users, required TLS and mutual TLS between them, all on IP addresses. */
+/**
+ * Starts servers with users, required TLS and mutual TLS between them, all on IP addresses. All of them are child processes,
+ * unless `processes` lists those that are.
+ */
 export async function startTlsCluster(
   t: ExecutionContext,
-  options: Partial<LocalClusterOptions> = {},
+  options: Partial<InProcessOptions> = {},
 ): Promise<TlsCluster> {
   const dir = tempDir(t);
   const [clients, peers] = [testAuthority('clients'), testAuthority('peers')];
@@ -48,7 +51,8 @@ export async function startTlsCluster(
     FLOTILLA_PEER_TLS__KEY_FILE: peer.keyFile,
     FLOTILLA_PEER_TLS__CA_FILE: peer.caFile,
   };
-  const cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 4 << 20, ...options, env });
+  const all = { brokers: 3, segmentBytes: 4 << 20, ...options, env } as const;
+  const cluster = await (options.processes === undefined ? LocalCluster.start(all) : startInProcess(all));
   t.teardown(() => cluster.stop());
   const cliEnv = {
     FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(),
