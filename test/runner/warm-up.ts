@@ -11,6 +11,6 @@ const commands = [
   'cluster status',
   'cluster health --wait 60s',
 ];
-for (const command of commands)
-  await runCommand([...command.split(' '), '--namesrv', cluster.namesrvAddresses.join()]);
+const options = ['--namesrv', cluster.namesrvAddresses.join(), '--timeout', '60s'];
+for (const command of commands) await runCommand([...command.split(' '), ...options]);
 await cluster.stop();
