@@ -89,9 +89,11 @@ def each(*variants):
 
 
 def holds(destination, bodies):
+    """Empties a queue and checks its messages. Artemis can requeue an automatically acknowledged message when its consumer leaves."""
     client = Client('12')
     client.send(destination, ['end'])
-    client.subscribe(destination).receives([*bodies, 'end'])
+    client.settle('ack', client.subscribe(destination, ack='client').receives([*bodies, 'end'])[-1])
+    client.call('unsubscribe', id=destination)
     client.close()
 
 
