@@ -1,7 +1,13 @@
+import type { ReceiveOptions } from '../../client/index.ts';
+
+/** The longest wait for the messages of a failed request. */
+const confirmMaxMs = 30_000;
+
 /** Reports when receive requests start to fail, and when they succeed again. */
 export class ReceiveOutage {
   readonly #report: (text: string) => void;
   #isOutage = false;
+  #mayHaveLeases = false;
 
   constructor(report: (text: string) => void) {
     this.#report = report;
@@ -10,25 +16,29 @@ export class ReceiveOutage {
   begin(reason: string): void {
     if (!this.#isOutage) this.#report(`cannot receive messages, retrying: ${reason}`);
     this.#isOutage = true;
+    this.#mayHaveLeases = true;
   }
 
   /**
-   * Polls for messages, and confirms an empty result after an outage with a second poll. The outage may have used up the wait
-   * time, while the broker had not yet released the messages of the failed request.
+   * Polls for messages, and confirms the first empty result after an outage with a poll that waits for the request timeout. A
+   * failed request may have leased messages, which a slow broker releases long after it has responded to the retry.
    */
-  async receive<T>(poll: () => Promise<readonly T[]>): Promise<readonly T[]> {
-    const messages = await poll();
-    if (!this.#end() || messages.length > 0) return messages;
-    const confirmed = await poll();
+  async receive<T>(
+    poll: (options: ReceiveOptions) => Promise<readonly T[]>,
+    options: ReceiveOptions = {},
+  ): Promise<readonly T[]> {
+    const messages = await poll(options);
+    this.#end();
+    if (messages.length > 0 || !this.#mayHaveLeases) return messages;
+    this.#mayHaveLeases = false;
+    const { waitMs = 0, timeoutMs = confirmMaxMs } = options;
+    const confirmed = await poll({ ...options, waitMs: Math.max(waitMs, Math.min(timeoutMs, confirmMaxMs)) });
     this.#end();
     return confirmed;
   }
 
-  /** Returns whether there was an outage. */
-  #end(): boolean {
-    if (!this.#isOutage) return false;
+  #end(): void {
+    if (this.#isOutage) this.#report('receiving messages again');
     this.#isOutage = false;
-    this.#report('receiving messages again');
-    return true;
   }
 }

@@ -26,3 +26,22 @@ test('an empty result is confirmed once, and only after an outage', async (t) =>
   t.is((await receive(1, [], [], ['a'])).polls, 2);
   t.deepEqual(await receive(0, [], ['a']), { messages: [], polls: 1, reports: [] });
 });
+
+/** Returns the wait times of three receives, of which the first fails once and then returns a message. */
+async function waitsAfterOutage(timeoutMs: number): Promise<unknown[]> {
+  const outage = new ReceiveOutage(() => undefined);
+  const waits: unknown[] = [];
+  outage.begin('no leader');
+  for (let count = 0; count < 3; count++)
+    await outage.receive(({ waitMs }) => Promise.resolve(waits.push(waitMs) === 1 ? ['a'] : []), {
+      waitMs: 2000,
+      timeoutMs,
+    });
+  return waits;
+}
+
+test('the confirmation waits for the timeout, even if the retry returned other messages', async (t) => {
+  t.deepEqual(await waitsAfterOutage(10_000), [2000, 2000, 10_000, 2000]);
+  t.deepEqual(await waitsAfterOutage(300_000), [2000, 2000, 30_000, 2000]);
+  t.deepEqual(await waitsAfterOutage(500), [2000, 2000, 2000, 2000]);
+});
