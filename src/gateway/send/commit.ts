@@ -3,16 +3,15 @@ import { done, refused, unknown, type Outcome, type Refusal } from '../../errors
 import { overCommitLimit } from '../../model/commit-limits.ts';
 import { ownersOf } from '../../model/placement.ts';
 import type { CommitRequest } from '../../store/api.ts';
-import { firstTopicOf, inOtherGroup } from '../../store/leader/commits/commits.ts';
+import { firstTopicOf } from '../../store/leader/commits/commits.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { Clients } from '../clients/clients.ts';
 import { findTopic } from '../gateway-state.ts';
 import { commit } from '../operations/commit.ts';
-import { describeTopic } from '../operations/topics.ts';
 import type { PreparedMessages } from '../validate/prepare.ts';
-import { namesMissingTopic } from '../../store/leader/refusals.ts';
+import { reviewRefusal } from './commit-refusal.ts';
 
 export interface Commit extends CommitRequest {
   readonly sends: readonly PreparedMessages[];
@@ -81,12 +80,7 @@ async function store(backend: ClusterBackend, given: Commit, limits: CallLimits)
   const outcome = await (acks.length > 0
     ? backend.call(commit, request, limits)
     : atOwner(backend, request, limits));
-  if (outcome.kind !== 'refused' || outcome.code !== 'TOPIC_NOT_FOUND') return outcome;
-  // A leader cannot distinguish a missing topic from the topic of another broker group.
-  const missing = [...acks, ...given.sends].find(({ topic }) => namesMissingTopic(outcome.message, topic));
-  if (missing === undefined || missing.topic === firstTopicOf(request)) return outcome;
-  const described = await backend.call(describeTopic, missing.topic, limits);
-  return described.kind === 'done' ? inOtherGroup(missing.topic) : outcome;
+  return outcome.kind === 'refused' ? reviewRefusal(backend, request, outcome, limits) : outcome;
 }
 
 /** Routes a commit without receipt handles to the broker group that stores its first topic's new messages. */

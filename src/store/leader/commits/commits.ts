@@ -175,10 +175,13 @@ function hasHalfMessage({ records }: SendRequest): boolean {
 }
 
 function sharedProblem({ config: { name, placement } }: TopicState): Refusal | undefined {
-  if (placement === undefined || ownersOf(placement).length === 1) return undefined;
+  return placement === undefined || ownersOf(placement).length === 1 ? undefined : inSeveralGroups(name);
+}
+
+export function inSeveralGroups(topic: string): Refusal {
   return refused(
     'INVALID_ARGUMENT',
-    `an atomic commit cannot use topic ${name}, because it is spread across several broker groups; ${oneGroupAdvice}`,
+    `an atomic commit cannot use topic ${topic}, because it is spread across several broker groups; ${oneGroupAdvice}`,
   );
 }
 
@@ -201,7 +204,7 @@ export function inOtherGroup(topic: string): Refusal {
   );
 }
 
-function moving(topic: string): Refusal {
+export function moving(topic: string): Refusal {
   return refused('CHANGE_PENDING', `the placement of topic ${topic} is changing; retry later`);
 }
 

@@ -1,0 +1,47 @@
+import type { Refusal } from '../../errors/outcome.ts';
+import { ownersOf } from '../../model/placement.ts';
+import type { TopicConfig } from '../../model/topics.ts';
+import type { CommitRequest } from '../../store/api.ts';
+import { firstTopicOf, inOtherGroup, inSeveralGroups, moving } from '../../store/leader/commits/commits.ts';
+import { namesMissingTopic } from '../../store/leader/refusals.ts';
+import type { ClusterBackend } from '../backend.ts';
+import type { CallLimits } from '../call-limits.ts';
+import { describeTopic } from '../operations/topics.ts';
+import { groupsWith } from '../view/topics.ts';
+
+/**
+ * Corrects a leader's refusal that depends on a topic's placement. A leader cannot distinguish a missing topic from the topic of
+ * another broker group, and learns of a new placement only after the topic's home has confirmed it to the operator.
+ */
+export async function reviewRefusal(
+  backend: ClusterBackend,
+  request: CommitRequest,
+  refusal: Refusal,
+  limits: CallLimits,
+): Promise<Refusal> {
+  const first = firstTopicOf(request);
+  const name = [...request.acks, ...request.sends].find(({ topic }) => blames(refusal, topic))?.topic;
+  const isMissing = refusal.code === 'TOPIC_NOT_FOUND';
+  if (name === undefined || (isMissing && name === first)) return refusal;
+  const blamed = await backend.call(describeTopic, name, limits);
+  if (blamed.kind !== 'done') return refusal;
+  const { config } = blamed.value;
+  if ((config.placement?.formerOwners.length ?? 0) > 0) {
+    const anchor = name === first ? blamed : await backend.call(describeTopic, first, limits);
+    if (anchor.kind === 'done' && haveOneOwner(backend, [config, anchor.value.config])) return moving(name);
+  }
+  return isMissing ? inOtherGroup(name) : refusal;
+}
+
+function blames({ code, message }: Refusal, topic: string): boolean {
+  return code === 'TOPIC_NOT_FOUND'
+    ? namesMissingTopic(message, topic)
+    : message === inOtherGroup(topic).message || message === inSeveralGroups(topic).message;
+}
+
+function haveOneOwner({ view }: ClusterBackend, topics: readonly TopicConfig[]): boolean {
+  const owners = topics.flatMap(({ name, placement }) =>
+    placement === undefined ? groupsWith(name, view.groups).map((group) => group.name) : ownersOf(placement),
+  );
+  return new Set(owners).size === 1;
+}

@@ -1,0 +1,62 @@
+import test, { type ExecutionContext } from 'ava';
+import type { Outcome } from '../../../src/errors/outcome.ts';
+import { allRights } from '../../../src/gateway/access/rights.ts';
+import { detachedLimits } from '../../../src/gateway/call-limits.ts';
+import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
+import { receive } from '../../../src/gateway/operations/receive.ts';
+import { createTopic } from '../../../src/gateway/operations/topics.ts';
+import { commitAs } from '../../../src/gateway/send/commit.ts';
+import { placed } from '../../../src/model/placement.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
+import { receiveRequest } from '../../store/support.ts';
+import { commitOf, orders } from './relocation-scene.ts';
+import { names, openJoinedGroups, sendAll, specs } from './topic-groups.ts';
+
+/** Leases a message of `orders` in g1, and creates `results` in the given broker groups. No reconciler delivers placements yet. */
+async function open(t: ExecutionContext, owners: readonly string[]) {
+  const groups = await openJoinedGroups(t, { ...orders, placement: placed(['g1'], 1) }, ...names, 'g2');
+  const backend = groups.gateway();
+  await groups.value(backend, createTopic, { ...orders, name: 'results', placement: placed(owners, 1) });
+  groups.show();
+  await sendAll(groups, backend, specs(1));
+  const { sends, ...rest } = commitOf('result', await groups.value(backend, receive, receiveRequest()));
+  const request = { ...rest, sends: sends.map((send) => ({ ...send, ok: true as const, types: 0 })) };
+  const state = { backend, clients: { closedRefusal: () => undefined } };
+  return {
+    groups,
+    moveResults: (to: string) =>
+      groups.value(backend, spreadTopic, {
+        topic: 'results',
+        candidates: [to],
+        count: 1,
+        goal: [to],
+        dryRun: false,
+      }),
+    async commit(): Promise<string> {
+      let outcome: Outcome<null> | undefined;
+      const running = commitAs(state, allRights, request, detachedLimits(systemClock, 60_000));
+      void running.then((ended) => (outcome = ended));
+      await groups.until(() => outcome !== undefined);
+      const ended = await running;
+      return ended.kind === 'refused' ? ended.code : ended.kind;
+    },
+  };
+}
+
+for (const owners of [['g0'], ['g0', 'g1']])
+  test(`a commit can be retried until its broker group learns that a topic has moved there from ${owners.join(' and ')}`, async (t) => {
+    const { groups, moveResults, commit } = await open(t, owners);
+    t.is(await commit(), 'INVALID_ARGUMENT');
+    const { placement } = await moveResults('g1');
+    t.is(await commit(), 'CHANGE_PENDING');
+    using _reconciler = groups.reconciler('g0');
+    const { topics } = groups.world('g1').store;
+    await groups.until(() => topics.get('results')?.placement?.version === placement?.version);
+    t.is(await commit(), 'done');
+  });
+
+test('a commit is refused if a topic moves to a third broker group', async (t) => {
+  const { moveResults, commit } = await open(t, ['g0']);
+  await moveResults('g2');
+  t.is(await commit(), 'INVALID_ARGUMENT');
+});
