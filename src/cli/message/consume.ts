@@ -91,7 +91,11 @@ async function receiveAll(topic: string, group: string, options: ConsumeOptions)
   };
   await using flotilla = await connect({ ...clusterConnection(options), hooks });
   await using consumer = flotilla.consumer(topic, { group, filter: sql === undefined ? filter : { sql } });
-  const receive: typeof consumer.receive = (call) => outage.receive((each) => consumer.receive(each), call);
+  const receive: typeof consumer.receive = async (call) => {
+    const messages = await consumer.receive(call);
+    outage.end();
+    return messages;
+  };
   const counts: ConsumeCounts = { acknowledged: 0, returned: 0, again: 0 };
   let failed = true;
   try {

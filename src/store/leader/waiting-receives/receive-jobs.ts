@@ -68,7 +68,8 @@ export class ReceiveJobs {
   start(queue: PollQueue, poll: Poll, { from, open }: { from: readonly number[]; open: Set<number> }): void {
     const job: Job = { queue, poll, open, held: new Set(), found: [] };
     for (const queueId of from) hold(job, queueId);
-    this.#activate(job);
+    queue.steps += 1;
+    activate(job);
     this.#run(job, this.#pick(job));
   }
 
@@ -77,7 +78,8 @@ export class ReceiveJobs {
     const job: Job = { queue, poll, open: new Set(), held: new Set(), found: [] };
     const { queueId } = selected;
     hold(job, queueId);
-    this.#activate(job);
+    queue.steps += 1;
+    activate(job);
     const source = this.#sourceOf(job, queueId, new Allowance(poll.request));
     this.#run(
       job,
@@ -87,17 +89,10 @@ export class ReceiveJobs {
     );
   }
 
-  /** Ends a receive that has found no messages by its deadline. */
+  /** Ends a receive that has found no messages by its deadline, unless it must wait for a job's result. */
   timeOut(queue: PollQueue, poll: Poll): void {
-    this.#parts.table.finish(queue, poll, withoutMessages(this.#context, queue, poll));
-  }
-
-  #activate(job: Job): void {
-    const { queue, poll } = job;
-    poll.active = true;
-    queue.steps += 1;
-    const { attemptId } = poll.request;
-    if (attemptId !== '' && this.#keepsOrder(job)) queue.attempts.add(attemptId);
+    if (!queue.isServing(poll))
+      this.#parts.table.finish(queue, poll, withoutMessages(this.#context, queue, poll));
   }
 
   #sourceOf({ queue, poll }: Job, queueId: number, allowance: Allowance): Source {
@@ -105,11 +100,6 @@ export class ReceiveJobs {
     const isolate: Source['isolate'] = (offsets) =>
       this.#parts.isolation.admit({ queue, poll, queueId, allowance }, offsets);
     return { topic: queue.topic, queueId, allowance, isolate, ahead: queue.ahead.of(queueId), groups };
-  }
-
-  /** Whether a retry that arrives while this job runs must get the job's messages instead of later ones. */
-  #keepsOrder({ queue, poll }: Job): boolean {
-    return inOrder(queue) || this.#parts.groups.isSticky(poll.request);
   }
 
   #run(job: Job, picking: Promise<Picked[]>): void {
@@ -130,7 +120,7 @@ export class ReceiveJobs {
    */
   leaseArrivals(queue: PollQueue, poll: Poll, found: readonly Picked[]): LeaseWork {
     const job: Job = { queue, poll, open: new Set(), held: new Set(), found: [] };
-    poll.active = true;
+    activate(job);
     // If the log entry is refused, nothing was leased, so the receive keeps waiting. Only an unknown outcome fails the receive.
     const waitOn = (): void => {
       release(this.#parts.table, job);
@@ -233,7 +223,7 @@ export class ReceiveJobs {
     else if (deliveries.length > 0) {
       this.#parts.table.finish(queue, recipient, done(deliveries));
       this.#context.traffic.delivered(queue.topic.config.name, queue.group, sumOf(found));
-      if (this.#keepsOrder(job)) markRetries(this.#parts.table, queue, poll, found);
+      markRetries(this.#parts.table, queue, poll, found);
     }
     this.#continue(queue, poll, false);
   }
@@ -262,8 +252,7 @@ export class ReceiveJobs {
    */
   #continue(queue: PollQueue, poll: Poll, idle: boolean): void {
     if (!idle) this.#parts.pump(queue);
-    const late = poll.deadlineMs <= this.#context.clock();
-    if (late && !poll.active) this.timeOut(queue, poll);
+    if (poll.deadlineMs <= this.#context.clock()) this.timeOut(queue, poll);
   }
 
   #fail(job: Job, outcome: Outcome<never>): void {
@@ -296,6 +285,11 @@ function sumOf(found: readonly Picked[]): Parameters<Traffic['delivered']>[2] {
       if (attempt > 1) sum.redelivered += count;
     }
   return sum;
+}
+
+function activate({ queue, poll }: Job): void {
+  poll.active = true;
+  if (poll.request.attemptId !== '') queue.attempts.add(poll.request.attemptId);
 }
 
 function hold({ queue, open, held }: Job, queueId: number): void {

@@ -132,8 +132,7 @@ export class ReceiveProcessor {
     const { fanOut } = this.#context.wakeups;
     if (request.pollMs <= 0 || fanOut.admit(1)) this.#pumpNew(queue, { polls: [poll], peeks: queue.peeks });
     else fanOut.defer(queue, () => this.pump(queue));
-    if (request.pollMs <= 0 && !isDraining(request) && !poll.active && !queue.beginning)
-      this.#jobs.timeOut(queue, poll);
+    if (request.pollMs <= 0 && !isDraining(request) && !queue.beginning) this.#jobs.timeOut(queue, poll);
     return () => {
       if (!poll.hasReplied) this.#table.finish(queue, poll, done([]));
     };
@@ -453,7 +452,7 @@ export class ReceiveProcessor {
 
   #mayStart(queue: PollQueue, poll: Poll): boolean {
     // A retry waits while the original attempt is in progress, so that it gets the same messages.
-    if (poll.active || poll.hasReplied || queue.attempts.has(poll.request.attemptId)) return false;
+    if (poll.hasReplied || queue.isServing(poll)) return false;
     if (poll.retryQueues.length > 0) return true;
     return poll.selector === undefined && !this.#isolation.withholds(queue, poll.request);
   }
@@ -518,7 +517,7 @@ export class ReceiveProcessor {
   #timeOut({ queue, waiting }: Parked): void {
     if (queue.beginning) return;
     if (!(waiting instanceof Poll)) this.#table.endPeek(queue, waiting, done(nothing));
-    else if (!waiting.active && !waiting.isRecovering) this.#jobs.timeOut(queue, waiting);
+    else if (!waiting.isRecovering) this.#jobs.timeOut(queue, waiting);
   }
 
   /** Fails a consumer group's waiting peeks and receives on a topic. A receive is failed only if `isOver` returns true for it. */

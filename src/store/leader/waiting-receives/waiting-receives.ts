@@ -107,7 +107,7 @@ export class PollQueue {
   /** The ids of the queues that a consumer group reset is using, or will use as soon as the receives in progress finish. */
   readonly reserved = new Set<number>();
   readonly ahead = new LeasesAhead();
-  /** The attempt ids of the receives being served, so that a retry can wait for its original request. Used only where order matters. */
+  /** The attempt ids of the receives being served, so that a retry can wait for its original request. */
   readonly attempts = new Set<string>();
   readonly subscriptions = new Subscriptions();
   /** Whether the consumer group has started to consume the topic in another broker group. */
@@ -170,6 +170,11 @@ export class PollQueue {
   /** Whether any receive or peek is waiting. */
   get isAwaited(): boolean {
     return this.polls.size + this.peeks.size > 0;
+  }
+
+  /** Whether a job is serving the receive or, if the receive is a retry, its original request. */
+  isServing({ active, request }: Poll): boolean {
+    return active || this.attempts.has(request.attemptId);
   }
 
   /** Whether the queue is unavailable to receives, because it is locked, is reserved, or has `leasesMax` lease commands in flight. */
