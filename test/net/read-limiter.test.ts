@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { Listener } from '../../src/net/listener.ts';
-import { ReadLimiter, readTurnMs } from '../../src/net/memory/read-limiter.ts';
+import { ReadLimiter, readTurnMs, restartsMin } from '../../src/net/memory/read-limiter.ts';
 
 /** Returns both ends of a connection. */
 async function open(t: ExecutionContext): Promise<{ client: Socket; server: Socket }> {
@@ -40,6 +40,33 @@ test.serial('timers run between the reads of clients that each use up a turn', a
   await Promise.all(done);
   t.deepEqual(events, ['read', 'timer', 'read', 'timer', 'read', 'timer']);
 });
+
+test.serial(
+  'uploaders restart a few per turn, and an interactive client does not wait for them',
+  async (t) => {
+    t.timeout(60_000);
+    const limiter = new ReadLimiter();
+    const uploaders = await Promise.all(Array.from({ length: 10 * restartsMin.other }, () => open(t)));
+    const interactive = await open(t);
+    const connections = [...uploaders, interactive];
+    for (const { server } of connections) limiter.add(server);
+    interactive.client.write('ping');
+    await once(interactive.server, 'data');
+    useUpTurn(limiter);
+    const firstTurn: Socket[] = [];
+    let isFirstTurn = true;
+    await Promise.all(
+      connections.map(async ({ client, server }) => {
+        client.write('more');
+        await once(server, 'data');
+        if (isFirstTurn) firstTurn.push(server);
+        setImmediate(() => (isFirstTurn = false));
+      }),
+    );
+    t.true(firstTurn.includes(interactive.server));
+    t.is(firstTurn.length, 1 + restartsMin.other);
+  },
+);
 
 test.serial('a socket that its owner has paused stays paused, and loses nothing', async (t) => {
   t.timeout(60_000);

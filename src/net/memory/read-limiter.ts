@@ -1,97 +1,121 @@
 import type { Socket } from 'node:net';
+import { smallBytes } from './budget.ts';
+import { restartReading, stopReading, type Carrier } from './socket-reads.ts';
 
 /** How long one event loop turn may read uploads. */
 export const readTurnMs = 50;
 /** How long clients are not read after such a turn. Replication needs several turns per MiB, and catches up meanwhile. */
 const pauseMs = 100;
-/** Rotating by the golden ratio spreads the first positions evenly over the sockets. */
-const rotationStep = 0.618;
+/** The least number of stopped clients that restart per turn. Interactive clients are cheap to read, so more of them restart. */
+export const restartsMin = { interactive: 256, other: 8 } as const;
+/** A client is interactive for this long after small input. */
+const interactiveMs = 5000;
+/** How often the limiter samples the clients' input. The interval grows with their number, which bounds its share of the CPU. */
+const sampleMs = { min: 1000, perClient: 0.1 } as const;
 
-/** The private part of a socket. `Socket.pause` would read another 64 KiB, and has no effect below HTTP/2. */
-interface Handle {
-  readStart(): number;
-  readStop(): number;
-  readonly reading: boolean;
-  readonly writeQueueSize: number;
+interface Client {
+  readonly socket: Socket;
+  readonly carrier: Carrier;
+  bytesRead: number;
+  /** When the latest input was sampled, if that input was small. */
+  smallInputMs: number;
 }
-
-type Carrier = 'stream' | 'http2';
 
 /**
  * Bounds the time for which clients can delay Raft's heartbeats (S46). Node.js reads all readable sockets before it runs a timer,
- * which takes seconds if thousands of clients upload at once. The limiter ends such a turn by pausing all clients.
+ * which takes seconds if thousands of clients upload at once. The limiter ends such a turn by stopping all clients, and then
+ * restarts only as many per turn as fit. Interactive clients have their own queue, so that they do not wait for the uploads.
  */
 export class ReadLimiter {
-  readonly #sockets = new Map<Socket, Carrier>();
+  readonly #clients = new Map<Socket, Client>();
   /** One listener for all sockets uses less memory than a closure for each. */
   readonly #onClose: (this: Socket) => void;
-  /** When the current turn must end, if it has read an upload. */
-  #deadlineMs: number | undefined;
-  #rotation = 0;
+  /** The stopped clients, in the order in which they restart. */
+  readonly #stopped = { interactive: new Set<Client>(), other: new Set<Client>() };
+  /** When the current turn read its first upload, if it has read one. */
+  #firstReadMs: number | undefined;
+  /** The longest time that a turn has spent on uploads since clients last restarted. */
+  #spentMs = 0;
+  #restartTimer: NodeJS.Timeout | undefined;
+  #sampleTimer: NodeJS.Timeout | undefined;
 
   constructor() {
-    const sockets = this.#sockets;
+    const clients = this.#clients;
     this.#onClose = function () {
-      sockets.delete(this);
+      clients.delete(this);
     };
   }
 
   add(socket: Socket, carrier: Carrier = 'stream'): void {
-    if (!socket.destroyed) this.#sockets.set(socket.on('close', this.#onClose), carrier);
+    if (socket.destroyed) return;
+    const client = { socket, carrier, bytesRead: 0, smallInputMs: -Infinity };
+    this.#clients.set(socket.on('close', this.#onClose), client);
+    this.#scheduleSample();
   }
 
   /** Called for each chunk of an upload. */
   onRead(): void {
-    if (this.#deadlineMs === undefined) {
-      this.#deadlineMs = performance.now() + readTurnMs;
-      setImmediate(() => (this.#deadlineMs = undefined));
-    } else if (performance.now() > this.#deadlineMs) {
-      this.#deadlineMs = Infinity;
-      this.#endTurn();
+    const nowMs = performance.now();
+    if (this.#firstReadMs === undefined) {
+      this.#firstReadMs = nowMs;
+      setImmediate(() => (this.#firstReadMs = undefined));
     }
+    this.#spentMs = Math.max(this.#spentMs, nowMs - this.#firstReadMs);
+    if (nowMs - this.#firstReadMs > readTurnMs) this.#endTurn();
   }
 
   #endTurn(): void {
-    const stopped = [...this.#sockets.keys()].filter(stopReading);
-    // The sockets are read in the order in which they restart.
-    this.#rotation = (this.#rotation + rotationStep) % 1;
-    const first = stopped.splice(Math.floor(this.#rotation * stopped.length));
-    setImmediate(() => setTimeout(() => this.#restart([...first, ...stopped]), pauseMs));
+    this.#firstReadMs = Infinity;
+    this.#sample();
+    const sinceMs = performance.now() - interactiveMs;
+    for (const client of this.#clients.values())
+      if (stopReading(client.socket))
+        this.#stopped[client.smallInputMs > sinceMs ? 'interactive' : 'other'].add(client);
+    clearTimeout(this.#restartTimer);
+    setImmediate(() => (this.#restartTimer = setTimeout(() => this.#restart(1), pauseMs)));
   }
 
-  #restart(sockets: readonly Socket[]): void {
-    const blocked: Socket[] = [];
-    for (const socket of sockets) {
-      const handle = handleOf(socket);
-      if (handle === undefined) continue;
-      const isHttp2 = this.#sockets.get(socket) === 'http2';
-      // A socket that was paused meanwhile restarts itself when it resumes, and would fail if it were already reading.
-      if (!isHttp2 && !handle.reading) continue;
-      // An HTTP/2 session must not read while a write is pending.
-      if (isHttp2 && handle.writeQueueSize > 0) blocked.push(socket);
-      else handle.readStart();
+  /** @param factor multiplies `restartsMin`. It doubles while turns are short, so that idle clients restart quickly */
+  #restart(factor: number): void {
+    const { interactive, other } = this.#stopped;
+    restartFirst(interactive, factor * restartsMin.interactive);
+    restartFirst(other, factor * restartsMin.other);
+    this.#spentMs = 0;
+    if (interactive.size + other.size === 0) return;
+    this.#restartTimer = setTimeout(() =>
+      this.#restart(this.#spentMs < readTurnMs / 4 ? 2 * factor : Math.ceil(factor / 2)),
+    );
+  }
+
+  #scheduleSample(): void {
+    if (this.#sampleTimer !== undefined || this.#clients.size === 0) return;
+    const delayMs = Math.max(sampleMs.min, this.#clients.size * sampleMs.perClient);
+    this.#sampleTimer = setTimeout(() => {
+      this.#sampleTimer = undefined;
+      this.#sample();
+      this.#scheduleSample();
+    }, delayMs).unref();
+  }
+
+  /** Compares byte counts, because an HTTP/2 session reads its socket without emitting events. */
+  #sample(): void {
+    const nowMs = performance.now();
+    for (const client of this.#clients.values()) {
+      const { bytesRead } = client.socket;
+      if (bytesRead === client.bytesRead) continue;
+      client.smallInputMs = bytesRead - client.bytesRead <= smallBytes ? nowMs : -Infinity;
+      client.bytesRead = bytesRead;
     }
-    if (blocked.length > 0) setTimeout(() => this.#restart(blocked), pauseMs).unref();
   }
 }
 
-/** Returns whether the socket was reading. */
-function stopReading(socket: Socket): boolean {
-  const handle = handleOf(socket);
-  const result = handle?.readStart() ?? 0;
-  handle?.readStop();
-  // Starting fails with EALREADY if the socket is reading. The number of that error depends on the platform.
-  return result !== 0;
-}
-
-/** Returns undefined if the socket is closed, or if this version of Node.js keeps its handle elsewhere. */
-function handleOf(socket: Socket): Handle | undefined {
-  const handle: unknown = Reflect.get(socket, '_handle');
-  return !socket.destroyed && isHandle(handle) ? handle : undefined;
-}
-
-function isHandle(value: unknown): value is Handle {
-  return typeof value === 'object' && value !== null && 'readStart' in value && 'readStop' in value;
+function restartFirst(stopped: Set<Client>, count: number): void {
+  const remaining = stopped.size - count;
+  for (const client of stopped) {
+    if (stopped.size <= remaining) return;
+    stopped.delete(client);
+    restartReading(client.socket, client.carrier);
+  }
 }
 
 export const readLimiter: ReadLimiter = new ReadLimiter();
