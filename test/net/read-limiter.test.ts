@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { Listener } from '../../src/net/listener.ts';
+import { smallBytes } from '../../src/net/memory/budget.ts';
 import { ReadLimiter, readTurnMs, restartsMin } from '../../src/net/memory/read-limiter.ts';
 
 /** Returns both ends of a connection. */
@@ -67,6 +68,27 @@ test.serial(
     t.is(firstTurn.length, 1 + restartsMin.other);
   },
 );
+
+test.serial('a client that uses up every turn does not starve the next one', async (t) => {
+  t.timeout(60_000);
+  const limiter = new ReadLimiter();
+  const [greedy, other] = await Promise.all([open(t), open(t)]);
+  for (const { server } of [greedy, other]) limiter.add(server);
+  let turns = 0;
+  greedy.server.on('data', () => {
+    if ((turns += 1) < 10) greedy.client.write(Buffer.alloc(2 * smallBytes));
+    useUpTurn(limiter);
+  });
+  greedy.client.write(Buffer.alloc(2 * smallBytes));
+  await once(greedy.server, 'data');
+  other.client.write('ping');
+  const delayMs = await new Promise<number>((resolve) =>
+    other.server.once('data', () => resolve(limiter.delayMs)),
+  );
+  t.is(turns, 1);
+  t.true(delayMs > 0);
+  greedy.server.destroy();
+});
 
 test.serial('a socket that its owner has paused stays paused, and loses nothing', async (t) => {
   t.timeout(60_000);

@@ -39,9 +39,9 @@ class Sender {
   }
 }
 
-function crowd(length: number): { budget: MemoryBudget; uploads: Uploads; senders: Sender[] } {
+function crowd(length: number, delayMs = 0): { budget: MemoryBudget; uploads: Uploads; senders: Sender[] } {
   const budget = new MemoryBudget(64 * MiB);
-  const uploads = new Uploads(budget);
+  const uploads = new Uploads(budget, { onRead: () => undefined, delayMs });
   return { budget, uploads, senders: Array.from({ length }, () => new Sender(uploads, 4 * MiB)) };
 }
 
@@ -96,6 +96,28 @@ test('S46: a stalled upload loses its reservation, unless the server has paused 
   }
   t.regex(stalled?.refusal ?? '', /too slowly/);
   for (const sender of [slow, paused, latest]) t.is(sender?.upload.state, 'reserved');
+});
+
+test('an upload does not stall while the read limiter delays it', (t) => {
+  const { uploads, senders } = crowd(200, 10_000);
+  const delayed = senders.find(({ upload }) => upload.state === 'reserved');
+  uploads.tick(uploadLimits.stallMs + 10_000);
+  t.is(delayed?.upload.state, 'reserved');
+  uploads.tick(1);
+  t.regex(delayed?.refusal ?? '', /too slowly/);
+});
+
+test('the last place in the queue admits an upload that holds more memory than the others', (t) => {
+  const { uploads, senders } = crowd(1000);
+  for (const { upload } of senders.filter((sender) => sender.upload.state === 'waiting').slice(-2))
+    uploads.close(upload);
+  const source = { readAheadBytes: MiB, proceed: () => undefined, refuse: () => undefined };
+  const both = [new Upload(source), new Upload(source)];
+  for (const upload of both) uploads.update(upload, chunkBytes, 4 * MiB, chunkBytes);
+  t.deepEqual(
+    both.map(({ state }) => state),
+    ['waiting', 'closed'],
+  );
 });
 
 test('uploads that share a connection have more time to progress, up to a minute', (t) => {

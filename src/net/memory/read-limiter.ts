@@ -14,11 +14,11 @@ const interactiveMs = 5000;
 const sampleMs = { min: 1000, perClient: 0.1 } as const;
 
 interface Client {
-  readonly socket: Socket;
   readonly carrier: Carrier;
   bytesRead: number;
   /** When the latest input was sampled, if that input was small. */
   smallInputMs: number;
+  stoppedMs: number;
 }
 
 /**
@@ -27,11 +27,14 @@ interface Client {
  * restarts only as many per turn as fit. Interactive clients have their own queue, so that they do not wait for the uploads.
  */
 export class ReadLimiter {
+  /** How long the clients that restarted last had been stopped, or 0 if all clients are being read. */
+  delayMs = 0;
+  /** The least recently read client comes first. */
   readonly #clients = new Map<Socket, Client>();
   /** One listener for all sockets uses less memory than a closure for each. */
   readonly #onClose: (this: Socket) => void;
   /** The stopped clients, in the order in which they restart. */
-  readonly #stopped = { interactive: new Set<Client>(), other: new Set<Client>() };
+  readonly #stopped = { interactive: new Map<Socket, Client>(), other: new Map<Socket, Client>() };
   /** When the current turn read its first upload, if it has read one. */
   #firstReadMs: number | undefined;
   /** The longest time that a turn has spent on uploads since clients last restarted. */
@@ -40,15 +43,15 @@ export class ReadLimiter {
   #sampleTimer: NodeJS.Timeout | undefined;
 
   constructor() {
-    const clients = this.#clients;
+    const [clients, { interactive, other }] = [this.#clients, this.#stopped];
     this.#onClose = function () {
-      clients.delete(this);
+      for (const sockets of [clients, interactive, other]) sockets.delete(this);
     };
   }
 
   add(socket: Socket, carrier: Carrier = 'stream'): void {
     if (socket.destroyed) return;
-    const client = { socket, carrier, bytesRead: 0, smallInputMs: -Infinity };
+    const client = { carrier, bytesRead: 0, smallInputMs: -Infinity, stoppedMs: 0 };
     this.#clients.set(socket.on('close', this.#onClose), client);
     this.#scheduleSample();
   }
@@ -67,10 +70,15 @@ export class ReadLimiter {
   #endTurn(): void {
     this.#firstReadMs = Infinity;
     this.#sample();
-    const sinceMs = performance.now() - interactiveMs;
-    for (const client of this.#clients.values())
-      if (stopReading(client.socket))
-        this.#stopped[client.smallInputMs > sinceMs ? 'interactive' : 'other'].add(client);
+    const nowMs = performance.now();
+    for (const [socket, client] of this.#clients) {
+      if (!stopReading(socket)) continue;
+      client.stoppedMs = nowMs;
+      this.#stopped[nowMs - client.smallInputMs < interactiveMs ? 'interactive' : 'other'].set(
+        socket,
+        client,
+      );
+    }
     clearTimeout(this.#restartTimer);
     setImmediate(() => (this.#restartTimer = setTimeout(() => this.#restart(1), pauseMs)));
   }
@@ -78,13 +86,24 @@ export class ReadLimiter {
   /** @param factor multiplies `restartsMin`. It doubles while turns are short, so that idle clients restart quickly */
   #restart(factor: number): void {
     const { interactive, other } = this.#stopped;
-    restartFirst(interactive, factor * restartsMin.interactive);
-    restartFirst(other, factor * restartsMin.other);
-    this.#spentMs = 0;
+    this.delayMs = this.#spentMs = 0;
     if (interactive.size + other.size === 0) return;
+    this.#restartFirst(interactive, factor * restartsMin.interactive);
+    this.#restartFirst(other, factor * restartsMin.other);
     this.#restartTimer = setTimeout(() =>
       this.#restart(this.#spentMs < readTurnMs / 4 ? 2 * factor : Math.ceil(factor / 2)),
     );
+  }
+
+  #restartFirst(stopped: Map<Socket, Client>, count: number): void {
+    const remaining = stopped.size - count;
+    const nowMs = performance.now();
+    for (const [socket, { carrier, stoppedMs }] of stopped) {
+      if (stopped.size <= remaining) return;
+      stopped.delete(socket);
+      this.delayMs = Math.max(this.delayMs, nowMs - stoppedMs);
+      restartReading(socket, carrier);
+    }
   }
 
   #scheduleSample(): void {
@@ -100,21 +119,14 @@ export class ReadLimiter {
   /** Compares byte counts, because an HTTP/2 session reads its socket without emitting events. */
   #sample(): void {
     const nowMs = performance.now();
-    for (const client of this.#clients.values()) {
-      const { bytesRead } = client.socket;
+    for (const [socket, client] of this.#clients) {
+      const { bytesRead } = socket;
       if (bytesRead === client.bytesRead) continue;
       client.smallInputMs = bytesRead - client.bytesRead <= smallBytes ? nowMs : -Infinity;
       client.bytesRead = bytesRead;
+      this.#clients.delete(socket);
+      this.#clients.set(socket, client);
     }
-  }
-}
-
-function restartFirst(stopped: Set<Client>, count: number): void {
-  const remaining = stopped.size - count;
-  for (const client of stopped) {
-    if (stopped.size <= remaining) return;
-    stopped.delete(client);
-    restartReading(client.socket, client.carrier);
   }
 }
 

@@ -1,6 +1,6 @@
 import { refused, type Refusal } from '../../errors/outcome.ts';
 import { memoryBudget, smallBytes, type MemoryBudget } from './budget.ts';
-import { readLimiter } from './read-limiter.ts';
+import { readLimiter, type ReadLimiter } from './read-limiter.ts';
 
 export const uploadLimits = {
   smallBytes,
@@ -77,6 +77,8 @@ export class Upload {
   }
 }
 
+type Limiter = Pick<ReadLimiter, 'onRead' | 'delayMs'>;
+
 /** The uploads of one range of sizes. */
 class SizeClass {
   /** The part of the limit for sends that this class may reserve. */
@@ -103,13 +105,15 @@ class SizeClass {
  */
 export class Uploads {
   readonly #budget: MemoryBudget;
+  readonly #limiter: Limiter;
   readonly #large = new SizeClass(3 / 4);
   readonly #medium = new SizeClass(1 / 4);
   readonly #throttled = new Set<Upload>();
   #throttledMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(budget: MemoryBudget) {
+  constructor(budget: MemoryBudget, limiter: Limiter = readLimiter) {
+    this.#limiter = limiter;
     this.#budget = budget;
   }
 
@@ -122,7 +126,7 @@ export class Uploads {
     if (upload.state === 'closed') return;
     upload.receivedBytes += receivedBytes;
     const isSmall = Math.min(bufferedBytes, size) <= smallBytes;
-    if (!isSmall && receivedBytes > 0) readLimiter.onRead();
+    if (!isSmall && receivedBytes > 0) this.#limiter.onRead();
     // A reservation covers one request, so that a client that sends continuously does not keep it.
     const isNextRequest = bufferedBytes < upload.bufferedBytes / 2 || upload.receivedBytes > 2 * upload.size;
     if (isSmall || isNextRequest || size > upload.size) this.#release(upload);
@@ -254,14 +258,20 @@ export class Uploads {
       upload.stalledMs = 0;
     } else if (!upload.isPaused && upload.source.isHeldBack?.() !== true) upload.stalledMs += elapsedMs;
     const factor = Math.min(upload.source.concurrentUploads ?? 1, stallFactorMax);
-    if (upload.stalledMs > factor * uploadLimits.stallMs) this.#refuse(upload, tooSlow);
+    // The client is not to blame for the time in which the limiter does not read it.
+    if (upload.stalledMs > factor * uploadLimits.stallMs + this.#limiter.delayMs)
+      this.#refuse(upload, tooSlow);
   }
 
-  /** Waiting uploads hold memory too, so the newest ones are refused if there are too many. */
+  /**
+   * Waiting uploads hold memory too, so the newest ones are refused if there are too many. The last one may exceed the limit,
+   * because uploads that hold less memory would otherwise take every free place from those over gRPC.
+   */
   #shed(): void {
     while (this.#budget.isFull('uploads')) {
       const newest = this.#newestOfFlood() ?? this.#large.waiting.at(-1) ?? this.#medium.waiting.at(-1);
       if (newest === undefined) return;
+      if (this.#budget.used.uploads - newest.chargedBytes < this.#budget.limitOf('uploads')) return;
       this.#refuse(newest, queueFull);
     }
   }
