@@ -25,11 +25,10 @@ export async function reviewRefusal(
   if (name === undefined || (isMissing && name === first)) return refusal;
   const blamed = await backend.call(describeTopic, name, limits);
   if (blamed.kind !== 'done') return refusal;
-  const { config } = blamed.value;
-  if ((config.placement?.formerOwners.length ?? 0) > 0) {
-    const anchor = name === first ? blamed : await backend.call(describeTopic, first, limits);
-    if (anchor.kind === 'done' && haveOneOwner(backend, [config, anchor.value.config])) return moving(name);
-  }
+  const anchor = name === first ? blamed : await backend.call(describeTopic, first, limits);
+  const topics = anchor.kind === 'done' ? [blamed.value.config, anchor.value.config] : [];
+  const moved = topics.find(({ placement }) => (placement?.formerOwners.length ?? 0) > 0);
+  if (moved !== undefined && haveOneOwner(backend, topics)) return moving(moved.name);
   return isMissing ? inOtherGroup(name) : refusal;
 }
 

@@ -6,15 +6,15 @@ import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { receive } from '../../../src/gateway/operations/receive.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
 import { commitAs } from '../../../src/gateway/send/commit.ts';
-import { placed } from '../../../src/model/placement.ts';
+import { placed, settled, spread } from '../../../src/model/placement.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import { receiveRequest } from '../../store/support.ts';
 import { commitOf, orders } from './relocation-scene.ts';
 import { names, openJoinedGroups, sendAll, specs } from './topic-groups.ts';
 
 /** Leases a message of `orders` in g1, and creates `results` in the given broker groups. No reconciler delivers placements yet. */
-async function open(t: ExecutionContext, owners: readonly string[]) {
-  const groups = await openJoinedGroups(t, { ...orders, placement: placed(['g1'], 1) }, ...names, 'g2');
+async function open(t: ExecutionContext, owners: readonly string[], input = placed(['g1'], 1)) {
+  const groups = await openJoinedGroups(t, { ...orders, placement: input }, ...names, 'g2');
   const backend = groups.gateway();
   await groups.value(backend, createTopic, { ...orders, name: 'results', placement: placed(owners, 1) });
   groups.show();
@@ -24,9 +24,9 @@ async function open(t: ExecutionContext, owners: readonly string[]) {
   const state = { backend, clients: { closedRefusal: () => undefined } };
   return {
     groups,
-    moveResults: (to: string) =>
+    move: (topic: string, to: string) =>
       groups.value(backend, spreadTopic, {
-        topic: 'results',
+        topic,
         candidates: [to],
         count: 1,
         goal: [to],
@@ -45,9 +45,9 @@ async function open(t: ExecutionContext, owners: readonly string[]) {
 
 for (const owners of [['g0'], ['g0', 'g1']])
   test(`a commit can be retried until its broker group learns that a topic has moved there from ${owners.join(' and ')}`, async (t) => {
-    const { groups, moveResults, commit } = await open(t, owners);
+    const { groups, move, commit } = await open(t, owners);
     t.is(await commit(), 'INVALID_ARGUMENT');
-    const { placement } = await moveResults('g1');
+    const { placement } = await move('results', 'g1');
     t.is(await commit(), 'CHANGE_PENDING');
     using _reconciler = groups.reconciler('g0');
     const { topics } = groups.world('g1').store;
@@ -56,7 +56,14 @@ for (const owners of [['g0'], ['g0', 'g1']])
   });
 
 test('a commit is refused if a topic moves to a third broker group', async (t) => {
-  const { moveResults, commit } = await open(t, ['g0']);
-  await moveResults('g2');
+  const { move, commit } = await open(t, ['g0']);
+  await move('results', 'g2');
   t.is(await commit(), 'INVALID_ARGUMENT');
+});
+
+test('a commit can be retried while its input topic moves to the broker group of its output', async (t) => {
+  const { move, commit } = await open(t, ['g2'], settled(spread(placed(['g0'], 0), ['g1'], 1)));
+  t.is(await commit(), 'INVALID_ARGUMENT');
+  await move(orders.name, 'g2');
+  t.is(await commit(), 'CHANGE_PENDING');
 });
