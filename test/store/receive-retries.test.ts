@@ -52,3 +52,17 @@ test('a retry gets the message that the leader is giving back for its cancelled 
   await world.settle();
   t.deepEqual(retry.result(), ['a']);
 });
+
+test('a retry waits for a locked queue that holds its messages', async (t) => {
+  await using world = await World.open();
+  world.applyTo((await startLease(world, false)).index);
+  const topic = world.store.state.topics.get(plain.name);
+  const release = topic && world.session.receives.reserve(topic, receiveRequest().group, 0);
+  const retry = receive(world, 0);
+  world.nowMs += 1000;
+  world.session.tick();
+  t.is(retry.result(), undefined);
+  release?.();
+  await world.settle();
+  t.deepEqual(retry.result(), ['a']);
+});

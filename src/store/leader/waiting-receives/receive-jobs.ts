@@ -89,9 +89,12 @@ export class ReceiveJobs {
     );
   }
 
-  /** Ends a receive that has found no messages by its deadline, unless it must wait for a job's result. */
+  /**
+   * Ends a receive that has found no messages by its deadline. A receive still waits for a job's result, and a retry for a locked
+   * queue, because ending it would leave its messages leased.
+   */
   timeOut(queue: PollQueue, poll: Poll): void {
-    if (!queue.isServing(poll))
+    if (!queue.isServing(poll) && poll.retryQueues.length === 0)
       this.#parts.table.finish(queue, poll, withoutMessages(this.#context, queue, poll));
   }
 

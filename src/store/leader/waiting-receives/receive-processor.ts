@@ -517,7 +517,7 @@ export class ReceiveProcessor {
   #timeOut({ queue, waiting }: Parked): void {
     if (queue.beginning) return;
     if (!(waiting instanceof Poll)) this.#table.endPeek(queue, waiting, done(nothing));
-    else if (!waiting.isRecovering) this.#jobs.timeOut(queue, waiting);
+    else this.#jobs.timeOut(queue, waiting);
   }
 
   /** Fails a consumer group's waiting peeks and receives on a topic. A receive is failed only if `isOver` returns true for it. */

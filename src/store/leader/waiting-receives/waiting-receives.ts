@@ -2,7 +2,6 @@ import type { Outcome } from '../../../errors/outcome.ts';
 import type { Delivery, ReceiveRequest, Reply } from '../../api.ts';
 import type { MessageFilter } from '../../../model/filter/message-filter.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import { isHosted } from '../../consumers/lease-limits.ts';
 import { leasesMax, LeasesAhead } from './leases-ahead.ts';
 import { NotifiedReceivers, type Peek } from './notified-receivers.ts';
 import { Subscriptions } from './subscriptions.ts';
@@ -61,11 +60,6 @@ export class Poll {
 
   get hasReplied(): boolean {
     return this.#reply === undefined;
-  }
-
-  /** Whether this is a hosted consumer's retry that only waits for a locked queue. Ending it would leave its batch leased. */
-  get isRecovering(): boolean {
-    return this.retryQueues.length > 0 && isHosted(this.request.clientId);
   }
 
   /** Sends the reply. Later calls are ignored. */
