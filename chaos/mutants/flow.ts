@@ -141,7 +141,7 @@ export const flowMutants: readonly Mutant[] = [
     new: 'this.#isFull && this.#ended && this.#isDroppable',
   },
   {
-    bug: '-',
+    bug,
     name: 'interactive client waits for all uploaders',
     test: 'test/net/read-limiter.test.ts',
     rule: 'S46',
@@ -150,7 +150,7 @@ export const flowMutants: readonly Mutant[] = [
     new: 'const interactiveMs = 0;',
   },
   {
-    bug: '-',
+    bug,
     name: 'stopped clients always restart in the same order',
     test: 'test/net/read-limiter.test.ts',
     rule: 'S46',
@@ -159,7 +159,7 @@ export const flowMutants: readonly Mutant[] = [
     new: '',
   },
   {
-    bug: '-',
+    bug,
     name: 'upload stalls while the read limiter delays it',
     test: 'test/net/uploads.test.ts',
     rule: 'S46',
@@ -168,7 +168,7 @@ export const flowMutants: readonly Mutant[] = [
     new: '',
   },
   {
-    bug: '-',
+    bug,
     name: 'last place in the upload queue refuses gRPC uploads',
     test: 'test/net/uploads.test.ts',
     rule: 'S46',

@@ -32,7 +32,7 @@ async function open(t: ExecutionContext, owners: readonly string[], input = plac
         goal: [to],
         dryRun: false,
       }),
-    async commit(): Promise<string> {
+    commit: async (): Promise<string> => {
       let outcome: Outcome<null> | undefined;
       const running = commitAs(state, allRights, request, detachedLimits(systemClock, 60_000));
       void running.then((ended) => (outcome = ended));
