@@ -207,3 +207,32 @@ test('a count of one is singular', async (t) => {
   t.regex((await run('topic', 'delete', 'orders', '--dry-run')).stderr, /with 1 message in 1 queue\n/);
   t.regex((await run('topic', 'describe', 'orders')).stdout, / 1 message\n/);
 });
+
+test('an option that lacks its value does not take the next option as the value', async (t) => {
+  for (const next of ['--follow', '-f', '--max']) {
+    const { code, stderr } = await flotilla(['consume', 'orders', '-g', next, '--namesrv', '127.0.0.1:1']);
+    t.is(code, 2);
+    t.true(
+      stderr.includes(`followed by the option ${next}; if that is the value, write --group=${next}\n`),
+      stderr,
+    );
+  }
+  const consume = new Map(leaves(buildProgram(), 'flotilla')).get('flotilla consume');
+  consume?.parseOptions(['--group=--follow', '--filter', '-n', '--sql', '-1 < price', '--', '-g', '-f']);
+  t.like(consume?.opts(), { group: '--follow', filter: '-n', sql: '-1 < price', follow: false });
+});
+
+test('the error for an unknown output format of consume lists body', async (t) => {
+  const { code, stderr } = await flotilla([
+    'consume',
+    'orders',
+    '-g',
+    'g',
+    '-o',
+    'bdy',
+    '--namesrv',
+    '127.0.0.1:1',
+  ]);
+  t.is(code, 2);
+  t.regex(stderr, /expected table, json, yaml, csv, name, body\n/);
+});

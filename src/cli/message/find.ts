@@ -8,7 +8,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 import type { Column } from '../shared/table.ts';
 import { count, several } from '../../model/figures.ts';
 import { checkFilterFlags } from './filter-flags.ts';
-import { bodyText } from './message-printer.ts';
+import { bodyText, printsBodies } from './message-printer.ts';
 import { timeOf } from '../shared/time.ts';
 
 interface GetOptions extends ClusterOptions, OutputOptions {
@@ -77,7 +77,7 @@ export function shown(message: FoundMessage): Shown {
 export async function getMessage(id: string, { topic, ...options }: GetOptions): Promise<void> {
   await using flotilla = await connect(clusterConnection(options));
   const message = await flotilla.admin.message(id, { topic, timeoutMs: options.timeout });
-  if (options.output === 'body' && options.json !== true) {
+  if (printsBodies(options)) {
     if (message.bodyError !== undefined)
       throw new FlotillaError('INVALID_ARGUMENT', `${message.bodyError}; use -o json for the stored bytes`);
     return await writeLine(message.body);

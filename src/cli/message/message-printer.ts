@@ -1,6 +1,6 @@
 import type { Delivery, Message } from '../../client/index.ts';
 import { escapeLine } from '../shared/escape.ts';
-import { rowPrinter, writeLine, type OutputOptions } from '../shared/format.ts';
+import { formatOf, rowPrinter, writeLine, type OutputOptions } from '../shared/format.ts';
 
 /** The form in which `consume` prints a message. `body` is text if it is valid UTF-8, and base64 otherwise. */
 interface Shown {
@@ -39,9 +39,16 @@ function shown(message: Message | Delivery): Shown {
   };
 }
 
+/** Whether the command prints only the raw bodies. @throws FlotillaError USAGE for an unknown format */
+export function printsBodies(options: OutputOptions): boolean {
+  if (options.output === 'body' && options.json !== true) return true;
+  formatOf(options, 'body');
+  return false;
+}
+
 /** Returns a function that prints one message in the selected output format. */
 export function messagePrinter(options: OutputOptions): (message: Message | Delivery) => Promise<void> {
-  if (options.output === 'body' && options.json !== true) return ({ body }) => writeLine(body);
+  if (printsBodies(options)) return ({ body }) => writeLine(body);
   const print = rowPrinter<Shown>(options, {
     columns: [
       { header: 'message id', cell: ({ messageId }) => messageId },

@@ -1,4 +1,4 @@
-import { Command, Help } from 'commander';
+import { Command, Help, type ParseOptionsResult } from 'commander';
 import { connectionHeading } from './options.ts';
 
 const help = new Help();
@@ -18,6 +18,27 @@ export const helpStyle: Partial<Help> = {
 export class CliCommand extends Command {
   override createCommand(name?: string): CliCommand {
     return new CliCommand(name);
+  }
+
+  /**
+   * Commander accepts any word as an option's value, so `-g $EMPTY --follow` would consume as the group "--follow". A short option that
+   * needs a value of its own remains a valid value, because it can be data and its own value would cause an error.
+   */
+  override parseOptions(args: string[]): ParseOptionsResult {
+    const words = args.values();
+    for (const word of words) {
+      if (word === '--') break;
+      const option = this.options.find(
+        ({ required, long, short }) => required && [long, short].includes(word),
+      );
+      const value = option && words.next().value;
+      if (option === undefined || value === undefined) continue;
+      if (this.options.some(({ required, long, short }) => value === long || (value === short && !required)))
+        this.error(
+          `error: option '${option.flags}' needs a value, but is followed by the option ${value}; if that is the value, write ${option.long}=${value}`,
+        );
+    }
+    return super.parseOptions(args);
   }
 
   examples(...lines: readonly string[]): this {

@@ -13,12 +13,19 @@ export interface OutputOptions {
   readonly json?: boolean | undefined;
 }
 
-/** Returns the selected output format. @throws FlotillaError USAGE for an unknown format */
-export function formatOf(options: OutputOptions): Format {
+/**
+ * Returns the selected output format.
+ * @param others further formats that the command has already ruled out, for the error message
+ * @throws FlotillaError USAGE for an unknown format
+ */
+export function formatOf(options: OutputOptions, ...others: readonly string[]): Format {
   const wanted = options.json === true ? 'json' : (options.output ?? 'table');
   const format = formats.find((candidate) => candidate === wanted);
   if (format === undefined) {
-    throw new FlotillaError('USAGE', `unknown output format "${wanted}", expected ${formats.join(', ')}`);
+    throw new FlotillaError(
+      'USAGE',
+      `unknown output format "${wanted}", expected ${[...formats, ...others].join(', ')}`,
+    );
   }
   return format;
 }
