@@ -79,7 +79,9 @@ test('consume prints the available messages and reports the missing broker group
   t.like(part, { code: 3, stdout: 'hello\n' });
   t.regex(part.stderr, /1 received[^]*^error: broker group g1 has no leader.*^ {2}code {2}NO_LEADER/ms);
   t.like(await run('consume', 'both', '-g', 'audit', '--max', '1'), { code: 0 }, 'it needs nothing more');
-  t.like(await run('consume', 'orders', '-g', 'billing'), { code: 0 }, 'g1 has nothing of it');
+  const whole = await run('consume', 'orders', '-g', 'billing');
+  t.is(whole.code, 0, 'g1 has nothing of it');
+  t.notRegex(whole.stderr, /cannot tell/);
 });
 
 test('consumer groups are changed while a broker group has no leader', async (t) => {

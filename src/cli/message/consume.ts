@@ -80,6 +80,31 @@ async function missingGroups({ admin }: Flotilla, topic: string, timeoutMs: numb
   return missing;
 }
 
+/** Reports the messages that the consumer group could not receive, so that a partial export does not look complete. */
+async function noteRemaining(
+  { admin }: Flotilla,
+  topic: string,
+  group: string,
+  timeoutMs: number,
+): Promise<void> {
+  // The topic's broker groups have leaders, so a missing one does not matter.
+  const status = await admin
+    .group(group, { timeoutMs, onMissing: () => undefined })
+    .catch((error: unknown) => {
+      if (!(error instanceof FlotillaError)) throw error;
+      // Other RocketMQ servers cannot describe a consumer group.
+      if (error.code !== 'UNSUPPORTED') note(`cannot tell whether messages remain: ${error.message}`);
+    });
+  const remaining = (status?.queues ?? []).reduce(
+    (sum, queue) => sum + (queue.topic === topic ? queue.lag : 0),
+    0,
+  );
+  if (remaining > 0)
+    note(
+      `${remaining} still unacknowledged, for example because another consumer holds them; see flotilla group describe ${group}`,
+    );
+}
+
 async function receiveAll(topic: string, group: string, options: ConsumeOptions): Promise<void> {
   const { timeout: timeoutMs, follow, max = Infinity, filter, sql } = options;
   const write = messagePrinter(options);
@@ -113,6 +138,7 @@ async function receiveAll(topic: string, group: string, options: ConsumeOptions)
   }
   if (follow || signal.aborted || counts.acknowledged >= max) return;
   (await missingGroups(flotilla, topic, timeoutMs)).throwIfAny();
+  await noteRemaining(flotilla, topic, group, timeoutMs);
 }
 
 function checkUsage({ group, from, follow, filter, sql }: ConsumeOptions): void {

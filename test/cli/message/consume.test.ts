@@ -1,0 +1,23 @@
+import test from 'ava';
+import { startBroker } from '../../fronts/broker.ts';
+import { flotilla } from '../flotilla.ts';
+
+test('consume reports the messages that another consumer still holds', async (t) => {
+  const { flotilla: client, clientAddress } = await startBroker(t);
+  for (const name of ['orders', 'refunds']) {
+    await client.admin.createTopic({ name });
+    await client.send(name, 'held');
+  }
+  await using holder = client.consumer('orders', { group: 'export', leaseMs: 600_000 });
+  await using other = client.consumer('refunds', { group: 'export', leaseMs: 600_000 });
+  const [held] = await holder.receive({ max: 1, waitMs: 30_000 });
+  await other.receive({ max: 1, waitMs: 30_000 });
+  await client.send('orders', 'free');
+  const consume = () =>
+    flotilla(['consume', 'orders', '-g', 'export', '-o', 'body', '--namesrv', clientAddress]);
+  const partial = await consume();
+  t.deepEqual([partial.code, partial.stdout], [0, 'free\n']);
+  t.regex(partial.stderr, /^1 still unacknowledged, .* flotilla group describe export$/m);
+  await held?.ack();
+  t.is((await consume()).stderr, '0 received and acknowledged as consumer group "export"\n');
+});
