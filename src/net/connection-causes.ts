@@ -27,6 +27,11 @@ export function handshakeCause(error: Error | string): string {
   return `TLS handshake failed: ${handshakeCauses[code] ?? reason}`;
 }
 
+/** Removes the empty note that gRPC appends to the details of a failed connection. */
+export function withoutEmptyNote(details: string): string {
+  return details.replace(/\. Resolution note: ?$/, '');
+}
+
 const closedEarly =
   /^(Failed to connect|Protocol error|Connection closed before|(read|write) (ECONNRESET|EPIPE))/;
 
@@ -36,7 +41,7 @@ const closedEarly =
  */
 export function callCause(details: string, isSecure: boolean): string {
   const [, last] =
-    /Last error: (?:Error: )?(.*?)(?: \(\d{4}-[^)]*\))?(?:\. Resolution note: ?)?$/s.exec(details) ?? [];
+    /Last error: (?:Error: )?(.*?)(?: \(\d{4}-[^)]*\))?$/s.exec(withoutEmptyNote(details)) ?? [];
   if (last === undefined) return details;
   if (!closedEarly.test(last)) return last;
   return isSecure

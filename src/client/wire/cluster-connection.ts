@@ -6,6 +6,7 @@ import { errorCodes } from '../../errors/codes.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { addressProblem } from '../../net/address.ts';
+import { withoutEmptyNote } from '../../net/connection-causes.ts';
 import { brokersInHeaders } from '../../proto/broker-addresses.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
@@ -324,7 +325,7 @@ export class ClusterConnection implements Disposable {
         this.leave(connection, error.details);
       return refused(code, error.details);
     }
-    const message = `${connection.address}: ${error.details}`;
+    const message = `${connection.address}: ${withoutEmptyNote(error.details)}`;
     if (error.code === status.UNIMPLEMENTED) return refused('UNSUPPORTED', message);
     if (signal?.aborted !== true) this.leave(connection, error.details);
     return unknown(message);

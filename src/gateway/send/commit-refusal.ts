@@ -29,7 +29,13 @@ export async function reviewRefusal(
   const topics = anchor.kind === 'done' ? [blamed.value.config, anchor.value.config] : [];
   const moved = topics.find(({ placement }) => (placement?.formerOwners.length ?? 0) > 0);
   if (moved !== undefined && haveOneOwner(backend, topics)) return moving(moved.name);
-  return isMissing ? inOtherGroup(name) : refusal;
+  const reviewed = isMissing ? inOtherGroup(name) : refusal;
+  const places = [
+    ...new Set(topics.map((topic) => `${topic.name} is in ${ownerNames(backend, topic).join(' and ')}`)),
+  ];
+  return places.length > 1
+    ? { ...reviewed, message: `${reviewed.message} (${places.join(', ')})` }
+    : reviewed;
 }
 
 function blames({ code, message }: Refusal, topic: string): boolean {
@@ -38,9 +44,13 @@ function blames({ code, message }: Refusal, topic: string): boolean {
     : message === inOtherGroup(topic).message || message === inSeveralGroups(topic).message;
 }
 
-function haveOneOwner({ view }: ClusterBackend, topics: readonly TopicConfig[]): boolean {
-  const owners = topics.flatMap(({ name, placement }) =>
-    placement === undefined ? groupsWith(name, view.groups).map((group) => group.name) : ownersOf(placement),
-  );
+function haveOneOwner(backend: ClusterBackend, topics: readonly TopicConfig[]): boolean {
+  const owners = topics.flatMap((topic) => ownerNames(backend, topic));
   return new Set(owners).size === 1;
+}
+
+function ownerNames({ view }: ClusterBackend, { name, placement }: TopicConfig): readonly string[] {
+  return placement === undefined
+    ? groupsWith(name, view.groups).map((group) => group.name)
+    : ownersOf(placement);
 }

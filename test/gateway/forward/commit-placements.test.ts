@@ -22,8 +22,16 @@ async function open(t: ExecutionContext, owners: readonly string[], input = plac
   const { sends, ...rest } = commitOf('result', await groups.value(backend, receive, receiveRequest()));
   const request = { ...rest, sends: sends.map((send) => ({ ...send, ok: true as const, types: 0 })) };
   const state = { backend, clients: { closedRefusal: () => undefined } };
+  const attempt = async (): Promise<Outcome<null>> => {
+    let outcome: Outcome<null> | undefined;
+    const running = commitAs(state, allRights, request, detachedLimits(systemClock, 60_000));
+    void running.then((ended) => (outcome = ended));
+    await groups.until(() => outcome !== undefined);
+    return running;
+  };
   return {
     groups,
+    attempt,
     move: (topic: string, to: string) =>
       groups.value(backend, spreadTopic, {
         topic,
@@ -33,11 +41,7 @@ async function open(t: ExecutionContext, owners: readonly string[], input = plac
         dryRun: false,
       }),
     commit: async (): Promise<string> => {
-      let outcome: Outcome<null> | undefined;
-      const running = commitAs(state, allRights, request, detachedLimits(systemClock, 60_000));
-      void running.then((ended) => (outcome = ended));
-      await groups.until(() => outcome !== undefined);
-      const ended = await running;
+      const ended = await attempt();
       return ended.kind === 'refused' ? ended.code : ended.kind;
     },
   };
@@ -66,4 +70,10 @@ test('a commit can be retried while its input topic moves to the broker group of
   t.is(await commit(), 'INVALID_ARGUMENT');
   await move(orders.name, 'g2');
   t.is(await commit(), 'CHANGE_PENDING');
+});
+
+test("the refusal of a commit across broker groups names each topic's broker group", async (t) => {
+  const { attempt } = await open(t, ['g0']);
+  const ended = await attempt();
+  t.regex(ended.kind === 'refused' ? ended.message : ended.kind, /\(results is in g0, orders is in g1\)$/);
 });
