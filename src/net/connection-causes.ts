@@ -28,8 +28,8 @@ export function handshakeCause(error: Error | string): string {
 }
 
 /** Removes the empty note that gRPC appends to the details of a failed connection. */
-export function withoutEmptyNote(details: string): string {
-  return details.replace(/\. Resolution note: ?$/, '');
+export function withoutEmptyNote(message: string): string {
+  return message.replace(/\. Resolution note: ?$/, '');
 }
 
 const closedEarly =
@@ -41,7 +41,7 @@ const closedEarly =
  */
 export function callCause(details: string, isSecure: boolean): string {
   const [, last] =
-    /Last error: (?:Error: )?(.*?)(?: \(\d{4}-[^)]*\))?$/s.exec(withoutEmptyNote(details)) ?? [];
+    /Last error: (?:Error: )?(.*?)(?: \(\d{4}-[^)]*\))?(?:\. Resolution note: ?)?$/s.exec(details) ?? [];
   if (last === undefined) return details;
   if (!closedEarly.test(last)) return last;
   return isSecure

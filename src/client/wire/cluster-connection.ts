@@ -325,7 +325,7 @@ export class ClusterConnection implements Disposable {
         this.leave(connection, error.details);
       return refused(code, error.details);
     }
-    const message = `${connection.address}: ${withoutEmptyNote(error.details)}`;
+    const message = withoutEmptyNote(`${connection.address}: ${error.details}`);
     if (error.code === status.UNIMPLEMENTED) return refused('UNSUPPORTED', message);
     if (signal?.aborted !== true) this.leave(connection, error.details);
     return unknown(message);
