@@ -1,3 +1,4 @@
+// Needs real processes, because the command writes to its own stdout and stderr.
 import test from 'ava';
 import { startBroker } from '../../fronts/broker.ts';
 import { flotilla } from '../flotilla.ts';
