@@ -237,4 +237,13 @@ export const readMutants: readonly Mutant[] = [
     old: 'outcome.value.value.slice(0, listPageSize)',
     new: 'outcome.value.value',
   },
+  {
+    bug: '-',
+    name: 'repair waits for the commit of later entries',
+    test: 'test/commitlog/repair.test.ts',
+    rule: 'S17',
+    file: 'src/commitlog/repair/log-repair.ts',
+    old: 'if (range.first.index > commit) return;',
+    new: 'if (range.last > commit) return;',
+  },
 ];

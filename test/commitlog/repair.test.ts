@@ -113,6 +113,28 @@ test('S17 damage found by a read is repaired from another replica, at any positi
   t.is(kept.length, repaired, 'damaged bytes are kept');
 });
 
+for (const [where, offset] of [
+  ['header', 16],
+  ['body', 150],
+] as const)
+  test(`S17 a damaged ${where} is repaired while later entries of its range are uncommitted`, async (t) => {
+    const { dir, batches, open, source } = await rig(t, 3, (i) => draft(i, 100));
+    const victim = at(batches, 1);
+    const log = await open();
+    log.own(draft(4, 100));
+    await log.durable();
+    flip(dir, victim.offset + offset);
+    log.log.repair.start(source(), 0);
+    await t.throwsAsync(log.log.read(victim.index, victim.index, 1), { code: 'DATA_CORRUPT' });
+    await until(t, () => log.log.repair.stats.repaired === 1, 'the range is repaired');
+    const read = await log.log.read(toIndex(1), toIndex(4), 1 << 20);
+    t.deepEqual(
+      read.slice(0, 3).map(({ data }) => data),
+      batches.map(({ data }) => data),
+    );
+    t.is(read.length, 4);
+  });
+
 test('the scrub finds corruption in unread sealed segments, also between and after batches', async (t) => {
   const { dir, batches, open, source, identical } = await rig(t, 40);
   flip(dir, at(batches, 3).offset + 500);

@@ -1,5 +1,5 @@
-import { toError } from '../../errors/flotilla-error.ts';
-import type { NodeId } from '../../raft/core/types.ts';
+import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { toIndex, type NodeId } from '../../raft/core/types.ts';
 import { mark } from '../../marks/marks.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
@@ -186,7 +186,8 @@ export class LogRepair {
       this.#report(range, result.why);
       source.onUnreadable();
     }
-    await this.#repair(range, source);
+    if (range.last > this.#deps.commit()) await this.#repairCommittedPart(range, source);
+    else await this.#repair(range, source);
   }
 
   /**
@@ -234,8 +235,7 @@ export class LogRepair {
   async #repair(range: LogRange, source: RepairSource): Promise<void> {
     const { first, last } = range;
     const chain = await this.#chainOf(range);
-    // The repair has to wait until the expected hash is known and the range is committed. Replicas serve only committed entries.
-    if (chain === undefined || last > this.#deps.commit()) return;
+    if (chain === undefined) return;
     const reasons: string[] = [];
     for (const peer of source.peers()) {
       const bytes = await this.#fetch(range, peer, source).catch((error: unknown) => {
@@ -256,6 +256,30 @@ export class LogRepair {
       { position: first.position, first: first.index, last, reasons },
       'could not fetch the damaged entries from any replica; if all copies are lost, an operator must intervene',
     );
+  }
+
+  /**
+   * Repairs a range that ends with uncommitted entries, which no replica serves, if those entries are intact. Waiting for their commit
+   * could deadlock, because a leader reads them from the start of the range when it replicates them.
+   */
+  async #repairCommittedPart(range: LogRange, source: RepairSource): Promise<void> {
+    const commit = this.#deps.commit();
+    if (range.first.index > commit) return;
+    for (const peer of source.peers()) {
+      const fetched = await this.#fetch(range, peer, source)
+        .then(parseBatches)
+        .catch(() => []);
+      const batches = fetched.filter(({ index }) => index <= commit);
+      const last = batches.at(-1);
+      if (last === undefined) continue;
+      const next = { index: toIndex(last.index + 1), position: last.offset + last.bytes };
+      if ((await this.#inspect({ ...range, first: next })).state !== 'whole') continue;
+      const part = { ...range, last: last.index, limit: next.position, next };
+      const chain = await this.#chainOf(part);
+      const bytes = Buffer.concat(batches.map(({ data }) => data));
+      if (chain !== undefined && mismatch(bytes, part, chain) === undefined)
+        return this.#splice(range, bytes);
+    }
   }
 
   /**
@@ -292,6 +316,8 @@ export class LogRepair {
         position += part.length;
         failures = 0;
       } catch (error) {
+        // The replica has served all of its committed entries.
+        if (range.last > this.#deps.commit() && FlotillaError.is(error, 'INVALID_ARGUMENT')) break;
         failures += 1;
         if (parts.length === 0 || failures === failuresMax || signal.aborted) throw error;
         await delay(this.#deps.clock, firstPauseMs, signal);
