@@ -81,7 +81,7 @@ test('consume prints the available messages and reports the missing broker group
   t.like(await run('consume', 'both', '-g', 'audit', '--max', '1'), { code: 0 }, 'it needs nothing more');
   const whole = await run('consume', 'orders', '-g', 'billing');
   t.is(whole.code, 0, 'g1 has nothing of it');
-  t.notRegex(whole.stderr, /cannot tell/);
+  t.notRegex(whole.stderr, /could not check/);
 });
 
 test('consumer groups are changed while a broker group has no leader', async (t) => {

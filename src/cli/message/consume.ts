@@ -93,7 +93,7 @@ async function noteRemaining(
     .catch((error: unknown) => {
       if (!(error instanceof FlotillaError)) throw error;
       // Other RocketMQ servers cannot describe a consumer group.
-      if (error.code !== 'UNSUPPORTED') note(`cannot tell whether messages remain: ${error.message}`);
+      if (error.code !== 'UNSUPPORTED') note(`could not check for remaining messages: ${error.message}`);
     });
   const remaining = (status?.queues ?? []).reduce(
     (sum, queue) => sum + (queue.topic === topic ? queue.lag : 0),
