@@ -243,7 +243,16 @@ export const readMutants: readonly Mutant[] = [
     test: 'test/commitlog/repair.test.ts',
     rule: 'S17',
     file: 'src/commitlog/repair/log-repair.ts',
-    old: 'if (range.first.index > commit) return;',
-    new: 'if (range.last > commit) return;',
+    old: 'if (first.index > commit ||',
+    new: 'if (last > commit ||',
+  },
+  {
+    bug: '-',
+    name: 'a broker that found damage as a follower keeps leading',
+    test: 'test/broker/damaged-tail.test.ts',
+    rule: 'S17',
+    file: 'src/commitlog/repair/log-repair.ts',
+    old: 'if (isNew || range.last > this.#deps.commit())',
+    new: 'if (isNew)',
   },
 ];

@@ -17,6 +17,12 @@ import { splice } from './splice.ts';
 type RangeState =
   { readonly state: 'whole' } | { readonly state: 'damaged' | 'unreadable'; readonly why: string };
 
+/** Another replica's bytes for `part`, which is a damaged range or its beginning. */
+interface Copy {
+  readonly part: LogRange;
+  readonly bytes: Buffer;
+}
+
 const firstPauseMs = 250;
 const longestPauseMs = 30_000;
 /** After this many consecutive failed requests, a repair abandons a partly finished download and tries the next replica. */
@@ -35,7 +41,10 @@ export interface RepairSource {
     place: { readonly position: number; readonly bytes: number },
     signal: AbortSignal,
   ) => Promise<Buffer>;
-  /** Called when entries are found to be damaged or unreadable, so that this broker can hand leadership to another replica. */
+  /**
+   * Called when entries are found to be damaged or unreadable, so that this broker can hand leadership to another replica. It is
+   * called again before each retry, as long as the damaged range has uncommitted entries.
+   */
   readonly onUnreadable: () => void;
   /** Called when no damaged or unreadable entries remain. */
   readonly onRepaired?: () => void;
@@ -180,14 +189,15 @@ export class LogRepair {
     if (result.state === 'whole') return this.#forget(position);
     if (result.state === 'unreadable') return this.#markUnreadable(range, result.why, source);
     this.#unreadable.delete(position);
-    if (!this.#damaged.has(position)) {
+    const isNew = !this.#damaged.has(position);
+    if (isNew) {
       this.#found += 1;
       this.#damaged.add(position);
       this.#report(range, result.why);
-      source.onUnreadable();
     }
-    if (range.last > this.#deps.commit()) await this.#repairCommittedPart(range, source);
-    else await this.#repair(range, source);
+    // This broker may have won an election since it found the damage, and cannot replicate the entries that it has yet to commit.
+    if (isNew || range.last > this.#deps.commit()) source.onUnreadable();
+    await this.#repair(range, source);
   }
 
   /**
@@ -234,21 +244,17 @@ export class LogRepair {
 
   async #repair(range: LogRange, source: RepairSource): Promise<void> {
     const { first, last } = range;
-    const chain = await this.#chainOf(range);
-    if (chain === undefined) return;
+    const commit = this.#deps.commit();
+    if (first.index > commit || (await this.#chainOf(range)) === undefined) return;
     const reasons: string[] = [];
     for (const peer of source.peers()) {
-      const bytes = await this.#fetch(range, peer, source).catch((error: unknown) => {
-        reasons.push(toError(error).message);
-      });
-      if (bytes === undefined) continue;
-      const wrong = mismatch(bytes, range, chain);
-      if (wrong !== undefined) {
-        reasons.push(`${peer}: ${wrong}`);
-        continue;
-      }
-      await this.#splice(range, bytes);
-      return;
+      const copy = await this.#fetch(range, peer, source)
+        .then((bytes) => (last > commit ? committedPart(range, bytes, commit) : { part: range, bytes }))
+        .catch((error: unknown) => void reasons.push(toError(error).message));
+      if (copy === undefined) continue;
+      const problem = await this.#problemOf(copy, range);
+      if (problem === undefined) return this.#splice(range, copy.bytes);
+      reasons.push(`${peer}: ${problem}`);
     }
     if (this.#abort.signal.aborted || this.#failureLogged.has(first.position)) return;
     this.#failureLogged.add(first.position);
@@ -258,28 +264,15 @@ export class LogRepair {
     );
   }
 
-  /**
-   * Repairs a range that ends with uncommitted entries, which no replica serves, if those entries are intact. Waiting for their commit
-   * could deadlock, because a leader reads them from the start of the range when it replicates them.
-   */
-  async #repairCommittedPart(range: LogRange, source: RepairSource): Promise<void> {
-    const commit = this.#deps.commit();
-    if (range.first.index > commit) return;
-    for (const peer of source.peers()) {
-      const fetched = await this.#fetch(range, peer, source)
-        .then(parseBatches)
-        .catch(() => []);
-      const batches = fetched.filter(({ index }) => index <= commit);
-      const last = batches.at(-1);
-      if (last === undefined) continue;
-      const next = { index: toIndex(last.index + 1), position: last.offset + last.bytes };
-      if ((await this.#inspect({ ...range, first: next })).state !== 'whole') continue;
-      const part = { ...range, last: last.index, limit: next.position, next };
-      const chain = await this.#chainOf(part);
-      const bytes = Buffer.concat(batches.map(({ data }) => data));
-      if (chain !== undefined && mismatch(bytes, part, chain) === undefined)
-        return this.#splice(range, bytes);
-    }
+  /** Returns the reason why a copy cannot repair `range`, or undefined if it can. */
+  async #problemOf({ part, bytes }: Copy, range: LogRange): Promise<string | undefined> {
+    const rest =
+      part.last < range.last && part.next !== undefined ? { ...range, first: part.next } : undefined;
+    const isRestWhole = rest === undefined || (await this.#inspect(rest)).state === 'whole';
+    const chain = isRestWhole ? await this.#chainOf(part) : undefined;
+    return chain === undefined
+      ? `the damage continues after entry ${part.last}`
+      : mismatch(bytes, part, chain);
   }
 
   /**
@@ -336,6 +329,19 @@ export class LogRepair {
     mark('repairedFromReplica');
     logger.warn({ position, first: range.first.index, last: range.last }, 'repaired damaged entries');
   }
+}
+
+/**
+ * Limits a copy of `range` to its committed entries, because no replica serves the others. Waiting for their commit could deadlock,
+ * because a leader reads them from the start of the range when it replicates them.
+ */
+function committedPart(range: LogRange, bytes: Buffer, commit: number): Copy {
+  const batches = parseBatches(bytes).filter(({ index }) => index <= commit);
+  const last = batches.at(-1);
+  if (last === undefined) return { part: range, bytes: Buffer.alloc(0) };
+  const next = { index: toIndex(last.index + 1), position: last.offset + last.bytes };
+  const part = { ...range, last: last.index, limit: next.position, next };
+  return { part, bytes: Buffer.concat(batches.map(({ data }) => data)) };
 }
 
 /** Checks that the batches read from disk reach the range's last entry. Returns the problem, or undefined if there is none. */
