@@ -268,6 +268,9 @@ test.serial(
       'a second object is archived',
       ({ archive }) => (archive?.bytes ?? 0) > 6 << 20,
     );
+    const stored: string[] = [];
+    for await (const { body } of client.reader('orders')) stored.push(body.toString());
+    t.deepEqual(stored.toSorted(), [...bodies, ...bodies].sort());
     await cluster.kill('broker-0');
     const [history = ''] = readdirSync(join(root, 'local', 'g0'));
     const folder = join(root, 'local', 'g0', history, 'queues', 'orders', '0');
@@ -284,6 +287,6 @@ test.serial(
       { code: 'DATA_CORRUPT' },
     );
     t.regex(error.message, new RegExp(`queues/orders/0/ is missing, so the offsets ${found.length} to`));
-    t.deepEqual(found, bodies.slice(0, Math.max(1, found.length)));
+    t.deepEqual(found, stored.slice(0, Math.max(1, found.length)));
   },
 );

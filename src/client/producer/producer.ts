@@ -26,7 +26,8 @@ export interface Producer {
   ): Promise<readonly Receipt[]>;
   /**
    * Sends each value of an iterable as a message, as fast as the cluster stores them. Resolves to the number of values sent.
-   * After the first failure, no more values are read. `timeoutMs` applies to each message separately.
+   * After the first failure, no more values are read. `timeoutMs` applies to each message separately. The order of the values
+   * is preserved only within a message group.
    */
   sendAll<In = Plain>(
     to: To<In>,
