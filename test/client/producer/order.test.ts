@@ -44,3 +44,17 @@ test('a FIFO topic has one frame in flight, and its message groups restart if th
   server.leader.onSend = undefined;
   t.like(await client.send('t', 'a3', { messageGroup: 'a' }), { place: { queueId: 0 } });
 });
+
+test('sendAll preserves the order of a message group while a request is retried', async (t) => {
+  const server = await fakeServer(t, { type: 'FIFO' });
+  const client = await clientOf(t, [server]);
+  server.leader.onSend = () => {
+    server.leader.onSend = undefined;
+    return refused('OVERLOADED', 'try again');
+  };
+  const values = Array.from({ length: 3000 }, (_, n) => String(n));
+  await client.sendAll('t', values, { each: () => ({ messageGroup: 'a' }) });
+  // The server also lists the request that it refused.
+  server.leader.sends.shift();
+  t.deepEqual(storedBodies(server), values);
+});
