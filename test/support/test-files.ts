@@ -53,8 +53,9 @@ const serial = [
   /^test\/(chaos\/host\/|cli\/(doctor|installed|local\/|service\/)|cluster\/(deploy|external-access|process-warnings))/,
   // These wait a minute or more for a cooldown or a lease.
   /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups|upgrade-from-format-5)|client\/consumer\/leases\.long)/,
-  // These mostly wait for a timer in the broker.
-  /^test\/cluster\/(delay|history)\.test/,
+  // These mostly wait for a timer in the broker or in a client.
+  /^test\/(cluster\/(delay|history|rpc\/polls)|cli\/login\/login|client\/slow-connection)\.test/,
+  /^test\/gateway\/(edge\/fuzz|access\/secrets|audit\/broker-groups)\.test/,
 ];
 
 /** Returns all test files as sorted paths relative to the repository root. */
