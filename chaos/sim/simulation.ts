@@ -205,6 +205,7 @@ export class Simulation {
     const repaired = (): boolean => this.#all((group) => group.repaired);
     const converged = (): boolean => repaired() && this.#all(({ cluster }) => cluster.converged);
     const missing = (): number => sumOf(this.#topics, ({ history }) => history.deliveries.missing);
+    const progress = (): number => sumOf(this.#topics, ({ history }) => history.deliveries.progress);
     this.#endFaults();
     await this.#until('members whose disk was lost are replaced', repaired);
     await this.#until('time follows the corrected clocks', () =>
@@ -222,7 +223,8 @@ export class Simulation {
         moreMs: 3 * sessionTimes.holderMs,
       },
     );
-    await this.#until('all replicas apply the same entries', converged);
+    // Consumers that drain a backlog can keep uncommitted entries in the log until they finish.
+    await this.#until('all replicas apply the same entries', converged, { progress });
     await this.#until('drained broker groups get no new messages', () => this.#shared?.isSettled ?? true);
     await this.#until('removed brokers learn of their removal', () =>
       this.#all(({ cluster }) => cluster.seats.unaware.length === 0),
@@ -233,7 +235,7 @@ export class Simulation {
       .flatMap(({ id, replica }) => (replica?.membership === 'removed' ? [id] : []));
     for (const { clients } of this.#topics) clients.removed = removed;
     await this.#until('every consumer group receives every acknowledged message', () => missing() === 0, {
-      progress: () => sumOf(this.#topics, ({ history }) => history.deliveries.progress),
+      progress,
     });
     if (this.#groups.some(({ isToRetire }) => isToRetire)) await this.#retire();
     for (const consumer of consumers) consumer.stop();
