@@ -166,6 +166,12 @@ async function prepare(
   const leader = await cluster.leader();
   const victim = cluster.brokers.find(({ name }) => (name === leader) === (role === 'leader'));
   if (victim === undefined) throw new Error(`no ${role}`);
+  // A follower can apply the last message after the leader has acknowledged it.
+  await within(
+    60_000,
+    async () => (await served(victim)).size >= 200,
+    `${victim.name} applies every message`,
+  );
   const before = await served(victim);
   t.is(before.size, 200);
   return { cluster, acked, victim, before };
