@@ -1,5 +1,11 @@
+import { promisify } from 'node:util';
+import { Server, ServerCredentials, status, type sendUnaryData } from '@grpc/grpc-js';
 import test from 'ava';
+import { connect } from '../../src/client/index.ts';
+import { createMessagingService } from '../../src/fronts/rocketmq5/messaging-service.ts';
+import { Gateway } from '../../src/gateway/gateway.ts';
 import { callCause, withoutEmptyNote } from '../../src/net/connection-causes.ts';
+import { FakeBackend } from '../support/fake-backend.ts';
 
 const cause = 'connect ECONNREFUSED 127.0.0.1:9876';
 const details = `No connection established. Last error: Error: ${cause}`;
@@ -8,4 +14,25 @@ test("gRPC's resolution note is removed only if it is empty", (t) => {
   t.is(withoutEmptyNote(`${details}. Resolution note: `), details);
   t.is(withoutEmptyNote(`${details}. Resolution note: no IPv6`), `${details}. Resolution note: no IPv6`);
   t.is(callCause(`${details}. Resolution note: `, false), cause);
+});
+
+test("the reason for a failed send omits gRPC's empty resolution note", async (t) => {
+  const server = new Server();
+  t.teardown(() => server.forceShutdown());
+  const { definition } = createMessagingService(new Gateway({ backend: new FakeBackend([]) }));
+  const fail = (_: unknown, respond: sendUnaryData<never>): void =>
+    respond({ code: status.UNAVAILABLE, details: `${details}. Resolution note: ` });
+  server.addService(definition, { QueryRoute: fail, SendMessage: fail });
+  const port = await promisify(server.bindAsync.bind(server))(
+    '127.0.0.1:0',
+    ServerCredentials.createInsecure(),
+  );
+  const reasons: string[] = [];
+  const repeated = ({ reason }: { reason: string }): void => {
+    reasons.push(reason);
+    server.removeService(definition);
+  };
+  await using flotilla = await connect({ addresses: `127.0.0.1:${port}`, hooks: { repeated }, wait: false });
+  await t.throwsAsync(flotilla.send('orders', 'one'));
+  t.is(reasons[0], `127.0.0.1:${port}: ${details}`);
 });
