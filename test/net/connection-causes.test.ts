@@ -1,11 +1,11 @@
-import { promisify } from 'node:util';
-import { Server, ServerCredentials, status, type sendUnaryData } from '@grpc/grpc-js';
+import { Server, status, type sendUnaryData } from '@grpc/grpc-js';
 import test from 'ava';
 import { connect } from '../../src/client/index.ts';
 import { createMessagingService } from '../../src/fronts/rocketmq5/messaging-service.ts';
 import { Gateway } from '../../src/gateway/gateway.ts';
 import { callCause, withoutEmptyNote } from '../../src/net/connection-causes.ts';
 import { FakeBackend } from '../support/fake-backend.ts';
+import { listenLocally } from '../support/listen-locally.ts';
 
 const cause = 'connect ECONNREFUSED 127.0.0.1:9876';
 const details = `No connection established. Last error: Error: ${cause}`;
@@ -23,10 +23,7 @@ test("the reason for a failed send omits gRPC's empty resolution note", async (t
   const fail = (_: unknown, respond: sendUnaryData<never>): void =>
     respond({ code: status.UNAVAILABLE, details: `${details}. Resolution note: ` });
   server.addService(definition, { QueryRoute: fail, SendMessage: fail });
-  const port = await promisify(server.bindAsync.bind(server))(
-    '127.0.0.1:0',
-    ServerCredentials.createInsecure(),
-  );
+  const port = await listenLocally(server);
   const reasons: string[] = [];
   const repeated = ({ reason }: { reason: string }): void => {
     reasons.push(reason);
