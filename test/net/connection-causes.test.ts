@@ -1,10 +1,8 @@
 import { Server, status, type sendUnaryData } from '@grpc/grpc-js';
 import test from 'ava';
 import { connect } from '../../src/client/index.ts';
-import { createMessagingService } from '../../src/fronts/rocketmq5/messaging-service.ts';
-import { Gateway } from '../../src/gateway/gateway.ts';
 import { callCause, withoutEmptyNote } from '../../src/net/connection-causes.ts';
-import { FakeBackend } from '../support/fake-backend.ts';
+import { loadService } from '../../src/proto/loader.ts';
 import { listenLocally } from '../support/listen-locally.ts';
 
 const cause = 'connect ECONNREFUSED 127.0.0.1:9876';
@@ -19,7 +17,7 @@ test("gRPC's resolution note is removed only if it is empty", (t) => {
 test("the reason for a failed send omits gRPC's empty resolution note", async (t) => {
   const server = new Server();
   t.teardown(() => server.forceShutdown());
-  const { definition } = createMessagingService(new Gateway({ backend: new FakeBackend([]) }));
+  const definition = loadService('apache/rocketmq/v2/service.proto', 'apache.rocketmq.v2.MessagingService');
   const fail = (_: unknown, respond: sendUnaryData<never>): void =>
     respond({ code: status.UNAVAILABLE, details: `${details}. Resolution note: ` });
   server.addService(definition, { QueryRoute: fail, SendMessage: fail });
