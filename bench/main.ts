@@ -6,6 +6,7 @@ import { Command, Option } from 'commander';
 import { LocalCluster } from '../src/local-cluster/local-cluster.ts';
 import { FlotillaError } from '../src/errors/flotilla-error.ts';
 import { cases } from './cases/all.ts';
+import { loads } from './overload/loads.ts';
 import { rocketMqSetups, type RocketMqSetup } from './rocketmq/rocketmq-cluster.ts';
 import type { BenchCase, CaseContext } from './support/case.ts';
 import { killStarted } from './support/child.ts';
@@ -24,6 +25,8 @@ interface Flags {
   readonly delays: number;
   readonly backlog: number;
   readonly rocketmqSetup?: RocketMqSetup;
+  readonly loads?: readonly string[];
+  readonly factors: readonly number[];
   readonly profileDir?: string;
 }
 
@@ -55,6 +58,19 @@ const program = new Command('bench')
   )
   .addOption(
     new Option('--rocketmq-setup <name>', 'compare with only this RocketMQ setup').choices(rocketMqSetups),
+  )
+  .addOption(
+    new Option('--loads <names...>', 'run only these loads of the overload case').choices(Object.keys(loads)),
+  )
+  .addOption(
+    new Option('--factors <list>', 'what the overload case offers, as multiples of the capacity')
+      .argParser((text) =>
+        text
+          .split(',')
+          .map(positive)
+          .toSorted((a, b) => a - b),
+      )
+      .default([0.5, 1, 2, 5], '0.5,1,2,5'),
   )
   .option('--profile-dir <dir>', 'directory in which each broker writes a CPU profile on exit')
   .action(main);
@@ -111,6 +127,8 @@ async function measure(chosen: readonly BenchCase[], flags: Flags, folder: strin
         delays: Math.ceil(flags.delays),
         backlogBytes: flags.backlog,
         rocketMqSetups: flags.rocketmqSetup === undefined ? rocketMqSetups : [flags.rocketmqSetup],
+        loads: flags.loads,
+        factors: flags.factors,
         brokerEnv,
       })),
     );

@@ -23,6 +23,7 @@ import { mqttLatency } from './mqtt-latency.ts';
 import { mqttPublish } from './mqtt-publish.ts';
 import { nats } from './nats.ts';
 import { overhead } from './overhead.ts';
+import { overload } from './overload.ts';
 import { otherClients } from './other-clients.ts';
 import { scaleOut } from './scale-out.ts';
 import { sdkEndToEnd, sdkStart } from './sdk-latency.ts';
@@ -71,6 +72,7 @@ export const cases: readonly BenchCase[] = [
   failoverKill,
   failoverPause,
   scaleOut,
+  overload,
   manyRetries,
   manyTopics,
   manyDelays,

@@ -17,6 +17,10 @@ export interface CaseContext {
   readonly backlogBytes: number;
   /** The RocketMQ setups to compare with. */
   readonly rocketMqSetups: readonly RocketMqSetup[];
+  /** The names of the overload case's loads to run. Undefined selects all. */
+  readonly loads: readonly string[] | undefined;
+  /** What the overload case offers, as ascending multiples of the capacity. */
+  readonly factors: readonly number[];
   /** The environment for brokers that a case starts itself, so that `--profile-dir` applies to them. */
   readonly brokerEnv: Readonly<Record<string, string>>;
 }

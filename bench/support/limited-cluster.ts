@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { ControlGroup } from '../../chaos/host/process/control-group.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { connect, type Flotilla } from '../../src/client/index.ts';
 import { smallSegmentBytes } from '../../src/local-cluster/options.ts';
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
+import { limitCpu } from './cpu-limit.ts';
 import { FrameSender } from './frames.ts';
 import type { MessageIds } from './ids.ts';
 import { closedLoad, during } from './load.ts';
@@ -13,8 +13,6 @@ import { queueCount } from './rig.ts';
 /** The number of frames in flight per broker. */
 const framesInFlight = 16;
 const body = randomBytes(1024);
-/** A short CPU quota period makes a broker uniformly slow instead of pausing it periodically. */
-const periodMicros = 20_000;
 const topic = 'bench-shared';
 const ownTopicOf = (group: string): string => `bench-own-${group}`;
 
@@ -69,17 +67,8 @@ export class LimitedCluster implements AsyncDisposable {
    * Limits each broker to this percentage of one core.
    * @throws HostError if the host cannot set the limit
    */
-  async limit(percent: number): Promise<void> {
-    const quota = {
-      'cpu.cfs_period_us': periodMicros,
-      'cpu.cfs_quota_us': Math.round((periodMicros * percent) / 100),
-    };
-    for (const { name, pid } of this.#cluster.brokers) {
-      if (pid === undefined) throw new Error(`${name} is not running`);
-      const around = { controller: 'cpu', name: `flotilla-bench-${process.pid}-${pid}` } as const;
-      const group = await ControlGroup.around(pid, around, quota);
-      this.#resources.defer(() => group.remove());
-    }
+  limit(percent: number): Promise<void> {
+    return limitCpu(this.#cluster, percent, this.#resources);
   }
 
   /** Sends as fast as the brokers acknowledge. */

@@ -1,0 +1,74 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { toError } from '../../src/errors/flotilla-error.ts';
+import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
+import { done } from '../overload/client.ts';
+import { budgetMiB, dueIn, stepNumbers, summary, type Recording } from '../overload/figures.ts';
+import { loads, type Load } from '../overload/loads.ts';
+import type { Sample } from '../overload/open-loop.ts';
+import { closedRate, record } from '../overload/record.ts';
+import type { BenchCase, CaseContext } from '../support/case.ts';
+import { killOnAbort } from '../support/child.ts';
+import { limitCpu } from '../support/cpu-limit.ts';
+import { median } from '../support/median.ts';
+import { formatNumbers, target, type CaseResult } from '../support/result.ts';
+import type { Rig } from '../support/rig.ts';
+
+export const overload: BenchCase = {
+  name: 'overload',
+  title: 'sends and connects in an open loop, below and above the capacity of limited brokers',
+  onDemand: true,
+  skipsWarmUp: true,
+  async run(rig, context) {
+    const results: CaseResult[] = [];
+    for (const [key, load] of Object.entries(loads)) {
+      if (context.loads?.includes(key) === false || context.signal.aborted) continue;
+      const [name, { title }] = [`overload-${key}`, load];
+      context.log(`  ${key}: ${title}`);
+      try {
+        const recording = await measure(load, rig, context);
+        logOutcomes(recording, context);
+        results.push({ name, title, ...summary(recording) });
+        for (const step of recording.steps) {
+          const numbers = stepNumbers(recording, step);
+          results.push({ name: `${name}-${step.factor}x`, title, numbers, targets: [] });
+        }
+      } catch (error) {
+        context.log(`    failed: ${toError(error).message}`);
+        results.push({ name, title, numbers: {}, targets: [target('run', 'completes', false)] });
+      }
+    }
+    return results;
+  },
+};
+
+async function measure(load: Load, { cluster, measureMs }: Rig, context: CaseContext): Promise<Recording> {
+  const { brokerEnv: env, factors, signal } = context;
+  await using resources = new ResourceStack();
+  const dataDir = join(cluster.dataDir, 'overload');
+  resources.defer(() => rm(dataDir, { recursive: true, force: true }));
+  const sets = [`memory.budgetBytes=${budgetMiB}MiB`];
+  const scene = await load.start({ brokers: 3, dataDir, env, sets, logLevel: 'warn', signal }, resources);
+  resources.use(killOnAbort(scene.cluster, signal));
+  const warmUpMs = measureMs * (load.cpuPercent === undefined ? 0.125 : 0.5);
+  await Promise.all([closedRate(scene.client, load.inFlight, warmUpMs), closedRate(scene.quiet, 3, 300)]);
+  if (load.cpuPercent !== undefined) await limitCpu(scene.cluster, load.cpuPercent, resources);
+  const rates: number[] = [];
+  while (rates.length < 3) rates.push(await closedRate(scene.client, load.inFlight, measureMs / 8));
+  const capacity = median(rates);
+  if (capacity === 0) throw new Error('no request succeeded in the closed loop');
+  return await record(scene, { capacity, factors, measureMs });
+}
+
+/** Shows how the requests of each step ended, which helps to explain a missed target. */
+function logOutcomes({ steps, load, quiet }: Recording, { log }: CaseContext): void {
+  for (const step of steps) log(`    ${step.factor}x: ${countOutcomes(dueIn(load, step))}`);
+  const failed = quiet.filter(({ outcome }) => outcome !== done);
+  if (failed.length > 0) log(`    quiet topic: ${countOutcomes(failed)}`);
+}
+
+function countOutcomes(samples: readonly Sample[]): string {
+  const counts: Record<string, number> = {};
+  for (const { outcome = 'in flight' } of samples) counts[`${outcome}:`] = (counts[`${outcome}:`] ?? 0) + 1;
+  return formatNumbers(counts);
+}

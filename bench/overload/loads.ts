@@ -1,0 +1,133 @@
+import { randomBytes } from 'node:crypto';
+import { LocalSecurity } from '../../chaos/live/deployment/local-security.ts';
+import { AdminClient } from '../../src/client/admin/admin-client.ts';
+import { importDevices } from '../../src/client/admin/devices.ts';
+import { defaultIterations } from '../../src/gateway/access/password-hash.ts';
+import type { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
+import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import type { LocalClusterOptions } from '../../src/local-cluster/options.ts';
+import { mqttAddressOf } from '../mqtt/cluster.ts';
+import { classicProducer, grpcProducer, sdkProducer } from './calling-clients.ts';
+import { amqpChannel, mqttChannel, stompChannel } from './channels.ts';
+import { attemptsMax, roundRobin, type Client, type Producer } from './client.ts';
+import { Fleet, fleetDevices } from './fleet.ts';
+import { WindowedClient, type Channel, type ChannelListener } from './windowed-client.ts';
+
+const diskBytesPerSecond = 4 * 2 ** 20;
+const connectionsPerBroker = 6;
+const quietBody = randomBytes(1024);
+
+/** A running cluster with its clients. */
+export interface Scene {
+  readonly cluster: LocalCluster;
+  readonly client: Client;
+  /** Sends to another topic over its own connections. */
+  readonly quiet: Client;
+}
+
+type ClusterOptions = LocalClusterOptions & { readonly dataDir: string };
+
+export interface Load {
+  readonly title: string;
+  /** The share of a core that each broker gets after the warm-up. Without it, the disks are limited instead. */
+  readonly cpuPercent?: number;
+  /** The requests in flight with which a closed loop reaches the capacity. */
+  readonly inFlight: number;
+  start(options: ClusterOptions, resources: ResourceStack): Promise<Scene>;
+}
+
+type Open = (producer: Producer) => Client | Promise<Client>;
+
+function windowed(open: (producer: Producer, listener: ChannelListener) => Channel): Open {
+  return (producer) => WindowedClient.connect((listener) => open(producer, listener));
+}
+
+async function openAll(open: Open, producers: readonly Producer[], stack: ResourceStack): Promise<Client> {
+  const clients: Client[] = [];
+  const all = stack.use(roundRobin(clients));
+  for (const producer of producers) clients.push(await open(producer));
+  return all;
+}
+
+/** A quiet producer makes one attempt, so that every refusal counts. */
+function quietProducers({ brokers }: LocalCluster): Producer[] {
+  return brokers.map((broker) => ({ broker, topic: 'quiet', body: quietBody, attempts: 1 }));
+}
+
+function sends(open: Open, bodyBytes: number): Load['start'] {
+  return async (options, resources) => {
+    const cluster = resources.use(await LocalCluster.start(options));
+    for (const name of ['busy', 'quiet']) await cluster.createTopic({ name, queues: 8 });
+    const body = randomBytes(bodyBytes);
+    const producers = Array.from({ length: connectionsPerBroker }, () => cluster.brokers)
+      .flat()
+      .map((broker) => ({ broker, topic: 'busy', body, attempts: attemptsMax }));
+    const client = await openAll(open, producers, resources);
+    return { cluster, client, quiet: await openAll(open, quietProducers(cluster), resources) };
+  };
+}
+
+function diskLimited(
+  name: string,
+  open: Open,
+  ports: Pick<LocalClusterOptions, 'mqtt' | 'amqp' | 'stomp'> = {},
+): Load {
+  const preload = `--import=${new URL('limited-disk.js', import.meta.url).href}`;
+  return {
+    title: `${name} of 48 KiB, on disks that write ${diskBytesPerSecond / 2 ** 20} MiB/s`,
+    inFlight: 24,
+    start(options, resources) {
+      const env = {
+        ...options.env,
+        NODE_OPTIONS: `${options.env?.['NODE_OPTIONS'] ?? ''} ${preload}`,
+        FLOTILLA_TEST_DISK_BYTES_PER_SECOND: String(diskBytesPerSecond),
+      };
+      return sends(open, 48 * 1024)({ ...options, ...ports, env }, resources);
+    },
+  };
+}
+
+/** All devices connect to the leader. A handshake costs the client as much as the broker, so it could not overload all three. */
+function connects(iterations: number): Load {
+  const cpuPercent = 20;
+  return {
+    title: `MQTT connects with TLS and password hashes of ${iterations} iterations, on ${cpuPercent} % of a core`,
+    cpuPercent,
+    inFlight: 16,
+    async start(options, resources) {
+      const security = resources.use(
+        await LocalSecurity.start(options.dataDir, { hasTls: true, hasUsers: true }),
+      );
+      const { dialer, tls } = security.admin;
+      const env = { ...options.env, ...security.serverEnv };
+      const cluster = resources.use(await LocalCluster.start({ ...options, mqtt: true, env, dialer }));
+      await security.createUser(cluster.brokers);
+      await cluster.createTopic({ name: 'quiet', queues: 8 });
+      const addresses = cluster.brokers.map(({ clientAddress }) => clientAddress);
+      using admin = new AdminClient({ addresses, dialer, timeoutMs: 30_000 });
+      await importDevices(admin, { user: security.user.accessKey, devices: fleetDevices(iterations) });
+      const leader = await cluster.leader();
+      const [address = ''] = cluster.brokers.filter(({ name }) => name === leader).map(mqttAddressOf);
+      const open: Open = (producer) => sdkProducer(producer, { tls, credentials: security.user });
+      const quiet = await openAll(open, quietProducers(cluster), resources);
+      return { cluster, quiet, client: resources.use(new Fleet(address, tls?.ca)) };
+    },
+  };
+}
+
+export const loads: Readonly<Record<string, Load>> = {
+  sdk: diskLimited('SDK sends', sdkProducer),
+  grpc: diskLimited('RocketMQ gRPC sends', grpcProducer),
+  classic: diskLimited('classic sends', classicProducer),
+  mqtt: diskLimited('MQTT publishes at QoS 1', windowed(mqttChannel), { mqtt: true }),
+  amqp: diskLimited('AMQP sends', windowed(amqpChannel), { amqp: true }),
+  stomp: diskLimited('STOMP sends', windowed(stompChannel), { stomp: true }),
+  'classic-cpu': {
+    title: 'classic sends of 1 KiB, on 15 % of a core',
+    cpuPercent: 15,
+    inFlight: 64,
+    start: sends(classicProducer, 1024),
+  },
+  connect: connects(defaultIterations),
+  'connect-costly': connects(20_000),
+};
