@@ -4,6 +4,7 @@ import type { BrokerConfig, MemberAddress } from '../config/types.ts';
 import type { Security } from '../gateway/access/security.ts';
 import { WatchClient } from '../gateway/view/watch-client.ts';
 import type { ResourceStack } from '../lifecycle/resource-stack.ts';
+import { hostResolver } from '../net/host-resolver.ts';
 import type { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
 import { Registrar } from './registration/registrar.ts';
 import type { Replica } from './replica/replica.ts';
@@ -55,6 +56,9 @@ export function startDiscovery(
   const listed = watch.state$.subscribe(({ view }) => {
     const brokers = view.groups.find(({ name }) => name === config.group)?.brokers ?? [];
     transport.setListed(new Map(brokers.map(({ name, peerAddress }) => [name, peerAddress])));
+    // Any broker can become a leader to which this broker forwards requests.
+    for (const group of view.groups)
+      hostResolver.prefetch(group.brokers.map(({ peerAddress }) => peerAddress));
   });
   stack.defer(() => listed.unsubscribe());
   const registrar = stack.use(

@@ -2,6 +2,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions as TlsOptions } from 'node:tls';
 import { toError } from '../errors/flotilla-error.ts';
 import { splitAddress } from '../net/address.ts';
+import { clusterLookup } from '../net/host-resolver.ts';
 import { type Language, responseCodes, versions } from '../proto/remoting/codes.ts';
 import { type Command, encodeCommand, type HeaderEncoding, noBody } from '../proto/remoting/command.ts';
 import { FrameReader } from '../proto/remoting/frame-reader.ts';
@@ -254,6 +255,7 @@ export class ClassicConnection implements Disposable {
 
 function openSocket(address: string, tls: TlsOptions | undefined, onConnect: () => void): Socket {
   const { host, port } = splitAddress(address);
-  if (tls === undefined) return connect({ host, port }, onConnect);
-  return connectTls({ host, port, ...(isIP(host) === 0 ? { servername: host } : {}), ...tls }, onConnect);
+  const target = { host, port, lookup: clusterLookup };
+  if (tls === undefined) return connect(target, onConnect);
+  return connectTls({ ...target, ...(isIP(host) === 0 ? { servername: host } : {}), ...tls }, onConnect);
 }

@@ -1,7 +1,6 @@
-import { isIPv4 } from 'node:net';
 import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
-import { splitAddress } from './address.ts';
 import { callCause } from './connection-causes.ts';
+import { grpcTarget } from './grpc-resolver.ts';
 import { TlsCredentials } from './tls-credentials.ts';
 
 /** The maximum size of a gRPC message on any port. It is large enough for a batch of maximum-size messages. */
@@ -32,10 +31,7 @@ export function openClient(
   credentials: ChannelCredentials,
   options: ChannelOptions = {},
 ): Client {
-  // Use the IPv4 resolver where possible. The default resolver of grpc-js waits for `setImmediate`, so it stalls under fake
-  // timers.
-  const target = isIPv4(splitAddress(address).host) ? `ipv4:///${address}` : address;
-  const client = new Client(target, credentials, {
+  const client = new Client(grpcTarget(address), credentials, {
     ...channelOptions,
     'grpc.use_local_subchannel_pool': 1,
     'grpc.enable_http_proxy': 0,

@@ -6,11 +6,14 @@ import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 import { toError } from '../errors/flotilla-error.ts';
 import { joinAddress } from './address.ts';
+import { hostResolver } from './host-resolver.ts';
 import { ProxyError, proxyFor, proxyVariable } from './outbound-proxy.ts';
 
 type ProxiedRequest = Parameters<HttpProxyAgent<string>['connect']>[0];
 
 const connectTimeoutMs = 10_000;
+/** Web services change their addresses often and requests are rare, so a request waits longer for a fresh answer. */
+const lookup = hostResolver.socketLookup(2000);
 
 /**
  * Returns an agent that follows the proxy variables. It decides for each host, because an S3 client also calls STS.
@@ -24,7 +27,9 @@ export function outboundAgent(protocol: string, options: AgentOptions, signal?: 
 }
 
 function directAgent(protocol: string, options: AgentOptions): HttpAgent {
-  return protocol === 'https:' ? new HttpsAgent(options) : new HttpAgent(options);
+  return protocol === 'https:'
+    ? new HttpsAgent({ ...options, lookup })
+    : new HttpAgent({ ...options, lookup });
 }
 
 class ProxyAgent extends Agent {
@@ -72,7 +77,7 @@ async function tunnel(
   let status = 0;
   request.once('proxyConnect', ({ statusCode }: { statusCode: number }) => void (status = statusCode));
   const headers = { 'User-Agent': 'flotilla' };
-  const agent = new HttpsProxyAgent<'http:'>(proxy, { signal, headers, noDelay: true });
+  const agent = new HttpsProxyAgent<'http:'>(proxy, { signal, lookup, headers, noDelay: true });
   const socket = await agent.connect(request, options);
   if (status === 200) return socket;
   // The library would replay the refusal as if it were the server's response.
@@ -89,5 +94,5 @@ function forward(
 ): Promise<Socket> {
   // The library rewrites the request while it connects, so each request needs a new connection.
   request.shouldKeepAlive = false;
-  return new HttpProxyAgent<'http:'>(proxy, { signal, noDelay: true }).connect(request, options);
+  return new HttpProxyAgent<'http:'>(proxy, { signal, lookup, noDelay: true }).connect(request, options);
 }

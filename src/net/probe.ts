@@ -1,5 +1,6 @@
-import { connect } from 'node:net';
+import { connect, isIPv6 } from 'node:net';
 import { splitAddress } from './address.ts';
+import { clusterLookup } from './host-resolver.ts';
 
 const timeoutMs = 1000;
 
@@ -13,7 +14,7 @@ export type Probe =
 /** Tests whether a process listens on `address` by opening a TCP connection and closing it again. The promise never rejects. */
 export function probe(address: string): Promise<Probe> {
   return new Promise((resolve) => {
-    const socket = connect(splitAddress(address));
+    const socket = connect({ ...splitAddress(address), lookup: clusterLookup });
     let result: Probe = { state: 'silent', cause: `no TCP connection within ${timeoutMs} ms` };
     socket.setTimeout(timeoutMs, () => socket.destroy());
     socket.on('connect', () => {
@@ -28,10 +29,16 @@ export function probe(address: string): Promise<Probe> {
 }
 
 /**
- * Whether all IP addresses of the host refused the connection. If even one address failed in another way, a process may be
+ * Whether all usable IP addresses of the host refused the connection. If even one address failed in another way, a process may be
  * listening there.
  */
 function isRefusal(error: NodeJS.ErrnoException): boolean {
-  if (error instanceof AggregateError) return error.errors.every(isRefusal);
+  if (error instanceof AggregateError)
+    return error.errors.some(isRefusal) && error.errors.every((one) => isRefusal(one) || lacksIpv6(one));
   return error.code === 'ECONNREFUSED';
+}
+
+/** Whether the attempt failed because this machine cannot use IPv6. */
+function lacksIpv6({ code = '', address = '' }: NodeJS.ErrnoException & { address?: string }): boolean {
+  return isIPv6(address) && ['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'ENETUNREACH'].includes(code);
 }

@@ -1,56 +1,14 @@
 import { setMaxListeners } from 'node:events';
 import { FlotillaError, toError } from '../errors/flotilla-error.ts';
+import type { Slots } from '../net/slots.ts';
 import { DiagnosedError } from './diagnosed-error.ts';
 
 /** The time that a request may wait for its turn, and then the time that it may take apart from its body. */
 export const requestTimeoutMs = 30_000;
 /** The slowest transfer that a deadline allows. */
 export const bytesPerSecondMin: number = 128 * 1024;
-export const waitingRequestsMax = 4096;
 /** How long closing a store waits for its aborted requests, which never end if a mount hangs. */
 const closeTimeoutMs = 2000;
-
-/** Limits how many requests run at once. Several stores can share one instance. */
-export class Slots {
-  #free: number;
-  readonly #waiting = new Set<() => void>();
-
-  constructor(count: number) {
-    this.#free = count;
-  }
-
-  /** Runs the work in a slot, and holds the slot until the work has ended, even if the signal aborts earlier. */
-  async use<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) this.#free -= 1;
-    else await this.#wait(signal);
-    try {
-      signal.throwIfAborted();
-      return await work();
-    } finally {
-      const [next] = this.#waiting;
-      if (next === undefined) this.#free += 1;
-      else next();
-    }
-  }
-
-  #wait(signal: AbortSignal): Promise<void> {
-    if (this.#waiting.size >= waitingRequestsMax)
-      throw new Error(`${waitingRequestsMax} requests are already waiting for the store`);
-    return new Promise((resolve, reject) => {
-      const abort = (): void => {
-        this.#waiting.delete(start);
-        reject(toError(signal.reason));
-      };
-      const start = (): void => {
-        this.#waiting.delete(start);
-        signal.removeEventListener('abort', abort);
-        resolve();
-      };
-      this.#waiting.add(start);
-      signal.addEventListener('abort', abort, { once: true });
-    });
-  }
-}
 
 /** The deadline of a running request. */
 export interface Deadline {
@@ -99,7 +57,7 @@ export class Requests {
     try {
       return await new Promise<T>((resolve, reject) => {
         request.signal.addEventListener('abort', () => reject(toError(request.signal.reason)));
-        const ended = this.#slots.use(request.signal, () => work(timer.restart())).then(resolve, reject);
+        const ended = this.#slots.use(() => work(timer.restart()), request.signal).then(resolve, reject);
         this.#running.set(request, ended);
         void ended.then(() => this.#running.delete(request));
       });

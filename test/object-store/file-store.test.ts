@@ -14,7 +14,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { objectStores } from '../../src/object-store/open.ts';
-import { waitingRequestsMax } from '../../src/object-store/requests.ts';
+import { waitingRequestsMax } from '../../src/net/slots.ts';
 import type { ObjectStore } from '../../src/runtime/object-store.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { soon } from '../support/wait.ts';

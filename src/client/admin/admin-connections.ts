@@ -1,4 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { hostResolver } from '../../net/host-resolver.ts';
 import type { Session } from '../wire/session.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import { LinkedSignal } from '../../net/aborts.ts';
@@ -116,6 +117,7 @@ export class AdminConnections implements Disposable {
       .map(({ clientAddress }) => clientAddress)
       .filter((address) => !this.#session.addresses.includes(address));
     if (others.length > 0) this.#session.cluster.brokers.addresses = others.slice(0, discoveredMax);
+    hostResolver.prefetch(this.addresses);
   }
 
   /**

@@ -1,3 +1,5 @@
+import { hostResolver } from '../../net/host-resolver.ts';
+
 /** The broker addresses that a server most recently advertised. All connections of one SDK client share this object. */
 export interface NamedBrokers {
   addresses: readonly string[];
@@ -20,7 +22,9 @@ export class SpareBrokers {
     this.#named = named;
   }
 
+  /** Records the brokers that a server has advertised, and resolves every name that a failover may need. */
   learn(addresses: readonly string[]): void {
+    hostResolver.prefetch([...this.#given, ...addresses]);
     if (addresses.length > 0)
       this.#named.addresses = addresses.filter((address) => !this.#given.includes(address));
   }

@@ -1,4 +1,3 @@
-import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { groupAddress, type ClassicSettings } from '../../config/classic-config.ts';
 import {
@@ -8,6 +7,7 @@ import {
   type ClusterView,
 } from '../../model/cluster.ts';
 import { joinAddress, splitAddress } from '../../net/address.ts';
+import { hostResolver } from '../../net/host-resolver.ts';
 import { ipv4Host, type Host } from '../../proto/remoting/host.ts';
 import type { Clock } from '../../runtime/clock.ts';
 
@@ -99,8 +99,8 @@ export class Addresses {
         timer[Symbol.dispose]();
         resolve();
       };
-      lookup(host, 4).then(
-        ({ address }) => finish(address),
+      hostResolver.resolve(host, resolverMs).then(
+        (answer) => finish(answer.find(({ family }) => family === 4)?.address),
         () => finish(known?.ip),
       );
     });

@@ -8,6 +8,7 @@ import { assert } from '../../errors/flotilla-error.ts';
 import { splitAddress } from '../address.ts';
 import { messageBytesMax } from '../channel.ts';
 import { handshakeCause } from '../connection-causes.ts';
+import { clusterLookup } from '../host-resolver.ts';
 import { withPrefix } from '../message-parts.ts';
 import { LaneStream, type ClientStream } from '../streams.ts';
 import { TlsCredentials } from '../tls-credentials.ts';
@@ -88,7 +89,7 @@ export class ClientLane {
       admits: () => true,
       onRead: (bytes) => this.#onRead(bytes),
     }));
-    const target = { onread, ...splitAddress(address) };
+    const target = { onread, lookup: clusterLookup, ...splitAddress(address) };
     const isSecure = credentials instanceof TlsCredentials;
     assert(isSecure || !credentials._isSecure(), 'a lane with TLS needs TlsCredentials');
     const socket = (this.#socket = isSecure ? credentials.connect(target) : connect(target));

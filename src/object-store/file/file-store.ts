@@ -2,10 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { type FileHandle, mkdir, open, rename, rmdir, stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { remoteThreads, Slots } from '../../net/slots.ts';
 import { unlessRefused } from '../../runtime/disk-error.ts';
 import { systemDisk } from '../../runtime/disk.ts';
 import type { ByteRange, ListRequest, ObjectStore, StoredObject } from '../../runtime/object-store.ts';
-import { Requests, Slots } from '../requests.ts';
+import { Requests } from '../requests.ts';
 import { Listings } from './listings.ts';
 import { checkKey, folderOf, hasCode, temporaryPrefix, unlessMissing } from './paths.ts';
 
@@ -14,7 +15,7 @@ import { checkKey, folderOf, hasCode, temporaryPrefix, unlessMissing } from './p
  * most two of libuv's four threads, which log reads and LevelDB also need.
  */
 export const fileRequestsMax = 2;
-const slots = new Slots(fileRequestsMax);
+const slots = new Slots(fileRequestsMax, remoteThreads);
 /** How often a put creates its folder, which another writer's delete may remove while it is still empty. */
 const createAttemptsMax = 16;
 const syncedFoldersMax = 1024;

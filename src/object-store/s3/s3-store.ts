@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { Slots } from '../../net/slots.ts';
 import type {
   ByteRange,
   ListRequest,
@@ -8,7 +9,7 @@ import type {
   StoredObject,
 } from '../../runtime/object-store.ts';
 import { DiagnosedError } from '../diagnosed-error.ts';
-import { type Deadline, Requests, Slots } from '../requests.ts';
+import { type Deadline, Requests } from '../requests.ts';
 import {
   connectionsMax,
   type FromThread,

@@ -1,5 +1,5 @@
-import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { hostResolver } from '../../../net/host-resolver.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 
 /** Returns the IP addresses of a host name. */
@@ -18,7 +18,7 @@ interface Entry {
 }
 
 const systemLookup: Lookup = async (host) =>
-  (await lookup(host, { all: true })).map(({ address }) => address);
+  (await hostResolver.resolveOnce(host)).map(({ address }) => address);
 
 /**
  * Resolves and caches host names, some of which clients choose. Lookups run one at a time, because slow lookups would otherwise
