@@ -1,6 +1,6 @@
 import { unknown, type Failure, type Outcome } from '../errors/outcome.ts';
 import { isOverQuota, isTransient } from '../errors/retry-policy.ts';
-import { operationLimits, type CallLimits } from '../gateway/api.ts';
+import { isWriteQueueRefusal, operationLimits, type CallLimits } from '../gateway/api.ts';
 import { delay, type Clock } from '../runtime/clock.ts';
 
 export interface RetryLimits {
@@ -19,7 +19,8 @@ const backoffMsMax = 400;
 
 /**
  * Retries an idempotent call until it succeeds, is refused permanently or times out. A refusal that follows an unknown outcome is
- * returned as unknown, because the earlier attempt may have taken effect.
+ * returned as unknown, because the earlier attempt may have taken effect. The timeout restarts whenever an overloaded leader sheds
+ * the call, so that overload only slows the client down.
  */
 export async function retry<T>(
   clock: Clock,
@@ -27,13 +28,14 @@ export async function retry<T>(
   limits: RetryLimits,
 ): Promise<Outcome<T>> {
   const { signal, bytes, retriesOn = isTransient } = limits;
-  const timeoutAtMs = clock.monotonicMs() + limits.timeoutMs;
+  let timeoutAtMs = clock.monotonicMs() + limits.timeoutMs;
   let isUncertain = false;
   const endMs = (): number => timeoutAtMs + (isUncertain ? (limits.graceMs?.() ?? 0) : 0);
   for (let backoffMs = firstBackoffMs; ; backoffMs = Math.min(2 * backoffMs, backoffMsMax)) {
     const attempt = operationLimits(clock, { deadlineMs: Infinity, cancellation: signal }, bytes);
     const outcome = await call({ deadlineMs: Math.min(attempt.deadlineMs, endMs()), signal });
     if (outcome.kind === 'done') return outcome;
+    if (isWriteQueueRefusal(outcome)) timeoutAtMs = clock.monotonicMs() + limits.timeoutMs;
     isUncertain ||= outcome.kind === 'unknown';
     const maySucceed = retriesOn(outcome) || (isUncertain && isOverQuota(outcome));
     const isRetried = maySucceed && clock.monotonicMs() + backoffMs < endMs();

@@ -31,7 +31,7 @@ export {
   traceTopic,
 } from './classic/names.ts';
 export type { ClassicSend } from './classic/prepare.ts';
-export type { QueueSent } from './classic/producer.ts';
+export type { QueueSend, QueueSent } from './classic/producer.ts';
 export type { RetryFate } from './classic/retries.ts';
 export type { RoutePart } from './classic/routes.ts';
 export type { TrackedClient } from './clients/client-registry.ts';
@@ -67,3 +67,4 @@ export {
 } from './view/topics.ts';
 export type { Unwatch } from './access/rights-watcher.ts';
 export { Counts } from '../store/quota.ts';
+export { isWriteQueueRefusal } from '../store/leader/refusals.ts';

@@ -23,6 +23,11 @@ export interface CallLimits {
    */
   readonly isFirstAttempt?: boolean;
   /**
+   * Set if a producer prefers waiting to a refusal. An overloaded leader then holds its send until this time, which may be after the
+   * call's deadline if the producer will retry. With Infinity, the send is never dropped. @default the send may be shed early
+   */
+  readonly patientUntilMs?: number | undefined;
+  /**
    * A deadline on the monotonic clock, set when a consumer retries a receive call whose response was lost. Until the deadline,
    * the call asks every broker group for the lost messages before it leases new ones, because any of them may hold the leases.
    */
@@ -78,6 +83,16 @@ export function operationLimits(clock: Clock, client: ClientDeadline, bytes = 0)
       ? defaultOperationMs + transferMs
       : Math.min(Math.max(remaining - responseReserveMs, remaining / 2), operationMsMax + transferMs);
   return { deadlineMs: now + budget, signal: client.cancellation };
+}
+
+/** Returns how long the leader may hold a send, or undefined if it must never drop the send. */
+export function sendTimeoutMs(
+  clock: Clock,
+  { deadlineMs, patientUntilMs = deadlineMs }: CallLimits,
+): number | undefined {
+  return patientUntilMs === Infinity
+    ? undefined
+    : Math.max(0, Math.ceil(patientUntilMs - clock.monotonicMs()));
 }
 
 const never: Cancellation = new AbortController().signal;

@@ -7,6 +7,8 @@ export const refusalReasons = [
   'backlog',
   'prefix-quota',
   'log',
+  'overload',
+  'expired',
   'delayed',
   'transactions',
   'disk',

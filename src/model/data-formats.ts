@@ -99,5 +99,6 @@ export const dataFormats = {
   copyRights: 9,
   prefixQuotas: 9,
   hostChoices: 9,
+  sendTimeouts: 9,
   newest: 9,
 } as const;

@@ -22,6 +22,7 @@ const requestTag = {
   firstAttempt: 0x28,
   apart: 0x30,
   sentMs: 0x38,
+  retryMs: 0x40,
 } as const;
 const responseTag = {
   sequence: 0x08,
@@ -71,6 +72,8 @@ export interface ProduceHeader {
   readonly isNonAtomic?: boolean | undefined;
   /** The time at which the client sent the request, on the client's monotonic clock. @default 0, which means unknown */
   readonly sentMs?: number | undefined;
+  /** How long the client keeps retrying the request. @default 0, which means `timeoutMs` */
+  readonly retryMs?: number | undefined;
 }
 
 /** Decodes all fields of a produce request except its list of individual messages. @throws DecodeError */
@@ -82,6 +85,7 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
   let isFirstAttempt = false;
   let isNonAtomic = false;
   let sentMs = 0;
+  let retryMs = 0;
   while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === requestTag.sequence) sequence = reader.varint();
@@ -90,9 +94,10 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
     else if (tag === requestTag.firstAttempt) isFirstAttempt = reader.varint() === 1;
     else if (tag === requestTag.apart) isNonAtomic = reader.varint() === 1;
     else if (tag === requestTag.sentMs) sentMs = reader.varint();
+    else if (tag === requestTag.retryMs) retryMs = reader.varint();
     else skipField(reader, tag);
   }
-  return { sequence, timeoutMs, pack, isFirstAttempt, isNonAtomic, sentMs };
+  return { sequence, timeoutMs, pack, isFirstAttempt, isNonAtomic, sentMs, retryMs };
 }
 
 /**
@@ -100,7 +105,7 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
  * `messages`, or a pack in `header.pack`.
  */
 export function produceRequestParts(header: ProduceHeader, messages: readonly Uint8Array[]): Buffer[] {
-  const { pack, sentMs = 0 } = header;
+  const { pack, sentMs = 0, retryMs = 0 } = header;
   let capacity = 48;
   for (const message of messages) capacity += message.length + 6;
   const writer = new Writer({ capacity });
@@ -109,6 +114,7 @@ export function produceRequestParts(header: ProduceHeader, messages: readonly Ui
   if (header.isFirstAttempt === true) writer.varint(requestTag.firstAttempt).varint(1);
   if (header.isNonAtomic === true) writer.varint(requestTag.apart).varint(1);
   if (sentMs > 0) writer.varint(requestTag.sentMs).varint(sentMs);
+  if (retryMs > 0) writer.varint(requestTag.retryMs).varint(retryMs);
   for (const message of messages) writer.varint(requestTag.message).bytes(message);
   if (pack === undefined) return [writer.finish()];
   return [writer.varint(requestTag.pack).varint(pack.length).finish(), pack];

@@ -33,6 +33,10 @@ export interface SendRequest {
   readonly queue?: number | undefined;
   /** If true, the messages need not have a type that the topic accepts. Only the leader sets this field. */
   readonly allowsAnyType?: boolean;
+  /** How long the sender still waits. The leader drops the send if it cannot propose it by then. @default it is never dropped */
+  readonly timeoutMs?: number | undefined;
+  /** If true, an overloaded leader holds the send for as long as its timeout allows, instead of shedding it early. @default false */
+  readonly isPatient?: boolean | undefined;
 }
 /**
  * The placeholder that the dedup window stores as the queue offset of an expired transaction's message. The leader uses the

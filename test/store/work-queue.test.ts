@@ -17,6 +17,7 @@ function emptyQueue(maxPendingBytes: number, refusals = new Refusals()): WorkQue
     maxPendingBytes,
     format: () => 5,
     clock: () => 0,
+    elapsedMs: () => 0,
     time: { storeMs: (ms) => ms, correction: () => undefined },
     refusals,
     host: { onWork: () => undefined },

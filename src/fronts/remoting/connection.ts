@@ -25,6 +25,8 @@ export const connectionLimits = {
   /** The maximum number and total size of the unanswered requests of one connection. Beyond them, the server stops reading. */
   requests: 10_000,
   requestBytes: 32 * 1024 * 1024,
+  /** The part of `requestBytes` for one-way requests. It is low, because an overloaded leader cannot shed them. */
+  oneWayBytes: 4 * 1024 * 1024,
   /** The maximum size of the responses that one client has not read. Beyond it, the server stops reading and drops bodies. */
   unreadBytes: 8 * 1024 * 1024,
   /** The maximum number of the server's requests that one client has not answered. */
@@ -69,6 +71,7 @@ export class Connection {
   #encoding: HeaderEncoding = 'json';
   #requests = 0;
   #requestBytes = 0;
+  #oneWayBytes = 0;
   /** The part of `#requestBytes` that counts against the memory budget. */
   #chargedBytes = 0;
   #opaque = 0;
@@ -149,12 +152,14 @@ export class Connection {
     this.#encoding = encoding;
     this.#requests += 1;
     this.#requestBytes += bytes;
+    if (isOneWay) this.#oneWayBytes += bytes;
     // Ordinary pulls are not charged, because they would keep the connection paused for as long as they wait.
     const chargedBytes = command.body.length > 0 || bytes > smallBytes ? bytes : 0;
     this.#charge(chargedBytes);
     return this.#events.request(command, (response) => {
       this.#requests -= 1;
       this.#requestBytes -= bytes;
+      if (isOneWay) this.#oneWayBytes -= bytes;
       this.#charge(-chargedBytes);
       if (response !== undefined && !isOneWay) this.#respond(response, opaque, encoding);
       response?.release?.();
@@ -229,7 +234,11 @@ export class Connection {
 
   /** Whether the connection must wait for the outcomes of its requests before it reads more. */
   get #isFull(): boolean {
-    return this.#requests >= connectionLimits.requests || this.#requestBytes > connectionLimits.requestBytes;
+    return (
+      this.#requests >= connectionLimits.requests ||
+      this.#requestBytes > connectionLimits.requestBytes ||
+      this.#oneWayBytes > connectionLimits.oneWayBytes
+    );
   }
 
   #charge(bytes: number): void {

@@ -8,7 +8,7 @@ import { isOrdered, type TopicConfig } from '../../model/topics.ts';
 import type { Resolution } from '../../store/api.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import type { Origin } from '../audit/records.ts';
-import type { CallLimits } from '../call-limits.ts';
+import { sendTimeoutMs, type CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { readAt, sendToQueue } from '../operations/classic-queues.ts';
 import { recall } from '../operations/send.ts';
@@ -137,9 +137,10 @@ export class ClassicProducer {
     const records = first !== undefined && second === undefined ? first : Buffer.concat(prepared.value);
     const key = messageView.idHash(records, 0);
     const count = messages.length;
+    const timeoutMs = sendTimeoutMs(backend.clock, limits);
     if (isKeyed)
       return mapDone(
-        await sendNonAtomic(backend, { topic, records, count }, limits),
+        await sendNonAtomic(backend, { topic, records, count, timeoutMs }, limits),
         ({ queueIds, queueOffsets }) => ({
           brokerGroup,
           key,
@@ -148,7 +149,11 @@ export class ClassicProducer {
           physicalOffsets: messages.map(() => 0),
         }),
       );
-    const outcome = await backend.call(sendToQueue, { brokerGroup, topic, queue, records, count }, limits);
+    const outcome = await backend.call(
+      sendToQueue,
+      { brokerGroup, topic, queue, records, count, timeoutMs },
+      limits,
+    );
     if (outcome.kind !== 'done') return outcome;
     const { queueOffset, physicalOffsets } = outcome.value;
     return done({ brokerGroup, key, queue: outcome.value.queue, queueOffset, physicalOffsets });

@@ -36,6 +36,7 @@ import {
   withUser,
 } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
+import { timeoutAfter, withTimeout, type SendTimeout } from './send-timeout.ts';
 import { checkRecords, unassigned, pulledRecords } from './records.ts';
 import type { ByUser } from '../../model/quotas.ts';
 import type { GroupTopic } from '../../model/groups.ts';
@@ -57,19 +58,25 @@ export const sendToQueue: Operation<Placed<QueueSendRequest>, QueueSendResult> =
   name: 'sendToQueue',
   code: 48,
   changes: true,
-  request: validated(
-    struct({
-      brokerGroup: leaderGroup,
-      topic: text,
-      queue: maybeNumber,
-      count: varint,
-      records: trailingBytes,
-    }),
-    ({ records, count }) => checkRecords(records, count),
+  request: withTimeout<Placed<QueueSendRequest>>(
+    validated(
+      struct<Omit<Placed<QueueSendRequest>, keyof SendTimeout>>({
+        brokerGroup: leaderGroup,
+        topic: text,
+        queue: maybeNumber,
+        count: varint,
+        records: trailingBytes,
+      }),
+      ({ records, count }) => checkRecords(records, count),
+    ),
   ),
   result: struct({ queue: varint, queueOffset: varint, physicalOffsets: numbers }),
   extraBytes: ({ records }) => records.length,
-  forRetry: (request) => ({ ...request, records: unassigned(request.records) }),
+  forRetry: (request, elapsedMs) => ({
+    ...request,
+    ...timeoutAfter(request, elapsedMs),
+    records: unassigned(request.records),
+  }),
   run: ({ classic }, request, reply) => classic.sends.send(request, reply),
 };
 

@@ -10,6 +10,7 @@ import { isPack } from '../../model/message/pack/layout.ts';
 import { sendElsewhere, sliceMoved } from '../../store/leader/refusals.ts';
 import { queryDuplicate } from '../../store/leader/send/duplicate-query.ts';
 import { checkRecords, unassigned } from './records.ts';
+import { timeoutAfter, withTimeout } from './send-timeout.ts';
 import { slicesInOrder } from './slices.ts';
 import { formatOfRecipients } from '../../model/message/recipient.ts';
 
@@ -18,7 +19,7 @@ const sendCodecs: Pick<
   Operation<SendRequest, SendResult>,
   'request' | 'result' | 'extraBytes' | 'forRetry' | 'outcomeOfRetry'
 > = {
-  request: {
+  request: withTimeout<SendRequest>({
     write(
       writer,
       { topic, count, records, placement, isRedirectable, checksIds },
@@ -51,7 +52,7 @@ const sendCodecs: Pick<
         ? { count, records, placement, isRedirectable, ...head }
         : { count, records, placement, ...head };
     },
-  },
+  }),
   result: {
     write(writer, { queueIds, queueOffsets, duplicates }) {
       writer.varint(queueIds.length);
@@ -71,7 +72,11 @@ const sendCodecs: Pick<
   },
   extraBytes: ({ records }) => records.length,
   // An abandoned attempt may still use the records after the retry has succeeded.
-  forRetry: (request) => ({ ...request, records: unassigned(keep(request.records)) }),
+  forRetry: (request, elapsedMs) => ({
+    ...request,
+    ...timeoutAfter(request, elapsedMs),
+    records: unassigned(keep(request.records)),
+  }),
   // A leader checks for duplicates before it refuses with SLICE_MOVED or SEND_ELSEWHERE. Either code therefore proves that the
   // broker group did not store an earlier attempt.
   outcomeOfRetry: (code) => [sliceMoved, sendElsewhere].find((refusal) => refusal.code === code),

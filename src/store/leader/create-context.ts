@@ -38,6 +38,7 @@ export function createContext(
     maxPendingBytes,
     format,
     clock,
+    elapsedMs,
     time,
     refusals,
     host,

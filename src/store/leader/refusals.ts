@@ -41,8 +41,22 @@ export const beingMigrated: Outcome<never> = refused(
   'the message is being migrated to another broker group; retry later',
 );
 
+const writeQueueText = 'the write queue';
+
 export function writeQueueFull(topic: string): Outcome<never> {
-  return refused('OVERLOADED', `the write queue for topic ${topic} is full; retry later`);
+  return refused('OVERLOADED', `${writeQueueText} for topic ${topic} is full; retry later`);
+}
+
+export const expired: Outcome<never> = refused(
+  'OVERLOADED',
+  `${writeQueueText} did not reach the send before its deadline; retry later`,
+);
+
+/** Whether a working leader has refused a send because it has more sends than its log can take. */
+export function isWriteQueueRefusal(outcome: Outcome<unknown>): boolean {
+  return (
+    outcome.kind === 'refused' && outcome.code === 'OVERLOADED' && outcome.message.startsWith(writeQueueText)
+  );
 }
 
 export const diskFull: Outcome<never> = refused(

@@ -4,8 +4,10 @@ import type { ErrorCode } from '../../errors/codes.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { Refusals } from '../../metrics/refusals.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
+import { LatencyWindow } from '../../runtime/latency-window.ts';
 import { maySpend, type Share } from '../share.ts';
-import { noFormat, notLeader, overloaded } from './refusals.ts';
+import { expired, noFormat, notLeader, overloaded } from './refusals.ts';
+import { SendBacklog, type QueuedSend, type SendTiming } from './send-backlog.ts';
 import type { LeaderHost } from './host.ts';
 
 /** Collects the records of a draft, which is a log entry that has not been proposed yet. */
@@ -35,6 +37,10 @@ export interface Work {
   readonly share?: Share;
   /** The oldest data format that can store the request's records. Absent if every format can, or if the caller has checked. */
   readonly since?: number;
+  /** Set only for a producer's send. Other requests may overtake such a send, and it may be shed. */
+  readonly timing?: SendTiming | undefined;
+  /** Whether all messages of a producer's send are already stored or in flight. */
+  isDuplicate?(): boolean;
   /**
    * Adds the request's records to the log entry that is being built. Returns false if the reply has already been sent and
    * nothing needs to be appended. To wait for all earlier log entries without writing anything, add no records and return true.
@@ -46,8 +52,30 @@ export interface Work {
   proposed?(): void;
   applied(): void;
   failed(outcome: Outcome<never>): void;
-  /** If present, this method is called instead of `failed` when `submit` refuses the request. */
+  /** If present, this method is called instead of `failed` when `submit` refuses the request, or when it is shed. */
   notQueued?(refusal: Outcome<never>): void;
+}
+
+type Send = Work & QueuedSend;
+
+/** A log entry that is being built. */
+interface Entry {
+  readonly builder: DraftBuilder;
+  readonly works: Work[];
+  readonly bytesMax: number;
+  readonly startedMs: number;
+  sendBytes: number;
+}
+
+/** A log entry that has been proposed but not yet applied. */
+interface Flight {
+  readonly works: Work[];
+  readonly index: Index;
+  readonly parts: readonly Buffer[];
+  readonly proposedMs: number;
+  readonly bytes: number;
+  /** The size of this entry and of those that were in flight before it. */
+  readonly windowBytes: number;
 }
 
 export interface WorkQueueOptions {
@@ -55,6 +83,7 @@ export interface WorkQueueOptions {
   readonly maxPendingBytes: number;
   readonly format: () => number;
   readonly clock: () => number;
+  readonly elapsedMs: () => number;
   readonly time: { storeMs(leaderMs: number): number; correction(): Work | undefined };
   readonly refusals: Refusals;
   readonly host: Pick<LeaderHost, 'onWork'>;
@@ -72,8 +101,13 @@ export interface WorkQueueOptions {
 const reservedPart = 1 / 8;
 /** The requests of one entry complete in one event loop turn. */
 export const worksPerEntry = 512;
+/** The waiting sends move to the backlog when one that has waited this long does not fit in the next log entry. */
+const backlogAfterMs = 100;
 
-/** Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied. */
+/**
+ * Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied.
+ * Requests are written in arrival order, except that sends wait in a `SendBacklog` while the log cannot keep up with them.
+ */
 export class WorkQueue {
   readonly #waiting: Work[] = [];
   /**
@@ -82,7 +116,14 @@ export class WorkQueue {
    */
   #head = 0;
   #gathered: { readonly draft: BatchDraft; readonly works: Work[] } | undefined;
-  readonly #flights: { works: Work[]; index: Index; parts: readonly Buffer[] }[] = [];
+  readonly #flights: Flight[] = [];
+  readonly #backlog = new SendBacklog<Send>();
+  /** Set if the latest entry had no room for the backlog, which other requests could otherwise starve. */
+  #isBacklogFirst = false;
+  /** Limits the sends in flight, because a quiet topic cannot overtake them. */
+  readonly #window = new LatencyWindow();
+  /** The time from the proposal of the latest applied entry until it was applied. */
+  #commitMs = 0;
   #pendingBytes = 0;
   #waitingBytes = 0;
   #closed = false;
@@ -103,13 +144,13 @@ export class WorkQueue {
   get partsInFlight(): readonly (readonly Buffer[])[] {
     return this.#flights.map(({ parts }) => parts);
   }
-  /** Whether more requests are waiting or in flight than two log entries hold. */
+  /** Whether more requests are waiting or in flight than two log entries hold. The backlog does not count, as it delays only sends. */
   get isCongested(): boolean {
     const waiting = this.#waiting.length - this.#head;
     return this.#flights.reduce((sum, { works }) => sum + works.length, waiting) > 2 * worksPerEntry;
   }
   get hasWork(): boolean {
-    return this.#head < this.#waiting.length;
+    return this.#head < this.#waiting.length || this.#backlog.size > 0;
   }
 
   /**
@@ -119,16 +160,41 @@ export class WorkQueue {
   submit(work: Work): boolean {
     const refusal = this.refusal(work.since) ?? this.#overload(work);
     if (refusal !== undefined) {
-      if (work.notQueued === undefined) work.failed(refusal);
-      else work.notQueued(refusal);
+      refuse(work, refusal);
       return false;
     }
     this.#pendingBytes += work.bytes;
     if (work.share !== undefined) work.share.held += work.bytes;
     this.#waitingBytes += work.bytes;
-    this.#waiting.push(work);
-    if (this.#waiting.length - this.#head === 1) this.#options.host.onWork();
+    const wasIdle = !this.hasWork;
+    if (this.#backlog.size > 0 && isNewSend(work)) this.#backlog.add(work, work.timing.arrivedMs);
+    else this.#waiting.push(work);
+    if (wasIdle) this.#options.host.onWork();
     return true;
+  }
+
+  /** Refuses the sends that have waited too long under overload. Called about every 50 ms. */
+  shed(): void {
+    if (this.#backlog.size === 0) return;
+    const nowMs = this.#options.elapsedMs();
+    const commitMs = Math.max(this.#commitMs, nowMs - (this.#flights[0]?.proposedMs ?? nowMs));
+    for (const send of this.#backlog.shed(nowMs, commitMs)) {
+      if (send.isDuplicate?.() === true) {
+        this.#waiting.push(send);
+        continue;
+      }
+      this.#waitingBytes -= send.bytes;
+      this.#release(send);
+      this.#options.refusals.count('overload');
+      refuse(send, overloaded);
+    }
+  }
+
+  /** Fails a deleted topic's sends in the backlog, which would otherwise reach a new topic with the same name. */
+  failBacklog(share: Share, refusal: Outcome<never>): void {
+    const sends = this.#backlog.remove(share);
+    for (const { bytes } of sends) this.#waitingBytes -= bytes;
+    this.#fail(sends, refusal);
   }
 
   /** Returns a refusal if leadership has ended, or if the broker group does not use the data format `since` yet. */
@@ -140,7 +206,7 @@ export class WorkQueue {
 
   #overload(work: Work): Outcome<never> | undefined {
     if (this.#hasRoom(work)) return undefined;
-    this.#options.refusals.count('log');
+    if (work.isDuplicate?.() !== true) this.#options.refusals.count('log');
     return overloaded;
   }
 
@@ -163,34 +229,81 @@ export class WorkQueue {
    */
   gather(bytesMax: number): BatchDraft | undefined {
     if (this.#gathered !== undefined || !this.hasWork) return undefined;
-    const { builder, works } = this.#begin();
-    for (let work = this.#peek(); work !== undefined; work = this.#peek()) {
-      if (builder.bytes > 0 && (builder.bytes + work.bytes > bytesMax || works.length >= worksPerEntry))
-        break;
-      this.#head += 1;
-      this.#waitingBytes -= work.bytes;
-      if (work.emit(builder)) works.push(work);
-      else this.#release(work);
-    }
-    this.#compact();
+    const entry = this.#begin(bytesMax);
+    const { builder, works } = entry;
+    this.#fill(entry);
     if (builder.recordCount === 0) {
       this.#attach(works);
       return undefined;
     }
-    if (this.#peek() === undefined) this.#close(builder, { works, roomBytes: bytesMax - builder.bytes });
+    if (!this.hasWork) this.#close(builder, { works, roomBytes: bytesMax - builder.bytes });
     const { parts, recordCount, bytes, essential, storeMs } = builder;
     const draft = { parts, recordCount, bytes, essential, storeTimestampMs: storeMs };
     this.#gathered = { draft, works };
     return draft;
   }
 
-  #begin(): { readonly builder: DraftBuilder; readonly works: Work[] } {
-    const { clock, time } = this.#options;
+  #fill(entry: Entry): void {
+    if (this.#isBacklogFirst) this.#takeBacklog(entry);
+    this.#takeWaiting(entry);
+    if (entry.startedMs - (this.#peek()?.timing?.arrivedMs ?? Infinity) > backlogAfterMs) {
+      this.#moveToBacklog(entry.startedMs);
+      this.#takeWaiting(entry);
+    }
+    this.#takeBacklog(entry);
+    this.#isBacklogFirst = this.#backlog.size > 0 && entry.sendBytes === 0;
+    this.#compact();
+  }
+
+  #takeWaiting(entry: Entry): void {
+    for (let work = this.#peek(); work !== undefined && this.#fits(entry, work); work = this.#peek()) {
+      this.#head += 1;
+      this.#emit(entry, work);
+    }
+  }
+
+  #takeBacklog(entry: Entry): void {
+    const backlog = this.#backlog;
+    for (let send = backlog.peek(); send !== undefined && this.#fits(entry, send); send = backlog.peek()) {
+      backlog.shift();
+      this.#emit(entry, send);
+    }
+  }
+
+  #moveToBacklog(nowMs: number): void {
+    for (const work of this.#waiting.splice(this.#head))
+      if (isNewSend(work)) this.#backlog.add(work, nowMs);
+      else this.#waiting.push(work);
+  }
+
+  /** Two entries are in flight at a time, so each may hold half of the window. */
+  #fits({ builder, works, bytesMax, sendBytes }: Entry, work: Work): boolean {
+    if (builder.bytes === 0) return true;
+    if (builder.bytes + work.bytes > bytesMax || works.length >= worksPerEntry) return false;
+    return work.timing === undefined || sendBytes < this.#window.bytes / 2;
+  }
+
+  #emit(entry: Entry, work: Work): void {
+    const { builder, works, startedMs } = entry;
+    const { timing } = work;
+    const before = builder.bytes;
+    this.#waitingBytes -= work.bytes;
+    if (timing !== undefined && timing.expiresAtMs < startedMs && isNewSend(work)) {
+      this.#options.refusals.count('expired');
+      this.#fail([work], expired);
+    } else if (work.emit(builder)) works.push(work);
+    else this.#release(work);
+    if (timing !== undefined) entry.sendBytes += builder.bytes - before;
+  }
+
+  #begin(bytesMax: number): Entry {
+    const { clock, elapsedMs, time } = this.#options;
     const nowMs = clock();
     const storeMs = time.storeMs(nowMs);
     const builder: DraftBuilder = { parts: [], recordCount: 0, bytes: 0, essential: true, nowMs, storeMs };
     const correction = time.correction();
-    return { builder, works: correction?.emit(builder) === true ? [correction] : [] };
+    const works = correction?.emit(builder) === true ? [correction] : [];
+    return { builder, works, bytesMax, startedMs: elapsedMs(), sendBytes: 0 };
   }
 
   #close(
@@ -206,7 +319,9 @@ export class WorkQueue {
 
   proposed(draft: BatchDraft, index: Index): void {
     const works = this.#decide(draft);
-    this.#flights.push({ works, index, parts: draft.parts });
+    const { parts, bytes } = draft;
+    const windowBytes = this.#flights.reduce((sum, flight) => sum + flight.bytes, bytes);
+    this.#flights.push({ works, index, parts, bytes, windowBytes, proposedMs: this.#options.elapsedMs() });
     for (const work of works) work.proposed?.();
   }
 
@@ -220,6 +335,9 @@ export class WorkQueue {
   applied(index: Index): void {
     for (let flight = this.#flights[0]; flight !== undefined && flight.index <= index;) {
       this.#flights.shift();
+      this.#commitMs = this.#options.elapsedMs() - flight.proposedMs;
+      const sends = flight.works.reduce((count, { timing }) => count + (timing === undefined ? 0 : 1), 0);
+      this.#window.record(flight.windowBytes, sends, this.#commitMs);
       for (const work of flight.works) {
         this.#release(work);
         work.applied();
@@ -236,7 +354,7 @@ export class WorkQueue {
     this.#closed = true;
     const flights = this.#flights.splice(0);
     const maybe = [...flights.flatMap((flight) => flight.works), ...(this.#gathered?.works ?? [])];
-    const waiting = this.#waiting.splice(0).slice(this.#head);
+    const waiting = [...this.#waiting.splice(0).slice(this.#head), ...this.#backlog.remove()];
     this.#gathered = undefined;
     this.#head = 0;
     this.#waitingBytes = 0;
@@ -283,4 +401,14 @@ export class WorkQueue {
       work.failed(outcome);
     }
   }
+}
+
+/** Whether a request is a producer's send that has new messages. A duplicate costs the log nothing, so it is never held or shed. */
+function isNewSend(work: Work): work is Send {
+  return work.timing !== undefined && work.share !== undefined && work.isDuplicate?.() !== true;
+}
+
+function refuse(work: Work, refusal: Outcome<never>): void {
+  if (work.notQueued === undefined) work.failed(refusal);
+  else work.notQueued(refusal);
 }

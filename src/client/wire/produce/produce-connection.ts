@@ -46,6 +46,8 @@ const inFlightMax = 512;
  * time out, to accommodate slow links.
  */
 const attemptTimeoutMs = { first: 2000, last: 30_000 } as const;
+/** A server holds a produce request for at most this long. */
+const retryMsMax = 60_000;
 
 /**
  * Sends frames (produce requests) to the cluster. If the leader that will store a frame is known, the frame goes directly to that
@@ -244,9 +246,10 @@ export class ProduceConnection implements Disposable {
       attemptTimeoutMs.last,
       attemptTimeoutMs.first * 2 ** Math.max(0, this.#silences - 1),
     );
-    const timeoutMs = Math.max(1, Math.min(Math.ceil(untilMs - Date.now()), attemptMs));
+    const retryMs = Math.max(1, Math.min(Math.ceil(untilMs - Date.now()), retryMsMax));
+    const timeoutMs = Math.min(retryMs, attemptMs);
     const isFirstAttempt = !frame.mayBeDuplicate && !this.#doubtful.has(frame);
-    const options = { timeoutMs, isFirstAttempt, isNonAtomic: frame.isNonAtomic };
+    const options = { timeoutMs, retryMs, isFirstAttempt, isNonAtomic: frame.isNonAtomic };
     return new Promise((resolve) => {
       if (Buffer.isBuffer(parts)) stream.sendPack(parts, resolve, options);
       else

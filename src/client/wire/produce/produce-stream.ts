@@ -41,6 +41,8 @@ export interface ProduceStreamOptions {
 interface FrameOptions {
   /** How long the cluster may take to store this produce request. @default the stream's `timeoutMs` */
   readonly timeoutMs?: number;
+  /** How long the caller keeps retrying the request. An overloaded leader holds it for this long. @default `timeoutMs` */
+  readonly retryMs?: number;
   /** True if the caller guarantees that no earlier attempt can have stored these messages. @default false */
   readonly isFirstAttempt?: boolean;
   /** True if the broker may store the messages separately instead of atomically. @default false */
@@ -187,7 +189,7 @@ export class ProduceStream implements AsyncDisposable {
   #enqueue(
     encode: (header: ProduceHeader) => readonly Buffer[],
     onOutcome: OnFrameOutcome,
-    { timeoutMs = this.#timeoutMs, isFirstAttempt, isNonAtomic }: FrameOptions = {},
+    { timeoutMs = this.#timeoutMs, retryMs, isFirstAttempt, isNonAtomic }: FrameOptions = {},
   ): boolean {
     if (this.#broken !== undefined) {
       onOutcome(refused('UNREACHABLE', this.#broken));
@@ -199,7 +201,14 @@ export class ProduceStream implements AsyncDisposable {
     }
     const sequence = (this.#sequence += 1);
     const sentMs = performance.now();
-    const unwritten = encode({ sequence, timeoutMs, isFirstAttempt, isNonAtomic, sentMs: Math.ceil(sentMs) });
+    const unwritten = encode({
+      sequence,
+      timeoutMs,
+      retryMs,
+      isFirstAttempt,
+      isNonAtomic,
+      sentMs: Math.ceil(sentMs),
+    });
     this.#waiting.set(sequence, { onOutcome, sentMs, untilMs: sentMs + timeoutMs + graceMs, unwritten });
     this.#write();
     return this.writable;

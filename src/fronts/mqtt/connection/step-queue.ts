@@ -4,6 +4,7 @@ import { limits } from '../../../gateway/api.ts';
 import type { StepRequest } from '../../../model/sessions/requests.ts';
 import { memoryBudget } from '../../../net/memory/budget.ts';
 import { delay, nextTurn } from '../../../runtime/clock.ts';
+import { LatencyWindow } from '../../../runtime/latency-window.ts';
 import { Batch, withoutProgress, type Step } from './batch.ts';
 import type { FrontContext } from './context.ts';
 import { publishProblem } from './problems.ts';
@@ -14,8 +15,6 @@ import { isClose, workBytes, type Submitter, type Work } from './work.ts';
 /** A step takes no further work once it has reached either of these limits. */
 const stepBytes = 2 * 1024 * 1024;
 const stepWorks = limits.messagesPerRequest;
-/** Above this size of the queue, connections are paused as soon as they have any work in it. */
-const queueBytesMax = 16 * 1024 * 1024;
 const closeRetryMs = 500;
 /** How long messages are held after a step has exceeded the topic's quota. */
 const throttleRetryMs = 100;
@@ -43,6 +42,8 @@ export class StepQueue {
   /** The size of all work, including the work that the throttle holds. */
   #bytes = 0;
   #chargedBytes = 0;
+  /** Limits the queue and each step to what the leader stores quickly, so that busy publishers do not delay the others. */
+  readonly #window = new LatencyWindow();
   #mark: Mark | undefined;
   #running: Promise<void> | undefined;
   #hasFailed = false;
@@ -59,8 +60,9 @@ export class StepQueue {
     this.#onFailure = onFailure;
   }
 
+  /** Whether connections must pause as soon as they have any work in the queue. */
   get isFull(): boolean {
-    return this.#bytes > queueBytesMax;
+    return this.#bytes > this.#window.bytes;
   }
 
   get hasMark(): boolean {
@@ -125,15 +127,22 @@ export class StepQueue {
   }
 
   async #storeNext(worksMax: number): Promise<Failure | undefined> {
-    const { count, bytes } = measureStep(this.#works, Math.min(this.#mark?.after ?? Infinity, worksMax));
+    const { count, bytes } = measureStep(
+      this.#works,
+      Math.min(this.#mark?.after ?? Infinity, worksMax),
+      Math.min(stepBytes, this.#window.bytes),
+    );
     const batch = new Batch(
       this.#context.encoder,
       this.#submitters.slice(0, count),
       this.#works.slice(0, count),
     );
     const due = this.#mark?.after === count ? this.#mark : undefined;
+    const { clock } = this.#context.store;
+    const startMs = clock.monotonicMs();
     const failure = await this.#store(batch, due, bytes);
     if (failure === undefined) {
+      this.#window.record(bytes, count, clock.monotonicMs() - startMs);
       this.#submitters.splice(0, count);
       this.#works.splice(0, count);
       this.#count(-bytes);
@@ -223,10 +232,14 @@ function isEmpty({ sends, changes, mark }: Pick<StepRequest, 'sends' | 'changes'
 }
 
 /** Returns how much of the queue fits in one step. */
-function measureStep(works: readonly Work[], countMax: number): { count: number; bytes: number } {
+function measureStep(
+  works: readonly Work[],
+  countMax: number,
+  bytesMax: number,
+): { count: number; bytes: number } {
   let [count, bytes] = [0, 0];
   for (const work of works) {
-    if (count === countMax || bytes >= stepBytes) break;
+    if (count === countMax || bytes >= bytesMax) break;
     count += 1;
     bytes += workBytes(work);
   }

@@ -131,27 +131,16 @@ export class ProduceSession {
     }
     this.#deps.stats.frames += 1;
     this.#deps.caller.clients.markBusy(this.#clientId);
-    if (this.#hasExpired(header)) return;
+    const limits = this.#limitsOf(header);
+    if (limits === undefined) return;
     this.#frames += 1;
     this.#bytes += frame.length;
     this.#regulate();
-    this.#serve(frame, header).catch((error: unknown) => this.#fail(error));
+    this.#serve(frame, header, limits).catch((error: unknown) => this.#fail(error));
   }
 
-  /**
-   * Whether a send request spent longer in transit than its own timeout. The session drops an expired request, because the client
-   * has already retried it. The broker group may have forgotten the retry by now, and would then store the messages twice.
-   */
-  #hasExpired({ sentMs = 0, timeoutMs }: ProduceHeader): boolean {
-    return (
-      sentMs > 0 &&
-      this.#transit.measure(sentMs, this.#deps.caller.clock.monotonicMs()) > (timeoutMs || defaultTimeoutMs)
-    );
-  }
-
-  async #serve(frame: Buffer, header: ProduceHeader): Promise<void> {
+  async #serve(frame: Buffer, header: ProduceHeader, limits: CallLimits): Promise<void> {
     pin(frame);
-    const limits = this.#limitsOf(header);
     const { outcome, owners }: FrameResult =
       header.pack === undefined
         ? await this.#storeMessages(frame, header.isNonAtomic === true, limits)
@@ -231,10 +220,23 @@ export class ProduceSession {
     });
   }
 
-  #limitsOf({ timeoutMs, isFirstAttempt = false }: ProduceHeader): CallLimits {
-    const waitMs = timeoutMs === 0 ? defaultTimeoutMs : Math.min(timeoutMs, timeoutMaxMs);
+  /**
+   * Returns undefined if the request spent longer in transit than its own timeout. The session drops such a request, because the client
+   * has already retried it. The broker group may have forgotten the retry by now, and would then store the messages twice.
+   */
+  #limitsOf({
+    timeoutMs,
+    sentMs = 0,
+    retryMs = 0,
+    isFirstAttempt = false,
+  }: ProduceHeader): CallLimits | undefined {
+    const nowMs = this.#deps.caller.clock.monotonicMs();
+    const transitMs = sentMs > 0 ? this.#transit.measure(sentMs, nowMs) : 0;
+    const waitMs = timeoutMs || defaultTimeoutMs;
+    if (transitMs > waitMs) return undefined;
     return {
-      deadlineMs: this.#deps.caller.clock.monotonicMs() + waitMs,
+      deadlineMs: nowMs + Math.min(waitMs, timeoutMaxMs),
+      patientUntilMs: nowMs + Math.min(Math.max(waitMs, retryMs) - transitMs, timeoutMaxMs),
       signal: this.#closed.signal,
       isFirstAttempt,
     };

@@ -1,11 +1,20 @@
-import type { Failure } from '../../../errors/outcome.ts';
-import { classicTopicKey, Rejected, type ClassicSend, type QueueSent } from '../../../gateway/api.ts';
+import type { Failure, Outcome } from '../../../errors/outcome.ts';
+import {
+  classicTopicKey,
+  isWriteQueueRefusal,
+  Rejected,
+  type CallLimits,
+  type ClassicSend,
+  type QueueSend,
+  type QueueSent,
+} from '../../../gateway/api.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import { defaultRegion, delayLevelMs, propertyNames, responseCodes } from '../../../proto/remoting/codes.ts';
 import { isCompressed } from '../../../proto/remoting/compression.ts';
 import { RemotingFormatError } from '../../../proto/remoting/format-error.ts';
 import { encodeOffsetMessageId } from '../../../proto/remoting/message-id.ts';
-import { callLimits, type BrokerCall } from '../call.ts';
+import { delay } from '../../../runtime/clock.ts';
+import { callLimits, holdMs, type BrokerCall } from '../call.ts';
 import { defaultMaxRetries } from '../consume/send-back.ts';
 import { failureResponse, type Response } from '../response.ts';
 import { templateQueues } from '../routes.ts';
@@ -13,13 +22,16 @@ import { numberOf, readMessages, readSendHeader, type SendHeader } from './incom
 import { recallHandle } from './recall.ts';
 
 const ignore = (): undefined => undefined;
+/** How long the server waits for a leader to store a one-way send. */
+const oneWayMs = 60_000;
+const oneWayRetryMs = 250;
 
 /** Serves SEND_MESSAGE, SEND_MESSAGE_V2 and SEND_BATCH_MESSAGE. */
 export async function send(call: BrokerCall): Promise<Response> {
-  const { command, caller, session, front, classic } = call;
+  const { command, caller, session, front } = call;
   try {
-    // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
     const { deadlineMs, signal } = callLimits(caller.clock);
+    // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
     const limits = { deadlineMs, signal, onMissing: ignore };
     const header = readSendHeader(command);
     const topic = classicTopicKey(header.topic);
@@ -36,10 +48,34 @@ export async function send(call: BrokerCall): Promise<Response> {
     const createWith = front.settings.autoCreateTopics
       ? Math.min(Math.max(1, header.defaultQueues), templateQueues)
       : undefined;
-    const sent = await classic.producer.send({ topic, queue: header.queue, messages, createWith }, limits);
+    const sent = await store(call, { topic, queue: header.queue, messages, createWith }, limits);
     return sent.kind === 'done' ? sentResponse(call, sent.value, header, messages[0]) : sendFailure(sent);
   } catch (error) {
     return illegalMessage(error);
+  }
+}
+
+function store(call: BrokerCall, queueSend: QueueSend, limits: CallLimits): Promise<Outcome<QueueSent>> {
+  return call.command.isOneWay
+    ? storeOneWay(call, queueSend, limits)
+    : call.classic.producer.send(queueSend, limits);
+}
+
+/**
+ * A one-way send is never shed, because its producer would not notice. It counts against its connection until it is stored, which
+ * slows the producer down.
+ */
+async function storeOneWay(
+  { classic, caller: { clock } }: BrokerCall,
+  queueSend: QueueSend,
+  { signal, onMissing }: CallLimits,
+): Promise<Outcome<QueueSent>> {
+  for (;;) {
+    const deadlineMs = clock.monotonicMs() + oneWayMs;
+    const limits = { deadlineMs, signal, onMissing, leaderWaitMs: holdMs, patientUntilMs: Infinity };
+    const outcome = await classic.producer.send(queueSend, limits);
+    if (!isWriteQueueRefusal(outcome)) return outcome;
+    await delay(clock, oneWayRetryMs);
   }
 }
 

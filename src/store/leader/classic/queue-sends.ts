@@ -12,7 +12,10 @@ import { topicProblem } from '../topics/topics.ts';
 import { classicRefusal } from './write-commands.ts';
 
 /** The messages of one classic send. `queue` is undefined if the producer lets the leader choose. */
-export type QueueSendRequest = Pick<SendRequest, 'topic' | 'records' | 'count' | 'queue'>;
+export type QueueSendRequest = Pick<
+  SendRequest,
+  'topic' | 'records' | 'count' | 'queue' | 'timeoutMs' | 'isPatient'
+>;
 
 /** Stores messages in the queue that the producer chose. Slices do not apply, because the producer also chose the broker group. */
 export class QueueSends {

@@ -8,6 +8,7 @@ import { deliveryMs, recoveryMs } from '../../../model/message/record-fields.ts'
 import { isPack, writeHeaderCrc } from '../../../model/message/pack/layout.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { Share } from '../../share.ts';
+import type { SendTiming } from '../send-backlog.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { noTopic, overloaded, sendElsewhere, sliceMoved, writeQueueFull } from '../refusals.ts';
 import { endedId } from './send-checks.ts';
@@ -17,6 +18,7 @@ import { groupOfDeadLetters, isExpiredTopic } from '../../../model/resource-key.
 import type { RedirectedSends } from './redirected-sends.ts';
 import {
   findOriginal,
+  hasOnlyDuplicates,
   isKnown,
   pendingTypeOf,
   pendingTypes,
@@ -63,6 +65,7 @@ export interface SendHost extends DedupState {
 export class SendWork implements Work {
   readonly bytes: number;
   readonly share: Share;
+  readonly timing: SendTiming | undefined;
   readonly #processor: SendHost;
   readonly #request: SendRequest;
   /** The number of records in the request. A pack counts as one record. */
@@ -101,6 +104,7 @@ export class SendWork implements Work {
       readonly share: Share;
       readonly kind?: 'copy' | 'imported' | 'carried';
       readonly redirectedBefore?: number;
+      readonly timing?: SendTiming;
     },
   ) {
     this.#processor = processor;
@@ -110,6 +114,7 @@ export class SendWork implements Work {
     this.#redirectedBefore = how.redirectedBefore ?? 0;
     this.#reply = how.reply;
     this.share = how.share;
+    this.timing = how.timing;
     this.bytes = request.records.length;
   }
 
@@ -126,6 +131,11 @@ export class SendWork implements Work {
     const work = new SendWork(processor, { ...copy, count: 1 }, { reply, share: { held: 0 }, kind: 'copy' });
     work.#frees = frees;
     return work;
+  }
+
+  isDuplicate(): boolean {
+    const topic = this.timing && this.#processor.topic(this.#request.topic);
+    return topic !== undefined && hasOnlyDuplicates(this.#processor, topic, this.#request);
   }
 
   emit(draft: DraftBuilder): boolean {
@@ -342,8 +352,15 @@ export class SendWork implements Work {
 
   notQueued(refusal: Outcome<never>): void {
     if (refusal !== overloaded) this.#respond(refusal);
+    else if (this.isDuplicate()) this.#respondToDuplicate();
     else if (this.#kind === undefined) this.#respond(this.#processor.onFull(this.#request));
     else this.#respond(writeQueueFull(this.#request.topic));
+  }
+
+  /** Responds without the work queue, which is full. If the original is still in flight, the outcome is unknown. */
+  #respondToDuplicate(): void {
+    const unused = { parts: [], recordCount: 0, bytes: 0, essential: true, nowMs: 0, storeMs: 0 };
+    if (this.emit(unused)) this.failed(overloaded);
   }
 
   #result(): Outcome<SendResult> {

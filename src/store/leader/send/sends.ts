@@ -69,7 +69,7 @@ export class SendProcessor implements SendHost {
     this.#throttle = new DelayThrottle(context);
     this.#slowed = new SlowedSends({
       clock: context.clock,
-      take: ({ request, reply, redirectedBefore }) => this.#take(request, reply, redirectedBefore, true),
+      take: (send) => this.#take(send, true),
       refuse: (request, reply) => this.#refuse(request, reply),
     });
     this.paged = new PagedIds(context, () => this.#slowed.tick());
@@ -80,12 +80,11 @@ export class SendProcessor implements SendHost {
     const respond = this.#throttle.track(request, onOutcome);
     const reply = (request.placement ?? 0) > 0 ? this.pending.track(request, respond) : respond;
     const isTurn = !this.#slowed.isWaiting(request.topic);
-    const redirectedBefore = this.redirected.count;
-    if (
-      !this.#take(request, reply, redirectedBefore, isTurn) &&
-      !this.#slowed.add({ request, reply, redirectedBefore })
-    )
-      this.#refuse(request, reply);
+    const { timeoutMs = Infinity, isPatient = timeoutMs === Infinity } = request;
+    const arrivedMs = this.context.elapsedMs();
+    const timing = { arrivedMs, expiresAtMs: arrivedMs + timeoutMs, isPatient };
+    const send = { request, reply, redirectedBefore: this.redirected.count, timing };
+    if (!this.#take(send, isTurn) && !this.#slowed.add(send)) this.#refuse(request, reply);
   }
 
   /** A MIXED_FIFO topic accepts packs, but stores single messages, because ordered delivery tracks each message separately. */
@@ -104,7 +103,8 @@ export class SendProcessor implements SendHost {
    * Tries to admit a send. Returns true if the send was refused or queued for the log, and false if it must wait for its topic's
    * quota, for disk space or for a read of delayed messages.
    */
-  #take(request: SendRequest, reply: Reply<SendResult>, redirectedBefore: number, isTurn: boolean): boolean {
+  #take(send: SlowedSend, isTurn: boolean): boolean {
+    const { request, reply } = send;
     const topic = this.context.state.topics.get(request.topic);
     if (topic === undefined) {
       this.context.reads.readTopic(request.topic, reply, () => noTopic(request.topic));
@@ -119,7 +119,7 @@ export class SendProcessor implements SendHost {
     const tail = this.tail(topic);
     if (!isTurn && (request.placement ?? 0) >= tail.placement) return false;
     const doubt = doubtOf(this, request, request.count);
-    if (doubt === undefined) return this.#admit(topic, tail, { request, reply, redirectedBefore }, isTurn);
+    if (doubt === undefined) return this.#admit(topic, tail, send, isTurn);
     // Waiting for a repair would hold up the topic's other sends.
     if (doubt === 'unreadable') reply(refusalOf[doubt]);
     return doubt === 'unreadable';
@@ -151,7 +151,7 @@ export class SendProcessor implements SendHost {
   #submit(
     topic: TopicState,
     tail: Tail,
-    { request, reply, redirectedBefore }: SlowedSend,
+    { request, reply, redirectedBefore, timing }: SlowedSend,
     { isTurn, member }: { readonly isTurn: boolean; readonly member?: Member },
   ): boolean {
     const quota = this.#quota(tail, topic.config, request);
@@ -167,7 +167,7 @@ export class SendProcessor implements SendHost {
     if (isThrottled) return false;
     const charged = this.prefixQuotas.track(member, request, reply);
     const timed = this.context.avoidance.timed(tail.limit?.track(request, charged) ?? charged);
-    const how = { reply: timed, share: tail.share, redirectedBefore };
+    const how = { reply: timed, share: tail.share, redirectedBefore, timing };
     if (this.context.workQueue.submit(new SendWork(this, request, how)))
       quota?.take(request.count, request.records.length);
     return true;
@@ -205,8 +205,9 @@ export class SendProcessor implements SendHost {
     reply(quota?.refusal(this.context.clock()) ?? awaitingDiskSpace);
   }
 
-  /** Resumes the sends that are waiting for their topic's quota. */
+  /** Resumes the sends that are waiting for their topic's quota, and sheds load. */
   tick(): void {
+    if (!this.context.closed) this.context.workQueue.shed();
     this.#throttle.release();
     this.paged.runs.tick();
     this.#slowed.tick();
@@ -303,7 +304,9 @@ export class SendProcessor implements SendHost {
   /** Discards the leader's in-memory send state and traffic counters for a topic, once the topic's deletion has been applied. */
   forget(name: string): void {
     this.deleting.delete(name);
+    const share = this.#tails.get(name)?.share;
     this.#tails.delete(name);
+    if (share !== undefined) this.context.workQueue.failBacklog(share, noTopic(name));
     this.context.traffic.keepTopics((topic) => topic !== name);
     for (const processor of this.context.processors()) processor.topicDeleted?.(name);
   }

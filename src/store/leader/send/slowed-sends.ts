@@ -1,5 +1,6 @@
 import type { Reply, SendRequest, SendResult } from '../../api.ts';
 import { maySpend, type Share } from '../../share.ts';
+import type { SendTiming } from '../send-backlog.ts';
 
 /** How long a send may wait for its quota. The limit is well below the 3 s timeout of the official RocketMQ clients. */
 const waitMaxMs = 1000;
@@ -15,6 +16,7 @@ export interface SlowedSend {
    * was redirected to another broker group afterwards.
    */
   readonly redirectedBefore: number;
+  readonly timing: SendTiming;
 }
 
 interface Line {

@@ -38,6 +38,11 @@ export interface ProduceRequest {
    * the fastest frame of its stream, the server discards it without a response, because the client has stopped waiting for one.
    */
   'sentMs'?: (number | string | Long);
+  /**
+   * How long the client keeps retrying the frame; 0 means timeout_ms. An overloaded leader keeps the frame in its queue for this long,
+   * so that a retry finds it stored, and drops it afterwards.
+   */
+  'retryMs'?: (number);
 }
 
 /**
@@ -75,4 +80,9 @@ export interface ProduceRequest__Output {
    * the fastest frame of its stream, the server discards it without a response, because the client has stopped waiting for one.
    */
   'sentMs': (number);
+  /**
+   * How long the client keeps retrying the frame; 0 means timeout_ms. An overloaded leader keeps the frame in its queue for this long,
+   * so that a retry finds it stored, and drops it afterwards.
+   */
+  'retryMs': (number);
 }

@@ -1,0 +1,35 @@
+const bytesMin = 64 * 1024;
+const bytesMax = 16 * 1024 * 1024;
+/** A write that is this small measures the fixed latency, such as that of a sync. */
+const smallBytes = 2 * bytesMin;
+const targetMsMin = 200;
+/** The target is at least this multiple of the fixed latency, because smaller writes would only lower the throughput. */
+const baseFactor = 3;
+/** After this many writes of a single request, the larger ones before them no longer affect the latency. */
+const singlesMin = 3;
+
+/**
+ * Estimates how many bytes may be in flight so that a write takes about 200 ms. The window shrinks if bandwidth limits the writes, but
+ * not if each write is slow regardless of its size.
+ */
+export class LatencyWindow {
+  bytes: number = bytesMax;
+  #baseMs = 0;
+  #singles = 0;
+
+  /**
+   * Records a completed write.
+   * @param bytes the bytes that were in flight when it started, including its own
+   * @param requests the number of requests that it combined
+   */
+  record(bytes: number, requests: number, tookMs: number): void {
+    this.#singles = requests <= 1 ? this.#singles + 1 : 0;
+    if (bytes <= smallBytes) this.#baseMs = tookMs;
+    else if (this.#singles >= singlesMin) this.#baseMs = tookMs / 2;
+    else this.#baseMs = Math.min(this.#baseMs, tookMs);
+    const targetMs = Math.max(targetMsMin, baseFactor * this.#baseMs);
+    const fitting = (bytes * targetMs) / Math.max(1, tookMs);
+    const wanted = tookMs > targetMs ? fitting : Math.max(this.bytes, fitting);
+    this.bytes = Math.min(bytesMax, Math.max(bytesMin, wanted));
+  }
+}
