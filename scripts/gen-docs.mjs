@@ -1,5 +1,5 @@
 // Generates docs/reference/{cli,config,errors,limits,metrics}.md, deploy/grafana/*.json, and the Helm chart's schema and `files`
-// from the code, and docs/performance-ratios.svg from bench/results. Run `npm run build` first.
+// from the code, and docs/performance-*.svg from bench/results. Run `npm run build` first.
 // With `--check`, it writes nothing and exits with 1 if a file is out of date.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -7,6 +7,7 @@ import { format, resolveConfig } from 'prettier';
 import { boardFiles } from './boards.mjs';
 import { chartSchema } from './chart-schema.mjs';
 import { limitTables } from './limits/tables.mjs';
+import { overloadChart } from './overload-chart.mjs';
 import { ratioChart } from './ratio-chart.mjs';
 import { buildChaosProgram } from '../dist/chaos/cli/program.js';
 import { exitCodeRows } from '../dist/src/cli/shared/exit-codes.js';
@@ -230,6 +231,7 @@ const pages = {
 const files = [
   ...Object.entries(pages).map(([name, parts]) => [`docs/reference/${name}`, parts.join('\n\n')]),
   ['docs/performance-ratios.svg', ratioChart()],
+  ['docs/performance-overload.svg', overloadChart()],
   ...boardFiles().map(([name, text]) => [`deploy/grafana/${name}`, text]),
   ['deploy/helm/flotilla/values.schema.json', chartSchema()],
   // A chart can read only its own files, so it has copies of the dashboards and alerts.

@@ -1,5 +1,5 @@
-// Draws the chart of docs/performance.md from the files in bench/results, which have the format of `npm run bench -- --json`.
-import { readdirSync, readFileSync } from 'node:fs';
+// Draws the chart of docs/performance.md that compares Flotilla with other systems.
+import { chart, colors, margin, readResults, text } from './chart-parts.mjs';
 
 function bothSizes(name, label) {
   return [
@@ -39,26 +39,13 @@ const peers = {
 };
 
 const ticks = [0.125, 0.25, 0.5, 1, 2, 4, 8];
-const layout = { width: 820, margin: 16, plotLeft: 270, plotRight: 770, plotTop: 100, rowHeight: 19 };
-const colors = { faster: '#4c9be0', slower: '#f0a04b', text: '#1f2328', grid: '#d8dee4' };
-
-function readResults() {
-  const folder = new URL('../bench/results/', import.meta.url);
-  const results = readdirSync(folder).flatMap(
-    (file) => JSON.parse(readFileSync(new URL(file, folder), 'utf8')).results,
-  );
-  return new Map(results.map(({ name, numbers }) => [name, numbers]));
-}
+const layout = { width: 820, plotLeft: 270, plotRight: 770, plotTop: 100, rowHeight: 19 };
 
 /** The scale is logarithmic, so that half and twice the peer's rate have bars of the same length. */
 function xOf(ratio) {
   const share = Math.log(ratio / ticks[0]) / Math.log(ticks.at(-1) / ticks[0]);
   if (!(share >= 0 && share <= 1)) throw new Error(`the ratio ${ratio} is outside the chart; add a tick`);
   return Math.round(layout.plotLeft + share * (layout.plotRight - layout.plotLeft));
-}
-
-function text(x, y, content, attributes = 'text-anchor="start"') {
-  return `<text x="${x}" y="${y}" ${attributes}>${content}</text>`;
 }
 
 function bar(y, numbers) {
@@ -69,7 +56,7 @@ function bar(y, numbers) {
   const isFaster = x >= parity;
   return [
     `<rect x="${Math.min(x, parity)}" y="${y - 11}" width="${Math.abs(x - parity)}" height="13" ` +
-      `fill="${isFaster ? colors.faster : colors.slower}"><title>${median} (${min} to ${max})</title></rect>`,
+      `fill="${isFaster ? colors.good : colors.bad}"><title>${median} (${min} to ${max})</title></rect>`,
     `<path d="M${minX} ${y - 7.5}v6m0 -3H${maxX}m0 -3v6" fill="none" stroke="${colors.text}"/>`,
     isFaster ? text(maxX + 6, y, median) : text(minX - 6, y, median, 'text-anchor="end"'),
   ];
@@ -88,7 +75,7 @@ function axis(bottom) {
 }
 
 export function ratioChart() {
-  const { width, margin, plotTop, rowHeight } = layout;
+  const { width, plotTop, rowHeight } = layout;
   const results = readResults();
   const rows = [];
   let y = plotTop - 8;
@@ -98,23 +85,15 @@ export function ratioChart() {
     for (const [name, label] of loads) {
       if (!results.has(name)) throw new Error(`no file in bench/results has the result ${name}`);
       y += rowHeight;
-      rows.push(text(margin + 12, y, label), ...bar(y, results.get(name)));
+      rows.push(text(margin + 12, y, label), ...bar(y, results.get(name).numbers));
     }
   }
-  const height = y + 24;
-  return [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" ` +
-      `font-family="Helvetica, Arial, sans-serif" font-size="13" fill="${colors.text}">`,
-    '<!-- Generated from bench/results by `npm run docs`. -->',
-    `<rect width="${width}" height="${height}" fill="#fff"/>`,
-    text(margin, 26, "Flotilla's message rate divided by the peer's", 'font-size="16" font-weight="bold"'),
-    text(
-      margin,
-      46,
+  const frame = {
+    width,
+    height: y + 24,
+    title: "Flotilla's message rate divided by the peer's",
+    subtitle:
       'Bars show the median and whiskers the range of all rounds, on a logarithmic scale. Flotilla syncs every send.',
-    ),
-    ...axis(y + 10),
-    ...rows,
-    '</svg>\n',
-  ].join('\n');
+  };
+  return chart(frame, [...axis(y + 10), ...rows]);
 }
