@@ -1,12 +1,12 @@
-import { status, type Client } from '@grpc/grpc-js';
+import { status } from '@grpc/grpc-js';
 import { done, mapDone, refused, unknown, type Outcome } from '../errors/outcome.ts';
 import type { CallLimits } from '../gateway/call-limits.ts';
 import type { ClientListing } from '../gateway/clients/client-registry.ts';
 import type { NameServerClients } from '../gateway/gateway-state.ts';
 import { openClient } from '../net/channel.ts';
-import { connectionProblem } from '../net/connected.ts';
 import type { Dialer } from '../net/dialer.ts';
 import { grpcDeadline } from '../net/grpc-deadline.ts';
+import { ReusedClient } from '../net/reused-client.ts';
 import { adminMethod, encodeAdminRequest, type AdminRequest } from '../proto/admin-codec.ts';
 import type { Clock } from '../runtime/clock.ts';
 
@@ -21,7 +21,7 @@ export class NameServerClientLists implements NameServerClients, Disposable {
   readonly #clock: Clock;
   readonly #addresses: () => readonly string[];
   readonly #dialer: Dialer;
-  readonly #clients = new Map<string, Client>();
+  readonly #clients = new Map<string, ReusedClient>();
 
   /** @param dialer signs the calls as an administrator */
   constructor(clock: Clock, addresses: () => readonly string[], dialer: Dialer) {
@@ -55,12 +55,15 @@ export class NameServerClientLists implements NameServerClients, Disposable {
       return refused('INVALID_ARGUMENT', 'the address is not one of the NameServers of this broker');
     this.#closeExcept(this.addresses);
     const deadline = grpcDeadline(deadlineMs - this.#clock.monotonicMs());
-    const client = this.#clients.get(address) ?? openClient(address, this.#dialer.credentials, reconnects);
+    const client =
+      this.#clients.get(address) ??
+      new ReusedClient(() => openClient(address, this.#dialer.credentials, reconnects));
     this.#clients.set(address, client);
-    const fault = await connectionProblem(client, Math.min(deadline, grpcDeadline(connectMs)));
+    const fault = await client.problem(Math.min(deadline, grpcDeadline(connectMs)));
     if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}`);
     return new Promise((resolve) => {
-      client.makeUnaryRequest(
+      const { current } = client;
+      current.makeUnaryRequest(
         method.path,
         method.requestSerialize,
         method.responseDeserialize,
@@ -68,6 +71,7 @@ export class NameServerClientLists implements NameServerClients, Disposable {
         this.#dialer.metadata(),
         { deadline },
         (error, response) => {
+          client.ended(current, error);
           const text = `${address}: ${error?.details}`;
           if (response !== undefined) resolve(done(response));
           else resolve(error?.code === status.UNIMPLEMENTED ? refused('UNSUPPORTED', text) : unknown(text));

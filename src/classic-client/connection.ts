@@ -65,6 +65,8 @@ export class ClassicConnection implements Disposable {
   readonly #inFlight = new Map<number, InFlight>();
   #lastOpaque = 0;
   #isConnected = false;
+  /** Whether a request has timed out since the server last sent data. */
+  #isSuspect = false;
   #closeCause: Error | undefined;
 
   constructor(address: string, options: ConnectionOptions = {}) {
@@ -78,6 +80,7 @@ export class ClassicConnection implements Disposable {
     );
     const reader = new FrameReader();
     this.#socket.on('data', (chunk: Buffer) => {
+      this.#isSuspect = false;
       try {
         reader.push(chunk, (command) => this.#onCommand(command));
       } catch (error) {
@@ -130,7 +133,13 @@ export class ClassicConnection implements Disposable {
     const command = this.#commandOf(request, isOneWay);
     return new Promise((resolve, reject) => {
       const onAbort = (): void => entry.fail(toError(signal?.reason));
-      const timer = setTimeout(() => entry.fail(new Error(`timed out after ${timeoutMs} ms`)), timeoutMs);
+      const wasSuspect = this.#isSuspect;
+      const timer = setTimeout(() => {
+        entry.fail(new Error(`timed out after ${timeoutMs} ms`));
+        // After two timeouts in succession, the connection may be half-open.
+        if (wasSuspect && this.#isSuspect) this.#fail(new Error('the server stopped responding'));
+        this.#isSuspect = true;
+      }, timeoutMs);
       const release = (): void => {
         clearTimeout(timer);
         signal?.removeEventListener('abort', onAbort);

@@ -7,10 +7,14 @@ import {
   type SecureContext,
   type SecureContextOptions,
 } from 'node:tls';
+import { clearTimeout, setTimeout } from 'node:timers';
 import { CallCredentials, ChannelCredentials, experimental } from '@grpc/grpc-js';
 import type { HostPort } from './address.ts';
 import { handshakeCause } from './connection-causes.ts';
 import { trustAnchors } from './trust-anchors.ts';
+
+/** grpc-js would keep the socket of an unanswered handshake open forever, even after its client has closed. */
+const handshakeTimeoutMs = 30_000;
 
 /**
  * TLS credentials for gRPC clients. They replace the built-in credentials of grpc-js, which send the host as the TLS server name
@@ -23,6 +27,11 @@ export class TlsCredentials extends ChannelCredentials {
   constructor(context: () => SecureContext) {
     super();
     this.#context = context;
+  }
+
+  /** The current TLS context. It is a new object after each renewal of the certificates. */
+  get context(): SecureContext {
+    return this.#context();
   }
 
   /** Opens a TLS connection that is verified like those of gRPC. */
@@ -76,7 +85,8 @@ function handshake(
   host: string,
   secureContext: SecureContext,
 ): Promise<experimental.SecureConnectResult> {
-  return new Promise((resolve, reject) => {
+  const timer = setTimeout(() => plain.destroy(), handshakeTimeoutMs).unref();
+  return new Promise<experimental.SecureConnectResult>((resolve, reject) => {
     const socket = connect({ socket: plain, ...connectionOptions(host, secureContext) }, () =>
       resolve({ socket, secure: true }),
     );
@@ -84,5 +94,5 @@ function handshake(
     socket.once('close', () =>
       reject(new Error('the server closed the connection during the TLS handshake')),
     );
-  });
+  }).finally(() => clearTimeout(timer));
 }

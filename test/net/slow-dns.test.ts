@@ -1,9 +1,6 @@
 import { promises as dns } from 'node:dns';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, get } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';
 import test from 'ava';
 import { testAuthority, writeIdentity } from '../../chaos/host/certificates.ts';
@@ -17,6 +14,7 @@ import { probe } from '../../src/net/probe.ts';
 import { TlsFiles } from '../../src/net/tls-files.ts';
 import { isLinux } from '../support/platform.ts';
 import { Proxy } from '../support/proxy.ts';
+import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
 
 const loopback: Answer = [{ address: '127.0.0.1', family: 4 }];
@@ -76,8 +74,7 @@ test.serial('channels, probes and HTTP requests reach a known name during an out
 );
 
 test.serial('a server at a remembered address is verified by its name', async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), 'flotilla-dns-'));
-  t.teardown(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir(t);
   const authority = testAuthority();
   using files = await TlsFiles.open({ paths: writeIdentity(dir, 'server', authority.issue('a'), authority) });
   const tls = { files, required: true, clientCertificates: false };

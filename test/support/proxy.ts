@@ -53,6 +53,11 @@ export class Proxy implements AsyncDisposable {
     for (const socket of this.#sockets) socket.pause();
   }
 
+  /** Makes the current connections half-open, as a firewall does when it forgets them. New connections work. */
+  abandon(): void {
+    for (const socket of this.#sockets) socket.pause();
+  }
+
   thaw(): void {
     this.#frozen = false;
     for (const socket of this.#sockets) socket.resume();

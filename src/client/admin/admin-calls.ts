@@ -3,13 +3,14 @@ import { errorCodes, type ErrorCode } from '../../errors/codes.ts';
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { openClient } from '../../net/channel.ts';
-import { connectionProblem } from '../../net/connected.ts';
 import { plainDialer, type Dialer } from '../../net/dialer.ts';
+import { ReusedClient } from '../../net/reused-client.ts';
 import { relayPath, relayTargetHeader } from '../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import { offAbort, onAbort, sleep, unlessAborted } from '../../net/aborts.ts';
 import { explainRefusal } from '../wire/credentials/reauthentication.ts';
+import { keepalive, LinkWatch } from '../wire/link-watch.ts';
 import { headStartMs, Relays, type Link } from './relays.ts';
 import type { RetryKind } from './retry-kinds.ts';
 import type { ChangeId } from '../../model/change-ids.ts';
@@ -82,9 +83,14 @@ const roundPauseMs = 100;
 const connectMaxMs = 2000;
 /** A retry starts only if at least this much time is left. A shorter attempt would probably time out with an unknown outcome. */
 const attemptMinMs = 250;
+/**
+ * How long a connection may ignore pings. The limit is higher than for other calls, because some admin calls cannot be retried, but it leaves
+ * time for a retry within the default timeout.
+ */
+const silentSecondsMax = 5;
 
 interface Connections {
-  readonly clients: readonly Client[];
+  readonly clients: readonly ReusedClient[];
   readonly relays: Relays | undefined;
   /** The index in `clients` of the gRPC client that last completed a call. The next call tries that client first. */
   preferred: number;
@@ -242,7 +248,7 @@ export class AdminCalls implements Disposable {
       }
       relayProblem = `; relaying through ${relay.address} also failed: ${outcome.message}`;
     }
-    const fault = await unlessAborted(connectionProblem(client, connectByMs), this.#options.signal);
+    const fault = await unlessAborted(client.problem(connectByMs), this.#options.signal);
     if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}${relayProblem}`);
     return this.#send({ address, client }, call, untilMs);
   }
@@ -260,7 +266,8 @@ export class AdminCalls implements Disposable {
     if (changeId !== undefined) writeChangeId(headers, changeId);
     if (target !== undefined) headers.set(relayTargetHeader, target);
     return new Promise((resolve) => {
-      const sent = client.makeUnaryRequest(
+      const { current } = client;
+      const sent = current.makeUnaryRequest(
         target === undefined ? method.path : relayPath(method.path),
         method.requestSerialize,
         method.responseDeserialize,
@@ -269,6 +276,7 @@ export class AdminCalls implements Disposable {
         { deadline: untilMs },
         (error, value) => {
           offAbort(signal, cancel);
+          client.ended(current, error);
           if (target !== undefined && error?.code === status.UNIMPLEMENTED)
             resolve(refused('UNREACHABLE', 'the server runs an older release that cannot relay this call'));
           else if (error !== null) resolve(failureOf(error, target ?? address));
@@ -283,12 +291,18 @@ export class AdminCalls implements Disposable {
 
 function openAll({ addresses, relays, dialer = plainDialer }: AdminClientOptions): Connections {
   assert(addresses.length > 0, 'an admin client needs an address');
-  const open = (address: string): Client =>
-    openClient(address, dialer.credentials, {
-      'grpc.initial_reconnect_backoff_ms': 50,
-      'grpc.max_reconnect_backoff_ms': 500,
-    });
+  const open = (address: string): ReusedClient => new ReusedClient(() => openWatched(address, dialer));
   return { clients: addresses.map(open), relays: relays && new Relays(relays, open), preferred: 0 };
+}
+
+function openWatched(address: string, { credentials }: Dialer): Client {
+  const client = openClient(address, credentials, {
+    ...keepalive,
+    'grpc.initial_reconnect_backoff_ms': 50,
+    'grpc.max_reconnect_backoff_ms': 500,
+  });
+  void new LinkWatch(client, true, silentSecondsMax);
+  return client;
 }
 
 function failureOf(error: ServiceError, address: string): Outcome<never> {

@@ -1,10 +1,9 @@
-import type { Client } from '@grpc/grpc-js';
-import { connectionProblem } from '../../net/connected.ts';
+import type { ReusedClient } from '../../net/reused-client.ts';
 
 /** A gRPC client and the address that it connects to. */
 export interface Link {
   readonly address: string;
-  readonly client: Client;
+  readonly client: ReusedClient;
 }
 
 /**
@@ -16,11 +15,11 @@ export const headStartMs = 250;
 /** The servers that can relay admin calls to a broker that the client cannot connect to. Connections are opened on first use. */
 export class Relays implements Disposable {
   readonly #addresses: readonly string[];
-  readonly #open: (address: string) => Client;
+  readonly #open: (address: string) => ReusedClient;
   #links: readonly Link[] | undefined;
   #isClosed = false;
 
-  constructor(addresses: readonly string[], open: (address: string) => Client) {
+  constructor(addresses: readonly string[], open: (address: string) => ReusedClient) {
     this.#addresses = addresses;
     this.#open = open;
   }
@@ -32,7 +31,7 @@ export class Relays implements Disposable {
    */
   async *insteadOf(direct: Link, deadlineMs: number): AsyncGenerator<Link> {
     const startMs = Math.min(deadlineMs, Date.now() + headStartMs);
-    if (this.#links === undefined && (await connectionProblem(direct.client, startMs)) === undefined) return;
+    if (this.#links === undefined && (await direct.client.problem(startMs)) === undefined) return;
     if (this.#isClosed) return;
     this.#links ??= this.#addresses.map((address) => ({ address, client: this.#open(address) }));
     let untried = this.#links.filter(({ address }) => address !== direct.address);
@@ -54,7 +53,7 @@ export class Relays implements Disposable {
 function firstConnected(links: readonly Link[], deadlineMs: number): Promise<Link | undefined> {
   return new Promise((resolve) => {
     const attempts = links.map(async (link) => {
-      if ((await connectionProblem(link.client, deadlineMs)) === undefined) resolve(link);
+      if ((await link.client.problem(deadlineMs)) === undefined) resolve(link);
     });
     void Promise.allSettled(attempts).then(() => resolve(undefined));
   });

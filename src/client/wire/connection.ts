@@ -7,9 +7,9 @@ import type { SharedClientLane } from '../../net/lane/shared-client-lane.ts';
 import type { ClientStream } from '../../net/streams.ts';
 import { identity } from '../../proto/frame.ts';
 import { readMethod } from '../../proto/read-wire.ts';
-import type { LinkWatch } from './link-watch.ts';
+import { heartbeatSeconds, type LinkWatch } from './link-watch.ts';
 import { messagingMethod } from './messaging-calls.ts';
-import { heartbeatSeconds, type ChannelPool, type Link, type ServerChannel } from './server-channel.ts';
+import type { ChannelPool, Link, ServerChannel } from './server-channel.ts';
 import { mayUseLanes } from './transport.ts';
 
 export interface CallInFlight {

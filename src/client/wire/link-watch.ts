@@ -1,12 +1,20 @@
 import { clearInterval, setInterval } from 'node:timers';
 import { connectivityState, type Client } from '@grpc/grpc-js';
 
+/** A ping or heartbeat every second makes a live server send bytes regularly, so that a silent connection can be treated as dead. */
+export const heartbeatSeconds = 1;
+/** The options of a gRPC client that pings. */
+export const keepalive = {
+  'grpc.keepalive_time_ms': heartbeatSeconds * 1000,
+  'grpc.keepalive_timeout_ms': 120_000,
+};
+
 const tickMs = 1000;
 /**
  * The number of one-second timer ticks without incoming bytes after which the server counts as dead. A live server acknowledges a
  * ping every second.
  */
-const silentTicksMax = 3;
+const defaultSilentTicksMax = 3;
 /**
  * The number of bytes that must arrive within one timer tick for the connection to count as receiving data. Pings and other
  * HTTP/2 control frames alone stay below this number.
@@ -23,7 +31,9 @@ export class LinkWatch {
   /** Whether response data, as opposed to only pings, arrived on the connection during the last one-second timer tick. */
   isReceiving = false;
   readonly #client: Client;
+  readonly #silentTicksMax: number;
   #callsMax: number | undefined;
+  #session: unknown;
   #bytes = 0;
   #silentTicks = 0;
 
@@ -31,8 +41,9 @@ export class LinkWatch {
    * @param isPinging whether the gRPC client sends keepalive pings while calls are in flight. If true, this object closes a
    * connection that stays silent, which fails the calls on that connection.
    */
-  constructor(client: Client, isPinging: boolean) {
+  constructor(client: Client, isPinging: boolean, silentTicksMax = defaultSilentTicksMax) {
     this.#client = client;
+    this.#silentTicksMax = silentTicksMax;
     const timer = setInterval(() => {
       this.isReceiving = false;
       if (client.getChannel().getConnectivityState(false) === connectivityState.SHUTDOWN)
@@ -57,10 +68,13 @@ export class LinkWatch {
     const bytes = Number(member(session, 'socket', 'bytesRead'));
     const isAwaited = isPinging && Number(member(transport, 'activeCalls', 'size')) > 0;
     this.isReceiving = bytes - this.#bytes >= dataBytesMin;
-    this.#silentTicks = isAwaited && bytes === this.#bytes ? this.#silentTicks + 1 : 0;
+    // A gap between calls keeps the count, or a caller that aborts each call early would never get a new connection.
+    if (bytes !== this.#bytes || session !== this.#session) this.#silentTicks = 0;
+    else if (isAwaited) this.#silentTicks += 1;
+    this.#session = session;
     this.#bytes = bytes;
     const destroy = member(session, 'destroy');
-    if (this.#silentTicks > silentTicksMax && typeof destroy === 'function')
+    if (this.#silentTicks > this.#silentTicksMax && typeof destroy === 'function')
       Reflect.apply(destroy, session, []);
   }
 }

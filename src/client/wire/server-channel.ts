@@ -6,12 +6,9 @@ import { hasFallenBack, openSharedLane } from '../../net/lane/open-stream.ts';
 import type { SharedClientLane } from '../../net/lane/shared-client-lane.ts';
 import { consumeMethod } from '../../proto/consume/method.ts';
 import { LanePool } from './lane-pool.ts';
-import { LinkWatch } from './link-watch.ts';
+import { heartbeatSeconds, keepalive, LinkWatch } from './link-watch.ts';
 import { mayUseLanes } from './transport.ts';
 
-/** A ping or heartbeat every second makes a live server send bytes regularly, so that a silent connection can be treated as dead. */
-export const heartbeatSeconds = 1;
-const keepalive = { 'grpc.keepalive_time_ms': heartbeatSeconds * 1000, 'grpc.keepalive_timeout_ms': 120_000 };
 const sharedLaneTimeoutMs = 5000;
 /** One failure does not prove that shared lanes are unsupported, because the server may have been busy. */
 const sharedLaneAttempts = 3;

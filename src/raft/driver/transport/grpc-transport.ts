@@ -297,6 +297,8 @@ export class GrpcTransport implements Transport {
     this.#inbound.add(call);
     this.#book.streamOpened(from, caller);
     this.#redial();
+    const links = this.#links.get(from);
+    for (const outgoing of [links?.append, links?.control]) outgoing?.peerConnected();
     this.#disks.set(from, caller.diskId);
     call.sendMetadata(responseMetadata(self));
     const ended = (): void => {

@@ -4,6 +4,7 @@ import type { NodeId } from '../../core/types.ts';
 import type { Connection, ConnectionObserver } from '../../../net/connection-log.ts';
 import { probe } from '../../../net/probe.ts';
 import { failureCause, openClient } from '../../../net/channel.ts';
+import { HandshakeBackoff } from '../../../net/handshake-backoff.ts';
 import { heartbeatSecondsMax, timeoutMsMax } from '../../../net/lane/frames.ts';
 import { openStream } from '../../../net/lane/open-stream.ts';
 import { writeParts } from '../../../net/message-parts.ts';
@@ -24,6 +25,8 @@ import {
 
 const reopenMsMin = 50;
 const reopenMsMax = 500;
+/** How often a link that pauses after a failed TLS handshake checks whether it may continue. */
+const pauseCheckMs = 250;
 /**
  * If a connection has not opened after this many liveness checks, the link tries the peer's other addresses, because another
  * program may be listening on the current address.
@@ -103,6 +106,7 @@ export class PeerLink {
   readonly #events: LinkEvents;
   readonly #clock: Clock;
   readonly #search: Search;
+  readonly #handshakes: HandshakeBackoff;
   /** The host:port at which the peer was last reached. */
   #foundAt: string | undefined;
   #client: Client | undefined;
@@ -143,6 +147,7 @@ export class PeerLink {
     this.#events = events;
     this.#clock = clock;
     this.#search = new Search(options.places);
+    this.#handshakes = new HandshakeBackoff(options.credentials);
     this.#dial(this.#search.next());
   }
 
@@ -216,6 +221,11 @@ export class PeerLink {
     this.#broke('the follower confirmed no entries');
   }
 
+  /** Ends any pause after failed TLS handshakes. Call it when the peer has connected to this broker, which proves that its certificate works. */
+  peerConnected(): void {
+    this.#handshakes.reset();
+  }
+
   close(): void {
     this.#closed = true;
     this.#options.connections?.cleared(this.#connection);
@@ -265,6 +275,7 @@ export class PeerLink {
     this.#silentTurns = 0;
     this.#takesPieces = takesPieces(response);
     this.#reopenMs = reopenMsMin;
+    this.#handshakes.reset();
     this.#options.connections?.cleared(this.#connection);
     if (!this.#events.opened(responder, address)) return;
     this.#search.found();
@@ -325,12 +336,20 @@ export class PeerLink {
   #broke(cause: string): void {
     if (this.#attempt === undefined) return;
     this.#options.connections?.failed(this.#connection, cause);
+    this.#handshakes.failed(cause, this.#clock.monotonicMs());
     this.#disconnect();
     if (this.#open) {
       this.#open = false;
       this.#events.broken();
     }
-    this.#reopen();
+    this.#reopenAfterPause();
+  }
+
+  #reopenAfterPause(): void {
+    if (this.#closed) return;
+    if (this.#handshakes.isPaused(this.#clock.monotonicMs()))
+      this.#timer = this.#clock.after(pauseCheckMs, () => this.#reopenAfterPause());
+    else this.#reopen();
   }
 
   /**
