@@ -52,6 +52,7 @@ import { bystanders } from './c56-bystanders.ts';
 import { truthfulHealth } from './c57-truthful-health.ts';
 import { accounted } from './c60-accounted.ts';
 import { prefixQuotas } from './c66-prefix-quotas.ts';
+import { serviceFailures, serviceResumes } from './c67-service-resumes.ts';
 import type { HistoryCheck, CheckLimits, HistoryCheckResult } from './check.ts';
 import { factsOf, type Facts } from './facts.ts';
 import { overloadDuring, type Period } from './overload.ts';
@@ -110,6 +111,7 @@ export const checks: readonly HistoryCheck[] = [
   truthfulHealth,
   accounted,
   prefixQuotas,
+  serviceResumes,
 ];
 
 /** What a run must contain to be valid. */
@@ -182,7 +184,7 @@ export function judgeFacts(
   const isComplete = defects.length === 0 && timeouts.length === 0;
   const found = results.filter((result) => result.found > 0).map(({ id }) => id);
   const overloads = [
-    ...timeouts.map((wait) => overloadDuring(facts, wait)),
+    ...[...timeouts, ...serviceFailures(facts)].map((period) => overloadDuring(facts, period)),
     ...(defects.length === 0 ? overloadsInLongPauses(facts, limits) : []),
   ];
   const isLate = delays.length > 0 || overloads.includes(undefined);
@@ -201,7 +203,7 @@ export function judgeFacts(
     ...advice,
     ...coverageGaps(facts, limits),
   ];
-  const excused = isComplete ? [availability] : [availability, ...needCompleteRun];
+  const excused = [availability, serviceResumes, ...(isComplete ? [] : needCompleteRun)];
   const isBroken = found.some((id) => !excused.some((check) => check.id === id));
   if (isBroken || isLate) return { verdict: 'violated', reasons, results };
   return { verdict: reasons.length > 0 ? 'invalid run' : 'valid', reasons, results };

@@ -11,6 +11,7 @@ import type { VictimRole } from '../live/rounds/inject-and-heal.ts';
 import { skipRounds } from '../live/skip-rounds.ts';
 import type { GroupSize, RunFlags } from './options.ts';
 import { lateRequestsFault } from '../live/faults/late-requests.ts';
+import { hostNamesNeed, slowdownsNeed } from '../live/overload/slow-infrastructure.ts';
 
 const targets: readonly VictimRole[] = ['leader', 'follower', 'anyone'];
 
@@ -194,10 +195,12 @@ export function needsHost(profile: Profile): boolean {
 /** How brokers must be started for the faults of a profile. */
 export function preparationsOf(profile: Profile): Preparations {
   const needs = needsOf(profile);
-  const lateRequests = profile.rounds.some((round) => round.needs.includes(lateRequestsFault));
+  const isNeeded = (need: string): boolean => profile.rounds.some((round) => round.needs.includes(need));
   return {
     clocks: needs.has('shifted-clock'),
     calls: needs.has('failing-calls'),
-    ...(lateRequests && { lateRequests }),
+    ...(isNeeded(lateRequestsFault) && { lateRequests: true }),
+    ...(isNeeded(slowdownsNeed) && { slowdowns: true }),
+    ...(isNeeded(hostNamesNeed) && { hostNames: true }),
   };
 }

@@ -7,6 +7,7 @@ import { resetSocket } from '../../src/net/reset-socket.ts';
 export class CuttableProxy implements AsyncDisposable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  readonly #silenced = new WeakSet<Socket>();
 
   private constructor(target: string) {
     this.#server = createServer((near) => {
@@ -16,10 +17,10 @@ export class CuttableProxy implements AsyncDisposable {
         [far, near],
       ] as const) {
         this.#sockets.add(from);
-        from.on('error', () => to.destroy());
+        from.on('error', () => undefined);
         from.on('close', () => {
           this.#sockets.delete(from);
-          to.destroy();
+          if (!this.#silenced.has(from)) to.destroy();
         });
         from.pipe(to);
       }
@@ -39,6 +40,18 @@ export class CuttableProxy implements AsyncDisposable {
     const address = this.#server.address();
     if (address === null || typeof address === 'string') throw new Error('the proxy is closed');
     return `127.0.0.1:${address.port}`;
+  }
+
+  /**
+   * Makes the open connections half-open: they discard all bytes, and neither side learns that the other has closed.
+   * @returns their number
+   */
+  silence(): number {
+    for (const socket of this.#sockets) {
+      this.#silenced.add(socket);
+      socket.unpipe().resume();
+    }
+    return this.#sockets.size / 2;
   }
 
   cut(): void {

@@ -42,7 +42,8 @@ export const agingFunctions = ['backlog-send', 'backlog-read', 'large-send', 'di
  * - large-send: a send of a large message has ended.
  * - disk-usage: the size of a broker's segments and queue files.
  * - safe-point, restore, drill, fork: see recovery-events.ts.
- * - tenant-send, tenant-receive, tenant-probe, quota-usage, quota-refusal, quota-recovery, health, features: see tenant-events.ts.
+ * - tenant-send, tenant-receive, tenant-probe, quota-usage, quota-refusal, quota-recovery, service-call, health, features:
+ *   see tenant-events.ts.
  * - token-request, token-feed, token-delivery, key-accepted, provider-back: see token-events.ts.
  * - account-send, account-discard, account-pass, account-seen, account-skip: see account-events.ts.
  */
@@ -114,7 +115,7 @@ const result = z.object({
   digest: z.string().optional(),
   /** For quota-usage: the bytes or topics that the cluster has granted. */
   used: z.int().optional(),
-  /** For disk-usage and quota-usage: the highest allowed value of `bytes` or `used`. */
+  /** For disk-usage and quota-usage: the highest allowed value of `bytes` or `used`. For service-call: a time limit. */
   limit: z.int().optional(),
   /** The number of message index blocks that match the log. `problems` lists the mismatches. */
   blocks: z.int().optional(),

@@ -25,6 +25,8 @@ interface AuthorityOptions {
   readonly validity?: Validity | undefined;
   /** Additional IPv4 addresses that every issued certificate covers. @default none */
   readonly addresses?: readonly string[] | undefined;
+  /** Additional host names that every issued certificate covers. @default none */
+  readonly hostNames?: readonly string[] | undefined;
 }
 
 interface KeyPair {
@@ -123,11 +125,12 @@ function certificate(
   const addresses = ['127.0.0.1', ...(what.addresses ?? [])].map((address) =>
     der(0x87, Buffer.from(address.split('.').map(Number))),
   );
+  const names = ['localhost', ...(what.hostNames ?? [])].map((name) => der(0x82, Buffer.from(name)));
   const extensions = what.authority
     ? sequence(objectId(oid.basicConstraints), octets(sequence(der(0x01, Buffer.from([0xff])))))
     : sequence(
         objectId(oid.subjectAltName),
-        octets(sequence(der(0x82, Buffer.from('localhost')), ...addresses)),
+        octets(sequence(...names, ...addresses)),
       );
   const algorithm = sequence(objectId(oid.ecdsaWithSha256));
   const body = sequence(

@@ -2,6 +2,7 @@ import type { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import type { RunRandom } from '../../history/random.ts';
 import { HostError } from '../../host/exec.ts';
 import type { Fault } from '../../host/fault.ts';
+import type { Slowdowns } from '../../host/slow/slowdowns.ts';
 import type { TcpRelays } from '../../host/tcp/relays.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import type { Access } from './access.ts';
@@ -82,6 +83,8 @@ export interface Deployment extends AsyncDisposable {
   readonly cluster?: LocalCluster;
   /** Undefined if the cluster's traffic does not pass through the harness. */
   readonly relays?: TcpRelays | undefined;
+  /** Undefined if the servers cannot simulate slow infrastructure. */
+  readonly slowdowns?: Slowdowns | undefined;
   /** The supported faults, by name. */
   readonly faults: ReadonlyMap<string, FaultBuilder>;
   /** @param host the broker group of the topic. By default, the cluster chooses. */

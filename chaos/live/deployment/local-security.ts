@@ -6,6 +6,7 @@ import type { Credentials } from '../../../src/client/index.ts';
 import type { Dialer } from '../../../src/net/dialer.ts';
 import { testAuthority, writeIdentity } from '../../host/certificates.ts';
 import { clients, type HostLayout } from '../../host/layout.ts';
+import { domain } from '../../host/slow/conditions.ts';
 import { waitFor } from '../../host/wait.ts';
 import { withCredentials, type Access } from './access.ts';
 import { LocalAuth, refusalOf } from './local-auth.ts';
@@ -167,6 +168,7 @@ async function certify(
   const authority = testAuthority(`chaos ${name} authority`, {
     validity: [-validDays, validDays],
     addresses: layout?.nodes.map((node) => layout.address(node)),
+    hostNames: [`*.${domain}`],
   });
   const [identity, folder] = [authority.issue(name), join(dir, name)];
   await mkdir(folder, { recursive: true, mode: 0o700 });

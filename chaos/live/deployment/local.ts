@@ -9,6 +9,7 @@ import { PacketRelay } from '../../host/network/packet-relay.ts';
 import { ShiftableClock } from '../../host/process/clock-jump.ts';
 import { FailingCalls } from '../../host/process/failing-calls.ts';
 import { joinedEnv } from '../../host/process/preload.ts';
+import { Slowdowns } from '../../host/slow/slowdowns.ts';
 import { TcpRelays } from '../../host/tcp/relays.ts';
 import { dataFaults } from '../faults/data-faults.ts';
 import { diskFaults } from '../faults/disk-faults.ts';
@@ -35,6 +36,10 @@ export interface Preparations {
   readonly calls: boolean;
   /** Forwarded requests can be delayed. @default false */
   readonly lateRequests?: boolean;
+  /** Disks, CPUs and DNS lookups can be slowed down. @default false */
+  readonly slowdowns?: boolean;
+  /** Brokers know each other by name, which needs `slowdowns`. @default false */
+  readonly hostNames?: boolean;
 }
 
 export interface LocalDeploymentOptions extends SecurityFeatures, StandbyOptions {
@@ -79,6 +84,7 @@ export class LocalDeployment implements Deployment {
   readonly isShared = false;
   readonly sharesTopics: boolean;
   readonly relays: TcpRelays | undefined;
+  readonly slowdowns: Slowdowns | undefined;
   readonly faults: ReadonlyMap<string, FaultBuilder>;
   readonly archive: LocalArchive | undefined;
   readonly sites: LocalSites | undefined;
@@ -96,6 +102,7 @@ export class LocalDeployment implements Deployment {
     parts: {
       readonly cluster: LocalCluster;
       readonly relays: TcpRelays | undefined;
+      readonly slowdowns: Slowdowns | undefined;
       readonly faults: ReadonlyMap<string, FaultBuilder>;
       readonly archive: LocalArchive | undefined;
       readonly sites: LocalSites | undefined;
@@ -106,6 +113,7 @@ export class LocalDeployment implements Deployment {
   ) {
     this.#cluster = parts.cluster;
     this.relays = parts.relays;
+    this.slowdowns = parts.slowdowns;
     this.faults = parts.faults;
     this.archive = parts.archive;
     this.sites = parts.sites;
@@ -127,6 +135,8 @@ export class LocalDeployment implements Deployment {
     const { relays, places } = networkOf(options, resources);
     const failing = resources.use(new FailingCalls(join(outDir, 'calls')));
     const delays = prepared.lateRequests === true ? new RequestDelays(outDir) : undefined;
+    const slowdowns = prepared.slowdowns === true ? new Slowdowns(outDir) : undefined;
+    const slowEnvOf = (name: string): Readonly<Record<string, string>> => slowdowns?.envOf(name) ?? {};
     await resetClocks(options, clockOf);
     const envOf = (name: string): Readonly<Record<string, string>> =>
       name.startsWith('broker-')
@@ -134,12 +144,13 @@ export class LocalDeployment implements Deployment {
             ...(prepared.clocks ? [clockOf(name).env] : []),
             ...(prepared.calls ? [failing.env] : []),
             delays?.env ?? {},
+ slowEnvOf(name),
           ])
-        : {};
+        : slowEnvOf(name);
     const { archive, security, sets, env } = await configure(options, resources);
     const cluster = resources.use(
       await startCluster(
-        { relays, preload: options.preload },
+        { relays, preload: options.preload, hostNames: prepared.hostNames },
         {
           brokers,
           groups,
@@ -162,7 +173,7 @@ export class LocalDeployment implements Deployment {
     await changeToOwnBuild(cluster, otherProgram);
     await archive?.waitForGroups(cluster.brokers);
     await security.createUser(cluster.brokers);
-    const operate = operatorOf(cluster.namesrvAddresses, security.operatorEnv);
+    const operate = operatorOf(cluster.namesrvAddresses, { ...security.operatorEnv, ...slowEnvOf('operator') });
     const sites = await LocalSites.start(cluster, {
       standbys: standbyCount(brokers, options),
       operate,
@@ -184,6 +195,7 @@ export class LocalDeployment implements Deployment {
     add(await networkFaults(options, { cluster, relays, sites }, resources));
     return new LocalDeployment(options, {
       relays,
+      slowdowns,
       cluster,
       faults,
       archive,

@@ -2,6 +2,7 @@ import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import type { LocalClusterOptions } from '../../../src/local-cluster/options.ts';
 import { LocalProcess, type ProcessSpec } from '../../../src/local-cluster/process.ts';
 import { clients } from '../../host/layout.ts';
+import { withHostNames } from '../../host/slow/slowdowns.ts';
 import type { TcpRelays } from '../../host/tcp/relays.ts';
 
 const sourceAddress = new URL('../../host/tcp/source-address.js', import.meta.url);
@@ -10,16 +11,19 @@ interface Relaying {
   readonly relays: TcpRelays | undefined;
   /** A module that each broker behind the relays imports before it starts. */
   readonly preload?: URL | undefined;
+  /** Whether the brokers know each other by the names of the simulated DNS. @default false */
+  readonly hostNames?: boolean | undefined;
 }
 
 /** Starts a cluster. If there are relays, they take over its addresses, except for the admin ports. */
 export async function startCluster(
-  { relays, preload }: Relaying,
+  { relays, preload, hostNames = false }: Relaying,
   options: LocalClusterOptions,
 ): Promise<LocalCluster> {
-  if (relays === undefined) return LocalCluster.start(options);
   const listening = new Map<number, Promise<void>>();
-  return LocalCluster.start(options, (spec) => {
+  return LocalCluster.start(options, (planned) => {
+    const spec = hostNames ? { ...planned, args: withHostNames(planned.args) } : planned;
+    if (relays === undefined) return new LocalProcess(spec);
     const isBroker = spec.args[0] === 'broker';
     const node = isBroker ? spec.name : clients;
     const host = relays.hostOf(node);

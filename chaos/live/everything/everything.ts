@@ -2,6 +2,8 @@ import { filterExpiryMs } from '../workloads/tenants/careless.ts';
 import { lateRequestsFault } from '../faults/late-requests.ts';
 import { operatorRounds } from '../operator/table.ts';
 import { balance } from '../operator/topics.ts';
+import { burst, expensiveFilter, reconnectStorm } from '../overload/heavy-clients.ts';
+import { halfOpenClient, halfOpenPeers, slowDisks, slowDns } from '../overload/slow-infrastructure.ts';
 import type { Profile, ProfileChoices } from '../profile.ts';
 import type { DeploymentFeature, Round, RoundContext } from '../round.ts';
 import { storeOutage, storeOutageAndKill, storeVanishes } from '../rounds/archive-rounds.ts';
@@ -52,10 +54,19 @@ const restartLeader = faultRound('stop', { hits: 'leader', lasts: [0, 500] });
 const lateRequests = faultRound(lateRequestsFault, { lasts: [10_000, 4000] });
 /** Each of them affects every broker of a broker group, which no round of `mix` does to their disks. */
 const diskRounds = [damageAll, rolledBackVoter];
-const rounds = [...faults, ...diskRounds, lateRequests, ...operatorRounds.map(withRestart)];
+const overloads = [reconnectStorm, expensiveFilter, slowDisks, halfOpenClient];
+const rounds = [...faults, ...diskRounds, lateRequests, ...overloads, burst, slowDns, halfOpenPeers, ...operatorRounds.map(withRestart)];
 
 /** A drain spreads topics across broker groups, where atomic commits are refused. */
 const drains = rounds.filter(({ movesEveryTopic = false }) => movesEveryTopic).map(({ name }) => name);
+/** These features add a broker by its IP address, which differs from the name that it has with `slow-dns`. */
+const addingBrokers = [
+  'standbys',
+  'lose-majority',
+  ...rounds
+    .filter(({ needs }) => needs.includes('wipe'))
+    .map(({ name }) => name),
+];
 const checked = ['classic', 'mqtt', 'amqp', 'lagging', 'mixed'];
 const workloadFeatures: readonly Feature[] = [
   ...checked.map((name) => ({ name, percent: 35, excludes: name === 'amqp' ? drains : [] })),
@@ -81,6 +92,11 @@ export const features: readonly Feature[] = [
   ...operatorRounds.map((round) => featureOf(round, round.name === balance.name ? 35 : 20)),
   ...workloadFeatures,
   ...disasters.map(({ name, requires }) => ({ name, requires, percent: requires.length === 0 ? 20 : 40 })),
+  ...overloads.map((round) => featureOf(round, 15)),
+  // The tenants of small disks would exceed the throughput that a burst leaves them.
+  { ...featureOf(burst, 25), excludes: ['small-disks'] },
+  { ...featureOf(slowDns, 40), excludes: addingBrokers },
+  featureOf(halfOpenPeers, 10),
 ];
 
 /** Swarm testing: each run has a different subset of all features, so that no feature always hides the faults of another. */
@@ -188,6 +204,7 @@ function select(choices: ProfileChoices): Profile {
       ),
     groups: has('two-groups') ? 2 : 1,
     ...(has('small-disks') && { diskBytes: smallDiskBytes }),
+    ...(isSelected(halfOpenPeers) && { usesRelays: true }),
     cluster: {
       sets: [...(has('lanes') ? ['raft.transport=lane'] : []), ...(has('small-limits') ? smallLimits : [])],
       ...(has('small-limits') && { segmentBytes: 2 << 20 }),

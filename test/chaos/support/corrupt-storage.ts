@@ -47,6 +47,7 @@ export const corruptorsOfStorage: readonly Corruptor[] = [
     r: { problems: ['the standby is stale'] },
   }),
   adding('C66', 'a team exceeds its quota', { f: 'quota-usage', g: 'team-', r: { used: 2, limit: 1 } }),
+  adding('C67', 'a service stays down after a burst', { f: 'service-call', kind: 'after', err: 'timed out' }),
   {
     id: 'C60',
     name: 'an acknowledged message vanishes before its first consumer starts',
