@@ -48,7 +48,8 @@ function seriesOf({ tenants }: Facts): Series[] {
     const { kind, g, v = [], r } = calls[0] ?? {};
     const { resumeMs, failure } = kind === 'during' ? judgeDuring(calls) : judgeAfter(calls, from, r?.limit);
     const error = calls.findLast(({ err }) => err !== undefined)?.err ?? 'none';
-    const problem = failure && `${kind} ${v.join()}, ${g} ${failure} (last error: ${error})`;
+    const problem =
+      failure === undefined ? undefined : `${kind} ${v.join()}, ${g} ${failure} (last error: ${error})`;
     return { from, to, calls, resumeMs, problem };
   });
 }

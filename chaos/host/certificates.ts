@@ -128,10 +128,7 @@ function certificate(
   const names = ['localhost', ...(what.hostNames ?? [])].map((name) => der(0x82, Buffer.from(name)));
   const extensions = what.authority
     ? sequence(objectId(oid.basicConstraints), octets(sequence(der(0x01, Buffer.from([0xff])))))
-    : sequence(
-        objectId(oid.subjectAltName),
-        octets(sequence(...names, ...addresses)),
-      );
+    : sequence(objectId(oid.subjectAltName), octets(sequence(...names, ...addresses)));
   const algorithm = sequence(objectId(oid.ecdsaWithSha256));
   const body = sequence(
     der(0xa0, der(0x02, Buffer.from([2]))),

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { preparationsOf } from '../../chaos/cli/plan.ts';
 import { everything, features } from '../../chaos/live/everything/everything.ts';
 import { selectFeatures } from '../../chaos/live/everything/features.ts';
 import type { Profile, ProfileChoices } from '../../chaos/live/profile.ts';
@@ -40,6 +41,15 @@ test('a run does not claim small disks on a host without disk images', (t) => {
     diskBytes: undefined,
     workload: 'mixed,over-quota,accounting,bystanders',
   });
+});
+
+test('a run prepares its servers only for the overloads that it has selected', (t) => {
+  const preparedFor = (name: string): object => preparationsOf(select({ features: [name] }));
+  const plain = { clocks: false, calls: false };
+  t.deepEqual(preparedFor('expensive-filter'), plain);
+  t.deepEqual(preparedFor('burst'), { ...plain, slowdowns: true });
+  t.deepEqual(preparedFor('slow-dns'), { ...plain, slowdowns: true, hostNames: true });
+  t.true(select({ features: ['half-open-peers'] }).usesRelays);
 });
 
 test('--groups overrides the seed', (t) => {

@@ -6,5 +6,8 @@ export function joinedEnv(environments: readonly Environment[]): Environment {
   const options = environments.flatMap(({ NODE_OPTIONS }) => NODE_OPTIONS ?? []);
   const joined = Object.fromEntries(environments.flatMap((each) => Object.entries(each)));
   return {
-...joined, ...(libraries.length > 0 && { LD_PRELOAD: libraries.join(':') }), ...(options.length > 0 && { NODE_OPTIONS: options.join(' ') }) };
+    ...joined,
+    ...(libraries.length > 0 && { LD_PRELOAD: libraries.join(':') }),
+    ...(options.length > 0 && { NODE_OPTIONS: options.join(' ') }),
+  };
 }

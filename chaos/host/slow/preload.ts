@@ -120,9 +120,7 @@ function simulateDns(): void {
     );
   });
   // grpc-js looks for a service configuration in TXT records.
-  wrap(dns.promises, 'resolveTxt', async (query, [host]) =>
-    String(host).endsWith(domain) ? [] : query(),
-  );
+  wrap(dns.promises, 'resolveTxt', async (query, [host]) => (String(host).endsWith(domain) ? [] : query()));
 }
 
 simulateDns();

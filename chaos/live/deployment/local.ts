@@ -144,7 +144,7 @@ export class LocalDeployment implements Deployment {
             ...(prepared.clocks ? [clockOf(name).env] : []),
             ...(prepared.calls ? [failing.env] : []),
             delays?.env ?? {},
- slowEnvOf(name),
+            slowEnvOf(name),
           ])
         : slowEnvOf(name);
     const { archive, security, sets, env } = await configure(options, resources);
@@ -173,7 +173,10 @@ export class LocalDeployment implements Deployment {
     await changeToOwnBuild(cluster, otherProgram);
     await archive?.waitForGroups(cluster.brokers);
     await security.createUser(cluster.brokers);
-    const operate = operatorOf(cluster.namesrvAddresses, { ...security.operatorEnv, ...slowEnvOf('operator') });
+    const operate = operatorOf(cluster.namesrvAddresses, {
+      ...security.operatorEnv,
+      ...slowEnvOf('operator'),
+    });
     const sites = await LocalSites.start(cluster, {
       standbys: standbyCount(brokers, options),
       operate,

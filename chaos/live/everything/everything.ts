@@ -55,7 +55,16 @@ const lateRequests = faultRound(lateRequestsFault, { lasts: [10_000, 4000] });
 /** Each of them affects every broker of a broker group, which no round of `mix` does to their disks. */
 const diskRounds = [damageAll, rolledBackVoter];
 const overloads = [reconnectStorm, expensiveFilter, slowDisks, halfOpenClient];
-const rounds = [...faults, ...diskRounds, lateRequests, ...overloads, burst, slowDns, halfOpenPeers, ...operatorRounds.map(withRestart)];
+const rounds = [
+  ...faults,
+  ...diskRounds,
+  lateRequests,
+  ...overloads,
+  burst,
+  slowDns,
+  halfOpenPeers,
+  ...operatorRounds.map(withRestart),
+];
 
 /** A drain spreads topics across broker groups, where atomic commits are refused. */
 const drains = rounds.filter(({ movesEveryTopic = false }) => movesEveryTopic).map(({ name }) => name);
@@ -63,9 +72,7 @@ const drains = rounds.filter(({ movesEveryTopic = false }) => movesEveryTopic).m
 const addingBrokers = [
   'standbys',
   'lose-majority',
-  ...rounds
-    .filter(({ needs }) => needs.includes('wipe'))
-    .map(({ name }) => name),
+  ...rounds.filter(({ needs }) => needs.includes('wipe')).map(({ name }) => name),
 ];
 const checked = ['classic', 'mqtt', 'amqp', 'lagging', 'mixed'];
 const workloadFeatures: readonly Feature[] = [

@@ -16,7 +16,7 @@ export interface Service {
 
 /** Returns the services of a long-lived SDK client. Its consumer runs until the client is closed. */
 export function sdkServices(flotilla: Flotilla, topic: string, client = 'SDK'): readonly Service[] {
-  const deliveries = new EventEmitter();
+  const deliveries = new EventEmitter().setMaxListeners(0);
   const group = `${topic}-${client.replaceAll(' ', '-')}`;
   flotilla
     .consumer(topic, { group })
