@@ -137,6 +137,7 @@ export class Gateway {
     name: string,
     password: Buffer,
     origin: Origin,
+    hasLeft: () => boolean,
   ): Checked<Caller> | Promise<Checked<Caller>> {
     const user = this.#authenticator.authenticate(
       passwordCredentials({ accessKey: name, secretKey: password }),
@@ -144,7 +145,7 @@ export class Gateway {
     if (user.kind === 'done' || user.code !== 'UNAUTHORIZED' || this.#devices === undefined)
       return this.#admit(user, name, origin);
     return this.#devices
-      .authenticate(name, password)
+      .authenticate(name, password, hasLeft)
       .then((device) => this.#admit(device === wrongPassword ? user : device, name, origin));
   }
 

@@ -7,6 +7,7 @@ import {
 } from 'node:http';
 import type { Socket } from 'node:net';
 import { assert, FlotillaError, toError } from '../errors/flotilla-error.ts';
+import { adaptBacklog } from '../net/accept-backlog.ts';
 import { joinAddress, splitAddress } from '../net/address.ts';
 import { bindServer } from '../net/listener.ts';
 import { runChecks, type Check, type CheckResult, type HealthChecks } from './health.ts';
@@ -224,6 +225,7 @@ export class AdminHttp implements AsyncDisposable {
     // Disconnect clients that do not read their response.
     server.timeout = IDLE_TIMEOUT_MS;
     limitConnections(server, options.connectionsMax ?? CONNECTIONS_MAX);
+    adaptBacklog(server);
     await listen(server, address);
     return new AdminHttp(server, options);
   }

@@ -55,6 +55,11 @@ export const processMetrics = {
     help: 'Failed connections to other brokers and NameServers, and connections that a TLS port rejected.',
     labels: ['kind'],
   },
+  flotilla_listener_overload_seconds_total: {
+    kind: 'counter',
+    help: 'Time during which clients connected faster than a port could accept them. A port is listed after its first overload.',
+    labels: ['address'],
+  },
   flotilla_old_secret_authentications_total: {
     kind: 'counter',
     help: "Logins and signed requests that used a user's old secret key. A user is listed while that key is valid.",
@@ -439,6 +444,10 @@ export const mqttMetrics = {
     kind: 'counter',
     help: "Matching messages that were not sent to an MQTT subscriber. The reasons are expired, tooLarge (for the client's Maximum Packet Size) and notAuthorized. With mqtt.onDenied=discard, deniedPublish and deniedWill count the messages that were not stored.",
     labels: ['reason'],
+  },
+  flotilla_mqtt_connects_abandoned_total: {
+    kind: 'counter',
+    help: 'MQTT clients that closed their connection while they waited for CONNACK.',
   },
   flotilla_mqtt_refused_total: {
     kind: 'counter',

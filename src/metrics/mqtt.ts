@@ -7,6 +7,8 @@ export type MqttRefusal = 'connect' | 'publish' | 'subscribe' | 'packet';
 export class MqttMetrics {
   /** The connections that have been accepted with a CONNACK and are still open. */
   connections = 0;
+  /** The clients that left while they waited for CONNACK. */
+  abandoned = 0;
   /** The messages that clients published and the broker group stored, indexed by QoS. */
   readonly received: [number, number, number] = [0, 0, 0];
   /** The PUBLISH packets sent to subscribers, indexed by QoS. */
@@ -17,6 +19,7 @@ export class MqttMetrics {
 
   observe(metrics: Metrics): void {
     metrics.observe('flotilla_mqtt_connections', () => this.connections);
+    metrics.observe('flotilla_mqtt_connects_abandoned_total', () => this.abandoned);
     metrics.observe('flotilla_mqtt_messages_received_total', () => byQos(this.received));
     metrics.observe('flotilla_mqtt_messages_sent_total', () => byQos(this.sent));
     metrics.observe('flotilla_mqtt_messages_dropped_total', () =>

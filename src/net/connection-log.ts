@@ -54,11 +54,15 @@ const logIntervalMs = 60_000;
 const reportAfterMs = 1000;
 const expiryMs = 3000;
 const entriesMax = 256;
+const overloadText =
+  'clients connect faster than this port can accept them, so some must wait or retry; if this persists, add CPU or brokers';
 
 /** Logs a process's failed connections, at most once a minute per cause, and tracks the connections that keep failing. */
 export class ConnectionLog implements ConnectionObserver {
   /** The total number of failed connection attempts for each kind of connection. */
   readonly totals = new Map<string, number>(Object.keys(kinds).map((kind) => [kind, 0]));
+  /** For each listen address, how long clients have connected faster than the process could accept them. */
+  readonly overloadedMs = new Map<string, number>();
   readonly #logger: Logger | undefined;
   readonly #now: () => number;
   readonly #failures = new Map<string, Failure>();
@@ -79,6 +83,11 @@ export class ConnectionLog implements ConnectionObserver {
     const before = known !== undefined && this.#isCurrent(known) ? known : { firstMs: lastMs, isLogged };
     const { firstMs } = before;
     put(this.#failures, key, { connection, cause, firstMs, lastMs, isLogged: isLogged || before.isLogged });
+  }
+
+  overloaded(address: string, ms: number): void {
+    this.overloadedMs.set(address, (this.overloadedMs.get(address) ?? 0) + ms);
+    this.#warn(`overload ${address}`, { address }, overloadText);
   }
 
   cleared(connection: Connection): void {
@@ -104,13 +113,17 @@ export class ConnectionLog implements ConnectionObserver {
    */
   #log(connection: Connection, cause: string): boolean {
     const key = `${kinds[connection.kind].isInbound ? connection.kind : keyOf(connection)} ${cause}`;
+    return this.#warn(key, { ...connection, cause }, textOf(connection));
+  }
+
+  #warn(key: string, fields: object, message: string): boolean {
     const last = this.#logged.get(key);
     if (last !== undefined && this.#now() - last.atMs < logIntervalMs) {
       last.suppressed += 1;
       return false;
     }
     put(this.#logged, key, { atMs: this.#now(), suppressed: 0 });
-    this.#logger?.warn({ ...connection, cause, suppressed: last?.suppressed ?? 0 }, textOf(connection));
+    this.#logger?.warn({ ...fields, suppressed: last?.suppressed ?? 0 }, message);
     return true;
   }
 }

@@ -1,12 +1,11 @@
 import { lookup } from 'node:dns/promises';
 import { createServer, type Server, type Socket } from 'node:net';
+import { adaptBacklog, backlogLimits, type BacklogHost } from './accept-backlog.ts';
 import { splitAddress, type HostPort } from './address.ts';
 import { requestPort } from './port-lock.ts';
 
 /** The error codes that mean that this machine does not have the address to listen on. An example is ::1 when IPv6 is disabled. */
 const notHere = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
-/** The number of connections that may wait to be accepted. The default of 511 overflows when a fleet of clients reconnects. */
-const backlog = 4096;
 
 /** Listens for TCP connections on every IP address to which a host name resolves. */
 export class Listener {
@@ -23,7 +22,11 @@ export class Listener {
    * this machine.
    * @param address host:port. Port 0 selects a free port
    */
-  static async listen(address: string, accept: (socket: Socket) => void): Promise<Listener> {
+  static async listen(
+    address: string,
+    accept: (socket: Socket) => void,
+    onOverload?: BacklogHost['onOverload'],
+  ): Promise<Listener> {
     const wanted = splitAddress(address);
     const hosts = new Set((await lookup(wanted.host, { all: true })).map((found) => found.address));
     const servers: Server[] = [];
@@ -31,6 +34,7 @@ export class Listener {
     let missing: unknown;
     for (const one of hosts) {
       const server = createServer(accept);
+      adaptBacklog(server, onOverload);
       try {
         port = await bindServer(server, { host: one, port });
         servers.push(server);
@@ -76,7 +80,7 @@ function listen(server: Server, { host, port }: HostPort): Promise<number> {
     // Keep this error handler even after listening has started, so that an error in accepting a connection cannot crash the
     // process.
     server.on('error', reject);
-    server.listen({ host, port, backlog }, () => {
+    server.listen({ host, port, backlog: backlogLimits.maximum }, () => {
       const address = server.address();
       resolve(typeof address === 'object' && address !== null ? address.port : port);
     });

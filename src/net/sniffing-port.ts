@@ -9,6 +9,7 @@ import { toError } from '../errors/flotilla-error.ts';
 import { handshakeCause } from './connection-causes.ts';
 import { readHead, setRemoteAddress } from './connection-head.ts';
 import { generatedCertificate } from './generated-certificate.ts';
+import { HandshakeQueue, hasLeft } from './handshake-queue.ts';
 import { markEncrypted } from './socket-security.ts';
 import type { TlsFiles } from './tls-files.ts';
 import { setServerContext } from './trust-anchors.ts';
@@ -27,6 +28,8 @@ export interface PortTls {
   /** Whether connections from this IP address may start with a PROXY protocol header. @default none may */
   readonly isTrustedProxy?: ((host: string) => boolean) | undefined;
   readonly onRejected?: (host: string, cause: string) => void;
+  /** Reports that clients have connected to this address faster than it could accept them, for another `ms` milliseconds. */
+  readonly onOverload?: (address: string, ms: number) => void;
 }
 
 /** The timeout for a connection's first byte, and for its TLS handshake. */
@@ -43,8 +46,9 @@ export class SniffingPort {
   readonly #tls: PortTls;
   readonly #protocols: readonly string[];
   readonly #accept: (socket: Socket) => void;
-  /** The connections that have not sent their first byte yet, or that wait for the certificate to be generated. */
+  /** The connections that have not sent their first byte yet, or that wait for their TLS handshake to start. */
   readonly #undecided = new Set<Socket>();
+  readonly #handshakes = new HandshakeQueue();
   /** Remembers each socket's remote address, which is no longer available after the socket closes. */
   readonly #hosts = new WeakMap<Socket, string | undefined>();
   readonly #stopFollowing: readonly ((() => void) | undefined)[];
@@ -103,7 +107,9 @@ export class SniffingPort {
     try {
       const context = await this.#context();
       this.#tlsServer ??= this.#createServer(context);
-      if (!socket.destroyed) this.#tlsServer.emit('connection', socket);
+      await this.#handshakes.wait();
+      if (hasLeft(socket)) this.#reject(socket, 'the connection closed before its TLS handshake could start');
+      else this.#tlsServer.emit('connection', socket);
     } catch (error) {
       this.#reject(socket, `cannot start TLS: ${toError(error).message}`);
     }

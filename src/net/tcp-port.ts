@@ -36,12 +36,13 @@ export class TcpPort {
     { tls, protocols, admit }: TcpPortOptions,
   ): Promise<TcpPort> {
     const sniffer = tls && new SniffingPort(tls, accept, protocols);
+    const take = (socket: Socket): void => {
+      if (admit?.(socket) === false) return;
+      if (sniffer === undefined) accept(socket);
+      else sniffer.take(socket);
+    };
     try {
-      const listener = await Listener.listen(address, (socket) => {
-        if (admit?.(socket) === false) return;
-        if (sniffer === undefined) accept(socket);
-        else sniffer.take(socket);
-      });
+      const listener = await Listener.listen(address, take, (ms) => tls?.onOverload?.(address, ms));
       return new TcpPort(listener, sniffer);
     } catch (error) {
       sniffer?.close();

@@ -87,6 +87,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
 
   const port = await listenMqtt(options.listen, authenticating(gateway, onConnect), {
     reportsTransient: options.onUnavailable === 'refuse',
+    onAbandoned: () => void (context.metrics.abandoned += 1),
     onInvalid: (address, problem) =>
       context.clientLog.refused('connect', { clientId: '', user: '', address }, problem),
   });

@@ -4,7 +4,7 @@ import { refused, unknown, type Failure, type Outcome, type Refusal } from '../.
 import { namesPrefixQuota } from '../../model/prefix-quota-refusals.ts';
 import { afterKeyFetch } from '../../gateway/api.ts';
 import type { DestinationFrontOptions } from '../destinations/front-options.ts';
-import { logInWithPassword } from '../transport/login.ts';
+import { afterPendingClose, logInWithPassword } from '../transport/login.ts';
 import type { Warn } from '../transport/warnings.ts';
 import type { Wire, WireListener } from '../transport/wire.ts';
 import {
@@ -31,6 +31,8 @@ const timings: Partial<Record<Command, Timing>> = {
   ACK: 'deferred',
   NACK: 'deferred',
 };
+
+const abandoned = refused('CLOSED', 'the client closed the connection before the response to its CONNECT');
 
 /** One STOMP connection. It passes frames to its session as fast as the broker and the client allow, and reports their outcomes. */
 export class Connection implements WireListener {
@@ -175,6 +177,8 @@ export class Connection implements WireListener {
     const caller = login instanceof Promise ? await login : login;
     if (caller.kind !== 'done') return caller;
     wire.accept();
+    // The claim of a client id is written to the log, which is wasted on a client that has given up.
+    if (handshake.clientId !== undefined && (await this.#hasLeft())) return abandoned;
     const sessionId = `stomp-${randomUUID()}`;
     const clientId = handshake.clientId ?? sessionId;
     const identity = { id: clientId, library: 'STOMP', version, ...origin };
@@ -190,6 +194,11 @@ export class Connection implements WireListener {
     wire.write(...encodeConnected(handshake, sessionId));
     wire.keepAlive(handshake.keepAlive);
     return client;
+  }
+
+  async #hasLeft(): Promise<boolean> {
+    await afterPendingClose(this.#options.gateway.clock);
+    return this.#hasInputEnded && this.#parser.bufferedBytes === 0;
   }
 
   #confirm(receipt: string): void {

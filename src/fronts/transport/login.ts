@@ -7,6 +7,7 @@ import {
   type Origin,
 } from '../../gateway/api.ts';
 import { tokenUserName } from '../../model/identity/subjects.ts';
+import { nextTurn, type Clock } from '../../runtime/clock.ts';
 
 const noCredentials = refused(
   'UNAUTHORIZED',
@@ -32,4 +33,10 @@ export function logInWithPassword(
     passwordCredentials({ accessKey: userName, secretKey: Buffer.from(password) }),
     origin,
   );
+}
+
+/** Resolves once a connection has reported a close that had arrived together with its first bytes. Node.js reads it one turn later. */
+export async function afterPendingClose(clock: Clock): Promise<void> {
+  await nextTurn(clock);
+  await nextTurn(clock);
 }

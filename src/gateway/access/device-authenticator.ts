@@ -31,6 +31,8 @@ export class DeviceAuthenticator {
   readonly #verifier: PasswordVerifier;
   /** An unknown name is verified against this hash, so that it takes as long as a device with the default cost. */
   readonly #decoy = hashPassword(randomBytes(32));
+  /** The devices whose latest password was wrong. */
+  readonly #failing = new WeakSet<DeviceRow>();
   #hasReportedKey = false;
 
   constructor(clock: Clock, source: AccountSource, secrets: SecretBox, logger: GatewayLogger | undefined) {
@@ -46,15 +48,25 @@ export class DeviceAuthenticator {
     return row && sessionOwner(row.user, name);
   }
 
-  async authenticate(name: string, password: Buffer): Promise<Checked<Rights>> {
+  async authenticate(name: string, password: Buffer, hasLeft: () => boolean): Promise<Checked<Rights>> {
     const row = this.#source.devices().find(name);
     if (row === undefined && this.#source.isSyncing()) return notLoaded;
     const user = row && this.#source.users()?.get(row.user);
     // The login is created first, so that it notices a revocation during the verification.
     const login = row && user?.enabled === true ? new DeviceLogin(row, user, this.#source) : undefined;
-    const matches = await this.#verifier.verify(password, this.#hashOf(row));
+    const matches = await this.#verifier.verify(password, this.#hashOf(row), {
+      share: this.#shareOf(row),
+      hasLeft,
+    });
     if (matches.kind !== 'done') return matches;
+    if (row !== undefined) this.#failing[matches.value ? 'delete' : 'add'](row);
     return matches.value && login?.isRevoked === false ? done(login) : wrongPassword;
+  }
+
+  /** Wrong passwords have a share of their own, so that they cannot lock out the other devices of the same user. */
+  #shareOf(row: DeviceRow | undefined): string {
+    if (row === undefined) return '';
+    return this.#failing.has(row) ? `${row.user}/failing` : row.user;
   }
 
   #hashOf(row: DeviceRow | undefined): PasswordHash {

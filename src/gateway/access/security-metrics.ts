@@ -23,6 +23,9 @@ export function observeSecurity(metrics: Metrics, security: Security): void {
   metrics.observe('flotilla_issuer_fetch_failing', () =>
     security.issuers.map(({ status: { issuer, problem } }) => [{ issuer }, Number(problem !== '')]),
   );
+  metrics.observe('flotilla_listener_overload_seconds_total', () =>
+    Array.from(security.connections.overloadedMs, ([address, ms]) => [{ address }, ms / 1000]),
+  );
   metrics.observe('flotilla_connection_failures_total', () =>
     Array.from(security.connections.totals, ([kind, count]) => [{ kind }, count]),
   );

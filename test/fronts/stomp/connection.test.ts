@@ -255,3 +255,12 @@ test('an invalid frame gets an ERROR that names the mistake, and later frames ha
     t.is(s.metrics.refused.frame, 1);
   }
 });
+
+test('a client that leaves after CONNECT claims no client id, unless it has sent more frames', async (t) => {
+  for (const rest of [[], [send('a')]]) {
+    const s = new Scripted();
+    await s.exchange(frame('CONNECT', { 'client-id': 'c' }), ...rest, null);
+    await s.exchange();
+    t.is(s.listener !== undefined, rest.length > 0);
+  }
+});

@@ -65,6 +65,7 @@ async function logsIn(
       await new DeviceAuthenticator(systemClock, source, box, undefined).authenticate(
         name,
         Buffer.from(password),
+        () => false,
       )
     ).kind === 'done'
   );
@@ -139,11 +140,31 @@ test('a new broker group does not report a wrong password for a device that it m
   const access = new AccessTable();
   const source = { users: () => access.users, devices: () => new DeviceTable(access), isSyncing: () => true };
   t.like(
-    await new DeviceAuthenticator(systemClock, source, secrets, undefined).authenticate('a', Buffer.of(1)),
+    await new DeviceAuthenticator(systemClock, source, secrets, undefined).authenticate(
+      'a',
+      Buffer.of(1),
+      () => false,
+    ),
     {
       code: 'NO_LEADER',
     },
   );
+});
+
+test('a storm of wrong passwords or unknown names does not delay the other devices of a user', async (t) => {
+  const { groups, put } = await start(t, 'g0');
+  await put(['wrong', 'right']);
+  const { state } = groups.world('g0').store;
+  const source = { users: () => state.access.users, devices: () => state.devices, isSyncing: () => false };
+  const devices = new DeviceAuthenticator(systemClock, source, secrets, undefined);
+  const finished: string[] = [];
+  const logIn = async (name: string): Promise<void> => {
+    await devices.authenticate(name, Buffer.from(name === 'right' ? '1234' : 'x'), () => false);
+    finished.push(name);
+  };
+  await logIn('wrong');
+  await Promise.all([...Array.from({ length: 20 }, () => ['wrong', 'unknown']).flat(), 'right'].map(logIn));
+  t.true(finished.indexOf('right') < 6, finished.join());
 });
 
 test('the gateway refuses invalid devices', async (t) => {

@@ -1,7 +1,7 @@
 import type { Checked } from '../../../errors/outcome.ts';
 import { afterKeyFetch, type Caller, type Gateway } from '../../../gateway/api.ts';
 import { tokenUserName } from '../../../model/identity/subjects.ts';
-import { logInWithPassword } from '../../transport/login.ts';
+import { afterPendingClose, logInWithPassword } from '../../transport/login.ts';
 import type { Link, LinkListener, OnConnect } from '../wire/link.ts';
 import { reason, type Connect } from '../wire/packets.ts';
 
@@ -10,17 +10,13 @@ type Serve = (link: Link, connect: Connect, caller: Checked<Caller>) => LinkList
 /** Authenticates each CONNECT as a user, a subject or a device, and then calls `serve` unless the connection has closed in the meantime. */
 export function authenticating(gateway: Gateway, serve: Serve): OnConnect {
   return (link, connect) => {
-    const { userName, password } = connect;
-    const origin = { protocol: 'mqtt', address: link.remoteAddress, security: link.security };
-    const caller =
-      userName === undefined || userName === tokenUserName || password === undefined || password.length === 0
-        ? afterKeyFetch(() => logInWithPassword(gateway, origin, userName, password))
-        : gateway.authenticateUserOrDevice(userName, password, origin);
-    if (!(caller instanceof Promise)) return serve(link, connect, caller);
     let listener: LinkListener | undefined;
     let isClosed = false;
-    caller
-      .then((result) => (listener = isClosed ? undefined : serve(link, connect, result)))
+    afterPendingClose(gateway.clock)
+      .then(() => (isClosed ? undefined : authenticate(gateway, link, connect, () => isClosed)))
+      .then(
+        (result) => (listener = isClosed || result === undefined ? undefined : serve(link, connect, result)),
+      )
       .catch((error: unknown) => {
         gateway.onInternalError(error);
         link.close({
@@ -38,4 +34,19 @@ export function authenticating(gateway: Gateway, serve: Serve): OnConnect {
       },
     };
   };
+}
+
+function authenticate(
+  gateway: Gateway,
+  link: Link,
+  { userName, password }: Connect,
+  hasLeft: () => boolean,
+): Checked<Caller> | Promise<Checked<Caller>> {
+  const origin = { protocol: 'mqtt', address: link.remoteAddress, security: link.security };
+  return userName === undefined ||
+    userName === tokenUserName ||
+    password === undefined ||
+    password.length === 0
+    ? afterKeyFetch(() => logInWithPassword(gateway, origin, userName, password))
+    : gateway.authenticateUserOrDevice(userName, password, origin, hasLeft);
 }

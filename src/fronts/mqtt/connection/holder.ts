@@ -27,10 +27,7 @@ export interface HeldConnection {
   checkDrain(): void;
 }
 
-interface Applicant {
-  readonly connection: HeldConnection;
-  readonly open: SessionOpen;
-}
+type Applicant = readonly [connection: HeldConnection, open: SessionOpen];
 
 /** Opens the sessions of a broker's connections under one `Holder`, and closes all connections when that holder ends. */
 export class ConnectionHolder {
@@ -39,7 +36,8 @@ export class ConnectionHolder {
   readonly #holder: Holder<HeldConnection>;
   /** All connections, including those whose session is not open yet. */
   readonly #connections = new Set<HeldConnection>();
-  readonly #applicants: Applicant[] = [];
+  /** The connections that wait for an open request, oldest first. */
+  readonly #applicants = new Map<HeldConnection, SessionOpen>();
   readonly #openRequests = new Set<Promise<void>>();
   #connectionNumber = 0;
   /** Undefined until the topic exists, and after all connections have been closed. */
@@ -67,12 +65,12 @@ export class ConnectionHolder {
     return this.#connections;
   }
 
-  /** Opens the connection's session, and then calls its `start` or `close`. */
+  /** Opens the connection's session, and then calls its `start` or `close`, unless the connection is removed first. */
   open(connection: HeldConnection, open: Omit<SessionOpen, 'connection'>): void {
     this.#connections.add(connection);
     this.#connectionNumber += 1;
-    this.#applicants.push({ connection, open: { ...open, connection: this.#connectionNumber } });
-    if (this.#applicants.length > 1) return;
+    this.#applicants.set(connection, { ...open, connection: this.#connectionNumber });
+    if (this.#applicants.size > 1) return;
     const { clock } = this.#context.store;
     const gathered = this.#holder.acquiring === 0 ? nextTurn(clock) : delay(clock, openLingerMs);
     this.#holder.supervise(gathered.then(() => this.#openWaiting()));
@@ -80,6 +78,7 @@ export class ConnectionHolder {
 
   remove(connection: HeldConnection): void {
     this.#connections.delete(connection);
+    this.#applicants.delete(connection);
     this.#holder.owners.delete(connection.ref.epoch);
   }
 
@@ -102,7 +101,7 @@ export class ConnectionHolder {
 
   #closeAll(problem: Problem): void {
     this.#markTimer?.[Symbol.dispose]();
-    this.#applicants.length = 0;
+    this.#applicants.clear();
     for (const connection of this.#connections) connection.close(problem);
     this.#subscribers?.close();
     this.#subscribers = undefined;
@@ -123,22 +122,31 @@ export class ConnectionHolder {
   #openWaiting(): void {
     const subscribers = this.#subscribers;
     if (subscribers === undefined) return;
-    while (this.#applicants.length > 0 && this.#holder.acquiring < openRequestsMax) {
-      const request = this.#openSessions(this.#applicants.splice(0, opensPerRequest), subscribers);
+    while (this.#applicants.size > 0 && this.#holder.acquiring < openRequestsMax) {
+      const request = this.#openSessions(this.#takeApplicants(), subscribers);
       this.#openRequests.add(request);
       this.#holder.supervise(request.finally(() => this.#openRequests.delete(request)));
     }
   }
 
+  #takeApplicants(): readonly Applicant[] {
+    const taken: Applicant[] = [];
+    for (const applicant of this.#applicants) {
+      this.#applicants.delete(applicant[0]);
+      if (taken.push(applicant) === opensPerRequest) break;
+    }
+    return taken;
+  }
+
   async #openSessions(applicants: readonly Applicant[], subscribers: Subscribers): Promise<void> {
-    const request = { holder: this.#holder.id, opens: applicants.map(({ open }) => open) };
+    const request = { holder: this.#holder.id, opens: applicants.map(([, open]) => open) };
     const bytes = request.opens.reduce((sum, { will }) => sum + (will?.record.length ?? 0), 0);
     await this.#holder.acquire(
       () => this.#holder.retry((limits) => this.#context.store.open(request, limits), bytes),
       (outcome, findMissed) => {
         if (outcome.kind === 'unknown' || this.hasEnded) return;
         const opened = new Map<number, HeldConnection>();
-        for (const [index, { connection }] of applicants.entries()) {
+        for (const [index, [connection]] of applicants.entries()) {
           const result = outcome.kind === 'done' ? outcome.value[index] : outcome;
           if (result === undefined)
             throw new Error('the leader did not respond to every session of an open request');

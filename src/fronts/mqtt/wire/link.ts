@@ -90,6 +90,8 @@ export type OnInvalidConnect = (remoteAddress: string, problem: Problem) => void
 
 export interface LinkOptions {
   readonly onInvalid?: OnInvalidConnect;
+  /** Called when a client that has sent only its CONNECT leaves before the CONNACK. The link then closes at once. */
+  readonly onAbandoned?: () => void;
   /** Whether a CONNACK reports a transient problem. MQTT.js stops reconnecting after any CONNACK that refuses it. @default false */
   readonly reportsTransient?: boolean;
 }

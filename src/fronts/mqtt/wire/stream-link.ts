@@ -188,7 +188,9 @@ export class StreamLink implements Link, WireListener {
 
   onEnd(): void {
     this.#hasInputEnded = true;
-    this.#process();
+    if (this.#state !== 'connecting' || this.#framer.bufferedBytes > 0) return this.#process();
+    this.#options.onAbandoned?.();
+    this.close();
   }
 
   onTick(): void {

@@ -187,9 +187,21 @@ test('a new leader makes the holder close the connections that it no longer hold
   );
 });
 
-test('a session whose client left before the CONNACK is closed', async (t) => {
+test('no session is opened for a client that has already left', async (t) => {
   using front = new ScriptedFront();
   front.apply('a').connection.onClose();
+  front.apply('b');
+  t.deepEqual(
+    (await front.opens.next()).request.opens.map(({ name }) => name),
+    ['b'],
+  );
+});
+
+test('a session whose client left before the CONNACK is closed', async (t) => {
+  using front = new ScriptedFront();
+  const { connection } = front.apply('a');
+  while (front.opens.waiting.length === 0) await setTimeout(1);
+  connection.onClose();
   await front.grant();
   t.deepEqual((await front.steps.next()).request.changes, [
     { name: 'a', epoch: 1, close: 'publishWill', cause: { address: '127.0.0.1:1', ...clientCauses.lost } },

@@ -334,3 +334,10 @@ test('a paused link reports a waiting DISCONNECT only if it discards the will', 
     t.is(memory.link.hasPendingDisconnect, isNormal, bytes);
   }
 });
+
+test('a client that leaves before the CONNACK is dropped at once, unless it has sent more than CONNECT', async (t) => {
+  const [abandoned, pipelined] = [new MemoryLink(), new MemoryLink()];
+  await abandoned.send(connectPacket(5), null);
+  await pipelined.send(connectPacket(5), publish, null);
+  t.deepEqual([abandoned.closes, pipelined.closes], [[undefined], []]);
+});
