@@ -38,5 +38,6 @@ function openGrpcFront(gateway: Gateway, host: FrontHost): Front {
     createRelayService(gateway, host.dialer ?? plainDialer),
   ];
   const all = [...services, createHealthService(gateway.clock, services, host.isReady)];
-  return new GrpcFront(all.map((service) => timedCalls(gateway.clock, service, host.rpcTimes)));
+  const timed = all.map((service) => timedCalls(gateway.clock, service, host.rpcTimes));
+  return new GrpcFront(timed, undefined, host.dialer?.connections);
 }

@@ -10,6 +10,7 @@ import { channelOptions, messageBytesMax } from './channel.ts';
 import { DirectServer, type DirectService } from './direct-server.ts';
 import { LaneServer, type LaneService } from './lane/lane-server.ts';
 import { readLimiter } from './memory/read-limiter.ts';
+import { serverResetLimit, watchResets } from './stream-resets.ts';
 import { TcpPort, type TcpPortOptions } from './tcp-port.ts';
 
 /** How long a client may keep its side of a connection open after the server has shut down. */
@@ -43,6 +44,8 @@ export class GrpcEndpoint {
     this.#lanes = new LaneServer({ messageBytesMax: bytesMax, silentSecondsMax, isBudgeted });
     this.#isBudgeted = isBudgeted;
     this.#server = new Server(options);
+    // grpc-js has no option for the limit, but creates its HTTP/2 server from this private field.
+    Object.assign(Reflect.get(this.#server, 'commonServerOptions') ?? {}, serverResetLimit());
     for (const service of services)
       this.#server.addService(service.definition, this.#lanes.register(service));
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
@@ -57,6 +60,11 @@ export class GrpcEndpoint {
   onStream(listener: (stream: ServerHttp2Stream, path: string) => void): void {
     for (const http2 of http2ServersOf(this.#server))
       http2.on('stream', (stream, headers) => listener(stream, headers[':path'] ?? ''));
+  }
+
+  /** Calls the listener when HTTP/2 closes a connection because its client has reset too many streams. */
+  onResetLimit(listener: (host: string, cause: string) => void): void {
+    for (const http2 of http2ServersOf(this.#server)) watchResets(http2, listener);
   }
 
   accept(socket: Socket): void {

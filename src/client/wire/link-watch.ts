@@ -20,7 +20,6 @@ const defaultSilentTicksMax = 3;
  * HTTP/2 control frames alone stay below this number.
  */
 const dataBytesMin = 1024;
-const callsPerConnectionMax = 4096;
 
 /**
  * Detects a dead server by watching the bytes that arrive on a gRPC client's connection. A ping timeout could not do this
@@ -58,8 +57,8 @@ export class LinkWatch {
     const allowed = Number(
       member(transportOf(this.#client), 'session', 'remoteSettings', 'maxConcurrentStreams'),
     );
-    if (allowed > 0) this.#callsMax = Math.min(allowed, callsPerConnectionMax);
-    return this.#callsMax ?? callsPerConnectionMax;
+    if (allowed > 0) this.#callsMax = allowed;
+    return this.#callsMax ?? Infinity;
   }
 
   #tick(transport: unknown, isPinging: boolean): void {

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { ServerOptions } from '@grpc/grpc-js';
+import type { ConnectionObserver } from '../../net/connection-log.ts';
 import { GrpcEndpoint, type GrpcService } from '../../net/grpc-server.ts';
 import type { Front } from '../front.ts';
 import { decompressInTurn } from './request-buffers.ts';
@@ -43,7 +44,11 @@ export class GrpcFront implements Front {
   readonly #endpoint: GrpcEndpoint;
   readonly #services: readonly FrontService[];
 
-  constructor(services: readonly FrontService[], { timeMs, timeoutMs } = defaultKeepalive) {
+  constructor(
+    services: readonly FrontService[],
+    { timeMs, timeoutMs } = defaultKeepalive,
+    connections?: ConnectionObserver,
+  ) {
     const options = {
       ...serverOptions,
       'grpc.keepalive_time_ms': timeMs,
@@ -55,6 +60,9 @@ export class GrpcFront implements Front {
     const streaming = new Set(methods.filter(({ requestStream }) => requestStream).map(({ path }) => path));
     const sends = new Map(services.map(({ sendMethod }) => [sendMethod?.path, sendMethod]));
     this.#endpoint.onStream((stream, path) => limitUpload(stream, streaming.has(path), sends.get(path)));
+    this.#endpoint.onResetLimit((address, cause) =>
+      connections?.failed({ kind: 'clientPort', address }, cause),
+    );
   }
 
   recognizes(): boolean {
