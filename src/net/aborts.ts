@@ -1,3 +1,4 @@
+import { longestTimeoutMs } from './grpc-deadline.ts';
 import { clearTimeout, setTimeout } from 'node:timers';
 
 /**
@@ -30,7 +31,7 @@ export function offAbort(signal: AbortSignal | undefined, listener: () => void):
     signal.removeEventListener('abort', notifyAll);
 }
 
-/** Resolves after `ms`, or earlier if the signal is aborted. */
+/** Resolves after `ms` but at most `longestTimeoutMs`, or earlier if the signal is aborted. */
 export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
   if (signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
@@ -39,7 +40,7 @@ export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void
       offAbort(signal, end);
       resolve();
     };
-    const timer = setTimeout(end, ms);
+    const timer = setTimeout(end, Math.min(ms, longestTimeoutMs));
     onAbort(signal, end);
   });
 }

@@ -1,5 +1,6 @@
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { ServiceDefinition } from '@grpc/grpc-js';
+import { longestTimeoutMs } from './grpc-deadline.ts';
 import { Http2Call, type CallHead, type Failure, type Responses } from './http2-call.ts';
 
 /** A call with one request message. */
@@ -85,22 +86,30 @@ export class DirectServer {
     server.removeAllListeners('stream');
     server.on('stream', (stream, received, ...rest) => {
       if (this.#untimed.has(received[':path'] ?? '')) delete received['grpc-timeout'];
+      const timeoutMs = cappedTimeoutMs(received);
       // A stream that is reset within a connection's first bytes has already closed, and responding to it would throw.
       if (stream.closed || stream.destroyed) stream.on('error', () => undefined).destroy();
-      else if (!this.#take(stream, received))
+      else if (!this.#take(stream, received, timeoutMs))
         for (const other of others) Reflect.apply(other, server, [stream, received, ...rest]);
     });
   }
 
-  #take(stream: ServerHttp2Stream, received: IncomingHttpHeaders): boolean {
+  #take(stream: ServerHttp2Stream, received: IncomingHttpHeaders, timeoutMs: number): boolean {
     const method = this.#methods.get(received[':path'] ?? '');
     const { 'content-type': type = '', 'grpc-encoding': encoding = 'identity' } = received;
-    const timeoutMs = timeoutMsOf(received['grpc-timeout']);
     if (method === undefined || !type.startsWith('application/grpc') || encoding !== 'identity') return false;
     if (Number.isNaN(timeoutMs)) return false;
     new Http2Call(stream, received, timeoutMs).read(this.#messageBytesMax, method);
     return true;
   }
+}
+
+/** Returns a call's timeout. A longer one than `longestTimeoutMs` is shortened, also in the header that grpc-js reads. */
+function cappedTimeoutMs(received: IncomingHttpHeaders): number {
+  const timeoutMs = timeoutMsOf(received['grpc-timeout']);
+  if (!Number.isFinite(timeoutMs) || timeoutMs <= longestTimeoutMs) return timeoutMs;
+  received['grpc-timeout'] = `${longestTimeoutMs / 1000}S`;
+  return longestTimeoutMs;
 }
 
 /** Parses a `grpc-timeout` header. Returns Infinity if the header is absent, and NaN if it is malformed. */

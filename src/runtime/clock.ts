@@ -1,5 +1,5 @@
 import { uptime } from 'node:os';
-import { TimerGrid } from './timer-grid.ts';
+import { TimerGrid, timerMaxMs } from './timer-grid.ts';
 
 /** A scheduled callback. Disposing this object cancels the callback. */
 export type Scheduled = Disposable;
@@ -49,6 +49,7 @@ export const systemClock: Clock = {
   bootMs: () => uptime() * 1000,
   soon: (run) => void setImmediate(run),
   after(ms, run, options) {
+    if (ms > timerMaxMs) return afterLong(ms, run, options);
     // Never pass a negative delay, which results from a deadline in the past, because Node.js 24 would print a warning.
     const timer = setTimeout(run, Math.max(0, ms));
     if (options?.ref === false) timer.unref();
@@ -56,11 +57,21 @@ export const systemClock: Clock = {
   },
   every(ms, run, { ref = true, aligned = true } = {}) {
     if (ref && aligned && ms >= gridStepMs) return grid.every(ms, run);
-    const timer = setInterval(run, ms);
+    const timer = setInterval(run, Math.min(ms, timerMaxMs));
     if (!ref) timer.unref();
     return { [Symbol.dispose]: () => clearInterval(timer) };
   },
 };
+
+/** Chains timers for a delay that one timer does not support. */
+function afterLong(ms: number, run: () => void, options: TimerOptions | undefined): Scheduled {
+  let timer = systemClock.after(
+    timerMaxMs,
+    () => (timer = systemClock.after(ms - timerMaxMs, run, options)),
+    options,
+  );
+  return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
+}
 
 /** Returns a clock that differs from `clock` only in its wall-clock time. */
 export function withWallTime(clock: Clock, wallMs: () => number): Clock {

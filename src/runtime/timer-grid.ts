@@ -10,6 +10,9 @@ interface GridTimer {
  */
 const earlyMs = 2;
 
+/** Node.js runs a timer with a longer delay after 1 ms. */
+export const timerMaxMs: number = 2 ** 31 - 1;
+
 /**
  * Makes periodic timers fire together, because waking an idle process costs far more than running its timers. Each period is
  * rounded to a multiple of `stepMs`, and a timer fires whenever the monotonic time reaches a multiple of its period. For example,
@@ -48,7 +51,7 @@ export class TimerGrid {
     let dueStep = Infinity;
     for (const timer of this.#timers) dueStep = Math.min(dueStep, timer.dueStep);
     const waitMs = Math.max(0, Math.ceil(dueStep * this.#stepMs - performance.now()));
-    this.#wakeup = setTimeout(() => this.#runDue(), waitMs);
+    this.#wakeup = setTimeout(() => this.#runDue(), Math.min(waitMs, timerMaxMs));
   }
 
   #runDue(): void {

@@ -1,7 +1,7 @@
 import { storedPolicies } from '../../model/remains.ts';
 import { Option } from 'commander';
 import type { CliCommand } from '../shared/command.ts';
-import { durationOption, withBrokerGroup, withCluster, withOutput } from '../shared/options.ts';
+import { durationOption, timerOption, withBrokerGroup, withCluster, withOutput } from '../shared/options.ts';
 
 function withDryRun(command: CliCommand): CliCommand {
   return withBrokerGroup(command).option('--dry-run', 'only show what would be done', false);
@@ -72,7 +72,7 @@ function addReading(cluster: CliCommand): void {
     .runs(async () => (await import('./health.ts')).clusterHealth);
   withCluster(cluster.command('watch'))
     .description("show the cluster's status and problems continuously, until Ctrl-C (read-only)")
-    .addOption(durationOption('--interval <duration>', 'refresh interval', '2s'))
+    .addOption(timerOption('--interval <duration>', 'refresh interval', '2s'))
     .option('--wide', wideHelp, false)
     .examples('flotilla cluster watch', 'flotilla cluster watch --interval 10s | tee outage.txt')
     .runs(async () => (await import('./watch.ts')).watchCluster);

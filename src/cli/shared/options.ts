@@ -1,4 +1,5 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { longestTimeoutMs } from '../../net/grpc-deadline.ts';
 import { ambiguityWarning, amountPerSecond, parseDuration } from '../../model/unit-syntax.ts';
 
 /** Adds the options of commands that print data. */
@@ -39,7 +40,7 @@ export function withCluster<T extends Command>(command: T, omitted: readonly str
       '--context <name>',
       "context to use for this command; if you pass --namesrv without --context, no context's CA or credentials are used",
     ),
-    durationOption('--timeout <duration>', 'request timeout, including retries', '10s'),
+    timerOption('--timeout <duration>', 'request timeout, including retries', '10s'),
     new Option(
       '--credentials <file>',
       "file containing ACCESS_KEY:SECRET_KEY (default: FLOTILLA_CREDENTIALS_FILE, then the context's credentials, then the token of `flotilla login`, then no authentication)",
@@ -101,6 +102,13 @@ export function readDuration(text: string): number {
 export function durationOption(flags: string, description: string, fallback?: string): Option {
   const option = new Option(flags, description).argParser(readDuration);
   return fallback === undefined ? option : option.default(readDuration(fallback), fallback);
+}
+
+/** Like `durationOption`, for a duration that sets a timer or a gRPC deadline. A longer one than they support counts as 24 days. */
+export function timerOption(flags: string, description: string, fallback?: string): Option {
+  return durationOption(flags, description, fallback).argParser((text) =>
+    Math.min(readDuration(text), longestTimeoutMs),
+  );
 }
 
 export function wholeNumber(least: number, most: number): (text: string) => number {

@@ -1,5 +1,5 @@
 import type { CliCommand } from '../shared/command.ts';
-import { durationOption, withCluster, withOutput } from '../shared/options.ts';
+import { durationOption, timerOption, withCluster, withOutput } from '../shared/options.ts';
 
 const statusColumns = `
 A site is active if it has voters. The lag of a site is that of its most up-to-date broker that responds,
@@ -26,7 +26,7 @@ export function addSiteCommands(program: CliCommand): void {
   withChange(site.command('switch <site>'), '10m')
     .description('move the voters to another site without losing data; run again to resume (modifies state)')
     .addOption(
-      durationOption(
+      timerOption(
         '--route-wait <duration>',
         'how long the old site keeps serving clients that have old routes',
         '35s',

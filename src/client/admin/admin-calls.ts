@@ -3,6 +3,7 @@ import { errorCodes, type ErrorCode } from '../../errors/codes.ts';
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { openClient } from '../../net/channel.ts';
+import { cappedDeadline } from '../../net/grpc-deadline.ts';
 import { plainDialer, type Dialer } from '../../net/dialer.ts';
 import { ReusedClient } from '../../net/reused-client.ts';
 import { relayPath, relayTargetHeader } from '../../proto/admin-relay.ts';
@@ -273,7 +274,7 @@ export class AdminCalls implements Disposable {
         method.responseDeserialize,
         request,
         headers,
-        { deadline: untilMs },
+        { deadline: cappedDeadline(untilMs) },
         (error, value) => {
           offAbort(signal, cancel);
           client.ended(current, error);

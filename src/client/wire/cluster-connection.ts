@@ -12,6 +12,7 @@ import type { Dialer } from '../../net/dialer.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Hooks } from '../arguments/options.ts';
 import { offAbort, onAbort, unlessAborted } from '../../net/aborts.ts';
+import { cappedDeadline } from '../../net/grpc-deadline.ts';
 import { ConnectTime } from './connect-time.ts';
 import { Connection, type CallInFlight, type OpenListener, type StreamOptions } from './connection.ts';
 import { ChannelPool } from './server-channel.ts';
@@ -341,7 +342,7 @@ export class ClusterConnection implements Disposable {
 }
 
 function deadlineOf({ untilMs, idleMs = Infinity }: AttemptLimits): number {
-  return Math.min(untilMs, Date.now() + idleMs + transferMaxMs);
+  return cappedDeadline(Math.min(untilMs, Date.now() + idleMs + transferMaxMs));
 }
 
 /**
