@@ -318,6 +318,7 @@ const boards = {
       lines('JavaScript heap usage', 'percentunit', [
         [`nodejs_heap_used_bytes${at} / nodejs_heap_limit_bytes${at}`],
       ]),
+      lines('Memory needed', 'percentunit', [[`flotilla_memory_needed_ratio${at}`]]),
       lines('Buffers', 'bytes', [[`nodejs_external_memory_bytes${at}`]]),
       lines('Memory budget', 'bytes', [
         [`flotilla_memory_used_bytes${at}`, '{{instance}} {{use}}'],

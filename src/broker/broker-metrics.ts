@@ -124,14 +124,7 @@ function observeTraffic(metrics: Metrics, { replica, clock, maxSeries }: BrokerP
   const { traffic } = replica.store;
   const { topics, consumers } = traffic;
   const lag = new ConsumerLag({ clock, ownMax: maxSeries });
-  let topicsVersion = -1;
-  metrics.beforeScrape(() => {
-    const { version, live } = replica.store.state.topics;
-    // Drop the counters of topics that were deleted while another broker was the leader.
-    if (version !== topicsVersion) traffic.keepTopics((topic) => live.has(topic));
-    topicsVersion = version;
-    topics.settle(maxSeries);
-  });
+  metrics.beforeScrape(() => topics.settle(maxSeries));
   metrics.beforeScrape(() => consumers.settle(maxSeries));
   metrics.beforeScrape(() => lag.refresh(replica.store, replica.leader));
   metrics.observe('flotilla_messages_in_total', () => topics.samples('messages'));
@@ -156,6 +149,7 @@ function observeTraffic(metrics: Metrics, { replica, clock, maxSeries }: BrokerP
 
 function observeMessages(metrics: Metrics, { replica, clients }: BrokerParts): void {
   const { store } = replica;
+  metrics.observe('flotilla_memory_needed_ratio', () => replica.memory?.use().ratio ?? []);
   metrics.observe('flotilla_topics', () => store.topics.size);
   metrics.observe('flotilla_delayed_messages', () => store.state.delayed.size);
   metrics.observe('flotilla_dead_letters', () =>

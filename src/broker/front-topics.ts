@@ -74,7 +74,10 @@ async function recreate(
     };
     topics.delete(config.name, ({ kind }) => resolve(kind === 'done'), isUnchanged);
   });
-  if (isDeleted) await new Promise<Outcome<TopicConfig>>((resolve) => topics.create(config, resolve));
+  if (isDeleted)
+    await new Promise<Outcome<TopicConfig>>((resolve) =>
+      topics.create({ ...config, isRestored: true }, resolve),
+    );
 }
 
 function isEmpty({ pending, queues }: TopicStatus): boolean {

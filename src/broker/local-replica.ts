@@ -14,6 +14,7 @@ import type { Replica } from './replica/replica.ts';
 import type { BrokerStatus } from '../model/brokers.ts';
 import { diskFullProblem } from '../model/disk-usage.ts';
 import type { LogExtent, LogPart } from '../model/backup/log-copy.ts';
+import { memoryNotices } from '../model/memory-use.ts';
 import { caughtUpNotice } from '../model/rollback.ts';
 import { frontProblems } from './front-topics.ts';
 import type { ClusterView } from '../model/cluster.ts';
@@ -124,11 +125,13 @@ function statusOf(
       ...frontProblems(config, directory.view),
       ...replica.archiver.problems,
       ...(replica.leader?.quotas.problems() ?? []),
+      ...(replica.leader?.quotas.memory.problems() ?? []),
       ...(replica.leader?.filterProblems.all() ?? []).slice(0, filterProblemsMax).map(filterProblemText),
     ],
     notices: [
       ...(status.rollback === 'resolved' ? [`the disk of "${name}" ${caughtUpNotice}`] : []),
       ...[replica.leader?.quotas, replica.leader?.prefixQuotas].flatMap((each) => each?.notices() ?? []),
+      ...memoryNotices(name, replica.memory?.use()),
       ...frontNotices.flatMap((read) => read()),
     ],
     clockMs: Date.now(),

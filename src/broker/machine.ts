@@ -7,6 +7,8 @@ import { openLevelDb } from '../store/checkpoint/state-db.ts';
 import type { BrokerConfig } from '../config/types.ts';
 import type { Security } from '../gateway/access/security.ts';
 import type { Clock } from '../runtime/clock.ts';
+import { availableBytes, memoryBudget } from '../net/memory/budget.ts';
+import { processMemory } from '../runtime/process-memory.ts';
 import { systemRandom } from '../runtime/random.ts';
 import { ownAddresses } from './discovery.ts';
 import { peerAddresses, type ReplicaPlatform } from './replica/replica.ts';
@@ -25,6 +27,10 @@ export function machine(
     writer: threadWriter,
     openDb: openLevelDb,
     openObjectStore: objectStores(config.archive?.access ?? {}),
+    memory: {
+      process: processMemory(availableBytes()),
+      bufferBytes: memoryBudget.limitBytes + config.commitLog.cacheBytes,
+    },
     openTransport: (identity) => {
       const { peerAddress: address, clientAddress } = ownAddresses(config);
       // Peers refuse a link from another cluster, so a rehearsal and the real brokers never exchange a message (R71).

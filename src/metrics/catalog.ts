@@ -238,6 +238,10 @@ export const storageMetrics = {
     help: 'Queues in which `limits.blockedPerQueue` or `limits.selectorWindow` stops a consumer group. Only the leader counts them, up to 1,024.',
     labels: ['limit'],
   },
+  flotilla_memory_needed_ratio: {
+    kind: 'gauge',
+    help: 'Memory that the broker needs, as a fraction of its limit. At 1, a leader refuses new topics, consumer groups and sessions.',
+  },
   flotilla_quota_used_ratio: {
     kind: 'gauge',
     help: "Used fraction of a table's quota, for the broker group (empty user) and for the user, topic or consumer group that has the most. Only the leader reports it.",

@@ -87,6 +87,13 @@ export class Tallies<Field extends string> {
     for (const { counts } of this.#all.values()) yield counts;
   }
 
+  delete(...values: readonly string[]): void {
+    const key = values.join('\0');
+    const tally = this.#all.get(key);
+    if (tally !== undefined) this.#own.delete(tally);
+    this.#all.delete(key);
+  }
+
   /** Drops the counters of every item for which `exists` returns false. */
   keep(exists: (labels: Labels) => boolean): void {
     this.#all.forEach((tally, key) => {

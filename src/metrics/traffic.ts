@@ -69,9 +69,20 @@ export class Traffic {
     this.consumers.of(topic, group).sentBack += 1;
   }
 
-  /** Drops the counters of deleted topics. */
-  keepTopics(exists: (topic: string) => boolean): void {
-    for (const tallies of [this.topics, this.consumers])
-      tallies.keep(({ topic }) => topic !== undefined && exists(topic));
+  /** Drops the counters of a deleted topic if `group` is '', or those of a consumer group on a topic, or on all topics for ''. */
+  forget(topic: string, group: string): void {
+    if (group === '') {
+      this.topics.delete(topic);
+      this.consumers.keep((labels) => labels['topic'] !== topic);
+    } else if (topic === '') this.consumers.keep((labels) => labels['group'] !== group);
+    else this.consumers.delete(topic, group);
+  }
+
+  /** Drops all counters except those of existing topics and consumer groups. */
+  keep(topics: {
+    get(name: string): { readonly groups: { has(group: string): boolean } } | undefined;
+  }): void {
+    this.topics.keep(({ topic = '' }) => topics.get(topic) !== undefined);
+    this.consumers.keep(({ topic = '', group = '' }) => topics.get(topic)?.groups.has(group) === true);
   }
 }

@@ -100,5 +100,6 @@ export const dataFormats = {
   prefixQuotas: 9,
   hostChoices: 9,
   sendTimeouts: 9,
+  restoredTopics: 9,
   newest: 9,
 } as const;

@@ -206,6 +206,8 @@ export class Store implements AsyncDisposable {
     this.#changedTopics.clear();
     this.#publishedVersion = this.topicsVersion;
     this.#state.topics.changeListeners.add((name) => void this.#changedTopics.add(name));
+    this.#state.topics.onDeleted = (topic, group) => this.traffic.forget(topic, group);
+    this.traffic.keep(this.#state.topics);
   }
 
   /** Applies the next committed log entry synchronously. */

@@ -183,6 +183,10 @@ tests:
         values: '0.9x20'
       - series: 'flotilla_prefix_quota_used_ratio{instance="a",prefix="shop-",limit="max-topics"}'
         values: '0.7x20'
+      - series: 'flotilla_memory_needed_ratio{instance="a"}'
+        values: '0.81x20'
+      - series: 'flotilla_memory_needed_ratio{instance="b"}'
+        values: '0.79x20'
       - series: 'flotilla_dead_letters_expiring{instance="a"}'
         values: '1x20'
       - series: 'flotilla_messages_discarded_total{instance="a",reason="no-consumer"}'
@@ -220,6 +224,13 @@ tests:
             exp_annotations:
               summary: a deleted unread messages (no-consumer)
               runbook: docs/runbooks/messages-discarded.md
+      - eval_time: 16m
+        alertname: FlotillaMemoryNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: a is near its memory limit, at which a leader refuses new topics, consumer groups and sessions
+              runbook: docs/runbooks/memory-limit.md
       - eval_time: 16m
         alertname: FlotillaQuotaNearlyFull
         exp_alerts:

@@ -105,3 +105,20 @@ test('a backlog reports the age of its oldest message, even if that is only on d
   world.log.damaged = true;
   t.deepEqual(await scrapedLag(world), [{ ...place, messages: 2, inFlight: 0 }]);
 });
+
+test('any replica drops the counters of what is deleted, without a scrape', async (t) => {
+  await using world = await open();
+  const { traffic, state } = world.store;
+  const groups = ['deleted', 'expired', 'kept'];
+  for (const group of groups) state.topics.progressFor({ topic: 'orders', group, queueId: 0 }, 0);
+  // A broadcasting classic group has no progress.
+  for (const group of [...groups, 'broadcast']) traffic.deadLettered('orders', group);
+  traffic.topics.of('orders').messages += 1;
+  for (const group of ['deleted', 'broadcast'])
+    await world.value((reply) => world.leader.consumerGroups.change({ kind: 'delete', group }, reply));
+  const topic = state.topics.get('orders');
+  if (topic !== undefined) state.topics.deleteOffsets(topic, 'expired');
+  t.deepEqual(scraped(traffic.consumers, 'deadLettered'), { 'orders kept': 1 });
+  state.topics.delete('orders');
+  t.deepEqual([...traffic.topics, ...traffic.consumers], []);
+});

@@ -48,6 +48,7 @@ import type { OnPhase } from '../startup.ts';
 import { SuccessorCheck } from '../members/successor-check.ts';
 import type { MessageIndex } from '../../store/search/message-index.ts';
 import type { Reconcilers } from '../reconcilers/reconcilers.ts';
+import { expectedHeapBytes, MemoryGauge, type GaugeParts } from '../../store/memory-gauge.ts';
 import type { LeaderHost } from '../../store/leader/host.ts';
 import type { Pace } from '../../runtime/steps.ts';
 import { missedWakeup } from '../../store/leader/scheduling/wakeups.ts';
@@ -67,6 +68,8 @@ export interface ReplicaPlatform<T extends Transport> {
   readonly writer: CommitLogOptions['writer'];
   readonly openDb: OpenStateDb;
   readonly openObjectStore?: OpenObjectStore;
+  /** @default unlimited memory */
+  readonly memory?: Omit<GaugeParts, 'expected'>;
   /** Creates a Raft transport. The replica calls this after reading its identity from disk, and later closes the transport. */
   openTransport(self: LogIdentity): T;
 }
@@ -132,6 +135,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   readonly node: RaftNode;
   readonly transport: T;
   readonly time: GroupClock;
+  readonly memory: MemoryGauge | undefined;
   readonly #parts: ReplicaParts;
   readonly #deps: ReplicaDeps<T>;
   readonly #stack: ResourceStack;
@@ -145,6 +149,9 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   ) {
     this.log = parts.log;
     this.store = parts.store;
+    const { memory } = deps.platform;
+    this.memory =
+      memory && new MemoryGauge({ ...memory, expected: () => expectedHeapBytes(parts.store.state) });
     this.queueFiles = parts.queueFiles;
     this.node = parts.node;
     this.transport = parts.transport;
@@ -255,6 +262,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     this.queueRepair.start(this.#parts.config.commitLog.scrubBytesPerSecond);
     this.#storage = startStorageServices(this, { ...this.#parts, ...this.#deps }, this.#stack);
     this.#parts.state.space = this.#storage.space;
+    if (this.memory !== undefined) this.#stack.use(clock.every(1000, () => this.memory?.measure()));
     this.#stack.use(keepDisksBound(this.#diskBinding));
     this.#stack.use(new SuccessorCheck({ clock, log, node, transport, logger, onFatal }));
     this.#stack.use(new EpochEntry(this, { clock, logger, onFatal }));
@@ -264,6 +272,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     const { logger } = this.#deps;
     return {
       archive: this.archiver,
+      memory: this.memory,
       ackEarly: this.#parts.config.sabotage.includes('ack-early'),
       onWork: () => this.node.wake(),
       onConflict: (conflict) =>

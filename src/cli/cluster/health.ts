@@ -24,6 +24,7 @@ import { askerOf } from './ask-broker.ts';
 import type { BrokerGroupOptions } from './broker-group.ts';
 import { modeOf, type ClusterView } from '../../model/cluster.ts';
 import { filterRunbook } from '../../model/filter/group-filters.ts';
+import { memoryAdvice } from '../../model/memory-use.ts';
 import { quotaAdvice } from '../../model/quotas.ts';
 
 const RECHECK_MS = 250;
@@ -72,10 +73,12 @@ export async function checkHealth(
   );
   if (facts.some(isForbidden))
     notices.push('not permitted: only administrators can check replication, disks and certificates');
-  // Rollouts wait for the brokers, so an application's filters and quotas must not block them.
+  // Rollouts wait for the brokers, so an application's filters, quotas and memory use must not block them.
   const ignored =
     (options.wait ?? 0) > 0
-      ? findings.filter(({ next }) => next.endsWith(filterRunbook) || next === quotaAdvice)
+      ? findings.filter(
+          ({ next }) => next.endsWith(filterRunbook) || [quotaAdvice, memoryAdvice].includes(next),
+        )
       : [];
   notices.push(...ignored.map(({ what, next }) => `${what}; ${next}`));
   return {

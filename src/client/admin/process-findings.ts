@@ -11,6 +11,7 @@ import { clockSkewProblem, stateMismatchProblem, type BrokerStatus } from '../..
 import type { Finding } from './types/cluster.ts';
 import { frontProblem } from '../../model/front-topics.ts';
 import { filterAdvice, filterProblem } from '../../model/filter/group-filters.ts';
+import { memoryAdvice, memoryProblem } from '../../model/memory-use.ts';
 import { quotaAdvice, quotaProblem } from '../../model/quotas.ts';
 
 /** A health problem, as a pair of its description and advice on how to fix it. */
@@ -43,6 +44,7 @@ export function problemAdvice(problem: string): string {
     return 'move leadership away from the broker that differs from all others, and replace it; see docs/runbooks/state-mismatch.md';
   if (problem.startsWith(filterProblem)) return filterAdvice(problem);
   if (problem.startsWith(quotaProblem)) return quotaAdvice;
+  if (problem.startsWith(memoryProblem)) return memoryAdvice;
   if (problem.startsWith(frontProblem))
     return 'if this persists, save any messages that you need from the topic, and run `flotilla topic delete` on it; the next client recreates it';
   return problem.startsWith(clockSkewProblem)

@@ -322,7 +322,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     if (route.created === undefined) return [];
     const wanted = route.placement?.(request)?.groups;
     if (wanted !== undefined) return wanted;
-    const host = await this.#places.hostFor(topic, limits);
+    const host = await this.#places.hostFor(topic, limits, route.user?.(request));
     return host === undefined ? [] : [host];
   }
 

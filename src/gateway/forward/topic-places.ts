@@ -4,6 +4,7 @@ import type { CallLimits } from '../call-limits.ts';
 import type { LeaderCalls, RouterDeps } from './leader-calls.ts';
 import type { Outages } from './outages.ts';
 import type { PartCalls } from './parts.ts';
+import { byUser } from '../../model/quotas.ts';
 import { chooseHost, describeTopic } from '../operations/topics.ts';
 import { formatOf, isComplete, isOpen } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -294,7 +295,7 @@ export class TopicPlaces {
    * Chooses the broker group for a new topic. Gateways may count the topics differently, and two of them must not create one name in
    * two broker groups, so a leader that the name selects decides between their candidates.
    */
-  async hostFor(topic: string, { deadlineMs, signal }: CallLimits): Promise<string | undefined> {
+  async hostFor(topic: string, { deadlineMs, signal }: CallLimits, user = ''): Promise<string | undefined> {
     const { calls } = this.#ask;
     const candidates = this.#emptiestFirst();
     const deciders = this.#deps
@@ -304,7 +305,7 @@ export class TopicPlaces {
     const [group] = inOrderFor(topic, deciders);
     if (candidates.length < 2 || group === undefined) return candidates[0];
     const outcome = await calls.call(
-      { operation: chooseHost, request: { brokerGroup: group, topic, candidates }, group },
+      { operation: chooseHost, request: byUser({ user }, { brokerGroup: group, topic, candidates }), group },
       { deadlineMs: Math.min(deadlineMs, this.#nowMs() + responseMs), signal },
     );
     return outcome.kind === 'done' ? outcome.value : candidates[0];

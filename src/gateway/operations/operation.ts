@@ -114,6 +114,8 @@ export interface TopicChangeRoute<Req, Res> {
    * the broker group with the fewest topics.
    */
   created?(result: Res): Req;
+  /** Returns the user that creates the topic. */
+  user?(request: Req): string | undefined;
   /** Returns the requested placement of a new topic. */
   placement?(request: Req): Placement | undefined;
   topic(request: Req): string;

@@ -38,6 +38,7 @@ import {
   topicTypes,
   type TopicUpdate,
 } from '../../model/topics.ts';
+import type { TopicCreation } from '../../store/leader/topics/topics.ts';
 import type { ByUser } from '../../model/quotas.ts';
 import { aliasesOf, mergeDeparted, withAliases } from '../../model/queue-aliases.ts';
 import { readAliases, readDeparted, writeAliases, writeDeparted } from '../../store/codecs/queue-ends.ts';
@@ -46,7 +47,22 @@ import type { ListPage } from '../../model/util/list-page.ts';
 const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastTopic };
 const topicChange = asLogged(writeTopicChange, readTopicChange);
 
-export const createTopic: Operation<ByUser<TopicConfig>, TopicConfig> = {
+const userTopic = withUser(topicConfig);
+/** The text "\x01", which is not a valid name. */
+const restoredMarker = Buffer.of(1, 1);
+
+const creation: Codec<TopicCreation> = {
+  write(writer, value, format = dataFormats.newest) {
+    if (value.isRestored === true && format >= dataFormats.restoredTopics) writer.raw(restoredMarker);
+    userTopic.write(writer, value, format);
+  },
+  read: (reader, brokerGroup) => ({
+    ...(reader.accept(restoredMarker) && { isRestored: true }),
+    ...userTopic.read(reader, brokerGroup),
+  }),
+};
+
+export const createTopic: Operation<TopicCreation, TopicConfig> = {
   name: 'createTopic',
   code: 6,
   route: {
@@ -54,17 +70,18 @@ export const createTopic: Operation<ByUser<TopicConfig>, TopicConfig> = {
     topic: ({ name }) => name,
     changed: (config) => config,
     created: (config) => config,
+    user: ({ user }) => user,
     placement: ({ placement }) => placement,
   },
   changes: true,
-  request: withUser(topicConfig),
+  request: creation,
   result: topicConfig,
   run: ({ topics }, config, reply) => topics.create(config, reply),
 };
 
 /** Asks a leader which of the candidates hosts a new topic. */
 export const chooseHost: Operation<
-  { readonly brokerGroup: string; readonly topic: string; readonly candidates: readonly string[] },
+  ByUser<{ readonly brokerGroup: string; readonly topic: string; readonly candidates: readonly string[] }>,
   string
 > = {
   name: 'chooseHost',
@@ -72,10 +89,10 @@ export const chooseHost: Operation<
   since: dataFormats.hostChoices,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: false,
-  request: struct({ brokerGroup: leaderGroup, topic: text, candidates: texts }),
+  request: withUser(struct({ brokerGroup: leaderGroup, topic: text, candidates: texts })),
   result: text,
-  run: ({ topics }, { topic, candidates }, reply) =>
-    reply(done(topics.hostChoices.choose(topic, candidates))),
+  run: ({ topics }, { topic, candidates, user }, reply) =>
+    reply(done(topics.hostChoices.choose(topic, candidates, user))),
 };
 
 export const updateTopic: Operation<TopicUpdate, TopicConfig> = {

@@ -45,7 +45,7 @@ export function createContext(
     onClosing,
   });
   const clients = new ClientLiveness(clock());
-  const quotas = new Quotas(state, limits, clock);
+  const quotas = new Quotas(state, limits, clock, host);
   const reads = new ReadProcessor({ confirm, clock, refusals, quotas });
   const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
   const slicing: Slicing = {

@@ -1,5 +1,6 @@
 import type { GroupTopic } from '../../model/groups.ts';
 import type { GroupFilters } from '../codecs/group-filters.ts';
+import type { MemoryGauge } from '../memory-gauge.ts';
 import type { SendRequest, Reply } from '../api.ts';
 import type { SubscriptionConflict } from './receive/subscriptions.ts';
 import type { DiskBudget } from '../../model/disk-usage.ts';
@@ -12,6 +13,8 @@ import type { FilterProblem } from '../../model/filter/group-filters.ts';
 export interface LeaderHost {
   readonly disk: DiskState;
   readonly archive: ArchiveAccess;
+  /** Undefined if memory is unlimited, as in a simulation. */
+  readonly memory?: Pick<MemoryGauge, 'use'> | undefined;
   /** Whether to reply to sends before they are durable. Chaos tests enable this deliberate bug to prove that they catch it. */
   readonly ackEarly: boolean;
   /** The leader's constructor does not call this function, so its result may depend on the leader. */

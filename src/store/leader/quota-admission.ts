@@ -1,12 +1,14 @@
 import type { Refusal } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { type QuotaTable } from '../../config/quotas.ts';
-import { groupRows } from '../../model/quotas.ts';
+import { groupOwning, groupRows } from '../../model/quotas.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import type { OwnerRow } from '../commands/owners.ts';
+import type { TopicConfig } from '../../model/topics.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { addRecord } from './command-work.ts';
 import type { LeaderContext } from './context.ts';
+import { groupNeed, type MemoryNeed } from './memory-admission.ts';
 import type { Work } from './work-queue.ts';
 
 /** Returns a refusal if a consumer group is new to the topic and exceeds a quota. It reserves nothing. */
@@ -18,7 +20,16 @@ export function newGroupRefusal(
 ): Refusal | undefined {
   if (topic.groups.has(group) || quotas.creating.has(keyOf('consumerGroups', topic.config.name, group)))
     return undefined;
-  return quotas.refusal('consumerGroups', user, { rows: groupRows(topic.config, group), bytes: 0 });
+  const need = needOf(topic.config, group);
+  return (
+    quotas.refusal('consumerGroups', user, { rows: groupRows(topic.config, group), bytes: 0 }) ??
+    (need && quotas.memory.refusal(need))
+  );
+}
+
+/** A consumer group may always read its own retries and dead letters. */
+function needOf(config: TopicConfig, group: string): MemoryNeed | undefined {
+  return groupOwning(config.name) === group ? undefined : groupNeed(config.queues);
 }
 
 /**
@@ -30,6 +41,7 @@ export class QuotaAdmission {
   refusal: Refusal | undefined;
   readonly #context: LeaderContext;
   readonly #reserved: (readonly [QuotaTable, OwnerRow])[] = [];
+  #reservedBytes = 0;
 
   constructor(context: LeaderContext) {
     this.#context = context;
@@ -38,16 +50,24 @@ export class QuotaAdmission {
   admitsGroup({ config, groups }: TopicState, name: string, user = ''): boolean {
     return (
       groups.has(name) ||
-      this.admits('consumerGroups', { topic: config.name, name, user, rows: groupRows(config, name) })
+      this.admits(
+        'consumerGroups',
+        { topic: config.name, name, user, rows: groupRows(config, name) },
+        needOf(config, name),
+      )
     );
   }
 
-  /** The row must not exist in the applied state. */
-  admits(table: QuotaTable, row: OwnerRow): boolean {
+  /**
+   * The row must not exist in the applied state.
+   * @param need undefined if the row is admitted even near the memory limit
+   */
+  admits(table: QuotaTable, row: OwnerRow, need?: MemoryNeed): boolean {
     const { quotas } = this.#context;
     const key = keyOf(table, row.topic, row.name);
     if (quotas.creating.has(key)) return true;
-    const refusal = quotas.refusal(table, row.user, { rows: row.rows, bytes: 0 });
+    const refusal =
+      quotas.refusal(table, row.user, { rows: row.rows, bytes: 0 }) ?? (need && quotas.memory.refusal(need));
     if (refusal !== undefined) {
       this.refusal = refusal;
       return false;
@@ -55,6 +75,8 @@ export class QuotaAdmission {
     quotas.creating.add(key);
     quotas.inFlight[table].add(row.user, row.rows);
     this.#reserved.push([table, row]);
+    this.#reservedBytes += need?.bytes ?? 0;
+    quotas.memory.reservedBytes += need?.bytes ?? 0;
     return true;
   }
 
@@ -82,6 +104,8 @@ export class QuotaAdmission {
   }
 
   #release(): void {
+    this.#context.quotas.memory.reservedBytes -= this.#reservedBytes;
+    this.#reservedBytes = 0;
     const { creating, inFlight } = this.#context.quotas;
     for (const [table, { topic, name, user, rows }] of this.#reserved.splice(0)) {
       creating.delete(keyOf(table, topic, name));

@@ -12,6 +12,8 @@ import { sessionLimits } from '../../model/sessions/session.ts';
 import { Quota, subjectOf, type Meter, type QuotaUse } from '../quota.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { StoreLimits } from '../limits.ts';
+import type { LeaderHost } from './host.ts';
+import { MemoryAdmission } from './memory-admission.ts';
 import { BlockedQueues } from './leases/blocked-queues.ts';
 import { LeaseLimitReport } from './leases/lease-limit-report.ts';
 
@@ -36,11 +38,19 @@ export class Quotas {
   readonly devices: Quota;
   readonly leases: LeaseLimitReport;
   readonly blocked: BlockedQueues;
+  readonly memory: MemoryAdmission;
   readonly #limits: QuotaLimits;
   readonly #all: Quota[] = [];
   readonly #owned: Record<QuotaTable, { readonly rows: Quota; readonly bytes: Quota | undefined }>;
 
-  constructor(state: ReplicatedState, limits: StoreLimits, clock: () => number) {
+  constructor(
+    state: ReplicatedState,
+    limits: StoreLimits,
+    clock: () => number,
+    host: Pick<LeaderHost, 'memory'>,
+  ) {
+    const { sessions, claims } = this.inFlight;
+    this.memory = new MemoryAdmission(host, () => sessions.total.rows + claims.total.rows);
     this.#limits = limits.quotas;
     this.leases = new LeaseLimitReport(state, limits.maxLeasesPerQueue, clock);
     this.blocked = new BlockedQueues(state, clock);

@@ -32,8 +32,12 @@ export class TopicTable {
   readonly #leased = new Set<QueueProgress>();
   readonly #groups = new GroupTopics();
   readonly retries = new RetryLedger();
+  /** The queues of all live topics, the pairs of a consumer group and a topic, and the queues on which those have progress. */
+  readonly counts = { queues: 0, groups: 0, groupQueues: 0 };
   /** Called when a consumer group has lost its progress on a topic, or with the group '' when the topic was deleted. */
   onRemoved: (topic: string, group: string) => void = () => undefined;
+  /** Like `onRemoved`, for state that is not replicated. The topic is '' for a deleted consumer group that had no progress. */
+  onDeleted: (topic: string, group: string) => void = () => undefined;
   /** Each listener is called when a topic is created, changed or deleted, and when a relocated topic becomes visible. */
   readonly changeListeners = new Set<(topic: string) => void>();
   readonly #subsets = new Map<TopicTest, Map<string, TopicState>>();
@@ -250,9 +254,11 @@ export class TopicTable {
     topic.restore = undefined;
     topic.growths = [];
     topic.barriers.clear();
+    this.counts.queues -= this.#live.get(name)?.queues ?? 0;
     this.#live.delete(name);
     this.onChanged(name);
     this.onRemoved(name, '');
+    this.onDeleted(name, '');
     this.version += 1;
     return removed;
   }
@@ -264,15 +270,18 @@ export class TopicTable {
   deleteGroup(group: string): QueueProgress[] {
     const removed: QueueProgress[] = [];
     for (const topic of this.topicsOf(group)) {
+      this.onDeleted(topic.config.name, group);
       if (groupOfDeadLetters(topic.config.name) === group) continue;
       removed.push(...(topic.groups.get(group) ?? []).filter((progress) => progress !== undefined));
-      this.deleteOffsets(topic, group);
+      this.#forgetGroup(group, topic);
     }
+    if (removed.length === 0) this.onDeleted('', group);
     return removed;
   }
 
   deleteOffsets(topic: TopicState, group: string): void {
     this.#forgetGroup(group, topic);
+    this.onDeleted(topic.config.name, group);
   }
 
   /**
@@ -377,12 +386,16 @@ export class TopicTable {
 
   #setLive({ routed, isInternal }: TopicState): void {
     if (isInternal) return;
+    this.counts.queues += routed.queues - (this.#live.get(routed.name)?.queues ?? 0);
     this.#live.set(routed.name, routed);
     this.onChanged(routed.name);
   }
 
   #addProgress(topic: TopicState, progress: QueueProgress): void {
     const { group, queueId } = progress.ref;
+    const known = topic.groups.unguarded.get(group);
+    if (known === undefined) this.counts.groups += 1;
+    if (known?.[queueId - topic.firstQueue] === undefined) this.counts.groupQueues += 1;
     topic.groups.put(group, queueId - topic.firstQueue, progress);
     this.#groups.set(group, topic, groupRows(topic.config, group));
   }
@@ -393,8 +406,10 @@ export class TopicTable {
   }
 
   #forgetGroup(group: string, topic: TopicState): void {
-    for (const progress of topic.groups.get(group) ?? [])
-      if (progress !== undefined) this.#forgetLeases(progress);
+    const removed = (topic.groups.get(group) ?? []).filter((progress) => progress !== undefined);
+    for (const progress of removed) this.#forgetLeases(progress);
+    if (topic.groups.has(group)) this.counts.groups -= 1;
+    this.counts.groupQueues -= removed.length;
     topic.groups.delete(group);
     this.onRemoved(topic.config.name, group);
     this.#groups.delete(group, topic);

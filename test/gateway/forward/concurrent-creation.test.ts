@@ -24,3 +24,10 @@ test('a choice of host lasts 10 seconds, and only while the host is a candidate'
   nowMs = 10_000;
   t.is(choices.choose('orders', ['g2', 'g1']), 'g2');
 });
+
+test("one user's choices do not displace those of another", (t) => {
+  const choices = new HostChoices(() => 0, 10);
+  choices.choose('orders', ['g0', 'g1'], 'ann');
+  for (let count = 0; count < 20; count++) choices.choose(`junk-${count}`, ['g0', 'g1'], 'bob');
+  t.is(choices.choose('orders', ['g1', 'g0'], 'ann'), 'g0');
+});

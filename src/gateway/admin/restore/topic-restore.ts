@@ -208,7 +208,8 @@ export class TopicRestore {
     const open = this.#backend.view.groups.filter(isOpen).map(({ name }) => name);
     if (open.length === 0)
       throw new FlotillaError('CHANGE_REFUSED', 'no broker group is open for new messages');
-    const config = this.#hosts[0]?.config ?? newTarget(this.#backend.clock, target, source, open);
+    const wanted = this.#hosts[0]?.config ?? newTarget(this.#backend.clock, target, source, open);
+    const config = { ...wanted, isRestored: true };
     const lacks = (group: string): boolean => this.#targets.get(group)?.config === undefined;
     if (isPerBrokerGroup(target))
       for (const group of open.filter((name) => lacks(name) && source.parts.has(name)))

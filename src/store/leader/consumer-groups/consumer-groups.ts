@@ -24,6 +24,7 @@ import {
   withLimits,
 } from '../../../model/groups.ts';
 import type { ByUser } from '../../../model/quotas.ts';
+import { settingsNeed } from '../memory-admission.ts';
 import { QuotaAdmission } from '../quota-admission.ts';
 import type { LagTimes } from '../backlogs/lag-times.ts';
 
@@ -172,7 +173,8 @@ export class ConsumerGroupProcessor {
     const { state, format } = this.#context;
     if (kind !== 'set' || stamp !== undefined || state.groups.configured.has(group)) return undefined;
     const owner = format() >= dataFormats.settingsOwners ? user : '';
-    admission.admits('groupSettings', { topic: '', name: group, user: owner, rows: 1 });
+    const need = state.topics.isConsumer(group) ? undefined : settingsNeed;
+    admission.admits('groupSettings', { topic: '', name: group, user: owner, rows: 1 }, need);
     return admission.refusal;
   }
 

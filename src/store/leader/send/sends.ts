@@ -307,7 +307,8 @@ export class SendProcessor implements SendHost {
     const share = this.#tails.get(name)?.share;
     this.#tails.delete(name);
     if (share !== undefined) this.context.workQueue.failBacklog(share, noTopic(name));
-    this.context.traffic.keepTopics((topic) => topic !== name);
+    // The sends of the deletion's own entry are counted after the store has dropped the counters.
+    this.context.traffic.forget(name, '');
     for (const processor of this.context.processors()) processor.topicDeleted?.(name);
   }
 }

@@ -12,6 +12,7 @@ import {
 } from '../../../model/sessions/claims.ts';
 import type { Reply } from '../../api.ts';
 import type { RowKey, SessionRow } from '../../codecs/session-rows.ts';
+import { subscriptionNeed } from '../memory-admission.ts';
 import { ClaimRows, holdNames, subscriptionOf } from './claim-rows.ts';
 import type { Holders } from './holders.ts';
 import { disconnect } from './lifecycle.ts';
@@ -172,11 +173,18 @@ export class ClaimProcessor {
     const isKept = stored !== null && isSame(stored, change.subscription);
     const blocked =
       pendingTopicProblem(transaction.topic.config, this.#deps.sends.tail(transaction.topic)) ??
+      this.#memoryRefusal(attempt) ??
       (isKept && stored.isShared ? undefined : this.#evict(attempt));
     if (blocked !== undefined) return blocked;
     if (!isKept) rows.delete();
     if (rows.holds().length >= claimLimits.members) return tooManyMembers;
     return rows.hold(change, isKept ? stored : change.subscription) ? undefined : transaction.refusal;
+  }
+
+  /** Client ids and the members of a subscription are never refused, because an existing subscription needs them to resume. */
+  #memoryRefusal({ change, rows }: Attempt): Verdict | undefined {
+    const isNew = rows.subscription === null && change.subscription !== null;
+    return isNew ? this.#deps.context.quotas.memory.refusal(subscriptionNeed) : undefined;
   }
 
   #delete(attempt: Attempt): Verdict | undefined {

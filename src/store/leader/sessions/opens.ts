@@ -11,6 +11,7 @@ import { sessionTimes } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import { willBytes, type RowKey, type SessionRow } from '../../codecs/session-rows.ts';
 import { resumableFrom } from '../../sessions/oldest-session.ts';
+import { sessionNeed } from '../memory-admission.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { Holders } from './holders.ts';
 import { dueMs, endBytes, eventBytes, graceEndMs, isExpired } from './lifecycle.ts';
@@ -125,7 +126,7 @@ export class OpenProcessor {
     // `#resultOf` responds to a retry, and refuses an open that a newer connection has overtaken.
     if (transaction.isKnown(key) || (old?.holder === holder && old.connection >= connection))
       return { kind: 'opened', taken: undefined };
-    const problem = this.#problem(transaction, open, old);
+    const problem = this.#problem(transaction, open, old) ?? this.#memoryRefusal(old);
     if (problem !== undefined) return problem;
     const taken = old?.holder === '' ? undefined : old;
     if (taken !== undefined && taken.epoch !== overdue) return { kind: 'connected', row: taken };
@@ -170,6 +171,10 @@ export class OpenProcessor {
       'FORBIDDEN',
       `session ${open.name} belongs to another user; use another name, or delete the session`,
     );
+  }
+
+  #memoryRefusal(old: SessionRow | undefined): Refusal | undefined {
+    return old === undefined ? this.#deps.context.quotas.memory.refusal(sessionNeed) : undefined;
   }
 
   #mayResume({ topic, nowMs }: Transaction, open: Open, old: SessionRow): boolean {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { ownersOf } from '../../../model/placement.ts';
+import { homeOf, ownersOf } from '../../../model/placement.ts';
 import { fileNameBytesMax, topicFolder } from '../../../commitlog/format/paths.ts';
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { Reply } from '../../api.ts';
@@ -36,6 +36,7 @@ import {
   type TopicTotal,
 } from '../../../model/topics.ts';
 import { HostChoices } from './host-choices.ts';
+import { topicNeed, type MemoryNeed } from '../memory-admission.ts';
 import { QuotaAdmission } from '../quota-admission.ts';
 import { groupOwning, type ByUser } from '../../../model/quotas.ts';
 import { withAliases } from '../../../model/queue-aliases.ts';
@@ -44,6 +45,9 @@ import { namesInPage, type ListPage } from '../../../model/util/list-page.ts';
 
 const topicPattern = /^[%|a-zA-Z0-9_-]+$/;
 const defaultSettings = valuesOf(topicSettings, (setting) => setting.default);
+
+/** `isRestored` marks a topic that takes the place of existing data, which the memory limit must not refuse. */
+export type TopicCreation = ByUser<TopicConfig> & { readonly isRestored?: boolean };
 
 /** Creates and deletes topics, and serves queries about them from the applied state. */
 export class TopicProcessor {
@@ -58,7 +62,7 @@ export class TopicProcessor {
   }
 
   /** Creates a topic. Also succeeds if an identical topic already exists. */
-  create(config: ByUser<TopicConfig>, reply: Reply<TopicConfig>): void {
+  create(config: TopicCreation, reply: Reply<TopicConfig>): void {
     const { state, host } = this.#context;
     const create = (): void => this.#create(config, reply, true);
     // With the periodic reports alone, a script could exceed the quota by creating topics in one broker group after another.
@@ -66,12 +70,14 @@ export class TopicProcessor {
     else void host.otherGroups().pollQuotaUsage().then(create, create);
   }
 
-  /** Creates the local part of a topic that exists in another broker group. No prefix quota refuses it. */
+  /** Creates the local part of a topic that exists in another broker group. Neither a prefix quota nor the memory limit refuses it. */
   createPart(config: TopicConfig, reply: Reply<TopicConfig>): void {
     this.#create(config, reply, false);
   }
 
-  #create({ user = '', ...config }: ByUser<TopicConfig>, reply: Reply<TopicConfig>, isNew: boolean): void {
+  #create(creation: TopicCreation, reply: Reply<TopicConfig>, isNew: boolean): void {
+    const { user = '', isRestored, ...config } = creation;
+    const need = isNew && isRestored !== true ? this.#needOf(config) : undefined;
     const { state } = this.#context;
     const { prefixQuotas } = this.#sends;
     const problem = this.#context.closed ? notLeader : this.#checkTopic(config);
@@ -92,7 +98,7 @@ export class TopicProcessor {
           this.#context.relocation.creationRefusal(config) ??
           (isNew ? prefixQuotas.creationRefusal(config) : undefined);
         if (closed === undefined && !this.#isExempt(config.name, user))
-          admission.admits('topics', { topic: config.name, name: '', user, rows: 1 });
+          admission.admits('topics', { topic: config.name, name: '', user, rows: 1 }, need);
         const refusal = closed ?? admission.refusal;
         if (refusal !== undefined) reply(refusal);
         return refusal === undefined;
@@ -111,6 +117,12 @@ export class TopicProcessor {
       failed: reply,
     });
     this.#context.workQueue.submit(this.#context.changeIds.once(reply, admission.around(work)));
+  }
+
+  /** Only a topic's home refuses it for lack of memory, because a later refusal would leave the topic incomplete. */
+  #needOf({ queues, placement }: TopicConfig): MemoryNeed | undefined {
+    const isHome = placement === undefined || homeOf(placement) === this.#context.groupName;
+    return isHome ? topicNeed(queues) : undefined;
   }
 
   #creation(config: TopicConfig): TopicCommand {
