@@ -4,6 +4,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
+import { longestTimeoutMs } from '../dist/src/net/grpc-deadline.js';
+import { serverResetLimit } from '../dist/src/net/stream-resets.js';
 import { boardFiles } from './boards.mjs';
 import { chartSchema } from './chart-schema.mjs';
 import { limitTables } from './limits/tables.mjs';
@@ -151,6 +153,18 @@ function limitsPage() {
     'Each gRPC call can have 1 MiB in flight, so a large message needs few round trips on a high-latency link. The server buffers up to ' +
       '1 MiB of unread data per call, in addition to the message that is being received. A connection can have 10,000 open calls. ' +
       'Flotilla connects to its brokers and NameServers directly and ignores `http_proxy` and similar variables.',
+    `A gRPC deadline or a \`--timeout\` of more than ${longestTimeoutMs / 86_400_000} days is shortened to that time.`,
+    '### Cancelled calls',
+    'A gRPC client resets an HTTP/2 stream for each call that it cancels or that times out. A server closes a connection that resets too many, which fails ' +
+      "its other calls. It logs the cause as `the client port rejects connections from` the client's address.",
+    table(
+      ["The server's Node.js", 'Resets in a burst', 'Resets per second'],
+      Object.entries({ '22.10 or later': '22.10.0', 'Earlier versions': '20.19.0' }).map(([name, version]) =>
+        [name].concat(Object.values(serverResetLimit(version)).map((value) => value.toLocaleString('en-US'))),
+      ),
+    ),
+    'The SDK spreads its requests and consumers over enough connections for the lower limit, but not its admin calls. For other clients with more than 1,000 calls ' +
+      'in flight, run the servers on Node.js 22.10 or later.',
     '## Slow links',
     'Large messages replicate slowly over a slow link. At 1 Mbit/s, a 2 MiB message takes 17 s to reach a follower, plus 17 s to reach the leader if the ' +
       "client sent it to another broker. The cluster allows 10 s plus 17 s per MiB, within the client's deadline. " +

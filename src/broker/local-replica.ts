@@ -131,7 +131,7 @@ function statusOf(
     notices: [
       ...(status.rollback === 'resolved' ? [`the disk of "${name}" ${caughtUpNotice}`] : []),
       ...[replica.leader?.quotas, replica.leader?.prefixQuotas].flatMap((each) => each?.notices() ?? []),
-      ...memoryNotices(name, replica.memory?.use()),
+      ...memoryNotices(replica.memory?.use()),
       ...frontNotices.flatMap((read) => read()),
     ],
     clockMs: Date.now(),

@@ -20,8 +20,8 @@ export function limitText({ of, limitBytes }: MemoryUse): string {
   return `${bytes(limitBytes)} of ${of === 'heap' ? 'heap (--max-old-space-size)' : 'memory'}`;
 }
 
-export function memoryNotices(broker: string, use: MemoryUse | undefined): string[] {
+export function memoryNotices(use: MemoryUse | undefined): string[] {
   if (use === undefined || use.ratio <= memoryWarningRatio) return [];
-  const need = `"${broker}" needs ${Math.floor(100 * use.ratio)} % of what its ${limitText(use)} allows`;
+  const need = `it needs ${Math.floor(100 * use.ratio)} % of what its ${limitText(use)} allows`;
   return [`${need}, and a leader refuses new topics, consumer groups and sessions at 100 %; ${memoryAdvice}`];
 }

@@ -113,9 +113,9 @@ test('garbage never counts, and a peak counts only until it has been freed', asy
     return gauge.use().ratio;
   };
   gauge.measure();
-  t.deepEqual(memoryNotices('b', gauge.use()), []);
+  t.deepEqual(memoryNotices(gauge.use()), []);
   t.is(await collected(400, 0), (64 + 600 + 256) / 1024);
-  t.regex(memoryNotices('b', gauge.use()).join(), /^"b" needs 89 % of what its 1(\.0)? GiB of memory allows/);
+  t.regex(memoryNotices(gauge.use()).join(), /^it needs 89 % of what its 1(\.0)? GiB of memory allows/);
   t.true((await collected(100, 900)) > 1);
   externalBytes = 0;
   gauge.measure();
