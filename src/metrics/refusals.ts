@@ -19,6 +19,7 @@ export const refusalReasons = [
   'gateway-polls',
   'gateway-unread',
   'gateway-calls',
+  'gateway-late',
 ] as const;
 export type RefusalReason = (typeof refusalReasons)[number];
 

@@ -55,6 +55,10 @@ const inFlightMax = { open: 2, full: 16, slow: 4, splitting: 2, rare: 8 } as con
 const backlogMs = 500;
 const rareMs = 1;
 const unusedMs = 1000;
+/** For this long after a queued frame has timed out, the queue counts as overloaded. */
+const overloadedMs = 1000;
+/** An overloaded queue fails a frame that has less time left than this many round trips, plus the interval between the checks. */
+const reserve = { roundTrips: 2, ms: 100 } as const;
 /**
  * The maximum number of blocked produce requests that a FIFO topic's queue skips in search of a request that it can send.
  * Skipping preserves the order, because the skipped requests go to other broker groups.
@@ -71,6 +75,10 @@ export class BatchQueue {
   #fullMax: number = inFlightMax.slow;
   /** When this queue last sent a produce request, according to `options.nowMs`. */
   #lastSentMs = 0;
+  /** When a queued produce request last timed out, according to `options.nowMs`. */
+  #lastExpiredMs = -Infinity;
+  /** How long the latest stored produce request took, or 0 if none has been stored. */
+  #tookMs = 0;
 
   constructor(options: BatchQueueOptions) {
     this.#options = options;
@@ -137,11 +145,20 @@ export class BatchQueue {
     }
   }
 
-  /** Fails the queued produce requests whose deadline has passed, with the error `reason`. */
+  /**
+   * Fails the queued produce requests whose deadline has passed, with the error `reason`. An overloaded queue fails them earlier,
+   * because it would otherwise send only requests that have no time left to succeed.
+   */
   expire(nowMs: number, reason: FlotillaError): void {
-    const late = this.#queue.filter(({ untilMs }) => untilMs <= nowMs);
+    const isOverloaded = this.#tookMs > 0 && this.#options.nowMs() - this.#lastExpiredMs < overloadedMs;
+    const reserveMs = isOverloaded ? reserve.roundTrips * this.#tookMs + reserve.ms : 0;
+    const late = this.#queue.filter(
+      ({ untilMs, timeoutMs }) => untilMs <= nowMs + Math.min(reserveMs, timeoutMs / 2),
+    );
+    if (late.length === 0) return;
+    this.#lastExpiredMs = this.#options.nowMs();
     for (const frame of late) this.#drop(frame, reason);
-    if (late.length > 0) this.#options.wake();
+    this.#options.wake();
   }
 
   refuseAll(reason: FlotillaError): void {
@@ -191,7 +208,8 @@ export class BatchQueue {
     frame.wasSent = true;
     try {
       const places = await this.#options.send(frame);
-      if (isFull) this.#fullMax = fullMaxOf(inFlight, this.#options.nowMs() - sentMs);
+      this.#tookMs = this.#options.nowMs() - sentMs;
+      if (isFull) this.#fullMax = fullMaxOf(inFlight, this.#tookMs);
       this.#end(frame, () => frame.stored(places));
     } catch (error) {
       if (frame.count > 1 && !frame.isWhole && FlotillaError.is(error, ...splittable))

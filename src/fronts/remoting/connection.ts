@@ -16,6 +16,8 @@ import {
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
 import { FrameReader } from '../../proto/remoting/frame-reader.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { TransitDelay } from '../transit-delay.ts';
+import type { ReadBudget } from './read-budget.ts';
 import type { Response } from './response.ts';
 import { resetSocket } from '../../net/reset-socket.ts';
 
@@ -46,6 +48,8 @@ interface ConnectionEvents {
   failed(error: unknown): void;
 }
 
+/** A connection counts as backlogged for this long after the read budget has deferred it. */
+const backloggedMs = 1000;
 const requestOverheadBytes = 512;
 const noFields: Fields = {};
 const notReading: Response = {
@@ -59,6 +63,7 @@ export class Connection {
   readonly #socket: Socket;
   readonly #outbox: Outbox;
   readonly #events: ConnectionEvents;
+  readonly #budget: ReadBudget;
   readonly #reader = new FrameReader();
   readonly #upload = new Upload({
     readAheadBytes: socketReadAheadBytes,
@@ -77,8 +82,12 @@ export class Connection {
   #opaque = 0;
   #isFlushScheduled = false;
   #lastReadMs: number;
+  #isDeferred = false;
+  #deferredMs = -Infinity;
+  #transit: TransitDelay | undefined;
 
-  constructor(clock: Clock, socket: Socket, events: ConnectionEvents) {
+  constructor(clock: Clock, socket: Socket, events: ConnectionEvents, budget: ReadBudget) {
+    this.#budget = budget;
     this.#clock = clock;
     this.#lastReadMs = clock.monotonicMs();
     this.#socket = socket;
@@ -95,6 +104,18 @@ export class Connection {
   /** Whether every request has been answered and every response has been written. */
   get isIdle(): boolean {
     return this.#socket.destroyed || (this.#requests === 0 && this.#outbox.bytes === 0);
+  }
+
+  /**
+   * Estimates how long a request has waited in socket buffers, or returns 0 if the server keeps up with the connection. Each backlog
+   * is measured from its start, so that a change of the client's clock has no lasting effect.
+   * @param sentMs the send time on the client's clock
+   */
+  waitedMs(sentMs: number): number {
+    if (this.#lastReadMs - this.#deferredMs <= backloggedMs)
+      return (this.#transit ??= new TransitDelay()).measure(sentMs, this.#lastReadMs);
+    this.#transit = undefined;
+    return 0;
   }
 
   closeIfSilent(nowMs: number): void {
@@ -133,6 +154,10 @@ export class Connection {
 
   #onData(chunk: Buffer): void {
     this.#lastReadMs = this.#clock.monotonicMs();
+    if (this.#budget.defers(this.#lastReadMs, this.#proceed)) {
+      this.#isDeferred = true;
+      this.#deferredMs = this.#lastReadMs;
+    }
     try {
       this.#reader.push(chunk, this.#onCommand);
     } catch (error) {
@@ -143,6 +168,11 @@ export class Connection {
     uploads.update(this.#upload, this.#reader.bufferedBytes, this.#reader.expectedBytes, chunk.length);
     this.#account();
   }
+
+  readonly #proceed = (): void => {
+    this.#isDeferred = false;
+    this.#account();
+  };
 
   readonly #onCommand = (command: Command): void => {
     if (command.isResponse) return this.#calls.get(command.opaque)?.(command);
@@ -251,7 +281,7 @@ export class Connection {
     const socket = this.#socket;
     const { state, isPaused } = this.#upload;
     const lacksMemory = isPaused || (state !== 'reserved' && memoryBudget.pausesSender(this.#chargedBytes));
-    if (this.#isFull || lacksMemory || this.#isCongested) socket.pause();
+    if (this.#isFull || lacksMemory || this.#isCongested || this.#isDeferred) socket.pause();
     else if (socket.isPaused()) socket.resume();
   };
 

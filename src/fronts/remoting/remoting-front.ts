@@ -20,6 +20,7 @@ import { FailedQueries } from './consume/failed-queries.ts';
 import { brokerHandlers, nameServerHandlers } from './handlers.ts';
 import { Decompressor } from './produce/decompressor.ts';
 import { failureResponse, isTransient, ResponseError, type Response } from './response.ts';
+import { ReadBudget } from './read-budget.ts';
 import { Session } from './session.ts';
 import { unsupportedRequest } from './unsupported.ts';
 
@@ -38,6 +39,7 @@ export class RemotingFront implements Front {
   readonly #gateway: Gateway;
   readonly #host: FrontHost;
   readonly #state: FrontState;
+  readonly #readBudget: ReadBudget;
   readonly #sessions = new Set<Session>();
   readonly #times = new Map<number, (code: string, ms: number) => void>();
   #idleTimer: Scheduled | undefined;
@@ -46,6 +48,7 @@ export class RemotingFront implements Front {
     const settings = host.classic ?? defaultClassicSettings;
     this.#gateway = gateway;
     this.#host = host;
+    this.#readBudget = new ReadBudget(gateway.clock);
     this.#state = {
       settings,
       addresses: new Addresses(gateway.clock, settings),
@@ -64,14 +67,19 @@ export class RemotingFront implements Front {
 
   accept(socket: Socket): void {
     const host = (socket.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/i, '');
-    const connection = new Connection(this.#gateway.clock, socket, {
-      request: (command, respond) => void this.#serve(command, session, respond),
-      closed: () => {
-        this.#sessions.delete(session);
-        session.closed();
+    const connection = new Connection(
+      this.#gateway.clock,
+      socket,
+      {
+        request: (command, respond) => void this.#serve(command, session, respond),
+        closed: () => {
+          this.#sessions.delete(session);
+          session.closed();
+        },
+        failed: this.#gateway.onInternalError,
       },
-      failed: this.#gateway.onInternalError,
-    });
+      this.#readBudget,
+    );
     const session: Session = new Session(
       this.#gateway.clock,
       connection,

@@ -43,6 +43,11 @@ export interface ClassicTransactionEnd {
   readonly ids: readonly string[];
 }
 
+const late = refused(
+  'OVERLOADED',
+  'the server cannot keep up with the sends on this connection; retry later',
+);
+
 /** Serves a classic producer's requests to one broker group. Each request requires the right `pub` on its topic. */
 export class ClassicProducer {
   readonly #state: GatewayState;
@@ -66,6 +71,12 @@ export class ClassicProducer {
     return config === undefined
       ? this.#sendElsewhere(send, limits)
       : this.#store(send, { type: config.type, brokerGroup: this.#brokerGroup }, limits);
+  }
+
+  /** Counts and returns the refusal of a send that this server has read too late. */
+  refuseLate(): Refusal {
+    this.#state.refusals.count('gateway-late');
+    return late;
   }
 
   /**

@@ -2,6 +2,7 @@ import test from 'ava';
 import { PackSeries } from '../../../src/client/producer/content.ts';
 import { BatchQueue } from '../../../src/client/producer/batch-queue.ts';
 import { BufferLimit } from '../../../src/client/producer/buffer-limit.ts';
+import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import type { Places } from '../../../src/proto/produce-wire.ts';
 
 test('with two frames in flight, the next one accumulates unless the last was sent a while ago', async (t) => {
@@ -84,4 +85,37 @@ test('up to sixteen full frames are in flight, but only four on a slow connectio
   t.is(await sentAfter(10), 16);
   t.is(await sentAfter(1000), 8);
   t.is(await sentAfter(2000), 4);
+});
+
+test('after a timeout in the queue, frames that cannot be stored in time fail early', async (t) => {
+  const packs = new PackSeries('t');
+  const responders: ((places: Places) => void)[] = [];
+  const failed: number[] = [];
+  let nowMs = 0;
+  const batchQueue = new BatchQueue({
+    isOrdered: false,
+    room: new BufferLimit(1 << 20),
+    open: () => packs.next(),
+    leaders: () => 1,
+    owners: () => undefined,
+    send: () => new Promise((resolve) => responders.push(resolve)),
+    wake: () => undefined,
+    nowMs: () => nowMs,
+  });
+  const put = (bornMs: number): void => {
+    const callback = { stored: () => undefined, failed: () => void failed.push(bornMs) };
+    batchQueue.putWhole([{ topic: 't', id: undefined, body: 'hello', bornMs }], callback, 3000);
+  };
+  put(0);
+  batchQueue.flush();
+  nowMs = 200;
+  responders[0]?.({ queueIds: [0], queueOffsets: [0] });
+  await new Promise(setImmediate);
+  for (const bornMs of [0, 400, 1000]) put(bornMs);
+  const reason = new FlotillaError('OVERLOADED', 'timed out');
+  batchQueue.expire(2900, reason);
+  t.deepEqual(failed, []);
+  batchQueue.expire(3000, reason);
+  batchQueue.expire(3000, reason);
+  t.deepEqual(failed, [0, 400]);
 });

@@ -21,7 +21,7 @@ import {
   type PreparedMessages,
   type TrackedClient,
 } from '../../../gateway/api.ts';
-import { TransitDelay } from './transit-delay.ts';
+import { TransitDelay } from '../../transit-delay.ts';
 import {
   encodeProduceResponse,
   readProduceHeader,

@@ -25,6 +25,8 @@ const ignore = (): undefined => undefined;
 /** How long the server waits for a leader to store a one-way send. */
 const oneWayMs = 60_000;
 const oneWayRetryMs = 250;
+/** A send that has waited this long in socket buffers is refused unread. It is half of the clients' default timeout. */
+const lateMs = 1500;
 
 /** Serves SEND_MESSAGE, SEND_MESSAGE_V2 and SEND_BATCH_MESSAGE. */
 export async function send(call: BrokerCall): Promise<Response> {
@@ -34,6 +36,7 @@ export async function send(call: BrokerCall): Promise<Response> {
     // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
     const limits = { deadlineMs, signal, onMissing: ignore };
     const header = readSendHeader(command);
+    if (isLate(call, header)) return failureResponse(call.classic.producer.refuseLate());
     const topic = classicTopicKey(header.topic);
     const body = isCompressed(header.sysFlag)
       ? await front.decompressor.run(command.body, header.sysFlag)
@@ -53,6 +56,16 @@ export async function send(call: BrokerCall): Promise<Response> {
   } catch (error) {
     return illegalMessage(error);
   }
+}
+
+/** A consumer's retry settles a message, so it is never late. Producers set the born time anew for each attempt. */
+function isLate({ command, session }: BrokerCall, { bornMs, topic }: SendHeader): boolean {
+  return (
+    !command.isOneWay &&
+    bornMs > 0 &&
+    session.connection.waitedMs(bornMs) > lateMs &&
+    groupOfRetries(classicTopicKey(topic)) === undefined
+  );
 }
 
 function store(call: BrokerCall, queueSend: QueueSend, limits: CallLimits): Promise<Outcome<QueueSent>> {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { TransitDelay } from '../../../src/fronts/native/produce/transit-delay.ts';
+import { TransitDelay } from '../../src/fronts/transit-delay.ts';
 
 test('the delay is measured against the fastest frame, whatever the two clocks show', (t) => {
   const transit = new TransitDelay();

@@ -1,0 +1,82 @@
+import { Socket } from 'node:net';
+import test, { type ExecutionContext } from 'ava';
+import { Connection } from '../../../src/fronts/remoting/connection.ts';
+import { ReadBudget } from '../../../src/fronts/remoting/read-budget.ts';
+import { encodeCommand } from '../../../src/proto/remoting/command.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
+
+interface Scripted {
+  readonly socket: Socket;
+  readonly connection: Connection;
+  readonly responders: ((response: undefined) => void)[];
+  /** Delivers a request at the given time. */
+  receive(atMs: number, oneWayBytes?: number): void;
+  endTurn(): void;
+}
+
+function script(t: ExecutionContext): Scripted {
+  let nowMs = 0;
+  const tasks: (() => void)[] = [];
+  const responders: Scripted['responders'] = [];
+  const clock = { ...systemClock, monotonicMs: () => nowMs, soon: (run: () => void) => void tasks.push(run) };
+  const socket = new Socket();
+  t.teardown(() => socket.destroy());
+  const connection = new Connection(
+    clock,
+    socket,
+    {
+      request: (_command, respond) => responders.push(respond),
+      closed: () => undefined,
+      failed: () => t.fail(),
+    },
+    new ReadBudget(clock),
+  );
+  return {
+    socket,
+    connection,
+    responders,
+    receive(atMs, oneWayBytes = 0) {
+      nowMs = atMs;
+      const body = Buffer.alloc(oneWayBytes);
+      const kind = { code: 310, isResponse: false, isOneWay: oneWayBytes > 0 };
+      const head = encodeCommand(
+        { ...kind, opaque: 1, language: 'JAVA', version: 1, remark: '', fields: {}, body, encoding: 'json' },
+        body.length,
+      );
+      socket.emit('data', Buffer.concat([head, body]));
+    },
+    endTurn: () => tasks.splice(0).forEach((run) => run()),
+  };
+}
+
+test('a connection stops reading for the rest of a long turn', (t) => {
+  const scripted = script(t);
+  scripted.receive(0);
+  scripted.receive(50);
+  t.false(scripted.socket.isPaused());
+  scripted.receive(51);
+  t.true(scripted.socket.isPaused());
+  scripted.endTurn();
+  t.false(scripted.socket.isPaused());
+});
+
+test('the wait of a request is measured only while its connection is backlogged', (t) => {
+  const scripted = script(t);
+  const waitedAt = (atMs: number): number => {
+    scripted.receive(atMs);
+    return Math.round(scripted.connection.waitedMs(1) / 100) * 100;
+  };
+  t.deepEqual([0, 100, 2100].map(waitedAt), [0, 0, 2000]);
+  scripted.endTurn();
+  t.is(waitedAt(3200), 0);
+});
+
+test('a connection stops reading while too many one-way bytes are not stored', (t) => {
+  const scripted = script(t);
+  scripted.receive(0, 3 << 20);
+  t.false(scripted.socket.isPaused());
+  scripted.receive(0, 2 << 20);
+  t.true(scripted.socket.isPaused());
+  scripted.responders[0]?.(undefined);
+  t.false(scripted.socket.isPaused());
+});
