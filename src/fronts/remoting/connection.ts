@@ -48,8 +48,8 @@ interface ConnectionEvents {
   failed(error: unknown): void;
 }
 
-/** A connection counts as backlogged for this long after the read budget has deferred it. */
-const backloggedMs = 1000;
+/** How long a request may plausibly wait in socket buffers while the server is not busy. */
+const jitterMs = 250;
 const requestOverheadBytes = 512;
 const noFields: Fields = {};
 const notReading: Response = {
@@ -83,8 +83,7 @@ export class Connection {
   #isFlushScheduled = false;
   #lastReadMs: number;
   #isDeferred = false;
-  #deferredMs = -Infinity;
-  #transit: TransitDelay | undefined;
+  #transit = new TransitDelay();
 
   constructor(clock: Clock, socket: Socket, events: ConnectionEvents, budget: ReadBudget) {
     this.#budget = budget;
@@ -107,14 +106,14 @@ export class Connection {
   }
 
   /**
-   * Estimates how long a request has waited in socket buffers, or returns 0 if the server keeps up with the connection. Each backlog
-   * is measured from its start, so that a change of the client's clock has no lasting effect.
+   * Estimates how long a request has waited in socket buffers. It cannot have waited for longer than the server has been busy, so a
+   * longer time comes from the client's clock or network, and starts a new measurement.
    * @param sentMs the send time on the client's clock
    */
   waitedMs(sentMs: number): number {
-    if (this.#lastReadMs - this.#deferredMs <= backloggedMs)
-      return (this.#transit ??= new TransitDelay()).measure(sentMs, this.#lastReadMs);
-    this.#transit = undefined;
+    const waitedMs = this.#transit.measure(sentMs, this.#lastReadMs);
+    if (waitedMs <= this.#budget.busyMs(this.#lastReadMs) + jitterMs) return waitedMs;
+    this.#transit = new TransitDelay();
     return 0;
   }
 
@@ -154,10 +153,7 @@ export class Connection {
 
   #onData(chunk: Buffer): void {
     this.#lastReadMs = this.#clock.monotonicMs();
-    if (this.#budget.defers(this.#lastReadMs, this.#proceed)) {
-      this.#isDeferred = true;
-      this.#deferredMs = this.#lastReadMs;
-    }
+    if (this.#budget.defers(this.#lastReadMs, this.#proceed)) this.#isDeferred = true;
     try {
       this.#reader.push(chunk, this.#onCommand);
     } catch (error) {

@@ -60,15 +60,16 @@ test('a connection stops reading for the rest of a long turn', (t) => {
   t.false(scripted.socket.isPaused());
 });
 
-test('the wait of a request is measured only while its connection is backlogged', (t) => {
+test('a request counts as having waited only for as long as the server has been busy', (t) => {
   const scripted = script(t);
-  const waitedAt = (atMs: number): number => {
+  const waited = (sentMs: number, atMs: number): number => {
     scripted.receive(atMs);
-    return Math.round(scripted.connection.waitedMs(1) / 100) * 100;
+    scripted.endTurn();
+    return Math.round(scripted.connection.waitedMs(sentMs) / 100) * 100;
   };
-  t.deepEqual([0, 100, 2100].map(waitedAt), [0, 0, 2000]);
-  scripted.endTurn();
-  t.is(waitedAt(3200), 0);
+  t.deepEqual([waited(1, 0), waited(1, 2000), waited(2000, 2000)], [0, 0, 0]);
+  scripted.receive(2100);
+  t.deepEqual([waited(2100, 2200), waited(2200, 4200), waited(-60_000, 4200)], [100, 2000, 0]);
 });
 
 test('a connection stops reading while too many one-way bytes are not stored', (t) => {

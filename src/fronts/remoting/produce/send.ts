@@ -25,26 +25,28 @@ const ignore = (): undefined => undefined;
 /** How long the server waits for a leader to store a one-way send. */
 const oneWayMs = 60_000;
 const oneWayRetryMs = 250;
-/** A send that has waited this long in socket buffers is refused unread. It is half of the clients' default timeout. */
-const lateMs = 1500;
+/** A send that has waited this long in socket buffers is refused unread. It is a third of the clients' default timeout. */
+const lateMs = 1000;
 
 /** Serves SEND_MESSAGE, SEND_MESSAGE_V2 and SEND_BATCH_MESSAGE. */
 export async function send(call: BrokerCall): Promise<Response> {
   const { command, caller, session, front } = call;
   try {
     const { deadlineMs, signal } = callLimits(caller.clock);
-    // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
-    const limits = { deadlineMs, signal, onMissing: ignore };
     const header = readSendHeader(command);
-    if (isLate(call, header)) return failureResponse(call.classic.producer.refuseLate());
     const topic = classicTopicKey(header.topic);
+    const group = groupOfRetries(topic);
+    // A consumer's retry settles a message, so it is never late.
+    const waitedMs = group === undefined ? waitedMsOf(call, header) : 0;
+    if (waitedMs > lateMs) return failureResponse(call.classic.producer.refuseLate());
+    // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
+    const limits = { deadlineMs: deadlineMs - waitedMs, signal, onMissing: ignore };
     const body = isCompressed(header.sysFlag)
       ? await front.decompressor.run(command.body, header.sysFlag)
       : command.body;
     const origin = { topic, bornHost: session.address, nowMs: caller.wallMs() };
     const read = readMessages(header, body, origin, caller.clock);
     const messages = Array.isArray(read) ? read : await read;
-    const group = groupOfRetries(topic);
     if (group !== undefined) return await sendRetry(call, header, group, messages);
     session.markBusy(caller);
     session.tracked(call)?.produces(topic);
@@ -58,14 +60,9 @@ export async function send(call: BrokerCall): Promise<Response> {
   }
 }
 
-/** A consumer's retry settles a message, so it is never late. Producers set the born time anew for each attempt. */
-function isLate({ command, session }: BrokerCall, { bornMs, topic }: SendHeader): boolean {
-  return (
-    !command.isOneWay &&
-    bornMs > 0 &&
-    session.connection.waitedMs(bornMs) > lateMs &&
-    groupOfRetries(classicTopicKey(topic)) === undefined
-  );
+/** Producers set the born time anew for each attempt. Nobody waits for a one-way send. */
+function waitedMsOf({ command, session }: BrokerCall, { bornMs }: SendHeader): number {
+  return command.isOneWay || bornMs <= 0 ? 0 : session.connection.waitedMs(bornMs);
 }
 
 function store(call: BrokerCall, queueSend: QueueSend, limits: CallLimits): Promise<Outcome<QueueSent>> {
