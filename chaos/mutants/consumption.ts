@@ -35,8 +35,8 @@ export const consumptionMutants: readonly Mutant[] = [
     test: 'test/store/selectors/mixed-filters.test.ts',
     rule: 'S97',
     file: 'src/store/leader/receive/selectors/selector-index.ts',
-    old: '    if (mixed.isWanted(record)) return false;\n',
-    new: '',
+    old: 'if (first >= 0) return first === 0;',
+    new: 'if (first === 0 || first > filters.length) return first === 0;',
   },
   {
     bug: '-',

@@ -35,7 +35,7 @@ export const discardMutants: readonly Mutant[] = [
     test: 'test/store/selectors/expired-filters.test.ts',
     rule: 'S132',
     file: 'src/store/leader/dead-letters/redrive.ts',
-    old: 'return filters.length > 0 && !filters',
-    new: 'return filters.length > 1 && !filters',
+    old: 'return filters.length > 0;',
+    new: 'return filters.length > 1;',
   },
 ];

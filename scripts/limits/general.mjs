@@ -30,6 +30,8 @@ import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
 import { fieldLimits } from '../../dist/src/bytes/request-reader.js';
 import { groupFilterLimits } from '../../dist/src/model/filter/group-filters.js';
+import { defaultFilterTurnUnits } from '../../dist/src/runtime/filter-scheduler.js';
+import { waitingRequestsMax } from '../../dist/src/net/slots.js';
 import { quotaNames, quotaSpecs, shareName } from '../../dist/src/config/quotas.js';
 
 export const generalSections = [
@@ -216,6 +218,13 @@ export const generalSections = [
         {
           filters: 'Different filters per consumer group and topic, and as many expired ones',
           totalChars: 'Total length of those filters',
+        },
+      ],
+      [
+        { defaultFilterTurnUnits },
+        {
+          defaultFilterTurnUnits:
+            'Work units of each [cost class](filters.md#expensive-filters) per turn of the event loop; searching one character costs 4 or more',
         },
       ],
     ],

@@ -1,4 +1,4 @@
-import { pullFromFollower } from '../store/queues/queue-scan.ts';
+import { followerPull } from './follower-pull.ts';
 import { type Logger, pino } from 'pino';
 import { BehaviorSubject, filter, firstValueFrom, of, timeout, timer } from 'rxjs';
 import type { BrokerConfig } from '../config/types.ts';
@@ -344,7 +344,7 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
       history: stack.use(
         recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger, onFatal }),
       ),
-      pull: (...pull) => (isFollowing(replica) ? pullFromFollower(replica.store, ...pull) : undefined),
+      pull: followerPull(replica, gatewayClock, () => isFollowing(replica)),
       ...localInventory(config$, { clock: gatewayClock, replica, security, logger, stack }),
       members: new MemberAdmin(config, {
         ...memberAdminDeps(replica),

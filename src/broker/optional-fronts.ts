@@ -39,6 +39,7 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
       createTopicsOnUse,
       separateQueuesAndTopics,
       discards: deps.store.discards,
+      filterLoad: deps.store.filterLoad,
       logger,
     }),
   );

@@ -229,6 +229,14 @@ export const storageMetrics = {
     help: 'Acknowledged messages that were discarded unread, counted once for each reader that missed them.',
     labels: ['reason'],
   },
+  flotilla_filter_evaluations_expensive_total: {
+    kind: 'counter',
+    help: 'Tests of one message against an expensive filter. The log names the topic, consumer group and user.',
+  },
+  flotilla_filter_evaluations_deferred_total: {
+    kind: 'counter',
+    help: 'Tests of one message against a filter that had to wait, because filters had used up their share of the CPU.',
+  },
   flotilla_dead_letters_expiring: {
     kind: 'gauge',
     help: 'Pending dead letters in the last tenth of their retention. Only the leader counts them.',

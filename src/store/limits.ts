@@ -9,6 +9,7 @@ import {
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 import { defaultFilterExpiryMs } from '../model/filter/group-filters.ts';
+import { defaultFilterTurnUnits } from '../runtime/filter-scheduler.ts';
 
 /** When the leader moves delayed messages between the table in memory and pages on disk. Replicas need not agree on it. */
 export interface DelayPaging {
@@ -57,6 +58,8 @@ export interface StoreLimits {
   readonly maxWaitingPolls: number;
   /** How many timers, topics or queues the leader visits before it yields to the event loop. @default 64 */
   readonly sweepSliceItems: number;
+  /** The work units that each cost class of filters may spend before it yields to the event loop. @default 2,000,000 */
+  readonly filterTurnUnits: number;
   /** The maximum number of delayed messages in memory, where each uses about 72 bytes. @default 1,048,576 */
   readonly maxPendingDelays: number;
   readonly delayPaging: DelayPaging;
@@ -112,6 +115,7 @@ export const defaultLimits: StoreLimits = {
   maxEntryBytes: Number.MAX_SAFE_INTEGER,
   maxWaitingPolls: 10_000,
   sweepSliceItems: 64,
+  filterTurnUnits: defaultFilterTurnUnits,
   maxPendingDelays: 1 << 20,
   delayPaging: { tableMessages: 3 << 16, nearMessages: 3 << 15, pageMessages: 1024, lookaheadMs: 10_000 },
   firstCheckMs: 6000,

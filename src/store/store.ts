@@ -22,6 +22,7 @@ import { dataFormats } from '../model/data-formats.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { Pacer } from '../runtime/pacer.ts';
 import { runAtOnce, runPaced, type Pace, type Steps } from '../runtime/steps.ts';
+import { FilterLoad } from '../runtime/filter-load.ts';
 
 export interface StoreOptions extends Partial<StoreLimits> {
   /** The directory of the stored state, which is created if it does not exist. */
@@ -72,6 +73,7 @@ export class Store implements AsyncDisposable {
   /** The traffic counters, which accumulate over all terms in which this broker is the leader. */
   readonly traffic: Traffic = new Traffic();
   readonly discards: Discards = new Discards();
+  readonly filterLoad: FilterLoad = new FilterLoad();
   readonly skipped: SkippedRecords | undefined;
   #file: StateFile;
   readonly #openFile: () => Promise<StateFile>;

@@ -93,6 +93,7 @@ export function replicaConfig(options: NodeOptions): Parameters<typeof Replica.o
     limits: {
       delayPaging,
       sweepSliceItems: 2,
+      filterTurnUnits: 1000,
       parkingThreshold: 1,
       ...(dedupWindow !== undefined && { dedupWindow }),
     },

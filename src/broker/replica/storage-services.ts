@@ -34,6 +34,7 @@ import { repairPeers } from '../storage/queue-repair/repaired-replica.ts';
 import { Scrubber } from '../storage/scrub/scrubber.ts';
 import { StateComparison } from '../storage/scrub/state-comparison.ts';
 import { Tasks } from '../../runtime/tasks.ts';
+import { logExpensiveFilters } from '../expensive-filter-log.ts';
 
 const stallCheckMs = 1000;
 
@@ -104,6 +105,7 @@ export function startStorageServices(
   );
   const usage = stack.use(new UsageMonitor({ ...taskDeps, replica, budget: () => space.load }));
   stack.use(new DiscardLog(store.discards, { clock, logger }));
+  logExpensiveFilters(store.filterLoad, { clock, logger });
   const persist = checkpointer.persist.bind(checkpointer);
   const files = { disk: platform.disk, dir: config.dataDir, queueFiles: replica.queueFiles, clock, logger };
   const isSeeding = (): boolean => node.status().seeding !== undefined || deps.seeder.progress !== undefined;

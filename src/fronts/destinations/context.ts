@@ -9,6 +9,7 @@ import type {
 import type { DiscardSink } from '../../model/discards.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Dropped } from './contracts.ts';
+import type { FilterScheduler } from '../../runtime/filter-scheduler.ts';
 
 /** What all connections of a broker share. */
 export interface BrokerContext {
@@ -27,6 +28,8 @@ export interface BrokerContext {
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
   readonly discards: DiscardSink | undefined;
+  /** Runs the selectors that the front evaluates itself. */
+  readonly filterScheduler: FilterScheduler;
   readonly wallMs: () => number;
   /** The objects whose `tick` is called once a second. */
   readonly tickers: Set<{ tick(): void }>;

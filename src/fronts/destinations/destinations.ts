@@ -19,6 +19,8 @@ import { claimsTopic } from '../../model/sessions/claims.ts';
 import { SubscriberReports } from './receive/subscriber-reports.ts';
 import type { DiscardSink } from '../../model/discards.ts';
 import { TagReads } from './receive/tag-reads.ts';
+import type { FilterLoad } from '../../runtime/filter-load.ts';
+import { FilterScheduler } from '../../runtime/filter-scheduler.ts';
 
 export interface DestinationsOptions {
   readonly brokerName: string;
@@ -34,6 +36,8 @@ export interface DestinationsOptions {
   readonly maxLeasesPerQueue?: number | undefined;
   /** @default discards appear only in `dropped` */
   readonly discards?: DiscardSink;
+  /** @default the cost of selectors is not reported */
+  readonly filterLoad?: FilterLoad;
   readonly logger: GatewayLogger;
 }
 
@@ -119,6 +123,7 @@ function createContext(
     immediateRedeliveries = defaultImmediateRedeliveries,
     maxLeasesPerQueue = defaultLeasesPerQueue,
     discards,
+    filterLoad,
     logger,
   }: DestinationsOptions,
   signal: AbortSignal,
@@ -136,6 +141,7 @@ function createContext(
     logger,
     dropped: { expired: 0, undeliverable: 0 },
     discards,
+    filterScheduler: new FilterScheduler(gateway.clock, filterLoad),
     tickers: new Set(),
     clock: gateway.clock,
     wallMs: gateway.wallMs,

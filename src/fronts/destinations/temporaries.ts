@@ -8,7 +8,7 @@ import { TopicCursor } from './receive/cursors.ts';
 import { LocalConsumer } from './receive/local-consumer.ts';
 import { LocalQueue } from './receive/local-queue.ts';
 import type { ClientScope, OpenedConsumer } from './scope.ts';
-import type { StoredMessage } from './stored/decode.ts';
+import type { Selects } from './receive/selection.ts';
 import { findTarget, noTemporary } from './targets.ts';
 
 interface Temporary {
@@ -17,8 +17,6 @@ interface Temporary {
   readonly queue: LocalQueue | undefined;
   readonly consumers: Set<LocalConsumer>;
 }
-type Selects = (message: StoredMessage) => boolean;
-
 const { temporariesPerConnection } = destinationLimits;
 const tooMany = refused(
   'LIMIT_EXCEEDED',

@@ -22,6 +22,8 @@ export class MqttRights {
   /** The rules from which `#expanded` was computed. Changing a user replaces the array. */
   #source = noRules;
   #expanded = noRules;
+  /** The total length of the rules that the latest check used, which bounds the cost of a check. */
+  ruleChars = 0;
 
   constructor(rights: Rights, clientId: string) {
     this.#login = rights;
@@ -67,6 +69,7 @@ export class MqttRights {
       const mqttRules = rules.filter(({ resource }) => resource === 'mqtt');
       if (mqttRules.some(({ effect }) => effect === 'allow')) mqttRules.push(bridgeStateRule);
       this.#expanded = mqttRules.flatMap((rule) => expandRule(rule, values) ?? []);
+      this.ruleChars = this.#expanded.reduce((sum, rule) => sum + rule.name.length, 0);
     }
     return rulesAllow(this.#expanded, action, 'mqtt', name);
   }

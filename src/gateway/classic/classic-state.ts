@@ -6,10 +6,11 @@ import { ClientReporter } from './client-reporter.ts';
 import { OffsetCommitter } from './offset-committer.ts';
 import { PendingRequests } from './pending-requests.ts';
 import type { QuotaLimits } from '../../config/quotas.ts';
+import type { ByUser } from '../../model/quotas.ts';
 
 /** Serves a pull from this broker's own replica, or returns undefined if the leader must serve the pull. */
 export type LocalPull = (
-  request: PullRequest,
+  request: ByUser<PullRequest>,
   filter: MessageFilter | undefined,
 ) => Promise<PullResult> | undefined;
 

@@ -54,7 +54,7 @@ export class ClassicConsumer {
     // If this replica cannot be read, the leader's copy may be intact.
     const run = (): Promise<Outcome<PullResult>> =>
       local
-        .pull?.(request, filters.get(filter.value).matcher)
+        .pull?.(byUser(this.#rights, request), filters.get(filter.value).matcher)
         ?.then((value) => ({ kind: 'done', value }), fromLeader) ?? fromLeader();
     // The user may lose its rights while the pull waits (S45).
     return readWithinBudget(this.#state.clock, { records: pulledRecords, run }, limits).then(

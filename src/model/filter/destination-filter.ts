@@ -3,6 +3,7 @@ import { messageTag } from '../message/fields.ts';
 import { decodeEnvelope, type Envelope } from '../message/jms-envelope.ts';
 import { messageView } from '../message/message-record.ts';
 import type { FilterExpression, MessageFilter } from './message-filter.ts';
+import type { Meter } from './meter.ts';
 
 /** The messages that a JMS consumer does not receive, whatever its selector. */
 export interface Omitted {
@@ -36,12 +37,14 @@ export function parseDestinationFilter(expression: string): { omitted: Omitted; 
 
 export class DestinationFilter implements MessageFilter {
   readonly correlationId: string | undefined;
+  readonly estimate: MessageFilter['estimate'];
   readonly #omitted: Omitted;
   readonly #selector: MessageFilter | undefined;
   readonly #fields = new FieldCursor();
 
   constructor(omitted: Omitted, selector: MessageFilter | undefined) {
     this.correlationId = selector?.correlationId;
+    this.estimate = selector?.estimate;
     this.#omitted = omitted;
     this.#selector = selector;
   }
@@ -50,8 +53,8 @@ export class DestinationFilter implements MessageFilter {
     return this.#selector?.mayMatch(tagHash) ?? true;
   }
 
-  matches(record: Buffer): boolean {
-    return this.#selector?.matches(record) !== false && !this.omits(record);
+  matches(record: Buffer, meter?: Meter): boolean {
+    return this.#selector?.matches(record, meter) !== false && !this.omits(record);
   }
 
   omits(record: Buffer): boolean {

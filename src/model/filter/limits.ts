@@ -6,6 +6,6 @@ export const filterLimits = {
   terms: 1000,
   /** The maximum nesting depth of parentheses, NOT, and unary plus or minus in an SQL filter. */
   depth: 64,
-  /** The maximum total length of an expression's LIKE patterns, which bounds the time to test one message. */
+  /** The maximum total length of an expression's LIKE patterns. */
   patternChars: 1024,
 } as const;

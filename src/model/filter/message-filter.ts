@@ -1,3 +1,5 @@
+import type { Meter, MeteredTest } from './meter.ts';
+
 /**
  * A subscription's filter: tags (`a || b`, `*`), an SQL92 condition on user properties, a JMS selector, MQTT topic filters (one per
  * line), or the result of `destinationFilter`.
@@ -12,7 +14,7 @@ export function isSameFilter(a: FilterExpression, b: FilterExpression): boolean 
 }
 
 /** Tests messages against a filter. The methods are synchronous, so many subscriptions can safely share one instance. */
-export interface MessageFilter {
+export interface MessageFilter extends MeteredTest<Buffer> {
   /** The `JMSCorrelationID` that every matching message has, if the filter requires one. */
   readonly correlationId?: string | undefined;
   /**
@@ -21,7 +23,7 @@ export interface MessageFilter {
    */
   mayMatch(tagHash: Buffer | undefined): boolean;
   /** Returns whether the message matches the filter. This test is exact, so it needs the message's whole stored record. */
-  matches(record: Buffer): boolean;
+  matches(record: Buffer, meter?: Meter): boolean;
   /** Returns whether the message is not meant for the consumer group, so that a selective receive must not leave it to others. */
   omits?(record: Buffer): boolean;
 }

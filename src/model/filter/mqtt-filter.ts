@@ -1,14 +1,17 @@
 import { keysOf } from '../message/record-fields.ts';
-import { literalPrefix, matchesFilter, nameProblem, plainFilterProblem } from '../mqtt/names.ts';
+import { nameProblem, plainFilterProblem } from '../mqtt/names.ts';
 import { filterLimits } from './limits.ts';
 import type { MessageFilter } from './message-filter.ts';
 import { FilterSyntaxError } from './syntax-error.ts';
+import { FilterTrie } from '../mqtt/filter-trie.ts';
+import { workUnits, type Meter } from './meter.ts';
 
 /** Matches the messages whose first key is an MQTT topic name that matches at least one of the topic filters. */
 export class MqttFilter implements MessageFilter {
   readonly filters: readonly string[];
-  /** Groups the filters by their literal prefix, so that a name is compared only with those that can match it. */
-  readonly #byPrefix = new Map<string, string[]>();
+  readonly #trie = new FilterTrie<{ readonly filter: string }>();
+  /** Only a `+` makes a search of the trie branch. */
+  readonly #branches: number;
 
   /** @param expression one topic filter per line @throws FilterSyntaxError */
   constructor(expression: string) {
@@ -20,11 +23,9 @@ export class MqttFilter implements MessageFilter {
       const problem = plainFilterProblem(filter);
       if (problem !== undefined) throw new FilterSyntaxError(problem, at);
       at += filter.length + 1;
-      const prefix = literalPrefix(filter);
-      const known = this.#byPrefix.get(prefix);
-      if (known === undefined) this.#byPrefix.set(prefix, [filter]);
-      else known.push(filter);
     }
+    for (const filter of new Set(this.filters)) this.#trie.add({ filter });
+    this.#branches = expression.split('+').length;
   }
 
   /** The tag says nothing about the name, because a producer can combine any tag with any key. */
@@ -32,20 +33,17 @@ export class MqttFilter implements MessageFilter {
     return true;
   }
 
-  matches(record: Buffer): boolean {
+  readonly estimate = (): number => workUnits.message + this.#branches * workUnits.topicLevel;
+
+  matches(record: Buffer, meter?: Meter): boolean {
     const [name = ''] = keysOf(record, 0);
-    return this.matchesName(name) && nameProblem(name) === undefined;
+    return this.matchesName(name, meter) && nameProblem(name) === undefined;
   }
 
-  matchesName(name: string): boolean {
-    if (this.#byPrefix.has(name) && this.#matchesUnder(name, name)) return true;
-    const levels = `${name}/`;
-    for (let end = 0; end < levels.length; end = levels.indexOf('/', end) + 1)
-      if (this.#matchesUnder(levels.slice(0, end), name)) return true;
-    return this.#matchesUnder(levels, name);
-  }
-
-  #matchesUnder(prefix: string, name: string): boolean {
-    return this.#byPrefix.get(prefix)?.some((filter) => matchesFilter(filter, name)) === true;
+  matchesName(name: string, meter?: Meter): boolean {
+    const found: { readonly filter: string }[] = [];
+    const visited = this.#trie.match(name, found);
+    if (meter !== undefined) meter.spent += workUnits.message + visited * workUnits.topicLevel;
+    return found.length > 0;
   }
 }

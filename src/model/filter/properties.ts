@@ -8,13 +8,21 @@ import { messageView } from '../message/message-record.ts';
 import { messageTag, propertyTag } from '../message/fields.ts';
 import { keysOf } from '../message/record-fields.ts';
 import { FieldCursor } from '../../bytes/field-cursor.ts';
+import { workUnits, type Meter } from './meter.ts';
+
+const comparedNamesMax = 8;
 
 /**
  * Reads message properties for an SQL filter. The reader decodes only the properties that the filter uses, and holds the values
  * of one message at a time. The caller must pass only records that the gateway has validated.
  */
 export class PropertyReader implements PropertySource {
+  meter: Meter | undefined;
+  /** The work units of the latest `load`. */
+  units = 0;
   readonly #names: readonly Buffer[];
+  /** The slots by name, if there are too many names to compare each with every property. */
+  readonly #slots: ReadonlyMap<string, number> | undefined;
   /** The names as text if the reader provides types, and otherwise undefined. */
   readonly #typedNames: readonly string[] | undefined;
   readonly #texts: (string | undefined)[];
@@ -27,6 +35,8 @@ export class PropertyReader implements PropertySource {
   constructor(names: readonly string[], dialect: Dialect = 'sql') {
     this.#typedNames = dialect === 'jms' ? names : undefined;
     this.#names = names.map((name) => Buffer.from(name));
+    this.#slots =
+      names.length > comparedNamesMax ? new Map(names.map((name, slot) => [name, slot])) : undefined;
     this.#texts = names.map(() => undefined);
     this.#tagSlot = names.indexOf(tagName);
     this.#keysSlot = names.indexOf(keysName);
@@ -44,6 +54,7 @@ export class PropertyReader implements PropertySource {
   load(record: Buffer): void {
     this.#texts.fill(undefined);
     this.#nonStrings = undefined;
+    this.units = 0;
     const message = messageView.message(record, 0);
     for (const field = this.#fields.reset(message, 0, message.length); field.next();)
       if (field.tag === messageTag.userProperties) this.#property(message, field);
@@ -69,7 +80,10 @@ export class PropertyReader implements PropertySource {
       }
     }
     const slot = this.#slotOf(message, keyStart, keyEnd);
-    if (slot >= 0) this.#texts[slot] = message.toString('utf8', valueStart, valueEnd);
+    this.units += workUnits.property;
+    if (slot < 0) return;
+    this.units += valueEnd - valueStart;
+    this.#texts[slot] = message.toString('utf8', valueStart, valueEnd);
   }
 
   /**
@@ -77,6 +91,7 @@ export class PropertyReader implements PropertySource {
    * end) of `message`. The search uses a plain loop to avoid allocating a closure per property.
    */
   #slotOf(message: Buffer, start: number, end: number): number {
+    if (this.#slots !== undefined) return this.#slots.get(message.toString('utf8', start, end)) ?? -1;
     for (let slot = 0; slot < this.#names.length; slot++) {
       const name = this.#names[slot];
       if (name?.length === end - start && message.compare(name, 0, name.length, start, end) === 0)

@@ -27,9 +27,9 @@ export class FilterTrie<T extends { readonly filter: string }> {
     remove(this.#root, value.filter.split('/'), 0, value);
   }
 
-  /** Appends the matching values to `found`. */
-  match(name: string, found: T[]): void {
-    collect(this.#root, name, 0, found);
+  /** Appends the matching values to `found`. Returns the number of visited nodes, which can be far greater. */
+  match(name: string, found: T[]): number {
+    return collect(this.#root, name, 0, found);
   }
 }
 
@@ -47,18 +47,17 @@ function remove<T>(node: Node<T>, levels: readonly string[], depth: number, valu
 }
 
 /** @param start where the next level of the name starts, which is beyond its end after the last level */
-function collect<T>(node: Node<T> | undefined, name: string, start: number, found: T[]): void {
-  if (node === undefined) return;
+function collect<T>(node: Node<T> | undefined, name: string, start: number, found: T[]): number {
+  if (node === undefined) return 0;
   const { children } = node;
   const allowsWildcards = start > 0 || !name.startsWith('$');
   if (allowsWildcards) append(children?.get('#'), found);
   if (start > name.length) append(node, found);
-  else if (children !== undefined) {
-    const slash = name.indexOf('/', start);
-    const end = slash < 0 ? name.length : slash;
-    collect(children.get(name.slice(start, end)), name, end + 1, found);
-    if (allowsWildcards) collect(children.get('+'), name, end + 1, found);
-  }
+  if (start > name.length || children === undefined) return 1;
+  const slash = name.indexOf('/', start);
+  const end = slash < 0 ? name.length : slash;
+  const visited = 1 + collect(children.get(name.slice(start, end)), name, end + 1, found);
+  return allowsWildcards ? visited + collect(children.get('+'), name, end + 1, found) : visited;
 }
 
 function append<T>(node: Node<T> | undefined, found: T[]): void {

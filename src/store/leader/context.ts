@@ -32,6 +32,8 @@ import type { TimerWheel } from './scheduling/timer-wheel.ts';
 import type { Wakeups } from './scheduling/wakeups.ts';
 import type { Parking } from './leases/parking.ts';
 import type { Processor } from './processor.ts';
+import type { FilterLoad } from '../../runtime/filter-load.ts';
+import type { FilterScheduler } from '../../runtime/filter-scheduler.ts';
 
 export interface LeaderOptions {
   readonly confirm: ConfirmLeadership;
@@ -61,6 +63,7 @@ export interface StoreParts {
   readonly refusals: Refusals;
   readonly traffic: Traffic;
   readonly discards: Discards;
+  readonly filterLoad: FilterLoad;
 }
 
 /** The calls from the shared state to the processors. The processors are created later, so no constructor may make these calls. */
@@ -83,6 +86,7 @@ export interface LeaderContext extends StoreParts, Pick<LeaderCallbacks, 'proces
   readonly workQueue: WorkQueue;
   readonly changeIds: ChangeIdProcessor;
   readonly slicing: Slicing;
+  readonly filterScheduler: FilterScheduler;
   readonly timers: TimerWheel;
   readonly wakeups: Wakeups;
   readonly leaseHolders: LeaseHolders;

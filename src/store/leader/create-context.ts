@@ -21,6 +21,7 @@ import type { Slicing } from '../../runtime/sweep.ts';
 import { TimerWheel } from './scheduling/timer-wheel.ts';
 import { Wakeups } from './scheduling/wakeups.ts';
 import { Parking } from './leases/parking.ts';
+import { FilterScheduler } from '../../runtime/filter-scheduler.ts';
 
 /** Creates the state that the processors of a new leader share. */
 export function createContext(
@@ -79,6 +80,8 @@ export function createContext(
     refusals,
     traffic,
     discards: store.discards,
+    filterLoad: store.filterLoad,
+    filterScheduler: new FilterScheduler(slicing, store.filterLoad, limits.filterTurnUnits),
     workQueue,
     changeIds: new ChangeIdProcessor({ table: state.changeIds, term, workQueue, reads, format, elapsedMs }),
     slicing,

@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ReceiveRequest } from '../api.ts';
+import type { ScanFilter } from '../../runtime/filter-scheduler.ts';
 
 /** The maximum number of messages in one receive response, unless `maxPushBatch` or `maxRunBatch` applies. */
 export const maxBatch = 32;
@@ -17,8 +18,8 @@ const maxResponseBytes = 16 * 1024 * 1024;
 const maxScan = 8192;
 /**
  * The maximum number and total size of the records that one receive reads to evaluate its filter. At either limit, the leader
- * writes the consumer group's progress to the Raft log before it reads further. The limits keep a filter from blocking other
- * requests for long.
+ * writes the consumer group's progress to the Raft log before it reads further. The `FilterScheduler` bounds the cost of
+ * the evaluations.
  */
 const maxReads = 1024;
 const maxReadBytes = 16 * 1024 * 1024;
@@ -87,6 +88,13 @@ export class Allowance {
     this.#reads -= 1;
     if (at !== this.#lastReadAt) this.#readBytes -= bytes;
     this.#lastReadAt = at;
+  }
+
+  /** Awaits a deferred filter result. If the filter has used up its time, the scan ends after this message. */
+  async awaitMatch(isMatch: Promise<boolean>, filter: ScanFilter | undefined): Promise<boolean> {
+    const result = await isMatch;
+    if (filter?.share?.isSpent === true) this.#reads = 0;
+    return result;
   }
 
   take(bytes: number, messages = 1): void {

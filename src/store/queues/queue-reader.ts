@@ -16,6 +16,7 @@ import {
 import { packsAhead, type ReadAhead } from './read-ahead.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { messageView } from '../../model/message/message-record.ts';
+import type { Eventually } from '../../runtime/filter-scheduler.ts';
 
 /** How many ConsumeQueue entries `QueueReader.each` fetches at once. */
 const unitsStep = 256;
@@ -36,7 +37,7 @@ export interface ScannedUnits {
   readonly queueId: number;
   readonly units: QueueUnits;
   /** The scan skips the messages whose tags cannot match. */
-  readonly filter?: MessageFilter | undefined;
+  readonly filter?: Pick<MessageFilter, 'mayMatch'> | undefined;
   /** If set, the scan reads only these queue offsets. */
   readonly offsets?: ReadonlySet<number>;
 }
@@ -168,7 +169,7 @@ export class QueueReader {
   async each(
     { topic, queueId }: Pick<Place, 'topic' | 'queueId'>,
     offsets: readonly number[],
-    visit: (offset: number, record: Buffer) => boolean,
+    visit: (offset: number, record: Buffer) => Eventually<boolean>,
     source: Pick<QueueIndex, 'read'> = this.#queues,
   ): Promise<void> {
     const end = (offsets.at(-1) ?? 0) + 1;
@@ -180,7 +181,8 @@ export class QueueReader {
       if (units.count === 0) continue;
       const stored = this.next({ topic, queueId, units, offsets: wanted }, offset - units.from);
       const record = stored instanceof Promise ? await stored : stored;
-      if (record !== undefined && !visit(offset, record)) return;
+      const continues = record === undefined || visit(offset, record);
+      if (!(continues instanceof Promise ? await continues : continues)) return;
     }
   }
 

@@ -1,5 +1,4 @@
 import type { LocatedRecord, PullRequest, PullResult } from '../../model/classic/queues.ts';
-import type { MessageFilter } from '../../model/filter/message-filter.ts';
 import { isOrdered } from '../../model/topics.ts';
 import { Allowance } from './allowance.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
@@ -9,6 +8,7 @@ import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '
 import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { isVisibleTo } from '../../model/message/recipient.ts';
+import type { Eventually, ScanFilter } from '../../runtime/filter-scheduler.ts';
 
 interface Sources {
   readonly log: RecordReader;
@@ -21,13 +21,13 @@ export class QueueScan {
   readonly #topic: TopicState;
   readonly #queueId: number;
   readonly #group: string;
-  readonly #filter: MessageFilter | undefined;
+  readonly #filter: ScanFilter | undefined;
   readonly #reader: QueueReader;
   readonly #allowance: Allowance;
   readonly #records: LocatedRecord[] = [];
   #next: number;
 
-  constructor(sources: Sources, topic: TopicState, request: PullRequest, filter: MessageFilter | undefined) {
+  constructor(sources: Sources, topic: TopicState, request: PullRequest, filter: ScanFilter | undefined) {
     this.#sources = sources;
     this.#topic = topic;
     this.#queueId = topic.firstQueue + request.queue;
@@ -76,15 +76,27 @@ export class QueueScan {
         allowance.read(units.recordOffset(i), units.recordBytes(i));
         const stored = this.#reader.next(scan, i);
         const record = stored instanceof Promise ? await stored : stored;
-        if (record !== undefined && isVisibleTo(record, this.#group) && filter?.matches(record) !== false) {
-          if (!allowance.fits(record.length)) return false;
-          allowance.take(record.length);
-          this.#records.push({ record, physicalOffset: this.#reader.physicalOffset(units, i) });
-        }
+        const isWanted = this.#isWanted(record);
+        const isMatch = isWanted instanceof Promise ? await allowance.awaitMatch(isWanted, filter) : isWanted;
+        if (isMatch && !this.#add(record, this.#reader.physicalOffset(units, i))) return false;
       }
       allowance.units -= 1;
       this.#next += 1;
     }
+    return true;
+  }
+
+  #isWanted(record: Buffer | undefined): Eventually<boolean> {
+    return (
+      record !== undefined && isVisibleTo(record, this.#group) && (this.#filter?.matches(record) ?? true)
+    );
+  }
+
+  /** Returns false if the record does not fit in the response. */
+  #add(record: Buffer | undefined, physicalOffset: number): boolean {
+    if (record === undefined || !this.#allowance.fits(record.length)) return false;
+    this.#allowance.take(record.length);
+    this.#records.push({ record, physicalOffset });
     return true;
   }
 }
@@ -96,7 +108,7 @@ export class QueueScan {
 export function pullFromFollower(
   store: Sources & { readonly state: Pick<ReplicatedState, 'topics' | 'groups'> },
   request: PullRequest,
-  filter: MessageFilter | undefined,
+  filter: ScanFilter | undefined,
 ): Promise<PullResult> | undefined {
   if (store.state.groups.isPaused(request.broadcastGroup ?? request.group)) return undefined;
   const topic = store.state.topics.get(request.topic);

@@ -5,17 +5,23 @@ import { FilterSyntaxError } from '../../model/filter/syntax-error.ts';
 import { searchLimits, type MessageScan } from '../../model/message/message-search.ts';
 import { MessageFields } from '../../model/message/decode-message.ts';
 import { messageView } from '../../model/message/message-record.ts';
+import {
+  andThen,
+  type Eventually,
+  type FilterScheduler,
+  type ScanFilter,
+} from '../../runtime/filter-scheduler.ts';
 
 /** Tests messages against a search's SQL condition and the text that their bodies must contain. */
-export class ContentFilter implements MessageFilter {
-  readonly #sql: MessageFilter | undefined;
+export class ContentFilter implements ScanFilter {
+  readonly #sql: ScanFilter | undefined;
   readonly #text: Buffer;
   /** The total size of the records that the filter has tested. A compressed body counts with its decompressed size. */
   bytes = 0;
 
   /** @throws FlotillaError INVALID_ARGUMENT */
-  constructor({ sql, text }: Pick<MessageScan, 'sql' | 'text'>) {
-    this.#sql = sql === '' ? undefined : compiled(sql);
+  constructor({ sql, text, topic }: Pick<MessageScan, 'sql' | 'text' | 'topic'>, scheduler: FilterScheduler) {
+    this.#sql = sql === '' ? undefined : scheduler.bind(compiled(sql), { topic, group: '' });
     this.#text = Buffer.from(text);
     if (this.#text.length > searchLimits.textBytes)
       throw new FlotillaError(
@@ -28,9 +34,12 @@ export class ContentFilter implements MessageFilter {
     return this.#sql?.mayMatch(tagHash) ?? true;
   }
 
-  matches(record: Buffer): boolean {
+  matches(record: Buffer): Eventually<boolean> {
     this.bytes += record.length;
-    if (this.#sql?.matches(record) === false) return false;
+    return andThen(this.#sql?.matches(record) ?? true, (isMatch) => isMatch && this.#hasText(record));
+  }
+
+  #hasText(record: Buffer): boolean {
     if (this.#text.length === 0) return true;
     const fields = new MessageFields(messageView.message(record, 0));
     const { body } = fields.readableBody();

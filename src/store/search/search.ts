@@ -24,6 +24,7 @@ import { isPage } from '../delay-pages/page-records.ts';
 import type { Page } from '../delay-pages/page-table.ts';
 import { pagedRecords } from '../delay-pages/topic-pages.ts';
 import { readPage } from '../queues/read-page.ts';
+import { andThen, type Eventually, type FilterScheduler } from '../../runtime/filter-scheduler.ts';
 
 /** The parts of the store that a search uses. */
 export interface SearchedStore {
@@ -34,6 +35,7 @@ export interface SearchedStore {
   readonly queues: QueueIndex;
   readonly history: LogHistory;
   readonly finder: LogFinder;
+  readonly filterScheduler: FilterScheduler;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
   readonly nowMs: () => number;
@@ -72,7 +74,7 @@ export class Search {
     this.#wanted = wanted;
     this.#signal = signal;
     this.#matcher = new Matcher(wanted);
-    this.#content = new ContentFilter(wanted);
+    this.#content = new ContentFilter(wanted, store.filterScheduler);
   }
 
   async run(start: ScanStart): Promise<ScannedRecords> {
@@ -167,7 +169,7 @@ export class Search {
     for (const { record, index } of data === undefined ? [] : pagedRecords(page, data, this.#wanted.topic)) {
       if (index < passed) continue;
       if (this.#mustStop()) return { position, passed: index };
-      this.#examine(this.#matching(record), { position, passed: index + 1 });
+      await this.#examine(this.#matching(record), { position, passed: index + 1 });
     }
     // A page without any message of the topic must also count towards the scan's limits.
     this.#scanned += 1;
@@ -192,7 +194,7 @@ export class Search {
       place = { position, passed: position === place.position ? place.passed + 1 : 1 };
       const { tagHash } = walk;
       const mayMatch = this.#matcher.mayHave(tagHash) && this.#content.mayMatch(tagHash);
-      this.#examine(mayMatch ? this.#matching(await walk.record(reader)) : undefined, place);
+      await this.#examine(mayMatch ? this.#matching(await walk.record(reader)) : undefined, place);
       await walk.pass();
       if (this.#scanned % stepMessages !== 0 && this.#content.bytes < pauseAtBytes) continue;
       pauseAtBytes = this.#content.bytes + stepBytes;
@@ -240,6 +242,7 @@ export class Search {
       return nowMs() >= this.#deadlineMs;
     };
     let stop: LogPlace | undefined;
+    let examined: Eventually<void> = undefined;
     const visitor = (entry: BatchInfo, at: number): boolean => {
       const position = entry.offset + at;
       const passed = position === start.position ? start.passed : 0;
@@ -255,15 +258,20 @@ export class Search {
           stop = { position, passed: index };
           return false;
         }
-        this.#examine(record, { position, passed: index + 1 });
+        examined = this.#examine(record, { position, passed: index + 1 });
+        // A visitor cannot wait, so a deferred filter ends the response after its message.
+        if (examined instanceof Promise) {
+          stop = { position, passed: index + 1 };
+          return false;
+        }
       }
       return true;
     };
     const lookup = { topic: this.#wanted.topic, hashes: this.#hashes() };
     const span = { from: low, until: high, mustStop };
-    const end = await (isBackward
-      ? finder.visitBackward(lookup, span, visitor)
-      : finder.visit(lookup, span, visitor));
+    const end = await (
+      isBackward ? finder.visitBackward(lookup, span, visitor) : finder.visit(lookup, span, visitor)
+    ).finally(() => examined);
     return stop ?? (end === undefined ? undefined : { position: end, passed: 0 });
   }
 
@@ -310,11 +318,14 @@ export class Search {
   }
 
   /** @param record the message, or undefined if its tag cannot match or retention has deleted it */
-  #examine(record: Buffer | undefined, next: LogPlace): void {
+  #examine(record: Buffer | undefined, next: LogPlace): Eventually<void> {
     this.#scanned += 1;
-    if (record === undefined || !this.#content.matches(record)) return;
-    // Copy the record, so that a result does not keep a whole disk read in memory.
-    this.#found.push({ record: Buffer.from(record), next });
-    this.#foundBytes += record.length;
+    if (record === undefined) return undefined;
+    return andThen(this.#content.matches(record), (isMatch) => {
+      if (!isMatch) return;
+      // Copy the record, so that a result does not keep a whole disk read in memory.
+      this.#found.push({ record: Buffer.from(record), next });
+      this.#foundBytes += record.length;
+    });
   }
 }

@@ -4,6 +4,7 @@ import { OpenTransaction } from '../../../src/fronts/destinations/transaction.ts
 import { within } from '../../support/wait.ts';
 import { root } from '../broker.ts';
 import { codeOf, Front, named, numbered, sharedGateway, valueOf, waitMs } from './support.ts';
+import { FilterLoad } from '../../../src/runtime/filter-load.ts';
 
 const setUp = sharedGateway();
 
@@ -32,6 +33,28 @@ test.serial(
     await flotilla.admin.updateTopic({ name: 'news', queues: 3 });
     for (const text of numbered(6)) await app.send('/topic/news', text);
     t.deepEqual((await receivers[0]?.take(6))?.sort(), numbered(6));
+  },
+);
+
+test.serial(
+  'an expensive selector of a subscriber or a temporary queue yields, and keeps the order',
+  async (t) => {
+    const filterLoad = new FilterLoad();
+    const app = await new Front(t, (await setUp(t)).gateway, { filterLoad }).connect();
+    const selector = numbered(120)
+      .map((word) => `text LIKE '%w${word}.%'`)
+      .join(' OR ');
+    const drafts = ['w119.', 'none', 'w0.', 'w60.'].map((word) => ({
+      body: Buffer.from(word),
+      properties: { text: 'x'.repeat(12_000) + word },
+    }));
+    for (const address of ['/topic/reviews', valueOf(await app.client.createTemporary('queue')).name]) {
+      const { deferred } = filterLoad;
+      const receiver = await app.open(address, { selector });
+      await app.send(address, ...drafts);
+      t.deepEqual(await receiver.drain(), ['w119.', 'w0.', 'w60.']);
+      t.true(filterLoad.deferred > deferred);
+    }
   },
 );
 

@@ -43,6 +43,8 @@ export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: Us
   metrics.observe('flotilla_messages_discarded_total', () =>
     discardReasons.map((reason): Sample => [{ reason }, replica.store.discards.countOf(reason)]),
   );
+  metrics.observe('flotilla_filter_evaluations_expensive_total', () => replica.store.filterLoad.expensive);
+  metrics.observe('flotilla_filter_evaluations_deferred_total', () => replica.store.filterLoad.deferred);
   metrics.observe('flotilla_dead_letters_expiring', () => expiring ?? []);
   metrics.observe('flotilla_blocked_queues', () =>
     blockingKeys.map((limit): Sample => [{ limit }, replica.leader?.quotas.blocked.count(limit) ?? 0]),

@@ -8,7 +8,7 @@ import type { QueuePosition } from '../../../proto/read-wire.ts';
 import { delay } from '../../../runtime/clock.ts';
 import type { BrokerContext, ClientContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
-import type { Selection } from './selection.ts';
+import type { Selection, Selects } from './selection.ts';
 import { pageLimits, type Histories, type Page, type SharedReads } from './shared-reads.ts';
 import type { TagReads, TagWait } from './tag-reads.ts';
 import { departedOf, followQueues } from '../../../model/queue-aliases.ts';
@@ -22,8 +22,8 @@ export interface Cursor {
   next(take: (messages: readonly StoredMessage[]) => void, admission: Admission): Promise<Outcome<void>>;
   /** Returns a function that reports whether the cursor has passed all messages that are stored now. */
   markEnd(): Promise<Outcome<() => boolean>>;
-  /** Ends a read that would otherwise wait for a message indefinitely. */
-  interrupt?(): void;
+  /** Abandons the read in progress, which might otherwise wait for a message indefinitely. */
+  close?(): void;
   /** Reports messages that the cursor's consumers will never receive. A browser lacks it, because it consumes nothing. */
   discard?(reason: DiscardReason, count: number): void;
   /** Returns how many deleted messages the cursor has passed since the previous call, or undefined if there were none. */
@@ -34,7 +34,7 @@ interface TopicSource {
   readonly topic: string;
   /** Set for a temporary destination, which waits for the messages with its tag. */
   readonly tagged?: { readonly tag: string; readonly reads: TagReads };
-  readonly accepts: (message: StoredMessage) => boolean;
+  readonly accepts: Selects;
   readonly authorize: () => Refusal | undefined;
 }
 
@@ -53,6 +53,7 @@ export class TopicCursor implements Cursor {
   #ends: QueuePosition[] = [];
   #wait: TagWait | undefined;
   #skipped: number | undefined;
+  #isClosed = false;
 
   constructor(context: ClientContext, reads: SharedReads, source: TopicSource) {
     this.#context = context;
@@ -72,7 +73,7 @@ export class TopicCursor implements Cursor {
     take: (messages: readonly StoredMessage[]) => void,
     admission: Admission,
   ): Promise<Outcome<void>> {
-    const { accepts, authorize } = this.#source;
+    const { authorize } = this.#source;
     const refreshed = this.#isLayoutCurrent ? done(null) : await this.#findEnds();
     if (refreshed.kind !== 'done') return refreshed;
     const from = Array.from(this.#offsets, ([queueId, queueOffset]) => ({ queueId, queueOffset }));
@@ -80,28 +81,39 @@ export class TopicCursor implements Cursor {
     this.#wait = undefined;
     const followed = this.#mayHaveMoved(page) ? await this.#followMove(from) : undefined;
     if (followed !== undefined) return followed;
-    if (
-      page.kind === 'done' &&
-      page.value.messages.some(accepts) &&
-      (await admission.admit(page.value.records)) === undefined
-    )
-      return done(undefined);
+    const accepted = page.kind === 'done' ? await this.#select(page.value, admission) : [];
+    if (accepted === undefined) return done(undefined);
     return (
       authorize() ??
       (page.kind === 'done' ? this.#verify(page.value.histories) : undefined) ??
       mapDone(page, ({ messages, positions, skipped }) => {
         this.#noteSkipped(skipped);
-        const accepted = messages.filter(accepts);
         this.#advance(positions);
         take(accepted.length < messages.length / 2 ? accepted.map((message) => message.copy()) : accepted);
       })
     );
   }
 
+  /** Returns the accepted messages, or undefined if the cursor has been closed or `admission` refuses the page. */
+  async #select({ messages, records }: Page, admission: Admission): Promise<StoredMessage[] | undefined> {
+    const accepted: StoredMessage[] = [];
+    for (const message of messages) {
+      if (this.#isClosed) return undefined;
+      const isAccepted = this.#source.accepts(message);
+      if (isAccepted instanceof Promise ? await isAccepted : isAccepted) accepted.push(message);
+    }
+    return accepted.length > 0 && (await admission.admit(records)) === undefined ? undefined : accepted;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#interrupt();
+  }
+
   async markEnd(): Promise<Outcome<() => boolean>> {
     return mapDone(await this.#findEnds(), (ends) => {
       this.#marked = ends;
-      this.interrupt();
+      this.#interrupt();
       return () => this.#hasPassed(ends);
     });
   }
@@ -123,7 +135,7 @@ export class TopicCursor implements Cursor {
     this.#context.discards?.record({ topic: this.#source.topic, reader: '', reason, count });
   }
 
-  interrupt(): void {
+  #interrupt(): void {
     if (this.#wait !== undefined) this.#source.tagged?.reads.end(this.#wait);
   }
 

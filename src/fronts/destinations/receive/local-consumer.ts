@@ -1,16 +1,16 @@
 import { done, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import type { BrokerContext } from '../context.ts';
 import type { Consumer, ConsumerListener, Delivery, Settlement, Transaction } from '../contracts.ts';
-import type { StoredMessage } from '../stored/decode.ts';
 import { Ledger, type Settler } from './ledger.ts';
 import type { Entry, LocalQueue, Receiver } from './local-queue.ts';
+import type { Selects } from './selection.ts';
 
 interface Mode {
   /** Whether the queue exists only for this consumer. Only a temporary queue outlives its consumers. */
   readonly ownsQueue: boolean;
   readonly isBrowser: boolean;
   /** @default all messages */
-  readonly selects?: (message: StoredMessage) => boolean;
+  readonly selects?: Selects;
 }
 
 interface Drain {
@@ -25,6 +25,10 @@ export class LocalConsumer implements Consumer, Receiver {
   readonly #mode: Mode;
   readonly #listener: ConsumerListener;
   readonly #ledger: Ledger<Entry>;
+  /** The queue offers its waiting messages repeatedly, but the selector tests each only once. */
+  readonly #selected = new WeakMap<Entry, boolean>();
+  /** While the selector waits for its turn, the consumer takes nothing, so that no message overtakes the one being tested. */
+  #isSelecting = false;
   #credit = 0;
   /** The sequence number of the last message that a browser has delivered. */
   #browsed = 0;
@@ -45,18 +49,34 @@ export class LocalConsumer implements Consumer, Receiver {
   }
 
   get wantsMessages(): boolean {
-    return this.#credit > 0 && !this.#listener.isFull();
+    return this.#credit > 0 && !this.#isSelecting && !this.#listener.isFull();
   }
 
   offer(entry: Entry): boolean {
-    const { isBrowser, ownsQueue, selects } = this.#mode;
-    if (entry.sequence <= this.#browsed || selects?.(entry.stored) === false) return false;
+    const { isBrowser, ownsQueue } = this.#mode;
+    if (entry.sequence <= this.#browsed || !this.#selects(entry)) return false;
     this.#credit -= 1;
     this.#ledger.add(entry.stored, entry.attempt, entry, this.#queue.cursor.takeSkipped?.());
     if (!isBrowser) return true;
     this.#browsed = entry.sequence;
     if (ownsQueue) this.#queue.settle(entry, 'accepted');
     return ownsQueue;
+  }
+
+  /** Returns false for the time being if the selector must wait. The queue is then woken once the result is known. */
+  #selects(entry: Entry): boolean {
+    const isSelected = this.#selected.get(entry) ?? this.#mode.selects?.(entry.stored) ?? true;
+    if (isSelected === false) this.#selected.set(entry, false);
+    if (!(isSelected instanceof Promise)) return isSelected;
+    this.#isSelecting = true;
+    isSelected
+      .then((result) => {
+        this.#selected.set(entry, result);
+        this.#isSelecting = false;
+        return this.#queue.wake();
+      })
+      .catch(this.#context.onInternalError);
+    return false;
   }
 
   offered(isStalled: boolean): void {

@@ -114,7 +114,7 @@ export class LocalQueue {
 
   close(): void {
     if (this.#isClosed) return;
-    this.cursor.interrupt?.();
+    this.cursor.close?.();
     this.#isClosed = true;
     this.#waiting = [];
     this.#delayed.clear();

@@ -12,6 +12,11 @@ import { isTemporary } from '../address.ts';
 import type { ClientContext } from '../context.ts';
 import type { ConsumerOptions } from '../contracts.ts';
 import type { StoredMessage } from '../stored/decode.ts';
+import type { MeteredTest } from '../../../model/filter/meter.ts';
+import type { Eventually, FilterShare } from '../../../runtime/filter-scheduler.ts';
+
+/** Tests a message. The result is a promise if the selector must wait for its turn. */
+export type Selects = (message: StoredMessage) => Eventually<boolean>;
 
 /** Determines which of a topic's messages a consumer receives, from its selector, its kind of destination and `noLocal` (S66). */
 export class Selection {
@@ -25,6 +30,7 @@ export class Selection {
   /** Makes the leader skip the omitted messages too. A consumer switches to it when it receives the first such message. */
   readonly exactFilter: FilterExpression;
   readonly #omitted: Omitted;
+  readonly #share: FilterShare;
 
   constructor(context: ClientContext, options: ConsumerOptions, topic: string) {
     const { destination, selector = '' } = options;
@@ -34,6 +40,7 @@ export class Selection {
       sentTo: takesBoth ? 0 : destinationHash(otherKind, topic),
       sender: omittedSender(context, options),
     };
+    this.#share = context.filterScheduler.share({ user: context.caller.user, topic, group: '' });
     this.selector = selector.trim();
     const plain = selectorFilter(this.selector);
     this.exactFilter = context.store.hasFormat(topic, dataFormats.destinations)
@@ -47,10 +54,14 @@ export class Selection {
   }
 
   /** Returns the complete test, for a consumer whose messages the leader does not filter. */
-  compile(): (message: StoredMessage) => boolean {
-    const matches = this.selector === '' ? undefined : compileSelector(this.selector);
-    return (message) =>
-      !this.omits(message) && matches?.(message.fields.properties, message.envelope?.nonStrings) !== false;
+  compile(): Selects {
+    if (this.selector === '') return (message) => !this.omits(message);
+    const selector = compileSelector(this.selector);
+    const test: MeteredTest<StoredMessage> = {
+      estimate: ({ bytes }) => selector.estimate(bytes),
+      matches: ({ fields, envelope }, meter) => selector(fields.properties, envelope?.nonStrings, meter),
+    };
+    return (message) => !this.omits(message) && this.#share.matches(test, message);
   }
 }
 

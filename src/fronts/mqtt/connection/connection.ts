@@ -186,6 +186,10 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     return isAllowed;
   }
 
+  get ruleChars(): number {
+    return this.#login.rights.ruleChars;
+  }
+
   mayReceive(name: string): boolean {
     if (this.#login.rights.mayReceive(name)) return true;
     if (this.#context.discardsDenied) this.#context.clientLog.discarded('delivery', this.#client, name);

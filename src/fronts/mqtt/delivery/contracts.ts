@@ -22,6 +22,8 @@ export interface Recipient {
   readonly hasLapsed?: boolean;
   maySubscribe(filter: string): boolean;
   mayReceive(name: string): boolean;
+  /** The total length of the access rules that `mayReceive` checks. @default 0 */
+  readonly ruleChars?: number;
   onSubscribeRefused(filter: string, problem: Problem): void;
   /**
    * Stores progress, in the order of the calls. Calls `then` once it is committed, or with `isStored` false if the session would

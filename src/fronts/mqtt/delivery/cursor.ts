@@ -4,6 +4,7 @@ import type { StoredSubscription } from '../../../model/mqtt/subscriptions.ts';
 import type { FilterTrie } from '../../../model/mqtt/filter-trie.ts';
 import { indexAt, type Page } from './source.ts';
 import { noIds, type Window } from './window.ts';
+import { deliveryLimits } from './limits.ts';
 
 /** A subscription that is not shared, as the trie holds it. */
 export interface Route {
@@ -21,7 +22,7 @@ export type CursorState = 'live' | 'behind' | 'stopped';
 export interface CursorOwner {
   readonly clientId: string;
   readonly window: Window;
-  readonly recipient: { readonly isPersistent: boolean };
+  readonly recipient: { readonly isPersistent: boolean; readonly ruleChars?: number };
   /** Called when the cursor has repeated all deliveries of an earlier connection. */
   onResent(): void;
   /** Called if the cursor cannot continue, because the leader cannot be read or retention has deleted its messages. */
@@ -147,12 +148,16 @@ export function dispatch(
   state: CursorState,
   only?: ReadonlySet<Cursor>,
 ): number {
-  trie.match(message.name, matched);
+  const visited = trie.match(message.name, matched);
   for (const { cursor, subscription } of matched)
     if (cursor.state === state && cursor.next <= message.offset && only?.has(cursor) !== false)
       cursor.match(subscription, message);
-  for (const { cursor } of matched) cursor.deliver(message);
-  const work = 1 + matched.length;
+  let ruleChars = 0;
+  for (const { cursor } of matched) {
+    cursor.deliver(message);
+    ruleChars += cursor.owner.recipient.ruleChars ?? 0;
+  }
+  const work = visited + matched.length + Math.floor(ruleChars / deliveryLimits.ruleCharsPerStep);
   matched.length = 0;
   return work;
 }

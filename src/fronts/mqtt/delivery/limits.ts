@@ -18,4 +18,6 @@ export const deliveryLimits = {
   retainedQueries: 256,
   /** After this many steps, a scan yields to the event loop, so that it does not delay Raft's heartbeats. */
   workPerTurn: 30_000,
+  /** Checking this many characters of access rules counts as one step. */
+  ruleCharsPerStep: 256,
 } as const;

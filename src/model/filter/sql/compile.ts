@@ -1,16 +1,21 @@
 import { isCondition, isNumeric, type Condition, type Operand, type Ordering } from './ast.ts';
 import { calculate } from './arithmetic.ts';
 import type { Dialect } from './lexer.ts';
-import { compileLike } from './like.ts';
+import { compileContains, compileLike } from './like.ts';
 import { FALSE, not, toTruth, TRUE, UNKNOWN, type Truth } from './truth.ts';
 import { mismatchChecks, type TypeSource } from './type-check.ts';
 import { booleanOf, equalNumbers, jmsNumberOf, numberOf, type NumericValue } from './values.ts';
+import { workUnits, type Meter } from '../meter.ts';
 
 /** Provides a message's properties to a compiled condition. */
 export interface PropertySource extends TypeSource {
+  /** If set, it runs the text scans. */
+  readonly meter?: Meter | undefined;
   /** Returns the message's value for the property `CompiledSql.names[slot]`, or undefined if the message lacks that property. */
   text(slot: number): string | undefined;
 }
+
+const propertyBytesMax = 16 * 1024;
 
 type Evaluate<T> = (source: PropertySource) => T;
 
@@ -21,11 +26,19 @@ type Evaluate<T> = (source: PropertySource) => T;
 export interface CompiledSql {
   readonly names: readonly string[];
   readonly evaluate: Evaluate<Truth>;
+  /** The work units of one evaluation, apart from its text scans. */
+  readonly fixedUnits: number;
+  /** Returns the maximum work units of one evaluation for a message of this size. */
+  readonly estimate: (bytes: number) => number;
 }
 
 export function compileSql(condition: Condition, dialect: Dialect = 'sql'): CompiledSql {
   const compiler = new Compiler(dialect);
-  return { evaluate: compiler.condition(condition), names: compiler.names };
+  const evaluate = compiler.condition(condition);
+  const { names, terms, unitsPerChar } = compiler;
+  const fixedUnits = workUnits.message + terms * workUnits.term;
+  const estimate = (bytes: number): number => fixedUnits + unitsPerChar * Math.min(bytes, propertyBytesMax);
+  return { evaluate, names, fixedUnits, estimate };
 }
 
 /**
@@ -34,6 +47,10 @@ export function compileSql(condition: Condition, dialect: Dialect = 'sql'): Comp
  */
 class Compiler {
   readonly names: string[] = [];
+  terms = 0;
+  /** The sum over all text scans. */
+  unitsPerChar = 0;
+  readonly #slots = new Map<string, number>();
   readonly #dialect: Dialect;
 
   constructor(dialect: Dialect) {
@@ -41,6 +58,7 @@ class Compiler {
   }
 
   condition(node: Condition): Evaluate<Truth> {
+    this.terms += 1;
     const evaluate = this.#untyped(node);
     const checks = this.#dialect === 'jms' ? mismatchChecks(node, (name) => this.#slot(name)) : [];
     if (checks.length === 0) return evaluate;
@@ -94,7 +112,7 @@ class Compiler {
         );
       }
       default:
-        return negatedIf(node.negated, this.#test(node.name, textTest(node)));
+        return negatedIf(node.negated, this.#match(node));
     }
   }
 
@@ -117,6 +135,18 @@ class Compiler {
     };
   }
 
+  #match({ name, operator, text: wanted, escape }: Extract<Condition, { kind: 'match' }>): Evaluate<Truth> {
+    if (operator === 'STARTSWITH') return this.#test(name, (text) => text.startsWith(wanted));
+    if (operator === 'ENDSWITH') return this.#test(name, (text) => text.endsWith(wanted));
+    const scan = operator === 'LIKE' ? compileLike(wanted, escape) : compileContains(wanted);
+    const slot = this.#slot(name);
+    this.unitsPerChar += scan.unitsPerChar;
+    return (source) => {
+      const text = source.text(slot);
+      return text === undefined ? UNKNOWN : toTruth(source.meter?.scan(scan, text) ?? scan.accepts(text));
+    };
+  }
+
   #flag(name: string): Evaluate<Truth> {
     return this.#test(name, booleanOf);
   }
@@ -135,6 +165,7 @@ class Compiler {
   }
 
   #number(node: Operand): Evaluate<NumericValue | undefined> {
+    this.terms += 1;
     if (node.kind === 'number') return constant(node.value);
     if (node.kind === 'text') return constant(numberOf(node.value));
     if (node.kind === 'arithmetic') {
@@ -175,8 +206,9 @@ class Compiler {
   }
 
   #slot(name: string): number {
-    const known = this.names.indexOf(name);
-    return known >= 0 ? known : this.names.push(name) - 1;
+    const slot = this.#slots.get(name) ?? this.names.push(name) - 1;
+    this.#slots.set(name, slot);
+    return slot;
   }
 }
 
@@ -237,14 +269,4 @@ function equalTruths(left: Evaluate<Truth>, right: Evaluate<Truth>): Evaluate<Tr
     const b = right(source);
     return a === UNKNOWN || b === UNKNOWN ? UNKNOWN : toTruth(a === b);
   };
-}
-
-function textTest({
-  operator,
-  text: wanted,
-  escape,
-}: Extract<Condition, { kind: 'match' }>): (text: string) => boolean {
-  if (operator === 'LIKE') return compileLike(wanted, escape);
-  if (operator === 'CONTAINS') return (text) => text.includes(wanted);
-  return operator === 'STARTSWITH' ? (text) => text.startsWith(wanted) : (text) => text.endsWith(wanted);
 }

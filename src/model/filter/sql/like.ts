@@ -1,3 +1,5 @@
+import { workUnits, type TextScan } from '../meter.ts';
+
 /** Whether each escape character in a LIKE pattern is followed by a character to escape. */
 export function hasCompleteEscapes(pattern: string, escape: string): boolean {
   let isEscaped = false;
@@ -18,12 +20,68 @@ interface Automaton {
   readonly end: number;
 }
 
-/**
- * Compiles a LIKE pattern for the Shift-And algorithm, which reads the text once and advances 32 positions per operation. A regular
- * expression can take more than a second on one property, even without quantifiers.
- */
-export function compileLike(pattern: string, escape: string | undefined): (text: string) => boolean {
+/** Node.js searches for a longer substring in time that is proportional to the product of both lengths. */
+const linearSearchCharsMax = 250;
+
+export function compileContains(wanted: string): TextScan {
+  return { accepts: (text) => text.includes(wanted), unitsPerChar: searchUnits(wanted) };
+}
+
+function searchUnits({ length }: string): number {
+  return workUnits.scannedChar + (length > linearSearchCharsMax ? length >> 2 : 0);
+}
+
+export function compileLike(pattern: string, escape: string | undefined): TextScan {
+  const literals = literalsOf(pattern, escape);
+  if (literals !== undefined) {
+    const searched = literals.slice(1, -1).map(searchUnits);
+    return { accepts: inSequence(literals), unitsPerChar: Math.max(0, ...searched) };
+  }
   const automaton = automatonOf(pattern, escape);
+  return {
+    accepts: shiftAnd(automaton),
+    unitsPerChar: workUnits.scannedChar * (4 + automaton.repeating.length),
+  };
+}
+
+/** Splits a pattern at each `%`. Returns undefined if it has a `_` or an unpaired surrogate, which need a search by code point. */
+function literalsOf(pattern: string, escape: string | undefined): string[] | undefined {
+  if (/\p{Cs}/u.test(pattern)) return undefined;
+  const literals: string[] = [];
+  let literal = '';
+  let isEscaped = false;
+  for (const character of pattern) {
+    const wildcard = isEscaped ? '' : character;
+    isEscaped = !isEscaped && character === escape;
+    if (isEscaped) continue;
+    if (wildcard === '_') return undefined;
+    if (wildcard === '%') literals.push(literal);
+    literal = wildcard === '%' ? '' : literal + character;
+  }
+  return [...literals, literal];
+}
+
+/** Matches a text that starts with the first literal, ends with the last one, and contains the others in order. */
+function inSequence([prefix = '', ...middle]: readonly string[]): (text: string) => boolean {
+  const suffix = middle.pop();
+  if (suffix === undefined) return (text) => text === prefix;
+  return (text) => {
+    if (!text.startsWith(prefix) || !text.endsWith(suffix)) return false;
+    let end = prefix.length;
+    for (const literal of middle) {
+      const start = text.indexOf(literal, end);
+      if (start < 0) return false;
+      end = start + literal.length;
+    }
+    return end <= text.length - suffix.length;
+  };
+}
+
+/**
+ * The Shift-And algorithm reads the text once and advances 32 positions per operation. A regular expression can take more than a
+ * second on one property, even without quantifiers.
+ */
+function shiftAnd(automaton: Automaton): (text: string) => boolean {
   const { repeating, end } = automaton;
   const reached = new Int32Array(repeating.length);
   const acceptsAnySuffix = has(repeating, end);

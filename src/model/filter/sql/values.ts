@@ -10,7 +10,7 @@ export type NumericValue = number | bigint;
  */
 const numberCharsMax = 64;
 const integer = /^[+-]?\d+$/;
-const decimal = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const decimal = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 
 /** Parses a number. Returns undefined if the string is not numeric. */
 export function numberOf(text: string): NumericValue | undefined {
@@ -32,5 +32,5 @@ export function equalNumbers(a: NumericValue, b: NumericValue): boolean {
 
 /** Converts a property value to a boolean as RocketMQ does. The string `true`, in any letter case, is true. All others are false. */
 export function booleanOf(text: string): boolean {
-  return text.toLowerCase() === 'true';
+  return text.length === 4 && text.toLowerCase() === 'true';
 }

@@ -160,12 +160,13 @@ export class PullProcessor {
     else void this.#read(topic, request).then(reply);
   }
 
-  async #read(topic: TopicState, request: PullRequest): Promise<Outcome<PullResult>> {
+  async #read(topic: TopicState, request: ByUser<PullRequest>): Promise<Outcome<PullResult>> {
     // The consumer group may have been reset to this offset while the pull was waiting.
     this.#offsets.unfenceIfFollowed(topic, request);
     try {
       const { matcher } = this.#filters.get(request.filter);
-      const result = await new QueueScan(this.#context, topic, request, matcher).run(
+      const filter = this.#context.filterScheduler.bind(matcher, request);
+      const result = await new QueueScan(this.#context, topic, request, filter).run(
         this.#openEnd(topic, request),
       );
       const { records } = result;

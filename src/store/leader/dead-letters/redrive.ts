@@ -32,6 +32,7 @@ import { FilterSyntaxError } from '../../../model/filter/syntax-error.ts';
 import { classicSubscriptions } from '../consumer-groups/filter-problems.ts';
 import { mayUser } from '../../../model/identity/access.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
+import type { Eventually, FilterShare } from '../../../runtime/filter-scheduler.ts';
 
 /** The maximum number and total size of the dead letters that one request redrives. The batch must fit in one log entry. */
 const deadLettersMax = 64;
@@ -62,6 +63,7 @@ interface Queue {
   /** Whether only this consumer group receives the redriven messages. */
   readonly isGroupOnly: boolean;
   readonly publisher: string | undefined;
+  readonly share: FilterShare;
 }
 
 /**
@@ -148,7 +150,8 @@ export class RedriveProcessor {
     // Before the upgrade is finalized, an older release could become the leader, and would ignore the recipient.
     const isGroupOnly = request.isGroupOnly === true && this.#context.format() >= dataFormats.groupRedrives;
     const { queueId, publisher } = request;
-    run({ topic, group, queueId, isGroupOnly, publisher }, finish).catch((error: unknown) => {
+    const share = this.#context.filterScheduler.share({ topic: request.topic, group });
+    run({ topic, group, queueId, isGroupOnly, publisher, share }, finish).catch((error: unknown) => {
       const code = error instanceof FlotillaError ? error.code : 'INTERNAL';
       finish(refused(code, toError(error).message));
     });
@@ -230,9 +233,10 @@ export class RedriveProcessor {
     let bytes = 0;
     for (const offset of pendingOffsets(progress, this.#range(request, topic, fromNext))) {
       const lease = progress?.leases.get(offset);
+      const wasSpent = queue.share.isSpent;
       const deadLetter = await this.#read(queue, { offset, lease }, request.to);
       bytes += deadLetter === undefined ? 0 : bytesOf(deadLetter);
-      const isFull = step.letters.length === max || (step.letters.length > 0 && bytes > room);
+      const isFull = step.letters.length === max || (step.letters.length > 0 && (bytes > room || wasSpent));
       if (isFull) {
         step.next = offset;
         break;
@@ -299,7 +303,8 @@ export class RedriveProcessor {
     const message = redrivenRecord(record, target);
     const copy = isGroupOnly ? withRecipient(message, group) : message;
     // A classic producer can send a message of any type, so the original topic must take back any type.
-    const problem = this.#problem(target, copy, to === '', queue) ?? this.#filterProblem(target, copy, queue);
+    const problem =
+      this.#problem(target, copy, to === '', queue) ?? (await this.#filterProblem(target, copy, queue));
     return problem === undefined
       ? { ...deadLetter, target, copy, place: this.#placeOf(target, copy) }
       : { ...deadLetter, problem };
@@ -324,17 +329,20 @@ export class RedriveProcessor {
   }
 
   /** A dead letter stays if its consumer group would skip the redriven message, and no other group would receive it (S132). */
-  #filterProblem(target: string, copy: Buffer, { group, isGroupOnly }: Queue): string | undefined {
+  async #filterProblem(
+    target: string,
+    copy: Buffer,
+    { group, isGroupOnly, share }: Queue,
+  ): Promise<string | undefined> {
     const topic = this.#sends.topic(target);
-    if (topic === undefined || !this.#skips(topic, group, copy)) return undefined;
-    const others = isGroupOnly ? [] : [...topic.groups.keys()];
-    return others.every((other) => this.#skips(topic, other, copy))
-      ? 'no filter of the consumer group matches the message; start a consumer whose filter matches it, or redrive it to another topic'
-      : undefined;
+    if (topic === undefined) return undefined;
+    for (const each of new Set([group, ...(isGroupOnly ? [] : topic.groups.keys())]))
+      if (!(await this.#skips(topic, each, copy, share))) return undefined;
+    return 'no filter of the consumer group matches the message; start a consumer whose filter matches it, or redrive it to another topic';
   }
 
   /** Whether a consumer group has filters, none of which matches. An expired filter counts, because it dead-letters its messages. */
-  #skips(topic: TopicState, group: string, copy: Buffer): boolean {
+  async #skips(topic: TopicState, group: string, copy: Buffer, share: FilterShare): Promise<boolean> {
     const stored = this.#receives.groupFilters.isEnabled ? topic.filtersOf(group) : undefined;
     const classic = classicSubscriptions(this.#context, group).filter(
       (each) => each.topic === topic.config.name,
@@ -344,13 +352,15 @@ export class RedriveProcessor {
       ...(stored?.expired ?? []).map(({ source }) => source),
       ...classic.map(({ filter }) => filter),
     ];
-    return filters.length > 0 && !filters.some((filter) => this.#matches(filter, copy));
+    for (const filter of filters) if (await this.#matches(filter, copy, share)) return false;
+    return filters.length > 0;
   }
 
   /** A classic consumer's heartbeat may contain an invalid filter, with which it receives nothing. */
-  #matches(filter: FilterExpression, copy: Buffer): boolean {
+  #matches(filter: FilterExpression, copy: Buffer, share: FilterShare): Eventually<boolean> {
     try {
-      return this.#filters.get(filter).matcher?.matches(copy) !== false;
+      const { matcher } = this.#filters.get(filter);
+      return matcher === undefined || share.matches(matcher, copy);
     } catch (error) {
       if (error instanceof FilterSyntaxError) return false;
       throw error;

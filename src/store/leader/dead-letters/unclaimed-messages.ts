@@ -16,8 +16,9 @@ import { isAsSeen } from '../leases/seen-progress.ts';
 import { SendWork } from '../send/send-work.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
-import { firstMatch, rowOf, type MemberFilter } from '../receive/filters/members.ts';
+import { firstMatchOf, rowOf, type MemberFilter } from '../receive/filters/members.ts';
 import type { Unclaimed, UnclaimedState } from '../receive/filters/unclaimed.ts';
+import { andThen, type Eventually } from '../../../runtime/filter-scheduler.ts';
 
 /** The maximum size of one batch's dead letters, unless it has only one. */
 const batchBytes = 1024 * 1024;
@@ -91,10 +92,14 @@ export class UnclaimedMessages {
     const room = new Map(expired.map((one) => [one, limits.filterWindow - rowOf(stored, one).deadLetters]));
     const messages: Message[] = [];
     let bytes = Math.min(batchBytes, limits.maxEntryBytes / 2 - copyRoomBytes);
-    const visit = (offset: number, record: Buffer): boolean => {
-      const lease = progress.leases.get(offset);
+    const share = this.#context.filterScheduler.share({ topic: topic.config.name, group });
+    const visit = (offset: number, record: Buffer): Eventually<boolean> => {
       const withRoom = expired.filter((one) => (room.get(one) ?? 0) > 0);
-      const filter = firstMatch(withRoom, record) ?? firstMatch(expired, record);
+      const match = firstMatchOf(share, [...new Set([...withRoom, ...expired])]);
+      return andThen(match(record), (filter) => add(offset, record, filter));
+    };
+    const add = (offset: number, record: Buffer, filter: MemberFilter | undefined): boolean => {
+      const lease = progress.leases.get(offset);
       if (lease === undefined || filter === undefined) return true;
       const left = room.get(filter) ?? 0;
       const error = `no consumer uses the filter "${filter.canonical}"`;

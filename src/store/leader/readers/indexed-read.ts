@@ -12,6 +12,8 @@ import { minOffset } from '../../sources.ts';
 import type { ReadTarget } from './read-scan.ts';
 import { Allowance } from '../../queues/allowance.ts';
 import { hasRecipient } from '../../../model/message/recipient.ts';
+import { Meter } from '../../../model/filter/meter.ts';
+import { defaultFilterTurnUnits } from '../../../runtime/filter-scheduler.ts';
 
 /** A scan reads a shorter backlog in one pass, which is cheaper than a lookup. */
 const backlogMin = 1024;
@@ -30,6 +32,7 @@ export class IndexedRead {
   readonly #allowance: Allowance;
   /** Messages that are applied during the read are left to the next read. */
   readonly #end: number;
+  readonly #meter = new Meter();
   #next: number;
 
   /** Returns undefined if the index cannot serve the read, or would not be faster. */
@@ -94,7 +97,12 @@ export class IndexedRead {
     const first = messageView.queueOffset(record, 0);
     if (first >= this.#end) return true;
     for (const { name, offset } of hasRecipient(record) ? [] : readMqttMessages(record)) {
-      if (offset < this.#next || !this.#filter.matchesName(name)) continue;
+      if (offset < this.#next) continue;
+      if (this.#meter.spent >= defaultFilterTurnUnits) {
+        this.#next = offset;
+        return false;
+      }
+      if (!this.#filter.matchesName(name, this.#meter)) continue;
       const own = isPack(record) ? cutPack(record, offset - first, 1) : record;
       if (this.#allowance.isSpent || !this.#allowance.admits(own.length)) return false;
       // Copy the record, so that a response does not keep a whole disk read in memory.

@@ -2,7 +2,7 @@ import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { Gap } from '../../../model/discards.ts';
 import { FilterCache } from '../../../model/filter/filter-cache.ts';
-import type { FilterExpression } from '../../../model/filter/message-filter.ts';
+import type { FilterExpression, MessageFilter } from '../../../model/filter/message-filter.ts';
 import { FilterSyntaxError } from '../../../model/filter/syntax-error.ts';
 import { topicQueuesMax } from '../../../model/placement.ts';
 import { epochOf } from '../../../raft/core/membership/recovery.ts';
@@ -27,6 +27,8 @@ const writingMs = 1000;
 
 /** A reader's request that is still waiting for its response. */
 interface Read extends ReadTarget {
+  readonly request: ByUser<ReadMessagesRequest>;
+  readonly filter: MessageFilter | undefined;
   readonly gaps: Gap[];
   readonly timer: Timer;
   readonly reply: Reply<ReadMessagesResult>;
@@ -200,7 +202,9 @@ export class MessageReads {
       this.#spareCache = undefined;
     }
     const reader = cache === undefined ? this.#reader : new QueueReader({ log: cache, queues });
-    const scan = new ReadScan({ queues, reader, unreadable: this.#context.unreadable }, read);
+    const { user, topic, unacknowledgedBy: group = '' } = read.request;
+    const filter = this.#context.filterScheduler.bind(read.filter, { user, topic, group });
+    const scan = new ReadScan({ queues, reader, unreadable: this.#context.unreadable }, { ...read, filter });
     await scan.run();
     this.#spareCache = cache ?? this.#spareCache;
     return scan;

@@ -1,6 +1,5 @@
 import { unpin } from '../../../bytes/slabs.ts';
 import type { Gap } from '../../../model/discards.ts';
-import type { MessageFilter } from '../../../model/filter/message-filter.ts';
 import type { ReadMessagesRequest } from '../../api.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import { unitsToCover, type QueueReader, type StoredRun } from '../../queues/queue-reader.ts';
@@ -11,6 +10,7 @@ import { Allowance } from '../../queues/allowance.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import { UnreadableError, type UnreadableRanges } from '../unreadable-ranges.ts';
 import { isVisibleTo } from '../../../model/message/recipient.ts';
+import type { Eventually, ScanFilter } from '../../../runtime/filter-scheduler.ts';
 
 /** The maximum number of ConsumeQueue entries fetched at once, unless the scan takes whole packs. */
 const stepMax = 1024;
@@ -21,7 +21,7 @@ export interface ReadTarget {
   readonly request: ReadMessagesRequest;
   readonly topic: TopicState;
   /** Undefined if the reader wants every message. */
-  readonly filter: MessageFilter | undefined;
+  readonly filter: ScanFilter | undefined;
   /** Maps each queue id to the next offset to read, in the order of the request. The scan advances the offsets. */
   readonly next: Map<number, number>;
   /** If set, the scan appends the deleted messages that it passes. */
@@ -100,7 +100,13 @@ export class ReadScan {
     });
     for (let cursor = oldestOf(cursors); cursor !== undefined; cursor = oldestOf(cursors)) {
       const stored = this.#read(cursor, ahead);
-      this.#take(cursor, stored instanceof Promise ? await stored : stored);
+      const run = stored instanceof Promise ? await stored : stored;
+      const wanted = run !== undefined && this.#isWanted(run.record);
+      this.#take(
+        cursor,
+        run,
+        wanted instanceof Promise ? await this.#allowance.awaitMatch(wanted, this.#target.filter) : wanted,
+      );
       if (this.isSpent) return;
       if (cursor.i < cursor.units.count) cursor.position = cursor.units.recordOffset(cursor.i);
       else {
@@ -180,16 +186,16 @@ export class ReadScan {
     return stored.then((record) => record && { record, count: 1 });
   }
 
-  #isWanted(record: Buffer): boolean {
+  #isWanted(record: Buffer): Eventually<boolean> {
     const { request, filter, isCopy = false } = this.#target;
-    return (isCopy || isVisibleTo(record, request.unacknowledgedBy)) && filter?.matches(record) !== false;
+    return (isCopy || isVisibleTo(record, request.unacknowledgedBy)) && (filter?.matches(record) ?? true);
   }
 
   /** Adds the run to the response if it matches the filter, and advances the cursor unless the response is full. */
-  #take(cursor: Cursor, run: StoredRun | undefined): void {
+  #take(cursor: Cursor, run: StoredRun | undefined, isWanted: boolean): void {
     const { topic, next } = this.#target;
     const allowance = this.#allowance;
-    if (run !== undefined && this.#isWanted(run.record)) {
+    if (run !== undefined && isWanted) {
       if (!allowance.admits(run.record.length)) return unpin(run.record);
       this.records.push(run.record);
       allowance.take(run.record.length, run.count);

@@ -33,13 +33,13 @@ export class SearchProcessor {
   readonly #quota: Quota;
 
   constructor(context: LeaderContext, index: RecordIndex) {
-    const { groupName, state, log, queues, clock: nowMs } = context;
+    const { groupName, state, log, queues, filterScheduler, clock: nowMs } = context;
     this.#context = context;
     this.#quota = context.quotas.track('searches', this.#counts);
     const history = new LogHistory(log, () => state.appliedIndex);
     const pause = (): Promise<void> => nextTurn(context.slicing);
     const finder = new LogFinder({ history, index, pause });
-    this.store = { groupName, state, log, queues, history, finder, pause, nowMs };
+    this.store = { groupName, state, log, queues, history, finder, filterScheduler, pause, nowMs };
   }
 
   /**

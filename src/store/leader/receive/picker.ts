@@ -1,5 +1,4 @@
 import { unpin } from '../../../bytes/slabs.ts';
-import type { MessageFilter } from '../../../model/filter/message-filter.ts';
 import { messageGroupHash } from '../../../model/message/record-fields.ts';
 import { addNumber, numbersOf } from '../../../model/util/number-ranges.ts';
 import { isOrdered } from '../../../model/topics.ts';
@@ -23,6 +22,8 @@ import { hasGroups, type MessageGroups } from './message-groups/message-groups.t
 import { isVisibleTo } from '../../../model/message/recipient.ts';
 import { leaseRoom } from '../leases/lease-room.ts';
 import { dueBatch } from '../leases/due-leases.ts';
+import { userOf } from '../../../model/identity/client-key.ts';
+import type { Eventually, ScanFilter } from '../../../runtime/filter-scheduler.ts';
 
 const scanStep = 256;
 /**
@@ -229,7 +230,7 @@ export class Picker {
   }
 
   async #pickFresh(
-    { filter, request }: Poll,
+    { filter: matcher, request }: Poll,
     at: Source & { readonly remaining: number },
     picked: Picked,
   ): Promise<void> {
@@ -240,7 +241,9 @@ export class Picker {
     picked.next = start;
     const { group } = request;
     const open = this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));
-    const { unreadable } = this.#context;
+    const { unreadable, filterScheduler } = this.#context;
+    const filter =
+      matcher && filterScheduler.bind(matcher, { user: userOf(request.clientId), topic: name, group });
     const end = Math.min(
       open,
       start + allowance.units,
@@ -267,13 +270,17 @@ export class Picker {
     const { filter, units, room } = at;
     const { from } = units;
     const { allowance } = room;
-    for (let i = 0; i < units.count && room.remaining > 0 && room.bytes > 0 && allowance.mayRead;) {
+    for (let i = 0; i < units.count && hasRoom(room);) {
       picked.next = from + i;
       let count = 1;
       if (filter?.mayMatch(units.tagHash(i)) !== false) {
         const stored = this.#stored(at, i);
         const run = stored instanceof Promise ? await stored : stored;
-        if (run !== undefined && isWanted(run.record, at)) {
+        const wanted = run !== undefined && isWanted(run.record, at);
+        if (
+          (wanted instanceof Promise ? await allowance.awaitMatch(wanted, filter) : wanted) &&
+          run !== undefined
+        ) {
           if (!takeFresh(picked, room, from + i, run)) return unpin(run.record);
           count = run.count;
         }
@@ -344,14 +351,18 @@ function runBytesOf({ config }: TopicState, { runBytes = 0 }: ReceiveRequest): n
 }
 
 /** Returns how many ConsumeQueue entries to fetch at once. */
-function stepOf(topic: TopicState, room: Room, filter: MessageFilter | undefined): number {
+function stepOf(topic: TopicState, room: Room, filter: ScanFilter | undefined): number {
   const { inRuns, order, remaining } = room;
   if (inRuns) return Math.min(unitsToCover(topic, bytesLeft(room)), remaining);
   return filter === undefined && order === undefined ? remaining : scanStep;
 }
 
-function isWanted(record: Buffer, { group, filter }: Scan): boolean {
-  return isVisibleTo(record, group) && filter?.matches(record) !== false;
+function isWanted(record: Buffer, { group, filter }: Scan): Eventually<boolean> {
+  return isVisibleTo(record, group) && (filter?.matches(record) ?? true);
+}
+
+function hasRoom({ remaining, bytes, allowance }: Room): boolean {
+  return remaining > 0 && bytes > 0 && allowance.mayRead;
 }
 
 function bytesLeft({ bytes, allowance }: Room): number {
@@ -367,7 +378,7 @@ interface Scan {
   readonly topic: TopicState;
   readonly queueId: number;
   readonly group: string;
-  readonly filter: MessageFilter | undefined;
+  readonly filter: ScanFilter | undefined;
   readonly units: QueueUnits;
   readonly room: Room;
 }

@@ -259,8 +259,12 @@ export class ReceiveJobs {
    * indicates that the attempt made no progress. Then, if this request's deadline has passed, replies with no messages.
    */
   #continue(receives: GroupReceives, poll: Poll, idle: boolean): void {
+    const isLate = poll.deadlineMs <= this.#context.clock();
+    // The pump would start another scan, so a slow filter could keep a long poll waiting until its client gives up.
+    if (isLate && poll.request.pollMs > 0 && poll.filter?.estimate !== undefined)
+      this.timeOut(receives, poll);
     if (!idle) this.#parts.pump(receives);
-    if (poll.deadlineMs <= this.#context.clock()) this.timeOut(receives, poll);
+    if (isLate) this.timeOut(receives, poll);
   }
 
   #fail(job: Job, outcome: Outcome<never>): void {

@@ -38,6 +38,7 @@ interface SweepLimit {
 
 /** A sweep yields to the event loop after about this many sessions or messages. */
 const workPerTurn = 2000;
+const matchStepsPerWork = 16;
 /** The most pages of the queue that one sweep scans. */
 const pagesMax = 256;
 const page = { maxMessages: workPerTurn, maxBytes: 1024 * 1024 };
@@ -148,7 +149,7 @@ export class BacklogScan {
       await scan.run();
       // If a trim has overtaken the read, the page may have a gap.
       if (this.#first <= offset) {
-        for (const record of scan.records) index.add(record);
+        for (const record of scan.records) await this.#spend(index.add(record) / matchStepsPerWork);
         offset = next.get(topic.firstQueue) ?? offset;
       }
       await this.#spend(page.maxMessages);
@@ -165,8 +166,8 @@ export class BacklogScan {
     this.#count('', 'retention', to - unswept);
     for (const offset of this.#saved.offsetsOf(this.#name, from, to)) {
       const record = this.#saved.recordAt(this.#name, offset);
-      if (record !== undefined) this.#input.index.add(record);
-      await this.#spend(1);
+      const steps = record === undefined ? 0 : this.#input.index.add(record);
+      await this.#spend(1 + steps / matchStepsPerWork);
     }
     return to;
   }

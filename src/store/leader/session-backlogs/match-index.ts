@@ -53,14 +53,16 @@ export class MatchIndex {
     return next;
   }
 
-  /** Adds the messages of a record or pack. Records must be added in offset order. */
-  add(record: Buffer): void {
+  /** Adds the messages of a record or pack. Records must be added in offset order. Returns a measure of the work done. */
+  add(record: Buffer): number {
+    let work = 0;
     const matched: MatchList[] = [];
     for (const message of readMqttMessages(record)) {
-      this.#trie.match(message.name, matched);
+      work += this.#trie.match(message.name, matched) + matched.length;
       for (const list of matched) if (list.offer(message)) this.#matches += 1;
       matched.length = 0;
     }
+    return work;
   }
 
   scannedTo(offset: number): void {

@@ -13,9 +13,8 @@ import type { TopicState } from '../../../topics/topics.ts';
 import type { LeaderContext } from '../../context.ts';
 import { memberWindowOf } from '../selectors/selector-window.ts';
 import {
-  firstMatch,
+  firstMatchOf,
   fits,
-  matchesAny,
   rowOf,
   without,
   type MemberFilter,
@@ -24,6 +23,7 @@ import {
 } from './members.ts';
 import { isVisibleTo } from '../../../../model/message/recipient.ts';
 import { nextTurn } from '../../../../runtime/clock.ts';
+import { andThen, type FilterShare } from '../../../../runtime/filter-scheduler.ts';
 
 /** A scan yields to the event loop after this many messages. */
 const turnMessages = 256;
@@ -58,6 +58,7 @@ export class FilterChange {
   readonly #group: string;
   readonly #queues: readonly QueueProgress[];
   readonly #hooks: Hooks;
+  readonly #share: FilterShare;
   readonly #entryMessages: number;
   /** How many more messages the log entry may name. */
   #room: number;
@@ -72,6 +73,7 @@ export class FilterChange {
         new QueueProgress({ group, topic: topic.config.name, queueId }, topic.baseOffset(queueId)),
     );
     this.#hooks = hooks;
+    this.#share = context.filterScheduler.share({ topic: topic.config.name, group });
     this.#entryMessages = Math.floor(
       Math.min(entryBytesMax, context.limits.maxEntryBytes / 2) / messageBytes,
     );
@@ -203,8 +205,7 @@ export class FilterChange {
       progress.leases.active.each((offset, lease) => {
         if (isHeld(lease) && clients.leaseEnd(lease) > nowMs) held.push(offset);
       });
-      await this.#scan(progress, held, (_offset, record) => {
-        const filter = matchesAny(wanted, record) ? undefined : firstMatch(expired, record);
+      await this.#scan(progress, held, firstMatchOf(this.#share, expired, wanted), (filter) => {
         if (filter !== undefined) members.renew(filter);
         return true;
       });
@@ -235,8 +236,8 @@ export class FilterChange {
     const offsets: number[] = [];
     const messageGroups: number[] = [];
     let bytes = limits.bytes / this.#queues.length;
-    const isComplete = await this.#scan(progress, passed, (offset, record) => {
-      const filter = matchesAny(stored, record) ? undefined : firstMatch(added, record);
+    const match = firstMatchOf(this.#share, added, stored);
+    const isComplete = await this.#scan(progress, passed, match, (filter, offset, record) => {
       if (filter !== undefined && offsets.length >= room) this.#miss('joined', filter, 1);
       else if (filter !== undefined) {
         offsets.push(offset);
@@ -262,9 +263,9 @@ export class FilterChange {
     const aheadMax = isReported ? Math.ceil(scanLimits.toReport.messages / this.#queues.length) : 0;
     const first = Math.max(next, minOffset(this.#topic, this.#context.queues, ref.queueId));
     const ahead = range(first, Math.min(this.#topic.maxOffset(ref.queueId), first + aheadMax));
-    const visit = (offset: number, record: Buffer): boolean => {
+    const match = firstMatchOf(this.#share, expired, wanted);
+    const visit = (filter: MemberFilter | undefined, offset: number): boolean => {
       const lease = leases.get(offset);
-      const filter = matchesAny(wanted, record) ? undefined : firstMatch(expired, record);
       if (filter === undefined || progress.isFinished(offset)) return true;
       this.discarded += 1;
       if (isReported) this.#miss('expired', filter, 1);
@@ -273,7 +274,7 @@ export class FilterChange {
       return --this.#room > 0;
     };
     for await (const slice of this.#slices(expiryStepMessages, leases.offsets(), ahead)) {
-      await this.#scan(progress, slice, visit);
+      await this.#scan(progress, slice, match, visit);
       if (entries.length > 0) this.commands.push({ kind: 'ack', ...ref, entries: entries.splice(0) });
       if (this.#entryMessages - this.#room >= expiryStepMessages) await commitStep();
       if (this.#room <= 0) return;
@@ -297,7 +298,8 @@ export class FilterChange {
   async #scan(
     { ref: { queueId } }: QueueProgress,
     offsets: readonly number[],
-    visit: (offset: number, record: Buffer) => boolean,
+    match: ReturnType<typeof firstMatchOf>,
+    visit: (filter: MemberFilter | undefined, offset: number, record: Buffer) => boolean,
   ): Promise<boolean> {
     const reader = new QueueReader(this.#context);
     const scan = { continues: true, isIntact: true };
@@ -307,7 +309,9 @@ export class FilterChange {
         await reader.each(
           { topic: this.#topic, queueId },
           offsets.slice(at, at + turnMessages),
-          (offset, record) => (scan.continues = !isVisibleTo(record, this.#group) || visit(offset, record)),
+          (offset, record) =>
+            !isVisibleTo(record, this.#group) ||
+            andThen(match(record), (filter) => (scan.continues = visit(filter, offset, record))),
           this.#context.unreadable,
         );
       } catch (error) {

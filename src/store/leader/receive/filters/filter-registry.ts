@@ -19,7 +19,6 @@ import type { MixedFilters } from '../mixed-filters.ts';
 import type { Work } from '../../work-queue.ts';
 import { FilterChange } from './filter-change.ts';
 import {
-  matchesAny,
   memberFilter,
   Members,
   noFilter,
@@ -337,8 +336,6 @@ export class FilterRegistry {
         this.#finishUnclaimed({ topic, progress, offsets, expired, isCurrent, onEnd }, entry);
         return entry.isDeadLettering ? 0 : entry.pausedUntilMs;
       },
-      isWanted: (record) => matchesAny(filters, record),
-      isUnclaimed: (record) => matchesAny(expired, record),
       onBlocked: () => void (entry.blockedAtMs = this.#context.clock()),
     };
     this.#compiled.set(stored.filters, compiled);

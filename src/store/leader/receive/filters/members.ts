@@ -2,6 +2,7 @@ import { compileFilter, type CompiledFilter } from '../../../../model/filter/fil
 import { groupFilterLimits } from '../../../../model/filter/group-filters.ts';
 import { isSameFilter, type FilterExpression } from '../../../../model/filter/message-filter.ts';
 import type { ExpiredFilterRow, GroupFilters } from '../../../codecs/group-filters.ts';
+import { andThen, type Eventually, type FilterShare } from '../../../../runtime/filter-scheduler.ts';
 
 export interface MemberFilter extends CompiledFilter {
   readonly source: FilterExpression;
@@ -101,12 +102,17 @@ export function fits(filters: readonly MemberFilter[]): boolean {
   return filters.length <= groupFilterLimits.filters && chars <= groupFilterLimits.totalChars;
 }
 
-export function matchesAny(filters: readonly MemberFilter[], record: Buffer): boolean {
-  return firstMatch(filters, record) !== undefined;
-}
-
-export function firstMatch(filters: readonly MemberFilter[], record: Buffer): MemberFilter | undefined {
-  return filters.find(({ matcher }) => matcher?.matches(record) !== false);
+/** Returns a function that finds the first of `filters` that matches a record, unless one of `unless` matches it too. */
+export function firstMatchOf(
+  share: FilterShare,
+  filters: readonly MemberFilter[],
+  unless: readonly MemberFilter[] = [],
+): (record: Buffer) => Eventually<MemberFilter | undefined> {
+  const matchers = [...unless, ...filters].map(({ matcher }) => matcher);
+  return (record) =>
+    andThen(share.findIndex(matchers, record), (at) =>
+      at < unless.length ? undefined : filters[at - unless.length],
+    );
 }
 
 /** Returns the stored row of an expired filter, with its current counts. */

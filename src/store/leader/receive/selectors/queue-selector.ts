@@ -16,6 +16,7 @@ import { isOrdered } from '../../../../model/topics.ts';
 import { OrderedMatches } from './ordered-matches.ts';
 import { leaseRoom } from '../../leases/lease-room.ts';
 import { DueRetries } from './due-retries.ts';
+import { userOf } from '../../../../model/identity/client-key.ts';
 
 /** How long a full window may stand still before waiting receives are refused. Other consumers may free it in the meantime. */
 const stalledMaxMs = 5000;
@@ -89,7 +90,7 @@ export class QueueSelector {
   #find({ request, selector, discards }: Wanted, nowMs: number): Finding {
     const { queueId } = this.#window;
     const { polls, peeks } = this.#receives;
-    const search = this.#index.searchOf(selector, polls.size + peeks.size);
+    const search = this.#index.searchOf(selector, polls.size + peeks.size, userOf(request.clientId));
     // A later message must not overtake one that has returned from the retry table.
     if (this.#index.hasRetests(search)) return this.#continue(search) ?? pending;
     const matches: number[] = [];

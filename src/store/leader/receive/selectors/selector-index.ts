@@ -15,6 +15,8 @@ import { isVisibleTo } from '../../../../model/message/recipient.ts';
 import { messageGroupHash } from '../../../../model/message/record-fields.ts';
 import { isOrdered } from '../../../../model/topics.ts';
 import { nextTurn } from '../../../../runtime/clock.ts';
+import { andThen, type Eventually } from '../../../../runtime/filter-scheduler.ts';
+import type { MixedFilters } from '../mixed-filters.ts';
 
 /** A scan yields to the event loop after reading this many bytes. Each message counts as at least `messageBytesMin`. */
 const turnBytes = 4 * 1024 * 1024;
@@ -29,6 +31,10 @@ const unclaimedBatch = 256;
 /** One selector's search through a queue. */
 export interface Search {
   readonly selector: MessageFilter;
+  /** The user whose request started the search. */
+  readonly user: string;
+  /** Whether a scan has used up its time. */
+  isSlow: boolean;
   /** Every unfinished message below this offset has been tested, except those in `omitted`. */
   next: number;
   /** A search ignores parked messages. It has tested those that became active again up to this lease generation. */
@@ -41,6 +47,15 @@ export interface Search {
   matches: number[];
   /** Why the latest scan failed, until a request has reported it. */
   failure: Outcome<never> | undefined;
+}
+
+/** Searches that wait for a scan. They run one at a time, so that each can use the summaries of the previous ones. */
+class ScanQueue {
+  readonly pending = new Set<Search>();
+  isScanning = false;
+  remainingBytes = turnBytes;
+  /** Whether the current scan has ended early, because its selector has used up its time. */
+  isOutOfTime = false;
 }
 
 interface Summary {
@@ -73,10 +88,9 @@ export class SelectorIndex {
   readonly #summaries = new Map<number, Summary>();
   /** The searches, from least to most recently used. */
   readonly #searches = new Map<MessageFilter, Search>();
-  /** The searches that wait for a scan. They run one at a time, so that each can use the summaries of the previous ones. */
-  readonly #pending = new Set<Search>();
-  #isScanning = false;
-  #remainingBytes = turnBytes;
+  readonly #fast = new ScanQueue();
+  /** The slow searches have their own queue, so that they do not delay the others. */
+  readonly #slow = new ScanQueue();
   #nextExpiryMs = Infinity;
 
   constructor(context: LeaderContext, window: SelectorWindow, hooks: ScanHooks) {
@@ -92,12 +106,14 @@ export class SelectorIndex {
   }
 
   /** Returns a selector's search, without the matches that are finished. @param waiting the number of waiting requests */
-  searchOf(selector: MessageFilter, waiting: number): Search {
+  searchOf(selector: MessageFilter, waiting: number, user: string): Search {
     const known = this.#searches.get(selector);
     const search =
       known === undefined
         ? {
             selector,
+            user,
+            isSlow: false,
             next: 0,
             generation: this.#context.state.generation,
             retests: [],
@@ -118,7 +134,7 @@ export class SelectorIndex {
     const omitted = this.#window.unreadable;
     const readable = search.omitted.filter((range) => !omitted.includes(range));
     if (readable.length === 0) return search;
-    this.#pending.delete(search);
+    this.#cancel(search);
     const next = Math.min(search.next, ...readable.map(({ from }) => from));
     return { ...search, next, omitted, matches: search.matches.filter((offset) => offset < next) };
   }
@@ -127,8 +143,16 @@ export class SelectorIndex {
     for (const [selector, search] of this.#searches) {
       if (this.#searches.size < searchesMax) return;
       this.#searches.delete(selector);
-      this.#pending.delete(search);
+      this.#cancel(search);
     }
+  }
+
+  #cancel(search: Search): void {
+    this.#queueOf(search).pending.delete(search);
+  }
+
+  #queueOf({ isSlow }: Search): ScanQueue {
+    return isSlow ? this.#slow : this.#fast;
   }
 
   readonly groupOf = (offset: number): number =>
@@ -191,33 +215,36 @@ export class SelectorIndex {
 
   /** Continues a search in the background, and calls `onScanned` when it has advanced or failed. */
   scan(search: Search): void {
-    this.#pending.add(search);
-    if (!this.#isScanning) void this.#scanPending();
+    const queue = this.#queueOf(search);
+    queue.pending.add(search);
+    if (!queue.isScanning) void this.#scanPending(queue);
   }
 
   get isScanning(): boolean {
-    return this.#isScanning;
+    return this.#fast.isScanning || this.#slow.isScanning;
   }
 
-  async #scanPending(): Promise<void> {
-    this.#isScanning = true;
-    for (const search of this.#pending) {
+  async #scanPending(queue: ScanQueue): Promise<void> {
+    queue.isScanning = true;
+    for (const search of queue.pending) {
       try {
         if (this.hasRetests(search)) await this.#retest(search);
-        if (this.#remainingBytes > 0) await this.#advance(search);
+        if (queue.remainingBytes > 0) await this.#advance(search);
       } catch (error) {
         if (!(error instanceof UnreadableError))
           search.failure = unreadable(this.#window.topic.config.name, error);
       }
-      this.#pending.delete(search);
-      if (this.#remainingBytes <= 0) {
+      queue.pending.delete(search);
+      search.isSlow ||= queue.isOutOfTime;
+      queue.isOutOfTime = false;
+      if (queue.remainingBytes <= 0) {
         this.#hooks.onScanned();
         await nextTurn(this.#hooks);
-        this.#remainingBytes = turnBytes;
+        queue.remainingBytes = turnBytes;
       }
       if (this.#context.closed) return;
     }
-    this.#isScanning = false;
+    queue.isScanning = false;
     this.#hooks.onScanned();
   }
 
@@ -226,17 +253,16 @@ export class SelectorIndex {
       search.retests = this.#window.leasedAfter(search.generation, search.next);
       search.generation = this.#context.state.generation;
     }
+    const queue = this.#queueOf(search);
     const found: number[] = [];
     let last = Infinity;
-    const test = (offset: number, record: Buffer): boolean => {
-      if (offset < search.next && this.#test(offset, record, search.selector)) found.push(offset);
-      this.#remainingBytes -= Math.max(messageBytesMin, record.length);
-      if (this.#remainingBytes <= 0) last = offset;
-      return this.#remainingBytes > 0;
-    };
+    const test = this.#visitor(search, (offset, isMatch) => {
+      if (isMatch) found.push(offset);
+      if (queue.remainingBytes <= 0) last = offset;
+    });
     await this.#reader.each(
       this.#window,
-      this.#readable(search, search.retests),
+      this.#readable(search, search.retests).filter((offset) => offset < search.next),
       test,
       this.#context.unreadable,
     );
@@ -253,6 +279,7 @@ export class SelectorIndex {
 
   async #advance(search: Search): Promise<void> {
     const { selector } = search;
+    const queue = this.#queueOf(search);
     const { end, capacity } = this.#window;
     if (this.#summaries.size > 2 * capacity) this.#forgetFinished();
     let offsets = this.#readable(search, this.#window.unfinishedFrom(search.next));
@@ -260,38 +287,55 @@ export class SelectorIndex {
       const hash = hashOf(selector.correlationId);
       offsets = offsets.filter((offset) => (this.#summaries.get(offset)?.correlationHash ?? hash) === hash);
     }
-    const test = (offset: number, record: Buffer): boolean => {
-      if (this.#test(offset, record, selector)) search.matches.push(offset);
+    const test = this.#visitor(search, (offset, isMatch) => {
+      if (isMatch) search.matches.push(offset);
       search.next = offset + 1;
-      this.#remainingBytes -= Math.max(messageBytesMin, record.length);
-      return this.#remainingBytes > 0;
-    };
+    });
     await this.#reader.each(this.#window, offsets, test, this.#context.unreadable);
-    if (this.#remainingBytes > 0) search.next = Math.max(search.next, end);
+    if (queue.remainingBytes > 0) search.next = Math.max(search.next, end);
   }
 
-  /** Returns whether the selector takes a message, and remembers what other searches need to know about it. */
-  #test(offset: number, record: Buffer, selector: MessageFilter): boolean {
-    const { mixed, topic, group, progress } = this.#window;
-    if (mixed === undefined) {
-      if (!this.#summaries.has(offset)) this.#summarize(offset, record, selector);
-      return selector.matches(record);
-    }
+  /** Returns a function that tests one message for a search, and returns whether the scan continues. */
+  #visitor(
+    search: Search,
+    onTested: (offset: number, isMatch: boolean) => void,
+  ): (offset: number, record: Buffer) => Eventually<boolean> {
+    const { selector, user } = search;
+    const queue = this.#queueOf(search);
+    const { mixed, topic, group } = this.#window;
+    const share = this.#context.filterScheduler.share({ user, topic: topic.config.name, group });
+    const others = mixed === undefined ? [] : [...mixed.filters, ...mixed.expired];
+    const filters = [selector, ...others.map(({ matcher }) => matcher)];
+    return (offset, record) => {
+      const isHidden = mixed !== undefined && !isVisibleTo(record, group);
+      return andThen(isHidden ? -1 : share.findIndex(filters, record), (first) => {
+        if (mixed === undefined && !this.#summaries.has(offset)) this.#summarize(offset, record, selector);
+        const isMatch = mixed === undefined ? first === 0 : this.#classify(offset, record, first, mixed);
+        queue.isOutOfTime = share.isSpent;
+        queue.remainingBytes -= share.isSpent ? turnBytes : Math.max(messageBytesMin, record.length);
+        onTested(offset, isMatch);
+        return queue.remainingBytes > 0;
+      });
+    };
+  }
+
+  /**
+   * Returns whether the selector takes a message, and remembers what other searches need to know about it.
+   * @param first the index of the first match among the selector, the current filters and the expired filters, or -1
+   */
+  #classify(offset: number, record: Buffer, first: number, { filters }: MixedFilters): boolean {
+    const { topic, progress } = this.#window;
     if (isOrdered(topic.config.type))
       this.#summaries.set(offset, {
         correlationHash: 0,
         expiresAtMs: Infinity,
         messageGroup: messageGroupHash(record, 0) ?? 0,
       });
-    if (isVisibleTo(record, group)) {
-      if (selector.matches(record)) return true;
-      if (mixed.isWanted(record)) return false;
-      if (mixed.isUnclaimed(record)) {
-        this.#unclaimed.add(offset);
-        this.#unclaimedEnd = Math.max(this.#unclaimedEnd, offset + 1);
-        return false;
-      }
+    if (first > filters.length) {
+      this.#unclaimed.add(offset);
+      this.#unclaimedEnd = Math.max(this.#unclaimedEnd, offset + 1);
     }
+    if (first >= 0) return first === 0;
     // A lease from before the filters were recorded goes to any consumer, so that its message is not lost.
     if (progress?.leases.has(offset) === true) return true;
     this.unwanted.add(offset);
