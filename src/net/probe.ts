@@ -33,9 +33,9 @@ export function probe(address: string): Promise<Probe> {
  * listening there.
  */
 function isRefusal(error: NodeJS.ErrnoException): boolean {
-  if (error instanceof AggregateError)
-    return error.errors.some(isRefusal) && error.errors.every((one) => isRefusal(one) || lacksIpv6(one));
-  return error.code === 'ECONNREFUSED';
+  if (!(error instanceof AggregateError)) return error.code === 'ECONNREFUSED';
+  const errors: readonly Error[] = error.errors;
+  return errors.some(isRefusal) && errors.every((one) => isRefusal(one) || lacksIpv6(one));
 }
 
 /** Whether the attempt failed because this machine cannot use IPv6. */

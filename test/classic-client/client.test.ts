@@ -91,6 +91,21 @@ test('a written request without a valid response has an unknown outcome, and the
   }
 });
 
+test('a connection is replaced after two timeouts in succession', async (t) => {
+  const sockets = new Set<unknown>();
+  const { address } = await scriptedServer(t, ({ code }, reply, socket) => {
+    sockets.add(socket);
+    if (code === 1) reply();
+  });
+  using client = new ClassicClient();
+  for (const timeouts of [0, 1, 1, 2]) {
+    for (let count = 0; count < timeouts; count += 1)
+      await t.throwsAsync(client.call(address, rawRequest(2), { timeoutMs: 20 }));
+    await client.call(address, ping);
+    t.is(sockets.size, timeouts === 2 ? 2 : 1);
+  }
+});
+
 test('an error response is a refusal unless the server may have executed the request', async (t) => {
   const { address } = await scriptedServer(t, ({ fields }, reply) =>
     reply({ code: Number(fields['queueId']), remark: 'why' }),

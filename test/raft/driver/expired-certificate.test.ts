@@ -64,8 +64,9 @@ async function failing(t: ExecutionContext, side: 'own' | 'peer'): Promise<Faili
   const nextFailure = async (): Promise<number> => {
     const [before, startMs] = [failures, clock.monotonicMs()];
     // The clock stands still during a probe, which has no timer on it, and during an attempt.
+    const isWaiting = (): boolean => clock.pending > 0 && dials === before;
     const step = (): boolean => {
-      while (clock.pending > 0 && dials === before) clock.advance(stepMs);
+      while (isWaiting()) clock.advance(stepMs);
       return failures > before;
     };
     await within(20_000, step, 'the next attempt fails');
