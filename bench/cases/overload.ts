@@ -28,7 +28,9 @@ export const overload: BenchCase = {
       try {
         const recording = await measure(load, rig, context);
         logOutcomes(recording, context);
-        results.push({ name, title, ...summary(recording) });
+        const measurement = summary(recording);
+        context.log(`    ${formatNumbers(measurement.numbers)}`);
+        results.push({ name, title, ...measurement });
         for (const step of recording.steps) {
           const numbers = stepNumbers(recording, step);
           results.push({ name: `${name}-${step.factor}x`, title, numbers, targets: [] });
@@ -57,7 +59,10 @@ async function measure(load: Load, { cluster, measureMs }: Rig, context: CaseCon
   while (rates.length < 3) rates.push(await closedRate(scene.client, load.inFlight, measureMs / 8));
   const capacity = median(rates);
   if (capacity === 0) throw new Error('no request succeeded in the closed loop');
-  return await record(scene, { capacity, factors, measureMs });
+  const recording = await record(scene, { capacity, factors, measureMs });
+  // A graceful stop would first store the brokers' backlog.
+  await Promise.all(scene.cluster.brokers.map(({ name }) => scene.cluster.kill(name)));
+  return recording;
 }
 
 /** Shows how the requests of each step ended, which helps to explain a missed target. */
