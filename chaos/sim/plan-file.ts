@@ -71,6 +71,7 @@ const planFile = z.object({
   accounting: z.boolean().optional(),
   recovery: z.boolean().optional(),
   failover: z.boolean().optional(),
+  slowDisks: z.object({ syncMs: number, fast: z.int(), crash: z.boolean() }).optional(),
   archive: archive.optional(),
 });
 

@@ -2,6 +2,7 @@ import { drawArchive, type ArchivePlan } from './archive/plan.ts';
 import { Choices, type Stream } from './choices.ts';
 import { churnKinds, drawAmount, faultKinds, type FaultKind } from './fault-kinds.ts';
 import { drawGroupFaults, groupFaultKinds } from './group-faults.ts';
+import { drawSlowDisks, type SlowDisksPlan } from './slow-disks.ts';
 import { drawTimedFault, timedFaultKinds } from './timed-faults.ts';
 import type { RaftSettings, RetentionSettings } from '../../src/config/types.ts';
 import { rareChoices, type RareChoice } from '../../src/marks/buggify.ts';
@@ -94,6 +95,8 @@ export interface SimPlan {
   readonly recovery?: boolean | undefined;
   /** Whether the run ends with a failover of the first broker group to a second site. @default false */
   readonly failover?: boolean | undefined;
+  /** A period of slow disks in the first broker group, after the other faults have ended. @default none */
+  readonly slowDisks?: SlowDisksPlan | undefined;
   /** @default no archive */
   readonly archive?: ArchivePlan | undefined;
 }
@@ -155,6 +158,7 @@ function drawCluster(seed: number): SimPlan {
     faults: inTime([...(timed === undefined ? absence : [timed]), ...faults]),
     further,
     ...drawDisaster(choices, sound),
+    ...drawSlowDisks(choices),
   };
 }
 

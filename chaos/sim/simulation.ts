@@ -14,6 +14,7 @@ import { forceRecovery } from './recovery/recovery-run.ts';
 import type { Timeline } from './recovery/timeline.ts';
 import { SessionRun } from './sessions/session-run.ts';
 import { SharedRun } from './shared-run.ts';
+import { slowDisksDown } from './slow-disks.ts';
 import type { SimFailure } from './oracles/judge.ts';
 import type { SimPlan } from './plan.ts';
 import { Trace } from './trace.ts';
@@ -224,6 +225,7 @@ export class Simulation {
     await this.#until('time follows the corrected clocks', () =>
       this.#all((group) => group.hasRecoveredTime),
     );
+    await this.#slowDisksDown();
     for (const { history } of this.#topics) history.phase('heal');
     for (const producer of producers) producer.stop();
     await this.#until('every send has an outcome', () => producers.every(({ busy }) => !busy));
@@ -258,6 +260,11 @@ export class Simulation {
     // Requests that clients have abandoned may still arrive.
     await this.#pass(lateMs + this.#first.cluster.lateMs);
     await this.#until('the last acknowledgements are applied', converged);
+  }
+
+  async #slowDisksDown(): Promise<void> {
+    const { slowDisks } = this.#plan;
+    if (slowDisks !== undefined) await slowDisksDown(this.#first.cluster, slowDisks, this.#time);
   }
 
   async #account(what: string, start: (run: AccountingRun) => void): Promise<void> {

@@ -170,6 +170,10 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return toIndex(this.#writer.counterValue('syncedIndex'));
   }
 
+  get completedSyncs(): number {
+    return this.#writer.counterValue('allSyncs');
+  }
+
   /** Returns the positions that retention can move the floor to: the start of each segment except the oldest, in log order. */
   boundaries(): readonly Boundary[] {
     return this.#opened.facts.boundaries();

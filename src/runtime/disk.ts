@@ -86,8 +86,10 @@ const flags: Readonly<Record<OpenMode, string>> = { read: 'r', write: 'r+', crea
 
 class NodeFile implements DiskFile {
   readonly #fd: number;
+  readonly #onSync: (() => void) | undefined;
 
-  constructor(path: string, mode: OpenMode) {
+  constructor(path: string, mode: OpenMode, onSync?: () => void) {
+    this.#onSync = onSync;
     this.#fd = openSync(path, flags[mode]);
   }
 
@@ -113,6 +115,7 @@ class NodeFile implements DiskFile {
 
   sync(): void {
     fdatasyncSync(this.#fd);
+    this.#onSync?.();
   }
 
   truncate(bytes: number): void {
@@ -206,6 +209,18 @@ export const systemDisk: Disk = {
   },
   space: fileSystemSpace,
 };
+
+/** Returns the real file system, which calls `onSync` after each blocking sync of a file or directory. */
+export function observedDisk(onSync: () => void): Disk {
+  return {
+    ...systemDisk,
+    open: (path, mode) => new NodeFile(path, mode, onSync),
+    syncDirectory(path) {
+      systemDisk.syncDirectory(path);
+      onSync();
+    },
+  };
+}
 
 /** Opens a file, passes it to `use`, and closes it afterwards. */
 export function withFile<T>(

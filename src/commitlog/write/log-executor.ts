@@ -32,11 +32,13 @@ const lazySyncMs = 500;
 const markEveryMs = 20;
 /** The longest time that an update of the flush mark file stays unsynced while writes keep arriving. */
 const markSyncMs = 1000;
+/** On a slow disk, a sync that no write needs is deferred for this many times the duration of a sync, so that it rarely delays one. */
+export const deferralFactor = 8;
 
 interface LogExecutorDeps {
   readonly disk: Disk;
   readonly clock: Clock;
-  /** The writer's statistics, indexed by the values of `counter`. The executor updates all of them except `writtenSeq`. */
+  /** The writer's statistics, indexed by the values of `counter`. The executor updates all of them except `writtenSeq` and `allSyncs`. */
   readonly counters: Float64Array;
   readonly onRolled: (base: number) => void;
   readonly onFloor: (position: number) => void;
@@ -107,6 +109,7 @@ export class LogExecutor {
       clock,
       onSync: (ms) => {
         this.#count(counter.syncs, 1);
+        counters[counter.lastSyncMs] = ms;
         syncTimes.add(ms);
       },
       onRoll: (base) => {
@@ -381,7 +384,8 @@ export class LogExecutor {
     this.#noteSynced();
     const now = this.#clock.monotonicMs();
     if (now - this.#markedAtMs >= markEveryMs && !buggify('lateMark')) this.#writeMark();
-    if (now - (this.#markUnsyncedSince ?? now) >= markSyncMs) this.#syncMark();
+    const deferMs = Math.max(markSyncMs, deferralFactor * (this.#counters[counter.lastSyncMs] ?? 0));
+    if (now - (this.#markUnsyncedSince ?? now) >= deferMs) this.#syncMark();
   }
 
   #noteSynced(): void {

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { assert } from '../../errors/flotilla-error.ts';
 import type { DurationHistogram } from '../../metrics/duration-histogram.ts';
 import { toSeq } from '../../raft/core/types.ts';
-import { idleSyncMs } from './log-executor.ts';
+import { deferralFactor, idleSyncMs } from './log-executor.ts';
 import {
   newWriterMemory,
   openChannel,
@@ -62,6 +62,7 @@ class LogWriter implements LogWriterPort {
   #state: 'open' | 'closing' | 'closed' | 'failed' = 'open';
   /** Fires when no operation has been queued for `idleSyncMs`, and makes the writer thread perform its deferred syncs. */
   readonly #quiet: NodeJS.Timeout;
+  #quietMs = 0;
 
   constructor(start: WriterStart, events: LogWriterEvents) {
     const memory = newWriterMemory(stagingBytes);
@@ -75,7 +76,7 @@ class LogWriter implements LogWriterPort {
     });
     this.#worker.on('message', (report: WriterReport) => this.#onReport(report));
     this.#worker.on('error', (error: Error) => this.#fail(error));
-    this.#quiet = setTimeout(() => this.#enqueue({ ...emptyOp, kind: opKind.idle }), idleSyncMs);
+    this.#quiet = setTimeout(() => this.#onQuiet(), idleSyncMs);
     this.#exited = new Promise((resolve) => {
       this.#worker.once('exit', () => {
         this.#fail(new Error('the log writer thread exited'));
@@ -104,7 +105,16 @@ class LogWriter implements LogWriterPort {
     if (this.#state === 'failed') return;
     assert(this.#state === 'open', 'the log writer is closed');
     this.#quiet.refresh();
+    this.#quietMs = 0;
     this.#enqueue(op);
+  }
+
+  /** On a slow disk, a pause between operations usually means that their senders are waiting for the disk, and will soon continue. */
+  #onQuiet(): void {
+    this.#quietMs += idleSyncMs;
+    const isBusy = this.#published !== this.#consumed;
+    if (isBusy || this.#quietMs < deferralFactor * this.counterValue('lastSyncMs')) this.#quiet.refresh();
+    else this.#enqueue({ ...emptyOp, kind: opKind.idle });
   }
 
   #enqueue(op: WriterOp): void {

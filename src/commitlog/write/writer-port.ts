@@ -75,7 +75,7 @@ export const emptyOp: WriterOp = {
 };
 
 /**
- * The index of each log writer statistic in the `counters` array. `writtenSeq` and `syncedIndex` show the current progress, and
+ * The index of each log writer statistic in the `counters` array. `writtenSeq`, `syncedIndex` and `lastSyncMs` are current values, and
  * the other statistics are totals since startup.
  */
 export const counter = {
@@ -84,9 +84,12 @@ export const counter = {
   bytes: 2,
   groups: 3,
   syncedIndex: 4,
+  /** The syncs of all files and directories, whereas `syncs` counts only those of the log's data. */
+  allSyncs: 5,
+  lastSyncMs: 6,
   /** The position at which the histogram of sync durations starts. The histogram occupies `histogramCells` array elements. */
-  syncTimes: 5,
-  count: 5 + histogramCells,
+  syncTimes: 7,
+  count: 7 + histogramCells,
 } as const;
 
 /** Returns the histogram of data sync durations. */

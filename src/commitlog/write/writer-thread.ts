@@ -1,6 +1,6 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { systemClock } from '../../runtime/clock.ts';
-import { systemDisk } from '../../runtime/disk.ts';
+import { observedDisk } from '../../runtime/disk.ts';
 import { groupBytesMax, LogExecutor } from './log-executor.ts';
 import {
   openChannel,
@@ -28,10 +28,13 @@ class LogWriterLoop {
     this.#channel = openChannel(start.memory);
     this.#report = report;
     this.#op = { ...emptyOp, data: this.#channel.staging, chain: Buffer.alloc(8) };
+    const { counters } = this.#channel;
     this.#executor = new LogExecutor(start, {
-      disk: systemDisk,
+      disk: observedDisk(() => {
+        counters[counter.allSyncs] = (counters[counter.allSyncs] ?? 0) + 1;
+      }),
       clock: systemClock,
-      counters: this.#channel.counters,
+      counters,
       onRolled: (base) => report({ kind: 'rolled', base }),
       onFloor: (position) => report({ kind: 'floor', position }),
     });

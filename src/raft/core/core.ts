@@ -225,6 +225,8 @@ export class RaftCore {
         return transfer.onTransfer(s, input.target);
       case 'paused':
         return this.#onPaused();
+      case 'synced':
+        return s.diskHealth.onSynced(s.now);
       case 'stopping':
         return saveChangedCounters(s);
       case 'storageFailed':
@@ -290,7 +292,7 @@ export class RaftCore {
     if (s.counters.isDiverged) return;
     advanceCounters(s);
     if (s.lead !== undefined) this.#leaderTick(s.lead);
-    else if (s.now >= s.electionDeadline) {
+    else if (s.now >= s.electionDeadline && s.hardStateDurable) {
       if (election.mayCampaign(s)) election.startPreVote(s);
       else {
         election.forgetSilentLeader(s);
@@ -328,8 +330,11 @@ export class RaftCore {
 
   #onWritten(seq: Seq): void {
     const s = this.#s;
+    const wasDurable = s.hardStateDurable;
+    if (seq > s.log.writtenSeq) s.diskHealth.onWritten(s.now);
     s.log.written(seq);
-    s.effects.release(s.log.writtenSeq);
+    if (s.hardStateDurable && !wasDurable) election.resumeElectionTimer(s);
+    s.effects.release(s.log.writtenSeq, s);
     onCountersWritten(s);
     election.onHardStateWritten(s);
     follower.sendDueAck(s);

@@ -1,4 +1,5 @@
 import { mark } from '../../marks/marks.ts';
+import type { CounterReport } from './disk-counter.ts';
 import type { Message, Output, Seq, StorageOp, TransferResult } from './types.ts';
 
 interface Held {
@@ -27,12 +28,20 @@ export class Effects {
     this.#held.push({ needSeq, message });
   }
 
-  release(writtenSeq: Seq): void {
+  /**
+   * Sends the messages whose writes are durable. They get the sender's current disk counters, because a peer that has seen newer ones
+   * meanwhile would take the disk for rolled back, and ignore its vote (R78).
+   */
+  release(
+    writtenSeq: Seq,
+    sender: { readonly counterFields: { counters: CounterReport } | undefined },
+  ): void {
     if (this.#held.length === 0) return;
     for (const held of this.#held) {
       if (held.needSeq > writtenSeq) continue;
       mark('heldUntilDurable');
-      this.messages.push(held.message);
+      const { message } = held;
+      this.messages.push(message.counters === undefined ? message : { ...message, ...sender.counterFields });
     }
     this.#held = this.#held.filter((held) => held.needSeq > writtenSeq);
   }

@@ -51,6 +51,7 @@ export function forgetSilentLeader(s: CoreState): void {
  * it cannot disrupt a working leader (R7).
  */
 export function startPreVote(s: CoreState): void {
+  if (s.role === 'candidate') s.suspendedVotes = new Map(s.votes);
   becomeFollower(s, undefined);
   s.role = 'preCandidate';
   setCandidateTimer(s);
@@ -70,6 +71,24 @@ function startVote(s: CoreState, transfer: boolean): void {
   s.resetElectionTimer();
   s.selfVoteSeq = s.hardStateSeq;
   requestVotes(s, 'voteReq', transfer);
+}
+
+/**
+ * Restarts the election timer, which stands still while this node saves its term and vote. A candidate also allows for the voters'
+ * disks being as slow as its own: each may have to finish another write before it saves its vote (R81).
+ */
+export function resumeElectionTimer(s: CoreState): void {
+  const writeMs = s.now - s.hardStateIssuedAt;
+  const votersMs = s.role === 'candidate' ? 2 * writeMs : 0;
+  s.electionDeadline += writeMs + votersMs;
+  s.votesDueAt = s.now + votersMs;
+}
+
+/** A refusal may mean a split vote, which only a new election can resolve, so the candidate stops allowing for slow voters. */
+function dropVotersAllowance(s: CoreState): void {
+  if (s.role !== 'candidate' || s.votesDueAt <= s.now) return;
+  s.electionDeadline -= s.votesDueAt - s.now;
+  s.votesDueAt = s.now;
 }
 
 /** Sets the deadline for retrying a pre-vote. If the leader is presumed dead, the retry does not wait for a full election timeout. */
@@ -103,6 +122,7 @@ function requestVotes(s: CoreState, kind: VoteRequest['kind'], transfer: boolean
  * Handles a vote or pre-vote request. This node grants the request if all of these conditions hold:
  * - No other leader has contacted this node recently (R12).
  * - This node has not voted for another candidate in the requested term.
+ * - For a pre-vote, no election is waiting for a disk (R81).
  * - The candidate's log is at least as up to date as this node's log (R8).
  *
  * The candidate need not be in this node's member list, because that list may be outdated (R9).
@@ -127,7 +147,13 @@ function hasConfig(s: CoreState): boolean {
 
 function canVoteFor(s: CoreState, m: VoteRequest): boolean {
   if (m.kind === 'voteReq' && m.term === s.term && s.role === 'candidate') mark('splitVote');
+  if (m.kind === 'preVoteReq' && isSavingVotes(s)) return false;
   return m.term > s.term || (m.term === s.term && (s.vote === undefined || s.vote === m.from));
+}
+
+/** Whether the current election is waiting for terms or votes to become durable. A new election would discard them (R81). */
+function isSavingVotes(s: CoreState): boolean {
+  return !s.hardStateDurable || (s.role === 'candidate' && s.now < s.votesDueAt);
 }
 
 function castVote(s: CoreState, m: VoteRequest, granted: boolean): void {
@@ -171,13 +197,28 @@ function respondToVote(s: CoreState, m: VoteRequest, granted: boolean): void {
 
 /** Counts a vote if it belongs to the current election or pre-vote and is the first response from that voter (R7). */
 export function onVoteResponse(s: CoreState, m: VoteResponse): void {
+  resumeElection(s, m);
   const waiting = m.kind === 'preVoteResp' ? 'preCandidate' : 'candidate';
   if (s.role !== waiting || !s.configs.isVoter(m.from) || s.votes.has(m.from)) return;
   const requestedTerm = m.kind === 'preVoteResp' ? s.term + 1 : s.term;
   if (m.granted && m.term !== requestedTerm) return;
   if (!m.granted && m.kind === 'voteResp' && m.term !== s.term) return;
   s.votes.set(m.from, m.granted);
+  if (!m.granted) dropVotersAllowance(s);
   countVotes(s);
+}
+
+/**
+ * Makes this node a candidate again if a slow voter grants its vote after the election has timed out. This is as safe as a longer
+ * timeout, because the node has neither left the term nor heard from a leader (R81).
+ */
+function resumeElection(s: CoreState, m: VoteResponse): void {
+  const votes = s.suspendedVotes;
+  if (votes === undefined || m.kind !== 'voteResp' || !m.granted || !mayCampaign(s)) return;
+  s.suspendedVotes = undefined;
+  becomeFollower(s, undefined);
+  s.role = 'candidate';
+  for (const [id, granted] of votes) s.votes.set(id, granted);
 }
 
 /** Counts a candidate's vote for itself once that vote is durable, provided that the election is still in progress (R4). */

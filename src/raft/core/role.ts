@@ -12,6 +12,7 @@ export function becomeFollower(s: CoreState, leader: NodeId | undefined): void {
   const isSettled = leader === s.options.preferredLeader || s.configs.isDrained(s.id);
   if (leader !== undefined && isSettled) s.preferAttempts = 0;
   s.votes.clear();
+  if (leader !== undefined) s.suspendedVotes = undefined;
 }
 
 /**

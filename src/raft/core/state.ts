@@ -1,5 +1,6 @@
 import { CounterState } from './counter-state.ts';
 import type { CounterReport } from './disk-counter.ts';
+import { DiskHealth } from './disk-health.ts';
 import type { LocalDisk } from './disk-report.ts';
 import { mark } from '../../marks/marks.ts';
 import { assert } from '../../errors/flotilla-error.ts';
@@ -84,7 +85,7 @@ export class LeaderState {
   leaseGivenUp = false;
   /** The time of the last process pause. Heartbeats sent before the pause do not count towards the leader's lease (R17). */
   leaseFloor = -Infinity;
-  /** When to next try to transfer leadership because of a stalled or full disk (R16). */
+  /** When to next try to transfer leadership because of a slow or full disk (R16). */
   diskTransferAt = -Infinity;
   /** When to next check whether the preferred leader can take over (R51). */
   preferAt = Infinity;
@@ -111,6 +112,7 @@ export class CoreState {
   readonly sizes: LogSizes;
   readonly commitRule: CommitRule;
   readonly log: LogView;
+  readonly diskHealth: DiskHealth;
   readonly configs: ConfigStack;
   readonly counters: CounterState;
   readonly effects = new Effects();
@@ -129,6 +131,12 @@ export class CoreState {
   readonly votes = new Map<NodeId, boolean>();
   /** The sequence number of the disk write that saves this node's vote for itself. The vote counts only once it is durable (R4). */
   selfVoteSeq = toSeq(0);
+  /** The votes of this node's election in the current term, if it has timed out. A late vote resumes that election (R81). */
+  suspendedVotes: ReadonlyMap<NodeId, boolean> | undefined;
+  /** When this node issued the last write of its term and vote. */
+  hardStateIssuedAt = toMillis(0);
+  /** Until this time, a candidate expects that the voters are still saving their votes (R81). */
+  votesDueAt = -Infinity;
 
   /** True if this follower owes the leader an acknowledgement that is waiting for a disk write (R34). */
   ackDue = false;
@@ -207,6 +215,7 @@ export class CoreState {
     this.#random = deps.random;
     this.commitRule = deps.commitRule ?? quorumValue;
     this.log = new LogView(restored);
+    this.diskHealth = new DiskHealth(this.log, options);
     assert(
       restored.term >= this.log.lastTerm,
       `the stored term ${restored.term} is below that of the log, ${this.log.lastTerm} (I2)`,
@@ -244,6 +253,7 @@ export class CoreState {
     this.#term = term;
     this.#vote = vote;
     this.#hardStateSeq = this.log.issue(this.now);
+    this.hardStateIssuedAt = this.now;
     this.effects.storage.push({ kind: 'hardState', seq: this.#hardStateSeq, term, vote });
   }
 
@@ -251,6 +261,7 @@ export class CoreState {
   #enterTerm(): void {
     this.log.forgetMatch();
     this.effects.dropHeld();
+    this.suspendedVotes = undefined;
     this.ackDue = false;
     this.ackedTo = toIndex(0);
     this.readIdSeen = 0;
@@ -278,10 +289,9 @@ export class CoreState {
     return { counters: { own: counters.durable, known, acceptedTerm, last, termStart } };
   }
 
-  /** Whether the disk is stalled, which means that the oldest pending write is older than `diskStallMs` (R16). */
+  /** Whether the disk has stopped completing writes. A disk that is steadily slow is not stalled (R16). */
   get stalled(): boolean {
-    const oldest = this.log.oldestWriteAt;
-    return oldest !== undefined && this.now - oldest > this.options.diskStallMs;
+    return this.diskHealth.isStalled(this.now);
   }
 
   /**

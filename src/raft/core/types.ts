@@ -225,6 +225,8 @@ export type Input =
   | { readonly kind: 'message'; readonly message: Message }
   /** All storage operations up to `seq` are durable. */
   | { readonly kind: 'written'; readonly seq: Seq }
+  /** The disk has completed a sync. A group of storage operations may need several, so this shows progress before `written` does. */
+  | { readonly kind: 'synced' }
   | { readonly kind: 'applied'; readonly index: Index }
   /** The stream to the peer broke and may have lost appends, so the leader must resend the unacknowledged entries (R40). */
   | { readonly kind: 'unreachable'; readonly peer: NodeId }
@@ -349,7 +351,7 @@ export interface CoreOptions {
   /** The minimum election timeout. Each actual timeout is random, between this value and twice this value (R5). */
   readonly electionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
-  /** The disk counts as stalled when a write takes longer than this (R16). */
+  /** A leader whose writes take longer than this looks for a successor with a faster disk (R16). */
   readonly diskStallMs: number;
   readonly appendBytesMax: number;
   readonly windowMessagesMax: number;

@@ -72,6 +72,8 @@ export interface RaftLog extends LogSizes {
   readonly identity: LogIdentity;
   readonly restored: RestoredState;
   readonly floor: Floor;
+  /** The number of syncs that the writer has completed, including those of operations that are not durable yet. */
+  readonly completedSyncs: number;
 
   /**
    * Reports that all operations up to `seq` are durable. The Raft node sets this callback and `onFailed` before the first write.

@@ -64,6 +64,7 @@ export class RaftNode implements AsyncDisposable {
   #stopped = false;
   #droppedFrames = 0;
   #leaderCommit = 0;
+  #completedSyncs = 0;
   /** The Raft configuration that was last passed to the transport. It is kept to detect changes. */
   #followed: GroupConfig | undefined;
   readonly #served: ServedFetches;
@@ -175,7 +176,7 @@ export class RaftNode implements AsyncDisposable {
     this.#push({ kind: 'readIndex', token: this.#reads.open(reply) });
   }
 
-  /** Transfers leadership to `target`. Resolves with the outcome within about an election timeout. */
+  /** Transfers leadership to `target`. Resolves with the outcome within about an election timeout, or later on slow disks. */
   async transferTo(target: NodeId): Promise<TransferResult> {
     if (this.#stopped) return { target, ok: false, reason: 'notLeader' };
     const result = this.#changes.transfer(target);
@@ -287,6 +288,9 @@ export class RaftNode implements AsyncDisposable {
   #tick(): void {
     if (this.#stopped) return;
     if (this.#suspendWatch.check()) this.#mailbox.push({ kind: 'paused' });
+    const { completedSyncs } = this.#deps.log;
+    if (completedSyncs !== this.#completedSyncs) this.#mailbox.push({ kind: 'synced' });
+    this.#completedSyncs = completedSyncs;
     this.#mailbox.push({ kind: 'tick' });
     this.#run();
     this.#watchdog.tick(this.#now());

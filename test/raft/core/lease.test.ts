@@ -82,32 +82,6 @@ test('R16 a leader whose disk hangs hands over', (t) => {
   t.not(world.leader, a);
 });
 
-test('R16 a stalled leader that finds no successor steps down, and does not campaign', (t) => {
-  const world = new World({ nodes: 1, autoSync: false });
-  const a = world.node('a');
-  for (let i = 0; i < 5; i++) {
-    a.step({ kind: 'tick' });
-    a.sync();
-  }
-  t.is(a.status.role, 'leader');
-  a.propose('x');
-  for (let i = 0; i < 600; i++) {
-    world.now = toMillis(world.now + 10);
-    a.step({ kind: 'tick' });
-  }
-  t.is(a.status.role, 'follower');
-  const { term } = a.status;
-  a.sync();
-  world.now = toMillis(world.now + 10);
-  for (let i = 0; i < 300 && a.status.role !== 'leader'; i++) {
-    world.now = toMillis(world.now + 10);
-    a.step({ kind: 'tick' });
-    a.sync();
-  }
-  t.is(a.status.role, 'leader');
-  t.true(a.status.term > term);
-});
-
 test('R17 after a pause, queued messages are processed before an election starts', (t) => {
   const world = new World({ nodes: 3 });
   world.elect('b');

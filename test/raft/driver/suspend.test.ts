@@ -46,6 +46,7 @@ function emptyLog(): RaftLog {
   return {
     identity: { clusterId: 'c', groupId: 'g', nodeId: 'a', diskId: 'da', format: 1 },
     floor: { ...floor, config: { version: 1, members } },
+    completedSyncs: 0,
     restored: {
       term: toTerm(0),
       vote: undefined,

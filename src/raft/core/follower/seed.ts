@@ -66,7 +66,7 @@ export function onSeedFetched(
 /** Sends the result of a seed to the leader once storage operation `needSeq` is durable (I9). */
 function respond(s: CoreState, needSeq: Seq, result: SeedResult): void {
   s.effects.hold(needSeq, response(s, result));
-  s.effects.release(s.log.writtenSeq);
+  s.effects.release(s.log.writtenSeq, s);
 }
 
 /** Rejects a seed offer from the leader of an older term. The response contains this node's term, so the sender steps down (R1). */

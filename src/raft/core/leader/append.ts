@@ -70,7 +70,7 @@ export function sendAppend(
     readId: lead.readId,
     configs: s.configs.between(peer.next, end),
   });
-  peer.sent(end, bytes);
+  peer.sent(end, bytes, s.now);
   peer.sentCommit = s.log.commit;
 }
 

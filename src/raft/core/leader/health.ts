@@ -1,8 +1,10 @@
 import { mark } from '../../../marks/marks.ts';
+import { slowerFactor } from '../disk-health.ts';
 import { quorumValue } from '../membership/quorum.ts';
 import { becomeFollower } from '../role.ts';
 import type { CoreState, LeaderState } from '../state.ts';
-import { beginTransfer } from './transfer.ts';
+import type { PeerProgress } from './progress.ts';
+import { beginTransfer, targetRefusal } from './transfer.ts';
 
 /**
  * Makes the leader step down if no quorum has responded for an election timeout, because another leader may exist. Stepping down
@@ -19,21 +21,36 @@ export function checkQuorum(s: CoreState, lead: LeaderState): void {
 }
 
 /**
- * Transfers leadership if the leader's disk is stalled or full (R16). If no other voter can take over, a leader with a stalled
- * disk steps down, because its heartbeats would block an election. A leader with a full disk keeps leading, because reads and
- * retention need a leader. A leader that lacks data below its floor acts like one with a full disk (S34).
+ * Gives up leadership if another voter has a better disk (R16). A leader with a hung disk steps down in any case, because its
+ * heartbeats would block an election, unless it is the only voter. A leader with a full disk keeps leading if no voter can take
+ * over, because reads and retention need a leader. A leader that lacks data below its floor acts like one with a full disk (S34).
  */
 export function checkDisk(s: CoreState, lead: LeaderState): void {
-  if (!s.stalled && s.diskFull !== 'hard' && !s.incomplete) {
+  const acceptsAnyone = s.diskFull === 'hard' || s.incomplete;
+  if (!s.diskHealth.isSlow(s.now) && !acceptsAnyone) {
     lead.diskTransferAt = -Infinity;
     return;
   }
   if (lead.transfer !== undefined) return;
-  if (s.now >= lead.diskTransferAt) {
+  const available = [...lead.peers.values()].filter(({ id }) => targetRefusal(s, lead, id) === undefined);
+  const faster = available.find((peer) => isFaster(s, peer));
+  const successor = faster ?? (acceptsAnyone ? available[0] : undefined);
+  if (successor !== undefined && s.now >= lead.diskTransferAt) {
     lead.diskTransferAt = s.now + 10 * s.options.electionTimeoutMs;
-    for (const id of lead.peers.keys()) if (beginTransfer(s, lead, id) === undefined) return;
-  }
-  if (!s.stalled) return;
+    beginTransfer(s, lead, successor.id);
+  } else stepDownIfStalled(s, faster !== undefined);
+}
+
+/** Whether the peer has stored entries that the leader's disk has not, and is so much faster that it will not hand leadership back. */
+function isFaster({ diskHealth, log, now, options }: CoreState, peer: PeerProgress): boolean {
+  // Only the start of a long queue counts, because even a peer with an equally slow disk may have a much shorter one.
+  const ownMs = Math.max(diskHealth.waitMs(now), Math.min(diskHealth.queuedMs(now), options.diskStallMs));
+  return peer.match > log.durable && slowerFactor * peer.latencyMs(now) < ownMs;
+}
+
+/** @param hasFasterPeer whether an election can find a better leader, although the transfer has failed */
+function stepDownIfStalled(s: CoreState, hasFasterPeer: boolean): void {
+  if (s.isOnlyVoter || !(hasFasterPeer ? s.stalled : s.diskHealth.isHung(s.now))) return;
   mark('stepDownByDiskStall');
   becomeFollower(s, undefined);
 }

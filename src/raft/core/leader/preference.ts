@@ -1,4 +1,5 @@
 import { mark } from '../../../marks/marks.ts';
+import { slowWriteMs } from '../disk-health.ts';
 import { isNear, type PeerProgress } from './progress.ts';
 import type { CoreState, LeaderState } from '../state.ts';
 import { beginTransfer } from './transfer.ts';
@@ -35,19 +36,24 @@ function recentReturns({ now, returnedLeadership }: CoreState): number {
   return now - returnedLeadership.at < returnWindowMs ? returnedLeadership.count : 0;
 }
 
-/** Transfers leadership to the preferred broker if that broker has nearly caught up. Called once per tick. */
+/** Transfers leadership to the preferred broker if that broker has nearly caught up and its disk is not slow. Called once per tick. */
 export function followPreference(s: CoreState, lead: LeaderState): void {
   const { preferredLeader } = s.options;
   if (preferredLeader === undefined || preferredLeader === s.id || s.now < lead.preferAt) return;
   if (s.configs.isDrained(preferredLeader)) return;
   lead.preferAt = s.now + checkMs;
   const peer = lead.peers.get(preferredLeader);
-  if (peer === undefined || !isNear(peer, s.log.last)) return;
+  if (peer === undefined || !isNear(peer, s.log.last) || isSlow(s, peer)) return;
   if (lead.transfer !== undefined || s.log.commit < lead.termStart) return;
   if (beginTransfer(s, lead, preferredLeader) !== undefined) return;
   mark('preferredLeaderAsked');
   s.preferAttempts++;
   lead.preferAt = s.now + preferCooldown(s);
+}
+
+/** A broker with a slow disk would hand leadership back, and each election takes several of its writes (R16). */
+function isSlow(s: CoreState, peer: PeerProgress): boolean {
+  return peer.latencyMs(s.now) > slowWriteMs(s.options);
 }
 
 /**

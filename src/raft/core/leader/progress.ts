@@ -1,5 +1,6 @@
 import { assert } from '../../../errors/flotilla-error.ts';
 import type { DiskReport } from '../disk-report.ts';
+import { RecentLatency } from '../recent-latency.ts';
 import { Inflights } from './inflights.ts';
 import {
   UNKNOWN_TERM,
@@ -67,6 +68,10 @@ export class PeerProgress {
   seedOffer: { readonly seedId: number; readonly floor: Index } | undefined;
   /** The earliest time at which the leader may offer this peer another seed after a failed one. */
   seedAfter = -Infinity;
+  readonly #latency = new RecentLatency();
+  /** The append whose acknowledgement is being timed. The leader times one append at a time. */
+  #timedEnd: Index | undefined;
+  #timedAt = 0;
   #match = toIndex(0);
   #next: Index;
 
@@ -92,6 +97,16 @@ export class PeerProgress {
     return this.#next;
   }
 
+  /** How long the peer has recently taken to acknowledge entries, or how long it has been taking now if that is longer (R16). */
+  latencyMs(now: Millis): number {
+    return Math.max(this.#latency.peakMs(now), this.waitMs(now));
+  }
+
+  /** How long the leader has been waiting for the acknowledgement of the timed append. */
+  waitMs(now: Millis): number {
+    return this.#timedEnd === undefined ? 0 : now - this.#timedAt;
+  }
+
   /** Records a response from the peer in the current term. */
   recordResponse({ busy, readId }: { readonly busy: boolean; readonly readId: number }, now: Millis): void {
     this.lastAckAt = now;
@@ -100,13 +115,17 @@ export class PeerProgress {
   }
 
   /** Records that the leader sent the peer an append whose last entry has index `end`. */
-  sent(end: Index, bytes: number): void {
-    if (end >= this.#next) this.#sentEntries(end, bytes);
+  sent(end: Index, bytes: number, now: Millis): void {
+    if (end >= this.#next) this.#sentEntries(end, bytes, now);
     else if (this.state === 'probe') this.paused = true;
     if (end > this.offered) this.offered = end;
   }
 
-  #sentEntries(end: Index, bytes: number): void {
+  #sentEntries(end: Index, bytes: number, now: Millis): void {
+    if (this.#timedEnd === undefined) {
+      this.#timedEnd = end;
+      this.#timedAt = now;
+    }
     if (this.state === 'probe') {
       this.paused = true;
       return;
@@ -121,6 +140,10 @@ export class PeerProgress {
       match <= this.offered,
       `${this.id} acknowledged entry ${match}, but was sent none above ${this.offered} (R36)`,
     );
+    if (this.#timedEnd !== undefined && match >= this.#timedEnd) {
+      this.#latency.add(this.waitMs(this.lastAckAt), this.lastAckAt);
+      this.#timedEnd = undefined;
+    }
     if (match > this.#match) this.#match = match;
     if (this.#next <= this.#match) this.#next = toIndex(this.#match + 1);
     if (this.state === 'replicate') this.inflights.freeTo(this.#match);
@@ -167,6 +190,7 @@ export class PeerProgress {
     this.state = 'probe';
     this.paused = false;
     this.#next = next;
+    this.#timedEnd = undefined;
     this.inflights.clear();
   }
 

@@ -6,7 +6,7 @@ import type { CoreState, LeaderState } from '../state.ts';
 import type { NodeId, TransferFailure } from '../types.ts';
 
 /** Returns the reason why `target` cannot take over leadership soon (R47), or undefined if it can. */
-function targetRefusal(s: CoreState, lead: LeaderState, target: NodeId): TransferFailure | undefined {
+export function targetRefusal(s: CoreState, lead: LeaderState, target: NodeId): TransferFailure | undefined {
   const peer = lead.peers.get(target);
   if (peer === undefined || !s.configs.isVoter(target)) return 'notVoter';
   if (s.now - peer.lastAckAt > s.options.electionTimeoutMs) return 'inactive';
@@ -27,13 +27,17 @@ export function onTransfer(s: CoreState, target: NodeId): void {
   s.effects.transfers.push({ target, ok: false, reason });
 }
 
-/** Starts a leadership transfer, which ends within an election timeout (R48). Cancels any transfer to a different target. */
+/**
+ * Starts a leadership transfer, and cancels any transfer to a different target. The transfer ends within an election timeout. If the
+ * leader's disk is slow, the target's may be too, so the target also gets the time for two writes (R48).
+ */
 export function beginTransfer(s: CoreState, lead: LeaderState, target: NodeId): TransferFailure | undefined {
   const refusal = targetRefusal(s, lead, target);
   if (refusal !== undefined) return refusal;
   if (lead.transfer?.target === target) return undefined;
   endTransfer(s, 'replaced');
-  const deadline = s.now + s.options.electionTimeoutMs;
+  const writeMs = Math.min(s.diskHealth.latency.peakMs(s.now), lead.peers.get(target)?.latencyMs(s.now) ?? 0);
+  const deadline = s.now + s.options.electionTimeoutMs + 2 * writeMs;
   lead.transfer = { target, deadline, draining: false, sent: false };
   return undefined;
 }

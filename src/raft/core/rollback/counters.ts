@@ -8,6 +8,8 @@ import { toTerm, type Message } from '../types.ts';
 
 /** The minimum interval between routine writes of the counters. A shorter one detects newer copies, but costs more syncs. */
 export const counterSaveMs = 500;
+/** On a slow disk, the interval is this many times the duration of a write, so that the counters rarely delay entries. */
+const writesPerSave = 8;
 
 /** Merges the counters in a peer's message into this node's memory, and detects whether this node's disk was rolled back (R78). */
 export function learnCounters(s: CoreState, m: Message): void {
@@ -84,9 +86,10 @@ export function advanceCounters(s: CoreState): void {
   const { counters } = s;
   if (!hasPeers(s) && !counters.isRolledBack) return;
   const leaderDisk = upToDateWith(s);
+  const intervalMs = Math.max(counterSaveMs, writesPerSave * s.diskHealth.latency.lastMs);
   if (leaderDisk !== undefined && (counters.isRolledBack || counters.raised?.term !== s.term))
     raise(s, leaderDisk);
-  else if (counters.pending === undefined && s.now >= counters.savedAt + counterSaveMs)
+  else if (counters.pending === undefined && s.now >= counters.savedAt + intervalMs)
     saveRoutinely(s, leaderDisk);
 }
 
