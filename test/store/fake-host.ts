@@ -40,6 +40,7 @@ export function fakeHost(): FakeHost {
     onWork: () => undefined,
     onConflict: () => undefined,
     onSkipped: () => undefined,
+    measureOlder: () => undefined,
     onMissedWakeup: ({ topic, group }) => assert(false, `nothing woke group ${group} on topic ${topic}`),
     onExpired: () => undefined,
   };

@@ -1,5 +1,8 @@
 import { randomBytes, randomUUID } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import test from 'ava';
+import { measureOlder } from '../../src/broker/storage/usage/older-sizes.ts';
+import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import { placed, spread } from '../../src/model/placement.ts';
 import type { PrefixQuota, PrefixUsage } from '../../src/model/prefix-quotas.ts';
@@ -89,6 +92,35 @@ function redrive(world: World, group: string, to: string) {
     world.leader.redrives.redrive(request, reply),
   );
 }
+
+test('S160 after a restart, only the topics under a max-held wait until their backlog is measured', async (t) => {
+  await using world = await open({ maxHeldBytes: 50_000 });
+  t.is(await fill(world, 'a-in'), 5);
+  // A restarted broker knows no sizes.
+  const topic = world.store.state.topics.get('a-in');
+  assert(topic !== undefined, 'the topic is missing');
+  topic.bytes.of(0, 0);
+  const sources = { store: world.store, queueFiles: { find: () => undefined, sizeOf: () => 0 } };
+  const disk = new EventEmitter();
+  const measured = once(disk, 'ready').then(async () => {
+    for await (const _ of measureOlder(sources, topic));
+  });
+  world.elect();
+  world.host.measureOlder = (asked) => (asked === topic ? measured : undefined);
+  const expired = start(world, specOf('a-out'));
+  t.is(await send(world, 'b-in'), 'done');
+  t.is(expired(), 'waiting');
+  t.regex(await commit(world, '', undefined, 'a-out'), /^OVERLOADED: the leader is still measuring/);
+  t.true(world.leader.prefixQuotas.isReportIncomplete);
+  await pass(world, 1000);
+  t.regex(expired(), /^OVERLOADED: the leader is still measuring/);
+  const waiting = start(world, specOf('a-out'));
+  disk.emit('ready');
+  await measured;
+  await pass(world, 50);
+  t.regex(waiting(), full);
+  t.false(world.leader.prefixQuotas.isReportIncomplete);
+});
 
 test('S160 max-held applies to the sum over the prefix, until consumers release bytes', async (t) => {
   await using world = await open({ maxHeldBytes: 50_000 });

@@ -274,6 +274,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       archive: this.archiver,
       memory: this.memory,
       ackEarly: this.#parts.config.sabotage.includes('ack-early'),
+      measureOlder: (topic) => this.usage?.measureOlder(topic),
       onWork: () => this.node.wake(),
       onConflict: (conflict) =>
         logger.warn({ ...conflict }, 'clients of a consumer group use different filters for a topic'),

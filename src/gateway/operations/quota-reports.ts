@@ -1,6 +1,7 @@
 import { done } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { PrefixUsage } from '../../model/prefix-quotas.ts';
+import { awaitingMeasurement } from '../../store/leader/prefix-quotas/prefix-quotas.ts';
 import { leaderGroup, listOf, struct, text, varint } from './codecs.ts';
 import type { Operation } from './operation.ts';
 
@@ -17,6 +18,8 @@ export const reportQuotaUsage: Operation<{ readonly brokerGroup: string }, reado
   result: listOf(struct<NamedUsage>({ prefix: text, heldBytes: varint, sendBytes: varint, topics: varint })),
   run: ({ prefixQuotas, settingsSync }, _request, reply) =>
     settingsSync.read(reply, () =>
-      done([...prefixQuotas.report()].map(([prefix, usage]) => ({ prefix, ...usage }))),
+      prefixQuotas.isReportIncomplete
+        ? awaitingMeasurement
+        : done([...prefixQuotas.report()].map(([prefix, usage]) => ({ prefix, ...usage }))),
     ),
 };

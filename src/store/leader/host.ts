@@ -3,6 +3,7 @@ import type { GroupFilters } from '../codecs/group-filters.ts';
 import type { MemoryGauge } from '../memory-gauge.ts';
 import type { SendRequest, Reply } from '../api.ts';
 import type { SubscriptionConflict } from './receive/subscriptions.ts';
+import type { TopicState } from '../topics/topics.ts';
 import type { DiskBudget } from '../../model/disk-usage.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { Outcome } from '../../errors/outcome.ts';
@@ -19,6 +20,11 @@ export interface LeaderHost {
   readonly ackEarly: boolean;
   /** The leader's constructor does not call this function, so its result may depend on the leader. */
   readonly otherGroups: () => OtherGroups;
+  /**
+   * Measures the topic's held messages that were stored before this process started, and never rejects. Returns undefined if there
+   * are none.
+   */
+  readonly measureOlder: (topic: TopicState) => Promise<void> | undefined;
   /** Called when a request is ready to be written to the log. The broker should then call `gather`. */
   readonly onWork: () => void;
   /** Called when the clients of a consumer group start to use different filters for a topic. */

@@ -73,8 +73,7 @@ class GreedyTeam {
   /** Sends until a send fails. Nobody consumes meanwhile, so all of these messages are held. */
   async fillBacklog(signal: AbortSignal): Promise<void> {
     const { flotilla, random, deployment } = this.#context;
-    // A leader that has just restarted has not measured the backlog yet, and may grant the limit a second time.
-    const limit = this.#bound(2.5 * maxHeldBytes);
+    const limit = this.#bound(1.5 * maxHeldBytes);
     let used = 0;
     const send = async (): Promise<unknown> =>
       flotilla.send(random.pick(this.#jobTopics), body, { signal, timeoutMs });

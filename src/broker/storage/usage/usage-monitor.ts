@@ -42,6 +42,8 @@ export class UsageMonitor implements AsyncDisposable {
   readonly #forecast = new Forecast();
   readonly #warn: TaskDeps['logger']['warn'];
   readonly #onTopicFailure: FailureHandler;
+  /** The latest measurement of older messages. They run one at a time. */
+  #measuring = Promise.resolve();
   #surveyed = { index: -1, atMs: -Infinity };
 
   constructor(deps: UsageDeps) {
@@ -53,8 +55,9 @@ export class UsageMonitor implements AsyncDisposable {
     this.#tasks.every(tickMs, { ...policy, run: () => this.#tick() });
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#tasks[Symbol.asyncDispose]();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#tasks[Symbol.asyncDispose]();
+    await this.#measuring;
   }
 
   /** Returns the topics that hold something, largest first, or undefined if this broker is not the leader. */
@@ -131,7 +134,8 @@ export class UsageMonitor implements AsyncDisposable {
     const pacer = new Pacer(clock, this.#tasks.signal);
     this.#surveyed = { index: state.appliedIndex, atMs: clock.monotonicMs() };
     for (const topic of topics) {
-      if (!topic.deleted && hasUnmeasured(replica, topic)) await this.#measureOlder(topic, pacer);
+      const measuring = this.measureOlder(topic);
+      if (measuring !== undefined) await measuring;
       if (pacer.isDue) await pacer.pause();
       if (this.#isolation !== isolation) return;
       if (!topic.deleted) holdings.measure(topic);
@@ -142,7 +146,17 @@ export class UsageMonitor implements AsyncDisposable {
     if (freeBytes <= 0) this.#warnOfRefusals();
   }
 
-  async #measureOlder(topic: TopicState, pacer: Pacer): Promise<void> {
+  /** Implements `LeaderHost.measureOlder`. */
+  measureOlder(topic: TopicState): Promise<void> | undefined {
+    if (topic.deleted || !hasUnmeasured(this.#deps.replica, topic)) return undefined;
+    // The failure handler has already reported any error.
+    this.#measuring = this.#measuring.then(() => this.#measureOlder(topic)).catch(() => undefined);
+    return this.#measuring;
+  }
+
+  async #measureOlder(topic: TopicState): Promise<void> {
+    if (topic.deleted || this.#tasks.signal.aborted) return;
+    const pacer = new Pacer(this.#deps.clock, this.#tasks.signal);
     try {
       for await (const _ of measureOlder(this.#deps.replica, topic)) await pacer.pause();
     } catch (err) {

@@ -23,6 +23,8 @@ export class Account {
   readonly rate: SendRate;
   /** The members that hold bytes, starting with the one that has waited longest for a measurement. */
   readonly holding = new Set<Member>();
+  /** The members whose messages from before this process started are still being measured. */
+  readonly measuring = new Set<Member>();
   /** The applied index at which the quota was last found full and measured again. */
   measuredIndex = -1;
   topics = 0;
@@ -68,6 +70,11 @@ export class Account {
     if (heldBytes > 0) this.holding.add(member);
     else this.holding.delete(member);
     if (!this.isFull) this.#ceilingBytes = undefined;
+  }
+
+  /** Whether `maxHeldBytes` cannot be checked yet, because the held bytes may be too low. */
+  get isMeasuring(): boolean {
+    return this.measuring.size > 0 && this.quota.maxHeldBytes !== undefined;
   }
 
   get isFull(): boolean {

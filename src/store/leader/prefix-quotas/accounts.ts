@@ -38,6 +38,7 @@ export class Accounts {
 
   close(): void {
     this.#context.state.topics.changeListeners.delete(this.#onTopicChanged);
+    this.#members.clear();
   }
 
   /** The accounts by prefix. */
@@ -130,14 +131,31 @@ export class Accounts {
     if (old !== undefined) {
       if (member !== undefined && isSame(old, member)) return old;
       this.#setHeld(old, 0);
-      for (const account of old.accounts) account.topics -= Number(old.isCounted);
+      for (const account of old.accounts) {
+        account.topics -= Number(old.isCounted);
+        account.measuring.delete(old);
+      }
       this.#members.delete(name);
     }
     if (member === undefined || member.accounts.length === 0) return undefined;
     this.#members.set(name, member);
     for (const account of member.accounts) account.topics += Number(member.isCounted);
     this.#measure(member, 0);
+    this.#measureOlder(member);
     return member;
+  }
+
+  #measureOlder(member: Member): void {
+    const { topic, accounts } = member;
+    const measured = this.#context.host.measureOlder(topic);
+    if (measured === undefined) return;
+    for (const account of accounts) account.measuring.add(member);
+    void measured.finally(() => {
+      for (const account of accounts) account.measuring.delete(member);
+      if (this.#members.get(topic.config.name) !== member || topic.deleted) return;
+      this.#holdings.measure(topic);
+      this.#measure(member, Infinity);
+    });
   }
 
   #isCounted({

@@ -1,4 +1,4 @@
-import type { Refusal } from '../../../errors/outcome.ts';
+import { refused, type Refusal } from '../../../errors/outcome.ts';
 import { prefixQuotaNotice, prefixQuotaRefusal } from '../../../model/prefix-quota-refusals.ts';
 import {
   noUsage,
@@ -20,6 +20,11 @@ const warningRatio = 0.8;
 const noticesMax = 20;
 const usageFields = { maxHeldBytes: 'heldBytes', maxSendBytes: 'sendBytes', maxTopics: 'topics' } as const;
 const noTopics: readonly string[] = [];
+
+export const awaitingMeasurement: Refusal = refused(
+  'OVERLOADED',
+  'the leader is still measuring what the topics of a prefix quota hold; retry later',
+);
 
 /** One broker group's usage, by prefix. */
 export type UsageReport = ReadonlyMap<string, PrefixUsage>;
@@ -64,6 +69,11 @@ export class PrefixQuotaProcessor {
     return this.#accounts.member(topic);
   }
 
+  /** Whether the topic's new messages must wait, because one of its quotas may be full without the leader knowing yet. */
+  isMeasuring(member: Member | undefined): boolean {
+    return member?.accounts.some((account) => account.isMeasuring) === true;
+  }
+
   /**
    * Returns an account that has no room for more of the topic's messages. A request is admitted whole while there is room.
    * @param settled the topics whose messages the same request acknowledges
@@ -96,6 +106,7 @@ export class PrefixQuotaProcessor {
   /** Returns a refusal if the topic has no room for copies of stored messages, to which the send rate does not apply. */
   copyRefusal(topic: string, settled = noTopics): Refusal | undefined {
     const member = this.member(topic);
+    if (this.isMeasuring(member)) return awaitingMeasurement;
     const full = member && this.fullAccount(member, settled);
     return full && this.refuse(full, 'maxHeldBytes');
   }
@@ -156,6 +167,11 @@ export class PrefixQuotaProcessor {
     if (account === undefined) return noUsage;
     this.#accounts.measure(account);
     return account.local(this.#context.elapsedMs());
+  }
+
+  /** Whether `report` would understate the held bytes. */
+  get isReportIncomplete(): boolean {
+    return [...this.#accounts.all.values()].some((account) => account.isMeasuring);
   }
 
   /** Returns this broker group's usage of the quotas that it uses at all, for the other leaders. */

@@ -25,7 +25,7 @@ import { PendingSends } from './pending-sends.ts';
 import { Counts, type Meter, type Quota } from '../../quota.ts';
 import { PagedIds } from '../paged-ids/paged-ids.ts';
 import type { Member } from '../prefix-quotas/account.ts';
-import { PrefixQuotaProcessor } from '../prefix-quotas/prefix-quotas.ts';
+import { awaitingMeasurement, PrefixQuotaProcessor } from '../prefix-quotas/prefix-quotas.ts';
 import { DelayLimits } from './delay-limits.ts';
 
 const maxIdsInFlight = 1 << 22;
@@ -132,6 +132,7 @@ export class SendProcessor implements SendHost {
     if (isTurn) tail.throttledBy = undefined;
     if (member === undefined || this.#storesNothing(topic, tail, request))
       return this.#submit(topic, tail, send, { isTurn });
+    if (this.prefixQuotas.isMeasuring(member)) return false;
     const full = this.prefixQuotas.fullAccount(member);
     if (full !== undefined) {
       reply(this.prefixQuotas.refuse(full, 'maxHeldBytes'));
@@ -198,6 +199,8 @@ export class SendProcessor implements SendHost {
   #refuse(request: SendRequest, reply: Reply<SendResult>): void {
     const doubt = doubtOf(this, request, request.count);
     if (doubt !== undefined) return reply(refusalOf[doubt]);
+    if (this.prefixQuotas.isMeasuring(this.prefixQuotas.member(request.topic)))
+      return reply(awaitingMeasurement);
     const tail = this.#tails.get(request.topic);
     if (tail?.throttledBy !== undefined)
       return reply(this.prefixQuotas.refuse(tail.throttledBy, 'maxSendBytes'));
