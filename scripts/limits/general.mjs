@@ -22,7 +22,6 @@ import { registrationLimits } from '../../dist/src/proto/namesrv.js';
 import { defaultMaxBrokers } from '../../dist/src/namesrv/registry.js';
 import { deliveryMemoryLimits } from '../../dist/src/net/memory/delivery-memory.js';
 import { uploadLimits } from '../../dist/src/net/memory/uploads.js';
-import { waitingRequestsMax } from '../../dist/src/net/slots.js';
 import { fileRequestsMax } from '../../dist/src/object-store/file/file-store.js';
 import { bytesPerSecondMin, requestTimeoutMs } from '../../dist/src/object-store/requests.js';
 import { connectionsMax } from '../../dist/src/object-store/s3/messages.js';

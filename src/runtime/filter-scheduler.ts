@@ -19,8 +19,8 @@ const slowResultsMax = 64;
 export type Eventually<T> = T | Promise<T>;
 
 /** Like `Promise.then`, but needs no promise for a value that is already known. */
-export function andThen<T, R>(value: Eventually<T>, next: (value: T) => Eventually<R>): Eventually<R> {
-  return value instanceof Promise ? value.then(next) : next(value);
+export function andThen<T, R>(value: Eventually<T>, map: (value: T) => Eventually<R>): Eventually<R> {
+  return value instanceof Promise ? value.then(map) : map(value);
 }
 
 /** A filter as one scan uses it. */

@@ -242,7 +242,7 @@ export class Search {
       return nowMs() >= this.#deadlineMs;
     };
     let stop: LogPlace | undefined;
-    let examined: Eventually<void> = undefined;
+    let deferred = Promise.resolve();
     const visitor = (entry: BatchInfo, at: number): boolean => {
       const position = entry.offset + at;
       const passed = position === start.position ? start.passed : 0;
@@ -258,9 +258,12 @@ export class Search {
           stop = { position, passed: index };
           return false;
         }
-        examined = this.#examine(record, { position, passed: index + 1 });
+        const examined = this.#examine(record, { position, passed: index + 1 });
         // A visitor cannot wait, so a deferred filter ends the response after its message.
         if (examined instanceof Promise) {
+          deferred = examined;
+          // The search may fail before it awaits the result.
+          deferred.catch(() => undefined);
           stop = { position, passed: index + 1 };
           return false;
         }
@@ -269,9 +272,10 @@ export class Search {
     };
     const lookup = { topic: this.#wanted.topic, hashes: this.#hashes() };
     const span = { from: low, until: high, mustStop };
-    const end = await (
-      isBackward ? finder.visitBackward(lookup, span, visitor) : finder.visit(lookup, span, visitor)
-    ).finally(() => examined);
+    const end = await (isBackward
+      ? finder.visitBackward(lookup, span, visitor)
+      : finder.visit(lookup, span, visitor));
+    await deferred;
     return stop ?? (end === undefined ? undefined : { position: end, passed: 0 });
   }
 
