@@ -29,7 +29,7 @@ import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
 import { fieldLimits } from '../../dist/src/bytes/request-reader.js';
 import { groupFilterLimits } from '../../dist/src/model/filter/group-filters.js';
-import { defaultFilterTurnUnits } from '../../dist/src/runtime/filter-scheduler.js';
+import { defaultFilterTurnUnits } from '../../dist/src/model/filter/filter-scheduler.js';
 import { waitingRequestsMax } from '../../dist/src/net/slots.js';
 import { quotaNames, quotaSpecs, shareName } from '../../dist/src/config/quotas.js';
 

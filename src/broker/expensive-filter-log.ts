@@ -1,6 +1,6 @@
 import type { LogSink } from '../commitlog/log-sink.ts';
 import type { Clock } from '../runtime/clock.ts';
-import type { FilterLoad } from '../runtime/filter-load.ts';
+import type { FilterLoad } from '../model/filter/filter-load.ts';
 
 const intervalMs = 600_000;
 const linesMax = 50;

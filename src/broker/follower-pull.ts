@@ -1,6 +1,6 @@
 import type { LocalPull } from '../gateway/classic/classic-state.ts';
 import type { Clock } from '../runtime/clock.ts';
-import { FilterScheduler } from '../runtime/filter-scheduler.ts';
+import { FilterScheduler } from '../model/filter/filter-scheduler.ts';
 import { pullFromFollower } from '../store/queues/queue-scan.ts';
 import type { Store } from '../store/store.ts';
 

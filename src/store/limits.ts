@@ -9,7 +9,7 @@ import {
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 import { defaultFilterExpiryMs } from '../model/filter/group-filters.ts';
-import { defaultFilterTurnUnits } from '../runtime/filter-scheduler.ts';
+import { defaultFilterTurnUnits } from '../model/filter/filter-scheduler.ts';
 
 /** When the leader moves delayed messages between the table in memory and pages on disk. Replicas need not agree on it. */
 export interface DelayPaging {

@@ -22,7 +22,7 @@ import { dataFormats } from '../model/data-formats.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { Pacer } from '../runtime/pacer.ts';
 import { runAtOnce, runPaced, type Pace, type Steps } from '../runtime/steps.ts';
-import { FilterLoad } from '../runtime/filter-load.ts';
+import { FilterLoad } from '../model/filter/filter-load.ts';
 
 export interface StoreOptions extends Partial<StoreLimits> {
   /** The directory of the stored state, which is created if it does not exist. */

@@ -9,7 +9,7 @@ import type {
 import type { DiscardSink } from '../../model/discards.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Dropped } from './contracts.ts';
-import type { FilterScheduler } from '../../runtime/filter-scheduler.ts';
+import type { FilterScheduler } from '../../model/filter/filter-scheduler.ts';
 
 /** What all connections of a broker share. */
 export interface BrokerContext {

@@ -19,8 +19,8 @@ import { claimsTopic } from '../../model/sessions/claims.ts';
 import { SubscriberReports } from './receive/subscriber-reports.ts';
 import type { DiscardSink } from '../../model/discards.ts';
 import { TagReads } from './receive/tag-reads.ts';
-import type { FilterLoad } from '../../runtime/filter-load.ts';
-import { FilterScheduler } from '../../runtime/filter-scheduler.ts';
+import type { FilterLoad } from '../../model/filter/filter-load.ts';
+import { FilterScheduler } from '../../model/filter/filter-scheduler.ts';
 
 export interface DestinationsOptions {
   readonly brokerName: string;

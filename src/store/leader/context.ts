@@ -32,8 +32,8 @@ import type { TimerWheel } from './scheduling/timer-wheel.ts';
 import type { Wakeups } from './scheduling/wakeups.ts';
 import type { Parking } from './leases/parking.ts';
 import type { Processor } from './processor.ts';
-import type { FilterLoad } from '../../runtime/filter-load.ts';
-import type { FilterScheduler } from '../../runtime/filter-scheduler.ts';
+import type { FilterLoad } from '../../model/filter/filter-load.ts';
+import type { FilterScheduler } from '../../model/filter/filter-scheduler.ts';
 
 export interface LeaderOptions {
   readonly confirm: ConfirmLeadership;

@@ -21,7 +21,7 @@ import type { Slicing } from '../../runtime/sweep.ts';
 import { TimerWheel } from './scheduling/timer-wheel.ts';
 import { Wakeups } from './scheduling/wakeups.ts';
 import { Parking } from './leases/parking.ts';
-import { FilterScheduler } from '../../runtime/filter-scheduler.ts';
+import { FilterScheduler } from '../../model/filter/filter-scheduler.ts';
 
 /** Creates the state that the processors of a new leader share. */
 export function createContext(

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ReceiveRequest } from '../api.ts';
-import type { ScanFilter } from '../../runtime/filter-scheduler.ts';
+import type { ScanFilter } from '../../model/filter/filter-scheduler.ts';
 
 /** The maximum number of messages in one receive response, unless `maxPushBatch` or `maxRunBatch` applies. */
 export const maxBatch = 32;

@@ -16,7 +16,7 @@ import {
 import { packsAhead, type ReadAhead } from './read-ahead.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { messageView } from '../../model/message/message-record.ts';
-import type { Eventually } from '../../runtime/filter-scheduler.ts';
+import type { Eventually } from '../../model/filter/filter-scheduler.ts';
 
 /** How many ConsumeQueue entries `QueueReader.each` fetches at once. */
 const unitsStep = 256;

@@ -8,7 +8,7 @@ import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '
 import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { isVisibleTo } from '../../model/message/recipient.ts';
-import type { Eventually, ScanFilter } from '../../runtime/filter-scheduler.ts';
+import type { Eventually, ScanFilter } from '../../model/filter/filter-scheduler.ts';
 
 interface Sources {
   readonly log: RecordReader;

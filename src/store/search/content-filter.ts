@@ -10,7 +10,7 @@ import {
   type Eventually,
   type FilterScheduler,
   type ScanFilter,
-} from '../../runtime/filter-scheduler.ts';
+} from '../../model/filter/filter-scheduler.ts';
 
 /** Tests messages against a search's SQL condition and the text that their bodies must contain. */
 export class ContentFilter implements ScanFilter {

@@ -24,7 +24,7 @@ import { isPage } from '../delay-pages/page-records.ts';
 import type { Page } from '../delay-pages/page-table.ts';
 import { pagedRecords } from '../delay-pages/topic-pages.ts';
 import { readPage } from '../queues/read-page.ts';
-import { andThen, type Eventually, type FilterScheduler } from '../../runtime/filter-scheduler.ts';
+import { andThen, type Eventually, type FilterScheduler } from '../../model/filter/filter-scheduler.ts';
 
 /** The parts of the store that a search uses. */
 export interface SearchedStore {

@@ -4,7 +4,7 @@ import { OpenTransaction } from '../../../src/fronts/destinations/transaction.ts
 import { within } from '../../support/wait.ts';
 import { root } from '../broker.ts';
 import { codeOf, Front, named, numbered, sharedGateway, valueOf, waitMs } from './support.ts';
-import { FilterLoad } from '../../../src/runtime/filter-load.ts';
+import { FilterLoad } from '../../../src/model/filter/filter-load.ts';
 
 const setUp = sharedGateway();
 

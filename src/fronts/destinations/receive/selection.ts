@@ -13,7 +13,7 @@ import type { ClientContext } from '../context.ts';
 import type { ConsumerOptions } from '../contracts.ts';
 import type { StoredMessage } from '../stored/decode.ts';
 import type { MeteredTest } from '../../../model/filter/meter.ts';
-import type { Eventually, FilterShare } from '../../../runtime/filter-scheduler.ts';
+import type { Eventually, FilterShare } from '../../../model/filter/filter-scheduler.ts';
 
 /** Tests a message. The result is a promise if the selector must wait for its turn. */
 export type Selects = (message: StoredMessage) => Eventually<boolean>;

@@ -32,7 +32,7 @@ import { FilterSyntaxError } from '../../../model/filter/syntax-error.ts';
 import { classicSubscriptions } from '../consumer-groups/filter-problems.ts';
 import { mayUser } from '../../../model/identity/access.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
-import type { Eventually, FilterShare } from '../../../runtime/filter-scheduler.ts';
+import type { Eventually, FilterShare } from '../../../model/filter/filter-scheduler.ts';
 
 /** The maximum number and total size of the dead letters that one request redrives. The batch must fit in one log entry. */
 const deadLettersMax = 64;

@@ -18,7 +18,7 @@ import type { SendProcessor } from '../send/sends.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { firstMatchOf, rowOf, type MemberFilter } from '../receive/filters/members.ts';
 import type { Unclaimed, UnclaimedState } from '../receive/filters/unclaimed.ts';
-import { andThen, type Eventually } from '../../../runtime/filter-scheduler.ts';
+import { andThen, type Eventually } from '../../../model/filter/filter-scheduler.ts';
 
 /** The maximum size of one batch's dead letters, unless it has only one. */
 const batchBytes = 1024 * 1024;

@@ -13,7 +13,7 @@ import type { ReadTarget } from './read-scan.ts';
 import { Allowance } from '../../queues/allowance.ts';
 import { hasRecipient } from '../../../model/message/recipient.ts';
 import { Meter } from '../../../model/filter/meter.ts';
-import { defaultFilterTurnUnits } from '../../../runtime/filter-scheduler.ts';
+import { defaultFilterTurnUnits } from '../../../model/filter/filter-scheduler.ts';
 
 /** A scan reads a shorter backlog in one pass, which is cheaper than a lookup. */
 const backlogMin = 1024;

@@ -10,7 +10,7 @@ import { Allowance } from '../../queues/allowance.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import { UnreadableError, type UnreadableRanges } from '../unreadable-ranges.ts';
 import { isVisibleTo } from '../../../model/message/recipient.ts';
-import type { Eventually, ScanFilter } from '../../../runtime/filter-scheduler.ts';
+import type { Eventually, ScanFilter } from '../../../model/filter/filter-scheduler.ts';
 
 /** The maximum number of ConsumeQueue entries fetched at once, unless the scan takes whole packs. */
 const stepMax = 1024;

@@ -23,7 +23,7 @@ import { isVisibleTo } from '../../../model/message/recipient.ts';
 import { leaseRoom } from '../leases/lease-room.ts';
 import { dueBatch } from '../leases/due-leases.ts';
 import { userOf } from '../../../model/identity/client-key.ts';
-import type { Eventually, ScanFilter } from '../../../runtime/filter-scheduler.ts';
+import type { Eventually, ScanFilter } from '../../../model/filter/filter-scheduler.ts';
 
 const scanStep = 256;
 /**

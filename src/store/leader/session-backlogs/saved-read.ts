@@ -3,7 +3,7 @@ import type { SessionMessages } from '../../../model/sessions/requests.ts';
 import type { ReadMessagesRequest } from '../../api.ts';
 import type { SavedMessages } from '../../sessions/saved-messages.ts';
 import { Meter } from '../../../model/filter/meter.ts';
-import { defaultFilterTurnUnits } from '../../../runtime/filter-scheduler.ts';
+import { defaultFilterTurnUnits } from '../../../model/filter/filter-scheduler.ts';
 
 /** The most saved messages that one read examines. */
 const scanMax = 8192;

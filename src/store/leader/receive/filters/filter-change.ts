@@ -23,7 +23,7 @@ import {
 } from './members.ts';
 import { isVisibleTo } from '../../../../model/message/recipient.ts';
 import { nextTurn } from '../../../../runtime/clock.ts';
-import { andThen, type FilterShare } from '../../../../runtime/filter-scheduler.ts';
+import { andThen, type FilterShare } from '../../../../model/filter/filter-scheduler.ts';
 
 /** A scan yields to the event loop after this many messages. */
 const turnMessages = 256;

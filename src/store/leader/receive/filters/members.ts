@@ -2,7 +2,7 @@ import { compileFilter, type CompiledFilter } from '../../../../model/filter/fil
 import { groupFilterLimits } from '../../../../model/filter/group-filters.ts';
 import { isSameFilter, type FilterExpression } from '../../../../model/filter/message-filter.ts';
 import type { ExpiredFilterRow, GroupFilters } from '../../../codecs/group-filters.ts';
-import { andThen, type Eventually, type FilterShare } from '../../../../runtime/filter-scheduler.ts';
+import { andThen, type Eventually, type FilterShare } from '../../../../model/filter/filter-scheduler.ts';
 
 export interface MemberFilter extends CompiledFilter {
   readonly source: FilterExpression;

@@ -15,7 +15,7 @@ import { isVisibleTo } from '../../../../model/message/recipient.ts';
 import { messageGroupHash } from '../../../../model/message/record-fields.ts';
 import { isOrdered } from '../../../../model/topics.ts';
 import { nextTurn } from '../../../../runtime/clock.ts';
-import { andThen, type Eventually } from '../../../../runtime/filter-scheduler.ts';
+import { andThen, type Eventually } from '../../../../model/filter/filter-scheduler.ts';
 import type { MixedFilters } from '../mixed-filters.ts';
 
 /** A scan yields to the event loop after reading this many bytes. Each message counts as at least `messageBytesMin`. */

@@ -1,14 +1,14 @@
 import test from 'ava';
-import { logExpensiveFilters } from '../../src/broker/expensive-filter-log.ts';
-import { assert } from '../../src/errors/flotilla-error.ts';
-import { compileFilter } from '../../src/model/filter/filter-cache.ts';
-import type { FilterExpression, MessageFilter } from '../../src/model/filter/message-filter.ts';
-import { Meter } from '../../src/model/filter/meter.ts';
-import { FilterLoad, type FilterOwner } from '../../src/runtime/filter-load.ts';
-import { FilterScheduler } from '../../src/runtime/filter-scheduler.ts';
-import { message } from '../store/support.ts';
-import * as fc from '../support/fast-check.ts';
-import { seed } from '../support/seed.ts';
+import { logExpensiveFilters } from '../../../src/broker/expensive-filter-log.ts';
+import { assert } from '../../../src/errors/flotilla-error.ts';
+import { compileFilter } from '../../../src/model/filter/filter-cache.ts';
+import type { FilterExpression, MessageFilter } from '../../../src/model/filter/message-filter.ts';
+import { Meter } from '../../../src/model/filter/meter.ts';
+import { FilterLoad, type FilterOwner } from '../../../src/model/filter/filter-load.ts';
+import { FilterScheduler } from '../../../src/model/filter/filter-scheduler.ts';
+import { message } from '../../store/support.ts';
+import * as fc from '../../support/fast-check.ts';
+import { seed } from '../../support/seed.ts';
 
 function filterOf(expression: string, kind: FilterExpression['kind'] = 'sql'): MessageFilter {
   const { matcher } = compileFilter({ kind, expression });

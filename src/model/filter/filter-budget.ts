@@ -1,6 +1,5 @@
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { FilterOwner } from './filter-load.ts';
-import type { Slicing } from './sweep.ts';
 
 /** The evaluations of one scan, which run one after another. */
 export interface Spender {
@@ -19,7 +18,11 @@ export interface WaitingEvaluation {
 /** Resuming an evaluation repeats its cheap terms, so a step gets at least this share of a turn. */
 const stepShareMin = 1 / 16;
 
-export type Turns = Pick<Slicing, 'soon' | 'isClosed'>;
+export interface Turns {
+  /** Calls its argument in a later turn of the event loop. */
+  readonly soon: (run: () => void) => void;
+  readonly isClosed?: () => boolean;
+}
 
 /**
  * The work units that one cost class may spend per turn of the event loop. Waiting evaluations are served round-robin by user, and

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
-import { toError } from '../errors/flotilla-error.ts';
-import type { MessageFilter } from '../model/filter/message-filter.ts';
-import { Meter, type MeteredTest } from '../model/filter/meter.ts';
+import { toError } from '../../errors/flotilla-error.ts';
+import type { MessageFilter } from './message-filter.ts';
+import { Meter, type MeteredTest } from './meter.ts';
 import { FilterBudget, type Spender, type Turns } from './filter-budget.ts';
 import { FilterLoad, type FilterOwner } from './filter-load.ts';
 
