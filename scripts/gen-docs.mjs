@@ -153,7 +153,7 @@ function limitsPage() {
     'Each gRPC call can have 1 MiB in flight, so a large message needs few round trips on a high-latency link. The server buffers up to ' +
       '1 MiB of unread data per call, in addition to the message that is being received. A connection can have 10,000 open calls. ' +
       'Flotilla connects to its brokers and NameServers directly and ignores `http_proxy` and similar variables.',
-    `A gRPC deadline or a \`--timeout\` of more than ${longestTimeoutMs / 86_400_000} days is shortened to that time.`,
+    `The CLI shortens a \`--timeout\` to ${longestTimeoutMs / 86_400_000} days, and a server may do the same to a gRPC deadline.`,
     '### Cancelled calls',
     'A gRPC client resets an HTTP/2 stream for each call that it cancels or that times out. A server closes a connection that resets too many, which fails ' +
       "its other calls. It logs the cause as `the client port rejects connections from` the client's address.",

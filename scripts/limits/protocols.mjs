@@ -70,6 +70,7 @@ export const protocolSections = [
         {
           requests: 'Requests in flight per connection, at which the server stops reading',
           requestBytes: 'Size of those requests, at which the server stops reading',
+          oneWayBytes: 'Size of the one-way requests among them, at which the server stops reading',
           unreadBytes: 'Unread responses per connection, at which the server stops reading and refuses pulls',
           calls: "Requests from the server that await one client's response",
           idleMs: 'Idle time after which the server closes a connection',

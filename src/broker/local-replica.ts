@@ -125,7 +125,6 @@ function statusOf(
       ...frontProblems(config, directory.view),
       ...replica.archiver.problems,
       ...(replica.leader?.quotas.problems() ?? []),
-      ...(replica.leader?.quotas.memory.problems() ?? []),
       ...(replica.leader?.filterProblems.all() ?? []).slice(0, filterProblemsMax).map(filterProblemText),
     ],
     notices: [

@@ -86,17 +86,19 @@ export class DirectServer {
     server.removeAllListeners('stream');
     server.on('stream', (stream, received, ...rest) => {
       if (this.#untimed.has(received[':path'] ?? '')) delete received['grpc-timeout'];
-      const timeoutMs = cappedTimeoutMs(received);
       // A stream that is reset within a connection's first bytes has already closed, and responding to it would throw.
       if (stream.closed || stream.destroyed) stream.on('error', () => undefined).destroy();
-      else if (!this.#take(stream, received, timeoutMs))
+      else if (!this.#take(stream, received)) {
+        capTimeout(received);
         for (const other of others) Reflect.apply(other, server, [stream, received, ...rest]);
+      }
     });
   }
 
-  #take(stream: ServerHttp2Stream, received: IncomingHttpHeaders, timeoutMs: number): boolean {
+  #take(stream: ServerHttp2Stream, received: IncomingHttpHeaders): boolean {
     const method = this.#methods.get(received[':path'] ?? '');
     const { 'content-type': type = '', 'grpc-encoding': encoding = 'identity' } = received;
+    const timeoutMs = timeoutMsOf(received['grpc-timeout']);
     if (method === undefined || !type.startsWith('application/grpc') || encoding !== 'identity') return false;
     if (Number.isNaN(timeoutMs)) return false;
     new Http2Call(stream, received, timeoutMs).read(this.#messageBytesMax, method);
@@ -104,12 +106,11 @@ export class DirectServer {
   }
 }
 
-/** Returns a call's timeout. A longer one than `longestTimeoutMs` is shortened, also in the header that grpc-js reads. */
-function cappedTimeoutMs(received: IncomingHttpHeaders): number {
+/** Shortens a timeout that would overflow in grpc-js, which would then end the call immediately. */
+function capTimeout(received: IncomingHttpHeaders): void {
   const timeoutMs = timeoutMsOf(received['grpc-timeout']);
-  if (!Number.isFinite(timeoutMs) || timeoutMs <= longestTimeoutMs) return timeoutMs;
-  received['grpc-timeout'] = `${longestTimeoutMs / 1000}S`;
-  return longestTimeoutMs;
+  if (timeoutMs > longestTimeoutMs && timeoutMs < Infinity)
+    received['grpc-timeout'] = `${longestTimeoutMs / 1000}S`;
 }
 
 /** Parses a `grpc-timeout` header. Returns Infinity if the header is absent, and NaN if it is malformed. */

@@ -19,9 +19,11 @@ export interface ProcessMemory {
 }
 
 export function processMemory(limitBytes: number): ProcessMemory {
+  // oxlint-disable-next-line node/no-process-env -- Node.js itself reads this variable, and omits it from `execArgv`
+  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
   return {
     limitBytes,
-    heapLimitBytes: oldSpaceBytes(`${process.env['NODE_OPTIONS']} ${process.execArgv.join(' ')}`),
+    heapLimitBytes: oldSpaceBytes(flags),
     sample() {
       const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
       return { heapBytes, externalBytes };

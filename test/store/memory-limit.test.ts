@@ -32,7 +32,7 @@ test('S53: near its memory limit, a leader refuses new topics and consumer group
   await create(world, topic);
   await begin(world, 'old');
   const { topics, receives, sharedGroups, consumerGroups, quotas } = world.leader;
-  t.deepEqual(quotas.memory.problems(), []);
+  t.deepEqual(quotas.problems(), []);
   limit(world, 0);
   const refused = await create(world, 'new');
   t.regex(JSON.stringify(refused), /near its limit of .* of heap .* cannot add a topic; delete unused/);
@@ -46,7 +46,7 @@ test('S53: near its memory limit, a leader refuses new topics and consumer group
     await world.request((reply) => consumerGroups.change({ kind: 'set', group: 'new', settings }, reply)),
   ])
     t.like(outcome, full);
-  t.deepEqual(quotas.memory.problems().map(problemAdvice), [memoryAdvice]);
+  t.deepEqual(quotas.problems().map(problemAdvice), [memoryAdvice]);
 
   t.like(await world.request((reply) => receives.receive(receiveRequest({ group: 'old' }), reply)), done);
   t.like(await create(world, '%DLQ%old'), done);

@@ -112,9 +112,9 @@ export class Quotas {
   /** Describes each table and each share that is full, or that is nearly full and has caused refusals in this term. */
   problems(): string[] {
     const tables = this.#highUses().flatMap(({ isReached, text }) => (isReached ? text : []));
-    return [...tables, ...this.leases.problems(), ...this.blocked.problems()].map(
-      (text) => `${quotaProblem}: ${text}`,
-    );
+    return [...tables, ...this.leases.problems(), ...this.blocked.problems()]
+      .map((text) => `${quotaProblem}: ${text}`)
+      .concat(this.memory.problems());
   }
 
   /** Describes the other nearly full tables and shares, and the blocked queues. No client has failed, so they must not fail a health check. */

@@ -224,6 +224,14 @@ groups:
           summary: '{{ $labels.instance }} refuses clients, because its memory budget for {{ $labels.use }} is exhausted'
           runbook: docs/runbooks/memory-budget.md
 
+      - alert: FlotillaMemoryNearlyFull
+        expr: flotilla_memory_needed_ratio > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is near its memory limit, at which a leader refuses new topics, consumer groups and sessions'
+          runbook: docs/runbooks/memory-limit.md
+
       - alert: FlotillaOpenFiles
         expr: process_open_fds{job="flotilla"} / process_max_fds > 0.8
         for: 5m
