@@ -54,27 +54,30 @@ export class DeviceAuthenticator {
     const user = row && this.#source.users()?.get(row.user);
     // The login is created first, so that it notices a revocation during the verification.
     const login = row && user?.enabled === true ? new DeviceLogin(row, user, this.#source) : undefined;
-    const matches = await this.#verifier.verify(password, this.#hashOf(row), {
-      share: this.#shareOf(row),
-      hasLeft,
-    });
+    const matches = await this.#verify(row, password, hasLeft);
     if (matches.kind !== 'done') return matches;
-    if (row !== undefined) this.#failing[matches.value ? 'delete' : 'add'](row);
     return matches.value && login?.isRevoked === false ? done(login) : wrongPassword;
   }
 
   /** Wrong passwords have a share of their own, so that they cannot lock out the other devices of the same user. */
-  #shareOf(row: DeviceRow | undefined): string {
-    if (row === undefined) return '';
-    return this.#failing.has(row) ? `${row.user}/failing` : row.user;
+  async #verify(
+    row: DeviceRow | undefined,
+    password: Buffer,
+    hasLeft: () => boolean,
+  ): Promise<Checked<boolean>> {
+    if (row === undefined) return this.#verifier.verify(password, this.#decoy, { share: '', hasLeft });
+    const share = this.#failing.has(row) ? `${row.user}/failing` : row.user;
+    const matches = await this.#verifier.verify(password, this.#hashOf(row), { share, hasLeft });
+    if (matches.kind === 'done') this.#failing[matches.value ? 'delete' : 'add'](row);
+    return matches;
   }
 
-  #hashOf(row: DeviceRow | undefined): PasswordHash {
-    const hash = row === undefined ? this.#decoy : openHash(this.#secrets, row);
+  #hashOf(row: DeviceRow): PasswordHash {
+    const hash = openHash(this.#secrets, row);
     if (hash !== undefined) return hash;
     if (!this.#hasReportedKey)
       this.#logger?.error(
-        { device: row?.name },
+        { device: row.name },
         'no key in auth.secretsKeyFile can decrypt the password hash of this device, and possibly of others; restore the key, or import the devices again',
       );
     this.#hasReportedKey = true;
