@@ -271,7 +271,10 @@ const boards = {
         [`sum by (qos) (${rate('flotilla_mqtt_messages_sent_total')})`, 'sent, QoS {{qos}}'],
         [`sum by (reason) (${rate('flotilla_mqtt_messages_dropped_total')})`, 'dropped, {{reason}}'],
       ]),
-      lines('Refusals', 'cps', [[`sum by (kind) (${rate('flotilla_mqtt_refused_total')})`, '{{kind}}']]),
+      lines('Refusals', 'cps', [
+        [`sum by (kind) (${rate('flotilla_mqtt_refused_total')})`, '{{kind}}'],
+        [`sum(${rate('flotilla_mqtt_connects_abandoned_total')})`, 'abandoned connects'],
+      ]),
       lines('Sessions and retained messages', 'none', [
         [`max(flotilla_mqtt_sessions${at})`, 'sessions'],
         [`max(flotilla_mqtt_retained_messages${at})`, 'retained messages'],
@@ -334,6 +337,9 @@ const boards = {
       ]),
       lines('Failed connections', 'cps', [
         [`sum by (instance, kind) (${rate('flotilla_connection_failures_total')})`, '{{instance}} {{kind}}'],
+      ]),
+      lines('Time that ports are overloaded by connects', 'percentunit', [
+        [rate('flotilla_listener_overload_seconds_total'), '{{instance}} {{address}}'],
       ]),
       lines('Authentications with an old secret key', 'cps', [
         [`sum by (user) (${rate('flotilla_old_secret_authentications_total')})`, '{{user}}'],
