@@ -31,14 +31,15 @@ export async function retry<T>(
   let timeoutAtMs = clock.monotonicMs() + limits.timeoutMs;
   let isUncertain = false;
   const endMs = (): number => timeoutAtMs + (isUncertain ? (limits.graceMs?.() ?? 0) : 0);
+  const maySucceed = (failure: Failure): boolean =>
+    retriesOn(failure) || (isUncertain && isOverQuota(failure));
   for (let backoffMs = firstBackoffMs; ; backoffMs = Math.min(2 * backoffMs, backoffMsMax)) {
     const attempt = operationLimits(clock, { deadlineMs: Infinity, cancellation: signal }, bytes);
     const outcome = await call({ deadlineMs: Math.min(attempt.deadlineMs, endMs()), signal });
     if (outcome.kind === 'done') return outcome;
     if (isWriteQueueRefusal(outcome)) timeoutAtMs = clock.monotonicMs() + limits.timeoutMs;
     isUncertain ||= outcome.kind === 'unknown';
-    const maySucceed = retriesOn(outcome) || (isUncertain && isOverQuota(outcome));
-    const isRetried = maySucceed && clock.monotonicMs() + backoffMs < endMs();
+    const isRetried = maySucceed(outcome) && clock.monotonicMs() + backoffMs < endMs();
     if (isRetried) await delay(clock, backoffMs, signal);
     if (!isRetried || signal.aborted) return isUncertain ? unknown(outcome.message) : outcome;
   }

@@ -236,7 +236,8 @@ export class WorkQueue {
       this.#attach(works);
       return undefined;
     }
-    if (!this.hasWork) this.#close(builder, { works, roomBytes: bytesMax - builder.bytes });
+    if (this.#peek() === undefined && this.#backlog.size === 0)
+      this.#close(builder, { works, roomBytes: bytesMax - builder.bytes });
     const { parts, recordCount, bytes, essential, storeMs } = builder;
     const draft = { parts, recordCount, bytes, essential, storeTimestampMs: storeMs };
     this.#gathered = { draft, works };
