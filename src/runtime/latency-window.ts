@@ -7,6 +7,8 @@ const targetMsMin = 200;
 const baseFactor = 3;
 /** After this many writes of a single request, the larger ones before them no longer affect the latency. */
 const singlesMin = 3;
+/** The fixed latency is the lowest of this many measurements, so that one stall does not keep the window too large. */
+const samplesMax = 3;
 
 /**
  * Estimates how many bytes may be in flight so that a write takes about 200 ms. The window shrinks if bandwidth limits the writes, but
@@ -16,6 +18,7 @@ export class LatencyWindow {
   bytes: number = bytesMax;
   #baseMs = 0;
   #singles = 0;
+  readonly #samplesMs: number[] = [];
 
   /**
    * Records a completed write.
@@ -24,12 +27,17 @@ export class LatencyWindow {
    */
   record(bytes: number, requests: number, tookMs: number): void {
     this.#singles = requests <= 1 ? this.#singles + 1 : 0;
-    if (bytes <= smallBytes) this.#baseMs = tookMs;
-    else if (this.#singles >= singlesMin) this.#baseMs = tookMs / 2;
+    if (bytes <= smallBytes) this.#measureBase(tookMs);
+    else if (this.#singles >= singlesMin) this.#measureBase(tookMs / 2);
     else this.#baseMs = Math.min(this.#baseMs, tookMs);
     const targetMs = Math.max(targetMsMin, baseFactor * this.#baseMs);
     const fitting = (bytes * targetMs) / Math.max(1, tookMs);
-    const wanted = tookMs > targetMs ? fitting : Math.max(this.bytes, fitting);
+    const wanted = tookMs > targetMs && bytes > smallBytes ? fitting : Math.max(this.bytes, fitting);
     this.bytes = Math.min(bytesMax, Math.max(bytesMin, wanted));
+  }
+
+  #measureBase(sampleMs: number): void {
+    if (this.#samplesMs.push(sampleMs) > samplesMax) this.#samplesMs.shift();
+    this.#baseMs = Math.min(...this.#samplesMs);
   }
 }

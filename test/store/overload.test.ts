@@ -116,6 +116,13 @@ test('a sync that hangs for 3 s sheds nothing', (t) => {
   t.is(load.failures, 0);
 });
 
+test('one stall at the start of an overload does not make the later sends late', (t) => {
+  const busy = new Load({ perSecond: 210, bytes: 10_000, timeoutMs: 2500 });
+  let writes = 0;
+  simulate([busy], (bytes) => bytes / 420 + ((writes += 1) === 2 ? 800 : 0));
+  t.true(busy.latencies.filter((ms) => ms < 2500).length > 0.8 * busy.latencies.length);
+});
+
 test('patient sends wait instead of being shed', (t) => {
   const patient = new Load({ ...heavy, perSecond: 30, timeoutMs: 10_000, isPatient: true });
   simulate([patient], narrowDisk);

@@ -18,8 +18,8 @@ export interface QueuedSend {
 
 /** How long a backlog must last before it counts as overload, and how long a send then waits before it is shed. */
 const waitMsMin = 500;
-/** With slow commits, that time is this multiple of the commit latency, so that a slow sync alone never causes a refusal. */
-const waitCommits = 2;
+/** A backlog must also last for this multiple of the commit latency, so that a slow sync alone never causes a refusal. */
+const overloadCommits = 2;
 /** Under overload, a send is shed unless this multiple of the commit latency remains before its deadline. */
 const reserveCommits = 1.5;
 /** The cost of a send apart from its bytes. It corresponds to one request's share of a full log entry. */
@@ -30,15 +30,17 @@ export class SendBacklog<T extends QueuedSend> {
   readonly #queue = new FairQueue<T>(({ bytes }) => bytes + overheadBytes);
   /** The key of each topic's line for patient sends. In one line with the others, they would keep those waiting until they are shed. */
   readonly #patientKeys = new WeakMap<Share, object>();
-  /** When the backlog was last empty. */
+  /** When the backlog began. */
   #sinceMs = 0;
+  /** Shedding may empty the backlog, which does not end the overload if it returns before this time. */
+  #overloadedUntilMs = -Infinity;
 
   get size(): number {
     return this.#queue.size;
   }
 
   add(send: T, nowMs: number): void {
-    if (this.size === 0) this.#sinceMs = nowMs;
+    if (this.size === 0 && nowMs > this.#overloadedUntilMs) this.#sinceMs = nowMs;
     this.#queue.add(this.#keyOf(send), send);
   }
 
@@ -60,13 +62,16 @@ export class SendBacklog<T extends QueuedSend> {
    * @param commitMs the current commit latency
    */
   shed(nowMs: number, commitMs: number): T[] {
-    const waitMs = Math.max(waitMsMin, waitCommits * commitMs);
-    if (nowMs - this.#sinceMs <= waitMs) return [];
-    return this.#queue.removeOldest(
+    const overloadMs = Math.max(waitMsMin, overloadCommits * commitMs);
+    if (nowMs - this.#sinceMs <= overloadMs) return [];
+    const waitMs = Math.max(waitMsMin, commitMs);
+    const sends = this.#queue.removeOldest(
       ({ timing: { arrivedMs, expiresAtMs, isPatient } }, length) =>
         expiresAtMs < nowMs + reserveCommits * commitMs ||
         (!isPatient && length > 1 && nowMs - arrivedMs > waitMs),
     );
+    if (sends.length > 0) this.#overloadedUntilMs = nowMs + overloadMs;
+    return sends;
   }
 
   #keyOf({ share, timing }: T): object {
