@@ -15,10 +15,14 @@ const samplesMax = 3;
  * not if each write is slow regardless of its size.
  */
 export class LatencyWindow {
-  bytes: number = bytesMax;
+  bytes: number;
   #baseMs = 0;
   #singles = 0;
   readonly #samplesMs: number[] = [];
+
+  constructor(initialBytes: number = bytesMax) {
+    this.bytes = initialBytes;
+  }
 
   /**
    * Records a completed write.

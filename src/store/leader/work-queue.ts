@@ -103,6 +103,8 @@ const reservedPart = 1 / 8;
 export const worksPerEntry = 512;
 /** The waiting sends move to the backlog when one that has waited this long does not fit in the next log entry. */
 const backlogAfterMs = 100;
+/** A new leader often finds many sends waiting, before it knows how fast its log is. */
+const initialWindowBytes = 512 * 1024;
 
 /**
  * Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied.
@@ -121,7 +123,7 @@ export class WorkQueue {
   /** Set if the latest entry had no room for the backlog, which other requests could otherwise starve. */
   #isBacklogFirst = false;
   /** Limits the sends in flight, because a quiet topic cannot overtake them. */
-  readonly #window = new LatencyWindow();
+  readonly #window = new LatencyWindow(initialWindowBytes);
   /** The time from the proposal of the latest applied entry until it was applied. */
   #commitMs = 0;
   #pendingBytes = 0;
