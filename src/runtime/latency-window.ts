@@ -16,12 +16,15 @@ const samplesMax = 3;
  */
 export class LatencyWindow {
   bytes: number;
+  /** The bandwidth that the window assumes until a write proves it wrong, in bytes per ms. */
+  #assumedRate: number;
   #baseMs = 0;
   #singles = 0;
   readonly #samplesMs: number[] = [];
 
   constructor(initialBytes: number = bytesMax) {
     this.bytes = initialBytes;
+    this.#assumedRate = initialBytes / targetMsMin;
   }
 
   /**
@@ -36,7 +39,9 @@ export class LatencyWindow {
     else this.#baseMs = Math.min(this.#baseMs, tookMs);
     const targetMs = Math.max(targetMsMin, baseFactor * this.#baseMs);
     const fitting = (bytes * targetMs) / Math.max(1, tookMs);
-    const wanted = tookMs > targetMs && bytes > smallBytes ? fitting : Math.max(this.bytes, fitting);
+    const isTooLarge = tookMs > targetMs && bytes > smallBytes;
+    if (isTooLarge) this.#assumedRate = 0;
+    const wanted = isTooLarge ? fitting : Math.max(this.bytes, fitting, this.#assumedRate * targetMs);
     this.bytes = Math.min(bytesMax, Math.max(bytesMin, wanted));
   }
 
