@@ -122,11 +122,12 @@ export class ProduceConnection implements Disposable {
     const startedMs = Date.now();
     const outcome = await this.#attempt(frame, opened.value, limits).finally(() => window.release());
     if (outcome.kind === 'unknown') this.#doubtful.add(frame);
-    const isSlow = Date.now() - startedMs >= attemptTimeoutMs.first;
-    if (isLost(outcome)) this.#leave(opened.value, isSlow);
+    const tookMs = Date.now() - startedMs;
+    if (isLost(outcome)) this.#leave(opened.value, tookMs >= attemptTimeoutMs.first);
     if (outcome.kind === 'done') {
       this.#leaders.learn(frame, outcome.value);
-      if (!isSlow) this.#silences = 0;
+      // A retry is no measure of the latency, because the leader may have kept the first attempt in its queue.
+      if (!this.#doubtful.has(frame) && tookMs < attemptTimeoutMs.first / 2) this.#silences = 0;
     }
     return outcome;
   }
