@@ -1,4 +1,12 @@
-import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import {
+  done,
+  mapDone,
+  refused,
+  unknown,
+  type Failure,
+  type Outcome,
+  type Refusal,
+} from '../../errors/outcome.ts';
 import { classicContent } from '../../model/classic/content.ts';
 import type { QueueSendResult } from '../../model/classic/queues.ts';
 import { messageView } from '../../model/message/message-record.ts';
@@ -43,10 +51,7 @@ export interface ClassicTransactionEnd {
   readonly ids: readonly string[];
 }
 
-const late = refused(
-  'OVERLOADED',
-  'the server cannot keep up with the sends on this connection; retry later',
-);
+const late = unknown('the server cannot keep up with the sends on this connection; retry later');
 
 /** Serves a classic producer's requests to one broker group. Each request requires the right `pub` on its topic. */
 export class ClassicProducer {
@@ -73,8 +78,8 @@ export class ClassicProducer {
       : this.#store(send, { type: config.type, brokerGroup: this.#brokerGroup }, limits);
   }
 
-  /** Counts and returns the refusal of a send that this server has read too late. */
-  refuseLate(): Refusal {
+  /** Counts a send that this server has read too late. Its outcome is unknown, because it may be the retry of a stored message. */
+  dropLate(): Failure {
     this.#state.refusals.count('gateway-late');
     return late;
   }

@@ -25,7 +25,7 @@ const ignore = (): undefined => undefined;
 /** How long the server waits for a leader to store a one-way send. */
 const oneWayMs = 60_000;
 const oneWayRetryMs = 250;
-/** A send that has waited this long in socket buffers is refused unread. It is a third of the clients' default timeout. */
+/** A send that has waited this long in socket buffers is dropped unread. It is a third of the clients' default timeout. */
 const lateMs = 1000;
 
 /** Serves SEND_MESSAGE, SEND_MESSAGE_V2 and SEND_BATCH_MESSAGE. */
@@ -38,7 +38,7 @@ export async function send(call: BrokerCall): Promise<Response> {
     const group = groupOfRetries(topic);
     // A consumer's retry settles a message, so it is never late.
     const waitedMs = group === undefined ? waitedMsOf(call, header) : 0;
-    if (waitedMs > lateMs) return failureResponse(call.classic.producer.refuseLate());
+    if (waitedMs > lateMs) return failureResponse(call.classic.producer.dropLate());
     // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
     const limits = { deadlineMs: deadlineMs - waitedMs, signal, onMissing: ignore };
     const body = isCompressed(header.sysFlag)
@@ -60,7 +60,7 @@ export async function send(call: BrokerCall): Promise<Response> {
   }
 }
 
-/** Producers set the born time anew for each attempt. Nobody waits for a one-way send. */
+/** Producers set a new born time for each attempt. Nobody waits for a one-way send. */
 function waitedMsOf({ command, session }: BrokerCall, { bornMs }: SendHeader): number {
   return command.isOneWay || bornMs <= 0 ? 0 : session.connection.waitedMs(bornMs);
 }
