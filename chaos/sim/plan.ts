@@ -2,7 +2,7 @@ import { drawArchive, type ArchivePlan } from './archive/plan.ts';
 import { Choices, type Stream } from './choices.ts';
 import { churnKinds, drawAmount, faultKinds, type FaultKind } from './fault-kinds.ts';
 import { drawGroupFaults, groupFaultKinds } from './group-faults.ts';
-import { drawSlowDisks, type SlowDisksPlan } from './slow-disks.ts';
+import { drawSlowDisks, type SlowDisksPlan } from './slow-disks-plan.ts';
 import { drawTimedFault, timedFaultKinds } from './timed-faults.ts';
 import type { RaftSettings, RetentionSettings } from '../../src/config/types.ts';
 import { rareChoices, type RareChoice } from '../../src/marks/buggify.ts';

@@ -26,6 +26,7 @@ const exhaustive = [
     [
       'maxEntryBytes',
       'sweepSliceItems',
+      'filterTurnUnits',
       'parkingThreshold',
       'delayPaging',
       'firstCheckMs',
