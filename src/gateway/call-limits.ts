@@ -23,8 +23,8 @@ export interface CallLimits {
    */
   readonly isFirstAttempt?: boolean;
   /**
-   * Set if a producer prefers waiting to a refusal. An overloaded leader then holds its send until this time, which may be after the
-   * call's deadline if the producer will retry. With Infinity, the send is never dropped. @default the send may be shed early
+   * Set if a producer prefers waiting to a refusal. An overloaded leader then holds its send until the call's deadline. The leader may
+   * store the send until this time, which is later if the producer will retry. With Infinity, the send is never dropped. @default the send may be shed early
    */
   readonly patientUntilMs?: number | undefined;
   /**
@@ -85,7 +85,15 @@ export function operationLimits(clock: Clock, client: ClientDeadline, bytes = 0)
   return { deadlineMs: now + budget, signal: client.cancellation };
 }
 
-/** Returns how long the leader may hold a send, or undefined if it must never drop the send. */
+/** Returns how long an overloaded leader may hold a patient producer's send before it refuses it. */
+export function sendHoldMs(
+  clock: Clock,
+  { deadlineMs, patientUntilMs = Infinity }: CallLimits,
+): number | undefined {
+  return patientUntilMs === Infinity ? undefined : Math.max(1, Math.ceil(deadlineMs - clock.monotonicMs()));
+}
+
+/** Returns for how long the leader may still store a send, or undefined if it must never drop the send. */
 export function sendTimeoutMs(
   clock: Clock,
   { deadlineMs, patientUntilMs = deadlineMs }: CallLimits,

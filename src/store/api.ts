@@ -35,8 +35,8 @@ export interface SendRequest {
   readonly allowsAnyType?: boolean;
   /** How long the sender still waits. The leader drops the send if it cannot propose it by then. @default it is never dropped */
   readonly timeoutMs?: number | undefined;
-  /** If true, an overloaded leader holds the send for as long as its timeout allows, instead of shedding it early. @default false */
-  readonly isPatient?: boolean | undefined;
+  /** How long an overloaded leader may take to respond, if the sender prefers waiting to a refusal. @default the send is shed early */
+  readonly holdMs?: number | undefined;
 }
 /**
  * The placeholder that the dedup window stores as the queue offset of an expired transaction's message. The leader uses the

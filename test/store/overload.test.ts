@@ -4,6 +4,7 @@ import { Refusals } from '../../src/metrics/refusals.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
 import type { SendRequest, SendResult } from '../../src/store/api.ts';
 import { expired, noTopic, writeQueueFull } from '../../src/store/leader/refusals.ts';
+import { timingOf } from '../../src/store/leader/send-backlog.ts';
 import { WorkQueue, type Work } from '../../src/store/leader/work-queue.ts';
 import { plain, sendGroup, World } from './support.ts';
 
@@ -15,7 +16,7 @@ interface Source {
   readonly bytes: number;
   /** Absent for requests other than sends. */
   readonly timeoutMs?: number;
-  readonly isPatient?: boolean;
+  readonly holdMs?: number;
 }
 
 /** Offers requests to the work queue at a fixed rate, and records their outcomes. */
@@ -24,16 +25,18 @@ class Load {
   /** The sequence numbers of the requests, in log order. */
   readonly order: number[] = [];
   failures = 0;
+  slowestFailureMs = 0;
   readonly #source: Source;
-  readonly #share = { held: 0 };
+  readonly share: { held: number };
   #offered = 0;
 
-  constructor(source: Source) {
+  constructor(source: Source, share = { held: 0 }) {
+    this.share = share;
     this.#source = source;
   }
 
   offer(queue: WorkQueue, nowMs: () => number): void {
-    const { perSecond, bytes, timeoutMs, isPatient = false } = this.#source;
+    const { perSecond, bytes, timeoutMs, holdMs } = this.#source;
     const arrivedMs = nowMs();
     while (this.#offered < (perSecond * arrivedMs) / 1000) {
       const sequence = (this.#offered += 1);
@@ -46,10 +49,13 @@ class Load {
           return true;
         },
         applied: () => this.latencies.push(nowMs() - arrivedMs),
-        failed: () => (this.failures += 1),
+        failed: () => {
+          this.failures += 1;
+          this.slowestFailureMs = Math.max(this.slowestFailureMs, nowMs() - arrivedMs);
+        },
       };
-      const timing = { arrivedMs, expiresAtMs: arrivedMs + (timeoutMs ?? 0), isPatient };
-      queue.submit(timeoutMs === undefined ? work : { ...work, timing, share: this.#share });
+      const timing = timingOf({ timeoutMs, holdMs }, arrivedMs);
+      queue.submit(timeoutMs === undefined ? work : { ...work, timing, share: this.share });
     }
   }
 }
@@ -124,19 +130,28 @@ test('one stall at the start of an overload does not make the later sends late',
 });
 
 test('patient sends wait instead of being shed', (t) => {
-  const patient = new Load({ ...heavy, perSecond: 30, timeoutMs: 10_000, isPatient: true });
+  const patient = new Load({ ...heavy, perSecond: 30, timeoutMs: 10_000, holdMs: 10_000 });
   simulate([patient], narrowDisk);
   t.is(patient.failures, 0);
 });
 
 test('patient sends that exceed the capacity are refused early enough for the others to succeed', (t) => {
-  const patient = new Load({ ...heavy, isPatient: true });
+  const patient = new Load({ ...heavy, holdMs: heavy.timeoutMs });
   simulate([patient], narrowDisk);
   t.true(patient.latencies.filter((ms) => ms <= heavy.timeoutMs).length > 180);
 });
 
+test('a patient send is refused before its attempt times out, even behind sends that wait for longer', (t) => {
+  const retries = new Load({ ...heavy, perSecond: 30, timeoutMs: 10_000, holdMs: 10_000 });
+  const first = new Load({ ...heavy, perSecond: 5, timeoutMs: 10_000, holdMs: 2000 }, retries.share);
+  simulate([retries, first], narrowDisk);
+  t.is(retries.failures, 0);
+  t.true(first.failures > 0);
+  t.true(Math.max(first.slowestFailureMs, ...first.latencies) < 2000);
+});
+
 test('requests that fill every entry do not starve the sends', (t) => {
-  const sends = new Load({ ...heavy, perSecond: 40, timeoutMs: Infinity, isPatient: true });
+  const sends = new Load({ ...heavy, perSecond: 40, timeoutMs: Infinity });
   const steps = new Load({ perSecond: 3, bytes: MiB });
   simulate([sends, steps], narrowDisk);
   t.is(steps.failures, 0);

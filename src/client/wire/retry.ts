@@ -43,7 +43,9 @@ export async function retry<T>(
   let failure: FlotillaError | undefined;
   const shouldRetry = retryDecider(means, { untilMs, signal });
   for (let count = 1; ; count += 1) {
+    const startMs = Date.now();
     const outcome = await attempt({ untilMs, signal });
+    const tookMs = Date.now() - startMs;
     if (outcome.kind === 'done') return outcome.value;
     maybeDone ||= outcome.kind === 'unknown';
     const code = codeOf(outcome);
@@ -52,7 +54,7 @@ export async function retry<T>(
     if (signal?.aborted === true) throw aborted(failure, signal);
     if (!(await shouldRetry(code, outcome.message))) throw failure;
     const pause = Math.min(pauseMs.last, pauseMs.first * 2 ** (count - 1));
-    if (Date.now() + pause + minimumMs(code) >= untilMs) throw failure;
+    if (Date.now() + pause + minimumMs(code, tookMs) >= untilMs) throw failure;
     hooks.repeated?.({ call, code, reason: outcome.message, attempt: count });
     await sleep(pause, signal);
   }
@@ -78,11 +80,12 @@ function aborted(failure: FlotillaError, { reason }: AbortSignal): unknown {
 }
 
 /**
- * Returns the minimum time, in milliseconds, that must remain before the deadline for a retry to be worthwhile. The minimum is 0
- * except after QUOTA_EXCEEDED. The cluster holds an over-quota send for up to 1 s, so a retry with less time would time out with
- * an unknown outcome.
+ * Returns the minimum time, in milliseconds, that must remain before the deadline for a retry to be worthwhile. The cluster holds an
+ * over-quota send for up to 1 s, and an overloaded one holds a retry for about as long as the refused attempt. A retry with less time
+ * would time out with an unknown outcome.
  */
-function minimumMs(code: ErrorCode): number {
+function minimumMs(code: ErrorCode, attemptMs: number): number {
+  if (code === 'OVERLOADED') return attemptMs;
   return code === 'QUOTA_EXCEEDED' ? 1200 : 0;
 }
 

@@ -2,7 +2,7 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { SendRequest } from '../../store/api.ts';
 import type { Codec } from './operation.ts';
 
-export type SendTimeout = Pick<SendRequest, 'timeoutMs' | 'isPatient'>;
+export type SendTimeout = Pick<SendRequest, 'timeoutMs' | 'holdMs'>;
 
 /** Two empty strings, with which no send starts, because topic names are never empty. */
 const marker = Buffer.of(0, 0);
@@ -14,23 +14,24 @@ const marker = Buffer.of(0, 0);
 export function withTimeout<T extends SendTimeout>(codec: Codec<T>): Codec<T> {
   return {
     write(writer, request, format = dataFormats.first) {
-      const { timeoutMs, isPatient } = request;
+      const { timeoutMs, holdMs = 0 } = request;
       if (timeoutMs !== undefined && format >= dataFormats.sendTimeouts)
-        writer
-          .raw(marker)
-          .varint(timeoutMs)
-          .u8(Number(isPatient === true));
+        writer.raw(marker).varint(timeoutMs).varint(holdMs);
       codec.write(writer, request, format);
     },
     read(reader, brokerGroup) {
       if (!reader.accept(marker)) return codec.read(reader, brokerGroup);
-      const timeout = { timeoutMs: reader.varint(), isPatient: reader.u8() === 1 };
+      const timeout = { timeoutMs: reader.varint(), holdMs: reader.varint() || undefined };
       return Object.assign(codec.read(reader, brokerGroup), timeout);
     },
   };
 }
 
 /** Returns the timeout for a retry that starts `elapsedMs` after the first attempt. */
-export function timeoutAfter({ timeoutMs }: SendTimeout, elapsedMs: number): SendTimeout {
-  return timeoutMs === undefined ? {} : { timeoutMs: Math.max(0, Math.ceil(timeoutMs - elapsedMs)) };
+export function timeoutAfter({ timeoutMs, holdMs }: SendTimeout, elapsedMs: number): SendTimeout {
+  if (timeoutMs === undefined) return {};
+  return {
+    timeoutMs: Math.max(0, Math.ceil(timeoutMs - elapsedMs)),
+    holdMs: holdMs && Math.max(1, Math.ceil(holdMs - elapsedMs)),
+  };
 }

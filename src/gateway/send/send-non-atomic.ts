@@ -30,7 +30,7 @@ export async function sendNonAtomic(
   request: SendRequest,
   limits: CallLimits,
 ): Promise<Outcome<SendResult>> {
-  const { topic, count, timeoutMs, isPatient, checksIds = false } = request;
+  const { topic, count, timeoutMs, holdMs, checksIds = false } = request;
   const placement = count === 1 ? undefined : topicInView(backend.view, topic)?.placement;
   const parts = placement === undefined ? [] : partsOf(request, placement);
   if (parts.length <= 1) return backend.call(send, request, limits);
@@ -38,7 +38,7 @@ export async function sendNonAtomic(
     parts.map(({ records }) =>
       backend.call(
         send,
-        { topic, records: Buffer.concat(records), count: records.length, timeoutMs, isPatient, checksIds },
+        { topic, records: Buffer.concat(records), count: records.length, timeoutMs, holdMs, checksIds },
         limits,
       ),
     ),

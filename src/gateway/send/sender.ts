@@ -3,7 +3,7 @@ import { clientKey } from '../../model/identity/client-key.ts';
 import type { EncodedMessages } from '../../model/message/record-encoder.ts';
 import type { Resolution, SendResult } from '../../store/api.ts';
 import { authorize, type Rights } from '../access/rights.ts';
-import { sendTimeoutMs, type CallLimits } from '../call-limits.ts';
+import { sendHoldMs, sendTimeoutMs, type CallLimits } from '../call-limits.ts';
 import type { ClientStream } from '../clients/sessions.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { unassigned } from '../operations/records.ts';
@@ -99,11 +99,11 @@ export class Sender {
     if (refusal !== undefined) return Promise.resolve(refusal);
     if ((types & (types - 1)) !== 0 && types !== optionalPriority) return Promise.resolve(severalTypes);
     const timeoutMs = sendTimeoutMs(backend.clock, limits);
-    const isPatient = limits.patientUntilMs !== undefined;
+    const holdMs = sendHoldMs(backend.clock, limits);
     const request =
       options.checksIds === true
-        ? { topic, records, count, timeoutMs, isPatient, checksIds: true }
-        : { topic, records, count, timeoutMs, isPatient };
+        ? { topic, records, count, timeoutMs, holdMs, checksIds: true }
+        : { topic, records, count, timeoutMs, holdMs };
     return options.isNonAtomic === true
       ? sendNonAtomic(backend, request, limits)
       : backend.call(send, request, limits);

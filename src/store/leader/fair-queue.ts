@@ -62,16 +62,19 @@ export class FairQueue<T> {
   }
 
   /**
-   * Removes the oldest items of each line for as long as they pass a test, and returns them. The lines keep their turns.
-   * @param passes receives an item and the length of its line
+   * Removes and returns the items that pass a test, which sees each line's oldest item first. The lines keep their turns.
+   * @param passes receives an item and the remaining length of its line
    */
-  removeOldest(passes: (item: T, length: number) => boolean): T[] {
+  remove(passes: (item: T, length: number) => boolean): T[] {
     const removed: T[] = [];
-    for (const line of this.#lines.values())
-      for (let item = line.items[line.head]; item !== undefined; item = this.#advance(line)) {
-        if (!passes(item, line.items.length - line.head)) break;
-        removed.push(item);
-      }
+    for (const line of this.#lines.values()) {
+      const items = line.items.slice(line.head);
+      [line.items, line.head] = [[], 0];
+      for (const [index, item] of items.entries())
+        (passes(item, line.items.length + items.length - index) ? removed : line.items).push(item);
+      if (line.items.length === 0) this.#delete(line);
+    }
+    this.#size -= removed.length;
     return removed;
   }
 
@@ -87,11 +90,14 @@ export class FairQueue<T> {
       line.items = line.items.slice(line.head);
       line.head = 0;
     }
-    if (line.items.length > 0) return line.items[line.head];
-    this.#heap.remove(line.slot);
-    this.#lines.delete(line.key);
-    this.#slots[line.slot] = undefined;
-    this.#freeSlots.push(line.slot);
-    return undefined;
+    if (line.items.length === 0) this.#delete(line);
+    return line.items[line.head];
+  }
+
+  #delete({ key, slot }: Line<T>): void {
+    this.#heap.remove(slot);
+    this.#lines.delete(key);
+    this.#slots[slot] = undefined;
+    this.#freeSlots.push(slot);
   }
 }

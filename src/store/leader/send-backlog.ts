@@ -1,3 +1,4 @@
+import type { SendRequest } from '../api.ts';
 import type { Share } from '../share.ts';
 import { FairQueue } from './fair-queue.ts';
 
@@ -6,8 +7,22 @@ export interface SendTiming {
   readonly arrivedMs: number;
   /** When the sender stops waiting for the response, or Infinity if the send must be stored regardless. */
   readonly expiresAtMs: number;
+  /** When the sender's current attempt times out. A sender that retries may wait for longer. */
+  readonly respondByMs: number;
   /** Whether the sender prefers waiting to a refusal. */
   readonly isPatient: boolean;
+}
+
+export function timingOf(
+  { timeoutMs = Infinity, holdMs }: Pick<SendRequest, 'timeoutMs' | 'holdMs'>,
+  arrivedMs: number,
+): SendTiming {
+  return {
+    arrivedMs,
+    expiresAtMs: arrivedMs + timeoutMs,
+    respondByMs: arrivedMs + (holdMs ?? timeoutMs),
+    isPatient: holdMs !== undefined || timeoutMs === Infinity,
+  };
 }
 
 export interface QueuedSend {
@@ -20,8 +35,8 @@ export interface QueuedSend {
 const waitMsMin = 500;
 /** A backlog must also last for this multiple of the commit latency, so that a slow sync alone never causes a refusal. */
 const overloadCommits = 2;
-/** Under overload, a send is shed unless this multiple of the commit latency remains before its deadline. */
-const reserveCommits = 1.5;
+/** Under overload, a send is shed unless this multiple of the commit latency remains before its attempt times out. */
+const reserveCommits = 2;
 /** The cost of a send apart from its bytes. It corresponds to one request's share of a full log entry. */
 const overheadBytes = 2048;
 
@@ -54,7 +69,7 @@ export class SendBacklog<T extends QueuedSend> {
 
   /** Removes and returns the sends of one topic, or of all topics. */
   remove(share?: Share): T[] {
-    return this.#queue.removeOldest((send) => share === undefined || send.share === share);
+    return this.#queue.remove((send) => share === undefined || send.share === share);
   }
 
   /**
@@ -65,9 +80,9 @@ export class SendBacklog<T extends QueuedSend> {
     const overloadMs = Math.max(waitMsMin, overloadCommits * commitMs);
     if (nowMs - this.#sinceMs <= overloadMs) return [];
     const waitMs = Math.max(waitMsMin, commitMs);
-    const sends = this.#queue.removeOldest(
-      ({ timing: { arrivedMs, expiresAtMs, isPatient } }, length) =>
-        expiresAtMs < nowMs + reserveCommits * commitMs ||
+    const sends = this.#queue.remove(
+      ({ timing: { arrivedMs, respondByMs, isPatient } }, length) =>
+        respondByMs < nowMs + reserveCommits * commitMs ||
         (!isPatient && length > 1 && nowMs - arrivedMs > waitMs),
     );
     if (sends.length > 0) this.#overloadedUntilMs = nowMs + overloadMs;

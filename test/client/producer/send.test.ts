@@ -1,5 +1,6 @@
 import test from 'ava';
 import { outcomeOf } from '../../../src/client/index.ts';
+import { refused } from '../../../src/errors/outcome.ts';
 import { isPack } from '../../../src/model/message/pack/layout.ts';
 import { until } from '../../gateway/forward/harness.ts';
 import { clientOf, fakeServer, storedBodies } from './fake-server.ts';
@@ -17,6 +18,21 @@ test('sends in one event loop turn form one pack, and each gets its own position
     [100, 101, 102].map((offset) => ({ queueId: 0, offset })),
   );
   t.is(new Set(receipts.map(({ messageId }) => messageId)).size, 3);
+});
+
+test('after an overloaded leader has refused a send, the retry waits until the deadline', async (t) => {
+  const server = await fakeServer(t);
+  const { leader } = server;
+  leader.onSend = () => {
+    leader.onSend = undefined;
+    return refused('OVERLOADED', 'the write queue is full');
+  };
+  const client = await clientOf(t, [server]);
+  await client.send('t', 'a', { timeoutMs: 20_000 });
+  t.deepEqual(
+    leader.sends.map(({ holdMs = 0 }) => holdMs > 2000),
+    [false, true],
+  );
 });
 
 test('a refused message does not fail the others in its pack', async (t) => {

@@ -7,7 +7,7 @@ import { dataFormats } from '../../../src/model/data-formats.ts';
 import { sendGroup } from '../../store/support.ts';
 
 const plain = { ...sendGroup({ id: 'm' }), brokerGroup: 'g0', checksIds: true };
-const timed = { ...plain, timeoutMs: 2500, isPatient: true };
+const timed = { ...plain, timeoutMs: 2500, holdMs: 2000 };
 
 function encode(operation: AnyOperation, request: unknown, format: number): Buffer {
   const writer = new Writer();
@@ -22,7 +22,7 @@ for (const operation of operations)
     t.like(operation.request.read(new Reader(bytes), 'g0'), {
       topic: 'orders',
       timeoutMs: 1500,
-      isPatient: true,
+      holdMs: 1000,
     });
     const older = dataFormats.sendTimeouts - 1;
     t.deepEqual(encode(operation, timed, older), encode(operation, plain, older));

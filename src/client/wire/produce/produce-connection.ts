@@ -61,6 +61,8 @@ export class ProduceConnection implements Disposable {
   readonly #packed = new WeakSet<FrameBytes>();
   /** The produce requests that may already be stored, because an earlier attempt to send them had an unknown outcome. */
   readonly #doubtful = new WeakSet<FrameBytes>();
+  /** The produce requests that an overloaded leader has refused. Their next attempt may wait in its queue until their deadline. */
+  readonly #shed = new WeakSet<FrameBytes>();
   readonly #connectTime = new ConnectTime();
   readonly #spare: SpareBrokers;
   /** The queue-to-broker-group mapping of each FIFO topic that spans broker groups, run-length encoded like `Placement.owners`. */
@@ -121,13 +123,12 @@ export class ProduceConnection implements Disposable {
       );
     const startedMs = Date.now();
     const outcome = await this.#attempt(frame, opened.value, limits).finally(() => window.release());
-    if (outcome.kind === 'unknown') this.#doubtful.add(frame);
-    const tookMs = Date.now() - startedMs;
-    if (isLost(outcome)) this.#leave(opened.value, tookMs >= attemptTimeoutMs.first);
+    this.#remember(frame, outcome);
+    const isSlow = Date.now() - startedMs >= attemptTimeoutMs.first;
+    if (isLost(outcome)) this.#leave(opened.value, isSlow);
     if (outcome.kind === 'done') {
       this.#leaders.learn(frame, outcome.value);
-      // A retry is no measure of the latency, because the leader may have kept the first attempt in its queue.
-      if (!this.#doubtful.has(frame) && tookMs < attemptTimeoutMs.first / 2) this.#silences = 0;
+      if (!isSlow) this.#silences = 0;
     }
     return outcome;
   }
@@ -137,6 +138,12 @@ export class ProduceConnection implements Disposable {
     this.#leaders[Symbol.dispose]();
     void this.#current?.stream?.[Symbol.asyncDispose]();
     this.#current = undefined;
+  }
+
+  #remember(frame: FrameBytes, outcome: Outcome<Places>): void {
+    if (outcome.kind === 'unknown') this.#doubtful.add(frame);
+    if (outcome.kind === 'refused' && outcome.code === 'OVERLOADED') this.#shed.add(frame);
+    else this.#shed.delete(frame);
   }
 
   #windowOf(target: BrokerStream): RequestWindow {
@@ -248,7 +255,7 @@ export class ProduceConnection implements Disposable {
       attemptTimeoutMs.first * 2 ** Math.max(0, this.#silences - 1),
     );
     const retryMs = Math.max(1, Math.min(Math.ceil(untilMs - Date.now()), retryMsMax));
-    const timeoutMs = Math.min(retryMs, attemptMs);
+    const timeoutMs = Math.min(retryMs, this.#shed.has(frame) ? attemptTimeoutMs.last : attemptMs);
     const isFirstAttempt = !frame.mayBeDuplicate && !this.#doubtful.has(frame);
     const options = { timeoutMs, retryMs, isFirstAttempt, isNonAtomic: frame.isNonAtomic };
     return new Promise((resolve) => {

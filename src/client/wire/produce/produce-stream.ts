@@ -41,7 +41,7 @@ export interface ProduceStreamOptions {
 interface FrameOptions {
   /** How long the cluster may take to store this produce request. @default the stream's `timeoutMs` */
   readonly timeoutMs?: number;
-  /** How long the caller keeps retrying the request. An overloaded leader holds it for this long. @default `timeoutMs` */
+  /** How long the caller keeps retrying the request. A slow leader may store it until then. @default `timeoutMs` */
   readonly retryMs?: number;
   /** True if the caller guarantees that no earlier attempt can have stored these messages. @default false */
   readonly isFirstAttempt?: boolean;

@@ -14,7 +14,7 @@ import { classicRefusal } from './write-commands.ts';
 /** The messages of one classic send. `queue` is undefined if the producer lets the leader choose. */
 export type QueueSendRequest = Pick<
   SendRequest,
-  'topic' | 'records' | 'count' | 'queue' | 'timeoutMs' | 'isPatient'
+  'topic' | 'records' | 'count' | 'queue' | 'timeoutMs' | 'holdMs'
 >;
 
 /** Stores messages in the queue that the producer chose. Slices do not apply, because the producer also chose the broker group. */

@@ -16,6 +16,7 @@ import { tailOf, type Tail } from './tail.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import { RedirectedSends } from './redirected-sends.ts';
+import { timingOf } from '../send-backlog.ts';
 import { SendWork, type SendHost } from './send-work.ts';
 import { doubtOf, hasOnlyDuplicates, isKnown, refusalOf, type PendingType } from './dedup.ts';
 import { BacklogLimit } from '../backlogs/backlog-limit.ts';
@@ -80,9 +81,7 @@ export class SendProcessor implements SendHost {
     const respond = this.#throttle.track(request, onOutcome);
     const reply = (request.placement ?? 0) > 0 ? this.pending.track(request, respond) : respond;
     const isTurn = !this.#slowed.isWaiting(request.topic);
-    const { timeoutMs = Infinity, isPatient = timeoutMs === Infinity } = request;
-    const arrivedMs = this.context.elapsedMs();
-    const timing = { arrivedMs, expiresAtMs: arrivedMs + timeoutMs, isPatient };
+    const timing = timingOf(request, this.context.elapsedMs());
     const send = { request, reply, redirectedBefore: this.redirected.count, timing };
     if (!this.#take(send, isTurn) && !this.#slowed.add(send)) this.#refuse(request, reply);
   }

@@ -39,8 +39,8 @@ export interface ProduceRequest {
    */
   'sentMs'?: (number | string | Long);
   /**
-   * How long the client keeps retrying the frame; 0 means timeout_ms. An overloaded leader keeps the frame in its queue for this long,
-   * so that a retry finds it stored, and drops it afterwards.
+   * How long the client keeps retrying the frame; 0 means timeout_ms. A slow leader may store the frame until then, so that a
+   * retry finds it stored, and drops it afterwards.
    */
   'retryMs'?: (number);
 }
@@ -81,8 +81,8 @@ export interface ProduceRequest__Output {
    */
   'sentMs': (number);
   /**
-   * How long the client keeps retrying the frame; 0 means timeout_ms. An overloaded leader keeps the frame in its queue for this long,
-   * so that a retry finds it stored, and drops it afterwards.
+   * How long the client keeps retrying the frame; 0 means timeout_ms. A slow leader may store the frame until then, so that a
+   * retry finds it stored, and drops it afterwards.
    */
   'retryMs': (number);
 }
