@@ -233,6 +233,26 @@ test('the first flush syncs the folders of a file that an earlier process create
   }
 });
 
+test('a dropped topic does not block the thread on a sync, and the next flush makes the drop durable', async (t) => {
+  const home = onDisk(tempDir(t));
+  let isDropping = false;
+  const synced = new Set<string>();
+  const disk: Disk = {
+    ...home.disk,
+    syncDirectory: () => t.false(isDropping),
+    syncDirectoryAsync: async (path) => void synced.add(path),
+  };
+  await using queues = await ConsumeQueues.open({ ...home, ...small, disk });
+  fill(queues, 'a', 0, 1);
+  await queues.flush();
+  synced.clear();
+  isDropping = true;
+  queues.drop((topic) => topic === 'a');
+  isDropping = false;
+  await queues.flush();
+  t.is(synced.size, 1);
+});
+
 test('an abandoned flush rejects, and the queues still close', async (t) => {
   const queues = await ConsumeQueues.open({ ...onDisk(tempDir(t)), ...small });
   for (let i = 0; i < 50; i++) queues.append(`topic-${i}`, i, message(0, 200), 0);

@@ -14,6 +14,9 @@ export class TopicFolders {
   readonly #root: string;
   /** The dropped topics whose folders have not been renamed yet. */
   readonly #dropped: string[] = [];
+  /** The number of calls of `drop` that have renamed folders, and how many of them `finishDrops` has made durable. */
+  #drops = 0;
+  #durableDrops = 0;
   #removing: Promise<unknown> = Promise.resolve();
 
   constructor(disk: Disk, random: Random, root: string) {
@@ -42,15 +45,17 @@ export class TopicFolders {
       if (isGone(topic) && this.topics.delete(topic)) this.#dropped.push(topic);
     if (this.#dropped.length === 0) return;
     const renamed = this.#renameSome();
-    // Sync the renames, so that a power loss cannot restore a deleted folder over a new folder with the same name.
-    this.#disk.syncDirectory(this.#root);
+    this.#drops += 1;
+    this.#removing = this.#removing.then(() => unlessRefused(this.#disk.syncDirectoryAsync(this.#root)));
     this.#remove(renamed);
   }
 
+  /** Makes the renames durable, so that a power loss cannot restore a deleted folder over a new folder with the same name. */
   async finishDrops(): Promise<void> {
-    while (this.#dropped.length > 0) {
-      const renamed = this.#renameSome();
+    while (this.#dropped.length > 0 || this.#durableDrops < this.#drops) {
+      const [renamed, drops] = [this.#renameSome(), this.#drops];
       await this.#disk.syncDirectoryAsync(this.#root);
+      this.#durableDrops = drops;
       this.#remove(renamed);
     }
   }
