@@ -1,10 +1,17 @@
 import test from 'ava';
+import { followerPull } from '../../src/broker/follower-pull.ts';
+import { observeUsage } from '../../src/broker/storage/usage/usage-metrics.ts';
+import { assert } from '../../src/errors/flotilla-error.ts';
+import { Metrics } from '../../src/metrics/metrics.ts';
+import type { RedriveResult } from '../../src/model/dead-letters.ts';
+import { compileFilter } from '../../src/model/filter/filter-cache.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import type { PullResult } from '../../src/model/classic/queues.ts';
 import { logStart, type ScannedRecords } from '../../src/model/message/message-search.ts';
 import type { Delivery, ReadMessagesResult, ReceiveRequest } from '../../src/store/api.ts';
-import { pull } from './classic/support.ts';
+import { pull, pullRequest, valueOf } from './classic/support.ts';
 import { anything, lookedUp, take } from './search/support.ts';
-import { open, selecting, start } from './selectors/support.ts';
+import { keys, open, selecting, start } from './selectors/support.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, type World } from './support.ts';
 
 const expression = "text LIKE '%x%' OR text LIKE '%y%' OR text LIKE '%z%'";
@@ -117,3 +124,66 @@ for (const key of ['', 'k'])
       t.deepEqual(found, order === 'oldest' ? wanted : wanted.toReversed());
       t.true(world.store.filterLoad.deferred > 0);
     });
+
+test('a read that is cancelled while its filter waits returns every match that it has passed', async (t) => {
+  await using world = await backlog();
+  const positions = [{ queueId: 0, queueOffset: 3 }];
+  const request = { topic: plain.name, filter, positions, maxMessages: 100, maxBytes: 1 << 20, pollMs: 1000 };
+  const results: ReadMessagesResult[] = [];
+  const cancel = world.leader.messageReads.read(request, (outcome) => void results.push(valueOf(outcome)));
+  while (world.store.filterLoad.deferred < 2) await new Promise((next) => setImmediate(next));
+  cancel();
+  await world.settle();
+  t.deepEqual(
+    results.map((result) => [result.records.map(bodyOf), result.positions]),
+    [[['3'], [{ queueId: 0, queueOffset: 4 }]]],
+  );
+});
+
+test('a redrive whose filters run out of time ends its batch early, and continues there', async (t) => {
+  await using world = await backlog();
+  const all = { filter: { kind: 'sql', expression: `${expression} OR text = 'a'` } } as const;
+  for (let got: readonly Delivery[]; (got = await take(world, all)).length > 0;)
+    for (const { handle } of got)
+      await world.value((reply) => world.leader.deadLetters.giveUp({ ...keys, handle, attempts: 0 }, reply));
+  const request = { topic: '%DLQ%workers', queueId: 0, until: count, max: 64, to: '', dryRun: false };
+  const results: RedriveResult[] = [];
+  for (let from = 0; from < count; from = results.at(-1)?.next ?? count)
+    results.push(await world.value((reply) => world.leader.redrives.redrive({ ...request, from }, reply)));
+  t.true(results.length > 1);
+  t.deepEqual((await batches(world, all)).flat(), ids);
+});
+
+test('a follower interrupts an expensive filter, skips nothing, and reports it in the metrics', async (t) => {
+  await using world = await open();
+  const specs = ids.map((id) => {
+    const text = 'a'.repeat(16_000) + (wanted.includes(id) ? 'w19.' : '');
+    return { id, properties: { text } };
+  });
+  await world.value((reply) => world.leader.sends.send(sendGroup(...specs), reply));
+  const terms = Array.from({ length: 20 }, (_, i) => `text CONTAINS 'w${i}.'`);
+  const { matcher } = compileFilter({ kind: 'sql', expression: terms.join(' OR ') });
+  const fromFollower = followerPull(world, systemClock, () => true);
+  const pulls: PullResult[] = [];
+  for (let offset = 0; offset < count; offset = pulls.at(-1)?.next ?? count) {
+    const result = await fromFollower(pullRequest({ offset }), matcher);
+    assert(result !== undefined, 'the follower left the pull to the leader');
+    pulls.push(result);
+  }
+  t.deepEqual(bodies(pulls.flatMap(({ records }) => records)), wanted);
+  t.true(pulls.length > 1);
+
+  const metrics = new Metrics();
+  const replica = { store: world.store, leader: undefined, usage: undefined };
+  observeUsage(metrics, { replica, clock: systemClock, maxSeries: 10 });
+  const lines = (await metrics.render()).split('\n');
+  const { deferred } = world.store.filterLoad;
+  t.true(deferred > 0 && deferred < count);
+  t.deepEqual(
+    lines.filter((line) => line.startsWith('flotilla_filter_')),
+    [
+      `flotilla_filter_evaluations_expensive_total ${count}`,
+      `flotilla_filter_evaluations_deferred_total ${deferred}`,
+    ],
+  );
+});

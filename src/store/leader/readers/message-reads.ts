@@ -35,6 +35,8 @@ interface Read extends ReadTarget {
   /** The topic's settings at the start. A change ends the wait, so that the reader can look for new queues. */
   readonly config: TopicState['config'];
   isBusy: boolean;
+  /** The messages that the latest scan has found so far. `next` is already past them, so a cancelled read must return them. */
+  found: readonly Buffer[];
   /**
    * How many times new messages have arrived in the topic during this request. If the count changes during a scan, the scan is
    * repeated.
@@ -162,13 +164,14 @@ export class MessageReads {
       next: new Map(positions.map(({ queueId, queueOffset }) => [queueId, queueOffset])),
       gaps: [],
       isBusy: false,
+      found: [],
       wakes: 0,
     };
     this.#waiting.add(read.topic, read);
     this.#quota.add(read.request, 1);
     this.#context.timers.set(read.timer, this.#context.clock() + pollMs);
     void this.#serve(read);
-    return () => this.#finish(read, done(this.#resultOf(read, [])));
+    return () => this.#finish(read, done(this.#resultOf(read, [...read.found])));
   }
 
   async #serve(read: Read): Promise<void> {
@@ -205,6 +208,7 @@ export class MessageReads {
     const { user, topic, unacknowledgedBy: group = '' } = read.request;
     const filter = this.#context.filterScheduler.bind(read.filter, { user, topic, group });
     const scan = new ReadScan({ queues, reader, unreadable: this.#context.unreadable }, { ...read, filter });
+    read.found = scan.records;
     await scan.run();
     this.#spareCache = cache ?? this.#spareCache;
     return scan;
@@ -220,6 +224,8 @@ export class MessageReads {
       queues: topic.config.queues,
       histories: positions.map(() => history),
     };
-    return gaps.length > 0 && this.#context.format() >= dataFormats.readGaps ? { gaps, ...result } : result;
+    return gaps.length > 0 && this.#context.format() >= dataFormats.readGaps
+      ? { gaps: [...gaps], ...result }
+      : result;
   }
 }
