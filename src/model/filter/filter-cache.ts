@@ -50,6 +50,12 @@ function abbreviated(text: string): string {
 
 /** The estimated memory overhead of one cache entry. The unit is characters, because the cache measures its size in characters. */
 const entryChars = 256;
+/** The estimated memory of one level of an MQTT topic filter, which is a node of a trie. */
+const levelChars = 32;
+
+function charsOf(key: string): number {
+  return key.length + entryChars + (key.startsWith('mqtt ') ? key.split(/[/\n]/).length * levelChars : 0);
+}
 
 /** An LRU cache of compiled filters. It exists because clients send their filter expression with every receive request. */
 export class FilterCache {
@@ -77,7 +83,7 @@ export class FilterCache {
     }
     const compiled = compileFilter(filter);
     this.#filters.set(key, compiled);
-    this.#chars += key.length + entryChars;
+    this.#chars += charsOf(key);
     this.#evict();
     return compiled;
   }
@@ -86,7 +92,7 @@ export class FilterCache {
     for (const [key] of this.#filters) {
       if (this.#chars <= this.#charsMax) return;
       this.#filters.delete(key);
-      this.#chars -= key.length + entryChars;
+      this.#chars -= charsOf(key);
     }
   }
 }

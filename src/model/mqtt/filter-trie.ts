@@ -56,7 +56,9 @@ function collect<T>(node: Node<T> | undefined, name: string, start: number, foun
   if (start > name.length || children === undefined) return 1;
   const slash = name.indexOf('/', start);
   const end = slash < 0 ? name.length : slash;
-  const visited = 1 + collect(children.get(name.slice(start, end)), name, end + 1, found);
+  const level = name.slice(start, end);
+  // A message's key may contain `+`. Visiting that child twice would double the work at each level.
+  const visited = level === '+' ? 1 : 1 + collect(children.get(level), name, end + 1, found);
   return allowsWildcards ? visited + collect(children.get('+'), name, end + 1, found) : visited;
 }
 
