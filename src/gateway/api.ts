@@ -66,5 +66,5 @@ export {
   topicInView,
 } from './view/topics.ts';
 export type { Unwatch } from './access/rights-watcher.ts';
-export { Counts } from '../store/quota.ts';
+export { Counts, isAtLimit } from '../store/quota.ts';
 export { isWriteQueueRefusal } from '../store/leader/refusals.ts';

@@ -1,7 +1,6 @@
 import type { Failure, Outcome } from '../../../errors/outcome.ts';
 import {
   classicTopicKey,
-  isWriteQueueRefusal,
   Rejected,
   type CallLimits,
   type ClassicSend,
@@ -13,18 +12,15 @@ import { defaultRegion, delayLevelMs, propertyNames, responseCodes } from '../..
 import { isCompressed } from '../../../proto/remoting/compression.ts';
 import { RemotingFormatError } from '../../../proto/remoting/format-error.ts';
 import { encodeOffsetMessageId } from '../../../proto/remoting/message-id.ts';
-import { delay } from '../../../runtime/clock.ts';
-import { callLimits, holdMs, type BrokerCall } from '../call.ts';
+import { callLimits, type BrokerCall } from '../call.ts';
 import { defaultMaxRetries } from '../consume/send-back.ts';
 import { failureResponse, type Response } from '../response.ts';
 import { templateQueues } from '../routes.ts';
 import { numberOf, readMessages, readSendHeader, type SendHeader } from './incoming.ts';
+import { storeOneWay } from './one-way.ts';
 import { recallHandle } from './recall.ts';
 
 const ignore = (): undefined => undefined;
-/** How long the server waits for a leader to store a one-way send. */
-const oneWayMs = 60_000;
-const oneWayRetryMs = 250;
 /** A send that has waited this long in socket buffers is dropped unread. It is a third of the clients' default timeout. */
 const lateMs = 1000;
 
@@ -65,28 +61,14 @@ function waitedMsOf({ command, session }: BrokerCall, { bornMs }: SendHeader): n
   return command.isOneWay || bornMs <= 0 ? 0 : session.connection.waitedMs(bornMs);
 }
 
-function store(call: BrokerCall, queueSend: QueueSend, limits: CallLimits): Promise<Outcome<QueueSent>> {
-  return call.command.isOneWay
-    ? storeOneWay(call, queueSend, limits)
-    : call.classic.producer.send(queueSend, limits);
-}
-
-/**
- * A one-way send is never shed, because its producer would not notice. It counts against its connection until it is stored, which
- * slows the producer down.
- */
-async function storeOneWay(
-  { classic, caller: { clock } }: BrokerCall,
+function store(
+  { command, caller, classic }: BrokerCall,
   queueSend: QueueSend,
-  { signal, onMissing }: CallLimits,
+  limits: CallLimits,
 ): Promise<Outcome<QueueSent>> {
-  for (;;) {
-    const deadlineMs = clock.monotonicMs() + oneWayMs;
-    const limits = { deadlineMs, signal, onMissing, leaderWaitMs: holdMs, patientUntilMs: Infinity };
-    const outcome = await classic.producer.send(queueSend, limits);
-    if (!isWriteQueueRefusal(outcome)) return outcome;
-    await delay(clock, oneWayRetryMs);
-  }
+  return command.isOneWay
+    ? storeOneWay(caller.clock, (patient) => classic.producer.send(queueSend, patient), limits)
+    : classic.producer.send(queueSend, limits);
 }
 
 /** Serves SEND_REPLY_MESSAGE and SEND_REPLY_MESSAGE_V2. */
