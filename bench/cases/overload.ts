@@ -6,11 +6,10 @@ import { done } from '../overload/client.ts';
 import { budgetMiB, dueIn, stepNumbers, summary, type Recording } from '../overload/figures.ts';
 import { loads, type Load } from '../overload/loads.ts';
 import type { Sample } from '../overload/open-loop.ts';
-import { closedRate, record } from '../overload/record.ts';
+import { closedRate, measureCapacity, record } from '../overload/record.ts';
 import type { BenchCase, CaseContext } from '../support/case.ts';
 import { killOnAbort } from '../support/child.ts';
 import { limitCpu } from '../support/cpu-limit.ts';
-import { median } from '../support/median.ts';
 import { formatNumbers, target, type CaseResult } from '../support/result.ts';
 import type { Rig } from '../support/rig.ts';
 
@@ -55,9 +54,7 @@ async function measure(load: Load, { cluster, measureMs }: Rig, context: CaseCon
   const warmUpMs = measureMs * (load.cpuPercent === undefined ? 0.125 : 0.5);
   await Promise.all([closedRate(scene.client, load.inFlight, warmUpMs), closedRate(scene.quiet, 3, 300)]);
   if (load.cpuPercent !== undefined) await limitCpu(scene.cluster, load.cpuPercent, resources);
-  const rates: number[] = [];
-  while (rates.length < 3) rates.push(await closedRate(scene.client, load.inFlight, measureMs / 8));
-  const capacity = median(rates);
+  const capacity = await measureCapacity(scene, load.inFlight, measureMs / 8);
   if (capacity === 0) throw new Error('no request succeeded in the closed loop');
   const recording = await record(scene, { capacity, factors, measureMs });
   // A graceful stop would first store the brokers' backlog.

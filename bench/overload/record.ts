@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { closedLoad } from '../support/load.ts';
+import { median } from '../support/median.ts';
 import { readMetric } from '../support/metrics.ts';
 import { ownCpuMicros, peakRssBytes } from '../support/proc.ts';
 import { until } from '../support/until.ts';
@@ -28,6 +29,19 @@ export interface Plan {
 export async function closedRate(client: Client, inFlight: number, ms: number): Promise<number> {
   const { perSecond } = await closedLoad(inFlight, ms, async () => Number((await client.request()) === done));
   return perSecond;
+}
+
+/** Returns the median of three turns in a closed loop. The quiet topic uses a part of the brokers' resources, as it does in every step. */
+export async function measureCapacity(
+  { client, quiet }: Scene,
+  inFlight: number,
+  turnMs: number,
+): Promise<number> {
+  using quietLoad = new OpenLoop(quiet);
+  quietLoad.setRate(quietPerSecond);
+  const rates: number[] = [];
+  while (rates.length < 3) rates.push(await closedRate(client, inFlight, turnMs));
+  return median(rates);
 }
 
 /** Offers each load in turn, without a pause in which the brokers could catch up, and then drops the load. */
