@@ -132,6 +132,11 @@ export class Gateway {
     );
   }
 
+  /** Whether the broker lacks the CPU to verify the passwords of the devices that are logging in. */
+  get areLoginsCongested(): boolean {
+    return this.#devices?.isCongested === true;
+  }
+
   /** Like `authenticate` with a password, but also accepts a device, which has only MQTT rights. A user is accepted synchronously. */
   authenticateUserOrDevice(
     name: string,

@@ -8,11 +8,17 @@ export const backlogLimits = {
   waitMs: 250,
   /** How long the accept queue may stay non-empty before the port counts as overloaded. */
   burstMs: 500,
+  /** A port that accepts fewer connections per second cannot work off a burst before its clients time out. */
+  slowPerSecond: 100,
+  /** How long the accept queue of a slow port may stay non-empty before the first reset. */
+  slowBurstMs: 2000,
 } as const;
 
 export interface BacklogHost {
   monotonicMs(): number;
   setBacklog(backlog: number): void;
+  /** Resets the connections in the accept queue. Undefined if their clients may have sent messages that would be lost. */
+  readonly resetQueue?: (() => void) | undefined;
   /** Called repeatedly while the port is overloaded, with the time since the previous call or the start of the overload. */
   onOverload(ms: number): void;
 }
@@ -23,6 +29,9 @@ export interface BacklogHost {
  * Node.js accepts one connection per turn of the event loop, oldest first. In a long queue, every client would time out before its
  * turn, and then queue again. An overloaded port therefore reduces its backlog to the connections that it accepts in `waitMs`. The
  * kernel ignores further SYN packets, which costs the process nothing, and the clients' TCP stacks retransmit them.
+ *
+ * Ignored clients retry only after their timeout, which keeps a slow port overloaded long after the storm. If it can, such a port
+ * therefore resets its whole queue instead, which is just as cheap.
  */
 export class AcceptBacklog {
   readonly #host: BacklogHost;
@@ -31,6 +40,7 @@ export class AcceptBacklog {
   /** The current measurement. It is undefined while the accept queue is empty. */
   #window: { readonly startMs: number; accepted: number } | undefined;
   #hasAccepted = false;
+  #resetMs = -Infinity;
 
   constructor(host: BacklogHost) {
     this.#host = host;
@@ -59,14 +69,29 @@ export class AcceptBacklog {
     this.#hasAccepted = false;
     if (this.#window === undefined) return;
     setImmediate(() => this.#endTurn());
-    const { maximum, minimum, waitMs, burstMs } = backlogLimits;
+    const { maximum, minimum, waitMs, burstMs, slowPerSecond } = backlogLimits;
     const { startMs, accepted } = this.#window;
     const nowMs = this.#host.monotonicMs();
     const elapsedMs = nowMs - startMs;
+    if (this.#host.resetQueue !== undefined && 1000 * accepted < slowPerSecond * elapsedMs)
+      return this.#resetIfDue(nowMs, elapsedMs, accepted);
     if (accepted < minimum || elapsedMs < (this.#backlog < maximum ? waitMs : burstMs)) return;
     this.#window = { startMs: nowMs, accepted: 0 };
     // The backlog never grows here, because connections whose clients have left are cheap, and inflate the rate.
     this.#set(Math.min(this.#backlog, Math.max(minimum, Math.ceil((accepted * waitMs) / elapsedMs))), nowMs);
+    this.#host.onOverload(elapsedMs);
+  }
+
+  #resetIfDue(nowMs: number, elapsedMs: number, accepted: number): void {
+    const { minimum, waitMs, slowBurstMs } = backlogLimits;
+    const isOverloaded = nowMs - this.#resetMs < slowBurstMs;
+    // A stall of the process is not an overload.
+    const isDue = isOverloaded ? elapsedMs >= waitMs : elapsedMs >= slowBurstMs && accepted >= minimum;
+    if (!isDue) return;
+    this.#window = { startMs: nowMs, accepted: 0 };
+    this.#resetMs = nowMs;
+    this.#set(backlogLimits.maximum, nowMs);
+    this.#host.resetQueue?.();
     this.#host.onOverload(elapsedMs);
   }
 
@@ -78,7 +103,11 @@ export class AcceptBacklog {
 }
 
 /** Adapts the backlog of a listening server to its load. */
-export function adaptBacklog(server: Server, onOverload?: BacklogHost['onOverload']): void {
+export function adaptBacklog(
+  server: Server,
+  onOverload?: BacklogHost['onOverload'],
+  resetQueue?: () => void,
+): void {
   let recovery: NodeJS.Timeout | undefined;
   const recover = (): void => {
     if (backlog.recover()) recovery?.refresh();
@@ -87,12 +116,13 @@ export function adaptBacklog(server: Server, onOverload?: BacklogHost['onOverloa
   const backlog = new AcceptBacklog({
     monotonicMs: () => performance.now(),
     setBacklog: (size) => listenAgain(server, size),
+    resetQueue,
     onOverload(ms) {
       recovery ??= setTimeout(recover, backlogLimits.waitMs).unref();
       onOverload?.(ms);
     },
   });
-  server.on('connection', () => backlog.accepted());
+  for (const event of ['connection', 'drop']) server.on(event, () => backlog.accepted());
 }
 
 /** A second listen(2) changes the backlog, and keeps the queued connections. Node.js allows it only on the server's handle. */

@@ -7,12 +7,26 @@ import { requestPort } from './port-lock.ts';
 /** The error codes that mean that this machine does not have the address to listen on. An example is ::1 when IPv6 is disabled. */
 const notHere = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
 
+const relistenMs = 100;
+
+export interface ListenerOptions {
+  readonly onOverload?: BacklogHost['onOverload'];
+  /**
+   * Returns whether to refuse a new connection before Node.js creates its socket. It also allows the listener to reset its accept queue.
+   * @default no connection is refused
+   */
+  readonly refuses?: (() => boolean) | undefined;
+  readonly onRefused?: (host: string) => void;
+}
+
 /** Listens for TCP connections on every IP address to which a host name resolves. */
 export class Listener {
   readonly port: number;
   readonly #servers: readonly Server[];
+  readonly #closed: AbortController;
 
-  private constructor(port: number, servers: readonly Server[]) {
+  private constructor(port: number, servers: readonly Server[], closed: AbortController) {
+    this.#closed = closed;
     this.port = port;
     this.#servers = servers;
   }
@@ -25,16 +39,25 @@ export class Listener {
   static async listen(
     address: string,
     accept: (socket: Socket) => void,
-    onOverload?: BacklogHost['onOverload'],
+    { onOverload, refuses, onRefused }: ListenerOptions = {},
   ): Promise<Listener> {
     const wanted = splitAddress(address);
     const hosts = new Set((await lookup(wanted.host, { all: true })).map((found) => found.address));
     const servers: Server[] = [];
     let { port } = wanted;
     let missing: unknown;
+    const closed = new AbortController();
     for (const one of hosts) {
       const server = createServer(accept);
-      adaptBacklog(server, onOverload);
+      adaptBacklog(
+        server,
+        onOverload,
+        refuses && (() => resetQueue(server, { host: one, port }, closed.signal)),
+      );
+      // Node.js 20 treats a limit of 0 as no limit.
+      if (refuses !== undefined)
+        Object.defineProperty(server, 'maxConnections', { get: () => (refuses() ? -1 : Infinity) });
+      server.on('drop', (client) => onRefused?.(client?.remoteAddress ?? 'an unknown host'));
       try {
         port = await bindServer(server, { host: one, port });
         servers.push(server);
@@ -48,11 +71,12 @@ export class Listener {
       }
     }
     if (servers.length === 0) throw missing;
-    return new Listener(port, servers);
+    return new Listener(port, servers, closed);
   }
 
   /** Stops accepting connections. Existing connections stay open. */
   close(): void {
+    this.#closed.abort();
     for (const server of this.#servers) server.close();
   }
 }
@@ -69,6 +93,19 @@ export async function bindServer(server: Server, address: HostPort): Promise<num
     if (fieldOf(error, 'code') !== 'EADDRINUSE' || !(await requestPort(resolved))) throw error;
     return listen(server, address);
   }
+}
+
+/** Closes the listening socket, which makes the kernel reset its queued connections, and listens again before the next turn of the event loop. */
+function resetQueue(server: Server, address: HostPort, closed: AbortSignal): void {
+  if (!server.listening) return;
+  const relisten = (): void => {
+    if (closed.aborted || server.listening) return;
+    server.listen({ ...address, backlog: backlogLimits.maximum });
+    // Listening fails while a child process that is being spawned still holds the old socket.
+    setTimeout(relisten, relistenMs).unref();
+  };
+  server.close();
+  relisten();
 }
 
 function fieldOf(error: unknown, name: 'code' | 'address'): string {

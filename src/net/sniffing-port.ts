@@ -30,12 +30,15 @@ export interface PortTls {
   readonly onRejected?: (host: string, cause: string) => void;
   /** Reports that clients have connected to this address faster than it could accept them, for another `ms` milliseconds. */
   readonly onOverload?: (address: string, ms: number) => void;
+  /** Whether to refuse new TLS connections, because their handshakes would take CPU time from waiting logins. @default never */
+  readonly isCongested?: () => boolean;
 }
 
 /** The timeout for a connection's first byte, and for its TLS handshake. */
 const handshakeMs = 10_000;
 /** The first byte of every TLS connection. Plaintext HTTP starts with a letter, so this byte distinguishes the two. */
 const tlsHandshake = 0x16;
+export const congestedCause = 'devices log in faster than the broker can verify their passwords';
 const generatedAdvice = '; if the client verifies certificates, set tls.certFile and tls.keyFile';
 
 /**
@@ -104,6 +107,9 @@ export class SniffingPort {
   }
 
   async #startHandshake(socket: Socket): Promise<void> {
+    // The listener of a port that requires TLS has already decided.
+    if (!this.#tls.required && this.#tls.isCongested?.() === true)
+      return this.#reject(socket, congestedCause);
     try {
       const context = await this.#context();
       this.#tlsServer ??= this.#createServer(context);

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { FlotillaError, toError } from '../errors/flotilla-error.ts';
 import { Listener } from './listener.ts';
-import { SniffingPort, type PortTls } from './sniffing-port.ts';
+import { congestedCause, SniffingPort, type PortTls } from './sniffing-port.ts';
 
 export interface TcpPortOptions {
   /** The TLS settings of the port. @default plaintext only */
@@ -42,7 +42,12 @@ export class TcpPort {
       else sniffer.take(socket);
     };
     try {
-      const listener = await Listener.listen(address, take, (ms) => tls?.onOverload?.(address, ms));
+      const listener = await Listener.listen(address, take, {
+        onOverload: (ms) => tls?.onOverload?.(address, ms),
+        // A plaintext client may send messages and leave without noticing a refusal.
+        refuses: tls?.required === true ? () => tls.isCongested?.() === true : undefined,
+        onRefused: (host) => tls?.onRejected?.(host, congestedCause),
+      });
       return new TcpPort(listener, sniffer);
     } catch (error) {
       sniffer?.close();

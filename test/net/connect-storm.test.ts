@@ -1,23 +1,31 @@
 import { execFileSync } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
+import { connect as connectTls } from 'node:tls';
 import test from 'ava';
 import { AcceptBacklog, backlogLimits } from '../../src/net/accept-backlog.ts';
 import { ConnectionLog } from '../../src/net/connection-log.ts';
 import { HandshakeQueue, handshakesPerTurn } from '../../src/net/handshake-queue.ts';
 import { Listener } from '../../src/net/listener.ts';
+import { congestedCause } from '../../src/net/sniffing-port.ts';
 import { TcpPort } from '../../src/net/tcp-port.ts';
 
 class Port {
   nowMs = 0;
   overloadedMs = 0;
   readonly backlogs: number[] = [];
-  readonly backlog = new AcceptBacklog({
-    monotonicMs: () => this.nowMs,
-    setBacklog: (backlog) => void this.backlogs.push(backlog),
-    onOverload: (ms) => void (this.overloadedMs += ms),
-  });
+  readonly resetsMs: number[] = [];
+  readonly backlog: AcceptBacklog;
+
+  constructor({ mayReset = false } = {}) {
+    this.backlog = new AcceptBacklog({
+      resetQueue: mayReset ? () => void this.resetsMs.push(this.nowMs) : undefined,
+      monotonicMs: () => this.nowMs,
+      setBacklog: (backlog) => void this.backlogs.push(backlog),
+      onOverload: (ms) => void (this.overloadedMs += ms),
+    });
+  }
 
   /** Accepts one connection in each of `count` consecutive turns. */
   async accept(count: number, turnMs: number): Promise<void> {
@@ -55,10 +63,17 @@ test('short bursts and a stalled process keep the full backlog', async (t) => {
   t.deepEqual([port.backlogs, port.overloadedMs], [[], 0]);
 });
 
+test('a slow port resets its queue after 2 s and then every 250 ms, and a fast port never does', async (t) => {
+  const [slow, fast] = [new Port({ mayReset: true }), new Port({ mayReset: true })];
+  await slow.accept(50, 50);
+  t.deepEqual([slow.resetsMs, slow.backlogs, slow.overloadedMs], [[2000, 2250, 2500], [], 2500]);
+  await fast.accept(1000, 5);
+  t.deepEqual([fast.resetsMs, fast.backlogs], [[], [50]]);
+});
+
 const onLinux = process.platform === 'linux' ? test.serial : test.skip;
 
 onLinux('the kernel applies the reduced backlog', async (t) => {
-
   const overloads: number[] = [];
   const { minimum, burstMs } = backlogLimits;
   let accepted = 0;
@@ -69,7 +84,7 @@ onLinux('the kernel applies the reduced backlog', async (t) => {
       accepted += 1;
       if (accepted === minimum) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, burstMs);
     },
-    (ms) => void overloads.push(ms),
+    { onOverload: (ms) => void overloads.push(ms) },
   );
   t.teardown(() => listener.close());
   /** Counts the connections that the kernel completes while this process is blocked. */
@@ -80,6 +95,65 @@ onLinux('the kernel applies the reduced backlog', async (t) => {
   while (overloads.length === 0) await setImmediate();
   t.is(countQueued(), 0);
 });
+
+test.serial('a reset closes the queued connections, and the port keeps listening', async (t) => {
+  let [accepted, skippedMs] = [0, 0];
+  const now = performance.now.bind(performance);
+  performance.now = () => now() + skippedMs;
+  t.teardown(() => Reflect.deleteProperty(performance, 'now'));
+  const listener = await Listener.listen(
+    '127.0.0.1:0',
+    (socket) => {
+      accepted += 1;
+      skippedMs += 200;
+      socket.on('error', () => undefined).end('served');
+    },
+    { refuses: () => false },
+  );
+  t.teardown(() => listener.close());
+  const isServed = (): Promise<boolean> =>
+    once(connect(listener.port, '127.0.0.1'), 'data').then(
+      () => true,
+      () => false,
+    );
+  const results = await Promise.all(Array.from({ length: 40 }, isServed));
+  t.is(results.filter(Boolean).length, accepted);
+  if (process.platform === 'linux') t.is(accepted, backlogLimits.minimum);
+  t.true(await isServed());
+});
+
+for (const required of [true, false])
+  test(`a port that ${required ? 'requires' : 'offers'} TLS refuses handshakes while logins are congested`, async (t) => {
+    let isCongested = false;
+    const causes: string[] = [];
+    const onRejected = (_host: string, cause: string): void => void causes.push(cause);
+    const tls = {
+      files: undefined,
+      required,
+      clientCertificates: false,
+      onRejected,
+      isCongested: () => isCongested,
+    };
+    const port = await TcpPort.listen(
+      '127.0.0.1:0',
+      (socket) => socket.on('error', () => undefined).end('served'),
+      { tls },
+    );
+    t.teardown(() => port.close());
+    const address = { host: '127.0.0.1', port: port.port };
+    const isServed = (socket: Socket): Promise<boolean> =>
+      once(socket, 'data').then(
+        () => true,
+        () => false,
+      );
+    const connectSecurely = (): Promise<boolean> =>
+      isServed(connectTls({ ...address, rejectUnauthorized: false }));
+    t.true(await connectSecurely());
+    isCongested = true;
+    t.false(await connectSecurely());
+    t.deepEqual(causes, [congestedCause]);
+    if (!required) t.true(await isServed(connect(address).end('plaintext')));
+  });
 
 test('TLS handshakes start a few in each turn', async (t) => {
   const queue = new HandshakeQueue();

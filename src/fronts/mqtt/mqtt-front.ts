@@ -85,7 +85,8 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
     return new Connection({ context, holder, link, connect, login });
   }
 
-  const port = await listenMqtt(options.listen, authenticating(gateway, onConnect), {
+  const tls = options.listen.tls && { ...options.listen.tls, isCongested: () => gateway.areLoginsCongested };
+  const port = await listenMqtt({ ...options.listen, tls }, authenticating(gateway, onConnect), {
     reportsTransient: options.onUnavailable === 'refuse',
     onAbandoned: () => void (context.metrics.abandoned += 1),
     onInvalid: (address, problem) =>

@@ -42,6 +42,10 @@ export class DeviceAuthenticator {
     this.#logger = logger;
   }
 
+  get isCongested(): boolean {
+    return this.#verifier.isCongested;
+  }
+
   /** Returns `USER/DEVICE`, or undefined if no device has this name. */
   identify(name: string): string | undefined {
     const row = this.#source.devices().find(name);

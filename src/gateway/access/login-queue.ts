@@ -13,15 +13,30 @@ export interface LoginQueueLimits {
 /** Once a share's oldest login has waited this long, its client may time out before the response, so the newest login goes first. */
 export const newestFirstMs = 500;
 
+/** A queue becomes congested when a login has waited this long, and stays so until it has been short for as long. */
+export const congestedMs = 1500;
+/** The number of waiting logins that keeps the verifier busy. */
+const shortQueue = 1;
+
 /** A bounded queue that serves its shares in rotation, and skips the logins whose clients have left. */
 export class LoginQueue<Login extends WaitingLogin> {
   readonly #limits: LoginQueueLimits;
   /** The logins of each share, oldest first. The first share is the next to be served. */
   readonly #shares = new Map<string, Login[]>();
   #size = 0;
+  #congestedUntilMs = 0;
 
   constructor(limits: LoginQueueLimits) {
     this.#limits = limits;
+  }
+
+  /** Whether more logins would only wait until their clients time out. */
+  isCongested(nowMs: number): boolean {
+    if (this.#size <= shortQueue) return false;
+    const isLate = ([oldest]: Login[]): boolean => nowMs - (oldest?.sinceMs ?? nowMs) >= congestedMs;
+    if (nowMs >= this.#congestedUntilMs && ![...this.#shares.values()].some(isLate)) return false;
+    this.#congestedUntilMs = nowMs + congestedMs;
+    return true;
   }
 
   /** Adds a login. A full queue refuses the oldest login of its largest share. */

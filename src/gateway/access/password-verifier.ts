@@ -10,6 +10,9 @@ const verifierLimits: LoginQueueLimits = { waiting: 20_000, waitMs: 10_000 };
 /** The iterations that run in one turn of the event loop, which take a few milliseconds. */
 const iterationsPerTurn = 2000;
 
+/** Expensive hashes keep one thread busy, so a process that uses less than this is short of CPU. */
+const starvedCores = 0.6;
+
 const busy = refused('OVERLOADED', 'too many devices are logging in at this broker; retry later');
 
 export interface Applicant {
@@ -25,7 +28,8 @@ interface Verification extends WaitingLogin {
 
 interface Lane {
   readonly queue: LoginQueue<Verification>;
-  isRunning: boolean;
+  /** When the lane started to run, by the clock and by the process's CPU time. Undefined while the lane is idle. */
+  since?: { readonly ms: number; readonly cpuMs: number } | undefined;
 }
 
 /**
@@ -34,14 +38,24 @@ interface Lane {
  */
 export class PasswordVerifier {
   readonly #clock: Clock;
+  readonly #cpuMs: () => number;
   readonly #cheap: Lane;
   readonly #expensive: Lane;
   #iterations = 0;
 
-  constructor(clock: Clock, limits = verifierLimits) {
+  constructor(clock: Clock, limits = verifierLimits, cpuMs = processCpuMs) {
+    this.#cpuMs = cpuMs;
     this.#clock = clock;
-    this.#cheap = { queue: new LoginQueue(limits), isRunning: false };
-    this.#expensive = { queue: new LoginQueue(limits), isRunning: false };
+    this.#cheap = { queue: new LoginQueue(limits) };
+    this.#expensive = { queue: new LoginQueue(limits) };
+  }
+
+  /** Whether expensive hashes are late and short of CPU, so that any work for new connections would delay them further. */
+  get isCongested(): boolean {
+    const { queue, since } = this.#expensive;
+    if (since === undefined) return false;
+    const nowMs = this.#clock.monotonicMs();
+    return queue.isCongested(nowMs) && this.#cpuMs() - since.cpuMs < starvedCores * (nowMs - since.ms);
   }
 
   /** Resolves to whether the password matches, or to a refusal if the queue is full or too slow, or the client has left. */
@@ -54,15 +68,15 @@ export class PasswordVerifier {
         refuse: () => resolve(busy),
         run: () => this.#compare(password, hash).then(resolve, reject),
       });
-      if (!lane.isRunning) void this.#run(lane);
+      if (lane.since === undefined) void this.#run(lane);
     });
   }
 
   async #run(lane: Lane): Promise<void> {
     const take = (): Verification | undefined => lane.queue.take(this.#clock.monotonicMs());
-    lane.isRunning = true;
+    lane.since = { ms: this.#clock.monotonicMs(), cpuMs: this.#cpuMs() };
     for (let next = take(); next !== undefined; next = take()) await next.run();
-    lane.isRunning = false;
+    lane.since = undefined;
   }
 
   async #compare(password: Buffer, hash: PasswordHash): Promise<Checked<boolean>> {
@@ -77,6 +91,11 @@ export class PasswordVerifier {
     this.#iterations = 0;
     await nextTurn(this.#clock);
   }
+}
+
+function processCpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
 }
 
 function isCheap({ iterations }: PasswordHash): boolean {

@@ -36,6 +36,26 @@ test('a full or slow queue refuses a login, and expensive hashes do not displace
   });
 });
 
+test('expensive hashes that are short of CPU are congested once a login has waited 1.5 s, and until their queue is short', async (t) => {
+  let [nowMs, cpuMs] = [0, 0];
+  const verifier = new PasswordVerifier({ ...systemClock, monotonicMs: () => nowMs }, undefined, () => cpuMs);
+  const burst = (): Promise<unknown> =>
+    Promise.all([1, 2, 3, 4].map(() => verifier.verify(password, { ...hash, iterations: 2001 }, present)));
+  for (const [waitMs, cores, isCongested] of [
+    [1499, 0.2, false],
+    [1500, 0.2, true],
+    [1499, 0.2, true],
+    [1500, 1, false],
+  ] as const) {
+    const verified = burst();
+    nowMs += waitMs;
+    cpuMs += cores * waitMs;
+    t.is(verifier.isCongested, isCongested);
+    await verified;
+    t.false(verifier.isCongested);
+  }
+});
+
 /** Verifies expensive hashes, and returns the names of the logins in the order of their results. Refused ones are in parentheses. */
 async function order(names: string, { waiting = 100, elapsedMs = 0, left = '' } = {}): Promise<string> {
   let nowMs = 0;
