@@ -163,7 +163,7 @@ function limitsPage() {
         [name].concat(Object.values(serverResetLimit(version)).map((value) => value.toLocaleString('en-US'))),
       ),
     ),
-    'The SDK spreads its requests and consumers over enough connections for the lower limit, but not its admin calls. For other clients with more than 1,000 calls ' +
+    'The SDK spreads its calls over enough connections for the lower limit. For other clients with more than 1,000 calls ' +
       'in flight, run the servers on Node.js 22.10 or later.',
     '## Slow links',
     'Large messages replicate slowly over a slow link. At 1 Mbit/s, a 2 MiB message takes 17 s to reach a follower, plus 17 s to reach the leader if the ' +

@@ -62,20 +62,20 @@ export class NameServerClientLists implements NameServerClients, Disposable {
     const fault = await client.problem(Math.min(deadline, grpcDeadline(connectMs)));
     if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}`);
     return new Promise((resolve) => {
-      const { current } = client;
-      current.makeUnaryRequest(
-        method.path,
-        method.requestSerialize,
-        method.responseDeserialize,
-        encodeAdminRequest(name, request),
-        this.#dialer.metadata(),
-        { deadline },
-        (error, response) => {
-          client.ended(current, error);
-          const text = `${address}: ${error?.details}`;
-          if (response !== undefined) resolve(done(response));
-          else resolve(error?.code === status.UNIMPLEMENTED ? refused('UNSUPPORTED', text) : unknown(text));
-        },
+      client.call((current) =>
+        current.makeUnaryRequest(
+          method.path,
+          method.requestSerialize,
+          method.responseDeserialize,
+          encodeAdminRequest(name, request),
+          this.#dialer.metadata(),
+          { deadline },
+          (error, response) => {
+            const text = `${address}: ${error?.details}`;
+            if (response !== undefined) resolve(done(response));
+            else resolve(error?.code === status.UNIMPLEMENTED ? refused('UNSUPPORTED', text) : unknown(text));
+          },
+        ),
       );
     });
   }

@@ -1,5 +1,6 @@
 import { constants, type Http2Server, type Http2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
+import { status, type StatusObject } from '@grpc/grpc-js';
 
 /** A gRPC client resets the HTTP/2 stream of each cancelled or expired call. A server closes a connection that exceeds this limit. */
 export interface ResetLimit {
@@ -38,6 +39,32 @@ export class ResetBudget {
 
   take(): void {
     this.#fullAtMs = Math.max(this.#fullAtMs, this.#now()) + 1000 / this.#limit.streamResetRate;
+  }
+}
+
+/** The resets that `CallCounter` does not see, such as those of streams that failed to open, must also fit in the server's limit. */
+const spareResets = 100;
+
+/** Counts the calls in flight and the recent resets of one client connection. */
+export class CallCounter {
+  calls = 0;
+  readonly #resets = new ResetBudget(defaultResetLimit);
+
+  /** Whether a server on any Node.js version would keep the connection if one more call and all those in flight were cancelled. */
+  get mayCancelAll(): boolean {
+    return this.calls < this.#resets.left - spareResets;
+  }
+
+  /** Counts a call until it ends. */
+  count<Call extends { once(event: 'status', listener: (end: StatusObject) => void): unknown }>(
+    call: Call,
+  ): Call {
+    this.calls += 1;
+    call.once('status', ({ code }) => {
+      this.calls -= 1;
+      if (code === status.CANCELLED || code === status.DEADLINE_EXCEEDED) this.#resets.take();
+    });
+    return call;
   }
 }
 

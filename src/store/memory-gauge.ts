@@ -73,6 +73,12 @@ export class MemoryGauge {
     return this.#useOf({ heapBytes: heapBytes + addedBytes, externalBytes: this.#externalBytes });
   }
 
+  /** Like `use`, but without the memory that idle items may need later. */
+  measuredUse(addedBytes = 0): MemoryUse {
+    const heapBytes = this.#otherHeapBytes + this.#parts.expected() + addedBytes;
+    return this.#useOf({ heapBytes, externalBytes: this.#externalBytes });
+  }
+
   /** Takes a sample. A high one may be mostly garbage, so it raises the figures only if a full garbage collection confirms it. */
   measure(): void {
     const { process: memory, expected } = this.#parts;

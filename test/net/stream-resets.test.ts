@@ -1,13 +1,16 @@
 import { EventEmitter, once } from 'node:events';
-import { status, type ClientUnaryCall } from '@grpc/grpc-js';
+import { connectivityState, status, type Client, type ClientUnaryCall } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { ServerChannel, type Link } from '../../src/client/wire/server-channel.ts';
 import { GrpcFront } from '../../src/fronts/grpc/grpc-front.ts';
+import { openClient } from '../../src/net/channel.ts';
 import { plainDialer } from '../../src/net/dialer.ts';
 import type { UnaryHandler } from '../../src/net/direct-server.ts';
+import { ReusedClient } from '../../src/net/reused-client.ts';
 import { defaultResetLimit, ResetBudget, serverResetLimit } from '../../src/net/stream-resets.ts';
 import { TcpPort } from '../../src/net/tcp-port.ts';
 import { identity, rawMethod } from '../../src/proto/frame.ts';
+import { serveGrpc } from '../support/serve-grpc.ts';
 
 const path = '/test.Service/Call';
 const cancelled = 1200;
@@ -60,6 +63,31 @@ test('cancelled calls keep their connection, or the server logs the limit of its
 
 test('the SDK spreads its calls so that it can cancel all of them on any Node.js version', async (t) => {
   t.deepEqual(await cancelMany(t, (channel) => channel.link()), { code: status.OK, logged: [] });
+});
+
+test('admin calls are spread too, and a replaced client completes its calls before it closes', async (t) => {
+  const Call: UnaryHandler<unknown, unknown> = ({ request }, respond) => respond(null, request);
+  const definition = { Call: rawMethod(path, { requestStream: false, responseStream: false }) };
+  const services = [{ definition, implementation: { Call }, unary: { Call } }];
+  const server = await serveGrpc({ address: '127.0.0.1:0', services });
+  const reused = new ReusedClient(() => openClient(`127.0.0.1:${server.port}`, plainDialer.credentials));
+  t.teardown(async () => {
+    reused.close();
+    await server.close({ graceMs: 0 });
+  });
+  const counts = new Map<Client, number>();
+  const start = (client: Client): ClientUnaryCall => {
+    counts.set(client, (counts.get(client) ?? 0) + 1);
+    return client.makeUnaryRequest(path, identity, identity, Buffer.of(1), () => undefined);
+  };
+  const ended = (): Promise<status> =>
+    new Promise((resolve) => reused.call(start).once('status', ({ code }) => resolve(code)));
+  t.deepEqual(new Set(await Promise.all(Array.from({ length: cancelled }, ended))), new Set([status.OK]));
+  t.deepEqual([...counts.values()], [900, 300]);
+  t.deepEqual(
+    [...counts.keys()].map((client) => client.getChannel().getConnectivityState(false)),
+    [connectivityState.SHUTDOWN, connectivityState.READY],
+  );
 });
 
 test('the limit is raised from Node.js 22.10, and its budget refills at a finite rate', (t) => {

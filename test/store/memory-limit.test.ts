@@ -8,16 +8,19 @@ import type { ClaimChange } from '../../src/model/sessions/claims.ts';
 import { oldSpaceBytes } from '../../src/runtime/process-memory.ts';
 import { expectedHeapBytes, heapCosts, MemoryGauge } from '../../src/store/memory-gauge.ts';
 import { SessionWorld, topic } from './sessions/session-world.ts';
-import { plain, receiveRequest, World } from './support.ts';
+import { plain, receiveRequest, sendGroup, World } from './support.ts';
 
 const MiB = 2 ** 20;
 const [done, full] = [{ kind: 'done' }, { code: 'LIMIT_EXCEEDED' }];
 
 /** Gives the leader room for this much more state, and returns its gauge. */
-function limit(world: World, roomBytes: number): MemoryGauge {
+function limit(
+  world: World,
+  roomBytes: number,
+  sample = () => ({ heapBytes: 0, externalBytes: 0 }),
+): MemoryGauge {
   const expected = (): number => expectedHeapBytes(world.store.state);
   const heapLimitBytes = (heapCosts.idleBroker + expected() + roomBytes + 1) / 0.75;
-  const sample = () => ({ heapBytes: 0, externalBytes: 0 });
   const process = { limitBytes: Infinity, heapLimitBytes, sample, collected: () => Promise.resolve() };
   return (world.host.memory = new MemoryGauge({ process, bufferBytes: 0, expected }));
 }
@@ -93,6 +96,24 @@ test('near the memory limit, sessions and subscriptions resume, but new ones are
   t.like(await hold('durable//new', 'h'), full);
   t.like(await hold('durable//old', 'g', 'g'), { value: { state: 'done' } });
   t.like(await hold('client/ann'), { value: { state: 'done' } });
+});
+
+test('only measured memory refuses a session that ends with its connection', async (t) => {
+  await using sessions = await SessionWorld.open();
+  const sample = { heapBytes: 0, externalBytes: 0 };
+  const gauge = limit(sessions.world, 0, () => sample);
+  t.like(await sessions.tryOpen('stored'), full);
+  t.like(await sessions.tryOpen('clean', { expiryMs: 0 }), { kind: 'opened' });
+  sample.heapBytes = 2 * heapCosts.idleBroker;
+  gauge.measure();
+  t.like(await sessions.tryOpen('another', { expiryMs: 0 }), full);
+});
+
+test('near the memory limit, a leader takes the dead letters of a decommissioned broker group', async (t) => {
+  await using world = await World.open();
+  limit(world, 0);
+  const request = sendGroup({ id: 'dead', topic: '%DLQ%elsewhere' });
+  t.like(await world.request((reply) => world.leader.migrations.take(request, reply)), done);
 });
 
 test('garbage never counts, and a peak counts only until it has been freed', async (t) => {

@@ -267,22 +267,22 @@ export class AdminCalls implements Disposable {
     if (changeId !== undefined) writeChangeId(headers, changeId);
     if (target !== undefined) headers.set(relayTargetHeader, target);
     return new Promise((resolve) => {
-      const { current } = client;
-      const sent = current.makeUnaryRequest(
-        target === undefined ? method.path : relayPath(method.path),
-        method.requestSerialize,
-        method.responseDeserialize,
-        request,
-        headers,
-        { deadline: cappedDeadline(untilMs) },
-        (error, value) => {
-          offAbort(signal, cancel);
-          client.ended(current, error);
-          if (target !== undefined && error?.code === status.UNIMPLEMENTED)
-            resolve(refused('UNREACHABLE', 'the server runs an older release that cannot relay this call'));
-          else if (error !== null) resolve(failureOf(error, target ?? address));
-          else if (value !== undefined) resolve(done(value));
-        },
+      const sent = client.call((current) =>
+        current.makeUnaryRequest(
+          target === undefined ? method.path : relayPath(method.path),
+          method.requestSerialize,
+          method.responseDeserialize,
+          request,
+          headers,
+          { deadline: cappedDeadline(untilMs) },
+          (error, value) => {
+            offAbort(signal, cancel);
+            if (target !== undefined && error?.code === status.UNIMPLEMENTED)
+              resolve(refused('UNREACHABLE', 'the server runs an older release that cannot relay this call'));
+            else if (error !== null) resolve(failureOf(error, target ?? address));
+            else if (value !== undefined) resolve(done(value));
+          },
+        ),
       );
       const cancel = (): void => sent.cancel();
       onAbort(signal, cancel);

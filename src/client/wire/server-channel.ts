@@ -1,10 +1,10 @@
-import { status, type Client, type ServiceError, type StatusObject } from '@grpc/grpc-js';
+import type { Client, ServiceError } from '@grpc/grpc-js';
 import { openClient } from '../../net/channel.ts';
 import { connectionProblem } from '../../net/connected.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { hasFallenBack, openSharedLane } from '../../net/lane/open-stream.ts';
 import type { SharedClientLane } from '../../net/lane/shared-client-lane.ts';
-import { defaultResetLimit, ResetBudget } from '../../net/stream-resets.ts';
+import { CallCounter } from '../../net/stream-resets.ts';
 import { consumeMethod } from '../../proto/consume/method.ts';
 import { LanePool } from './lane-pool.ts';
 import { heartbeatSeconds, keepalive, LinkWatch } from './link-watch.ts';
@@ -13,36 +13,16 @@ import { mayUseLanes } from './transport.ts';
 const sharedLaneTimeoutMs = 5000;
 /** One failure does not prove that shared lanes are unsupported, because the server may have been busy. */
 const sharedLaneAttempts = 3;
-/** The resets that `Link` does not see, such as those of streams that failed to open, must also fit in the server's limit. */
-const spareResets = 100;
 
 /** One gRPC connection, and the number of its calls in flight. */
-export class Link {
+export class Link extends CallCounter {
   readonly client: Client;
   readonly watch: LinkWatch;
-  calls = 0;
-  readonly #resets = new ResetBudget(defaultResetLimit);
 
   constructor(address: string, { credentials }: Dialer, isPinging: boolean) {
+    super();
     this.client = openClient(address, credentials, isPinging ? keepalive : {});
     this.watch = new LinkWatch(this.client, isPinging);
-  }
-
-  /** Whether a server on any Node.js version would keep the connection if one more call and all those in flight were cancelled. */
-  get mayCancelAll(): boolean {
-    return this.calls < this.#resets.left - spareResets;
-  }
-
-  /** Counts a call until it ends. */
-  count<Call extends { once(event: 'status', listener: (end: StatusObject) => void): unknown }>(
-    call: Call,
-  ): Call {
-    this.calls += 1;
-    call.once('status', ({ code }) => {
-      this.calls -= 1;
-      if (code === status.CANCELLED || code === status.DEADLINE_EXCEEDED) this.#resets.take();
-    });
-    return call;
   }
 }
 

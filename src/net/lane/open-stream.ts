@@ -1,5 +1,4 @@
 import { performance } from 'node:perf_hooks';
-import { clearTimeout, setTimeout } from 'node:timers';
 import { connectivityState, Metadata, status, type Client, type ServiceError } from '@grpc/grpc-js';
 import { offAbort, onAbort } from '../aborts.ts';
 import type { Dialer } from '../dialer.ts';
@@ -8,6 +7,7 @@ import { ClientLane } from './client-lane.ts';
 import { hasLaneHeader, withLaneHeader } from './frames.ts';
 import { SharedClientLane } from './shared-client-lane.ts';
 import { sharedLanePath } from './shared-frames.ts';
+import { afterUnblocked } from './unblocked-timeout.ts';
 
 export interface StreamRequest {
   readonly address: string;
@@ -118,7 +118,7 @@ function awaitHeaders(
   const settle = (report: () => void): void => {
     if (isSettled) return;
     isSettled = true;
-    clearTimeout(timer);
+    cancelTimeout();
     offAbort(signal, abort);
     report();
   };
@@ -128,9 +128,8 @@ function awaitHeaders(
       listener.failed(error);
     });
   const abort = (): void => fail(errorOf(status.CANCELLED, 'the call was aborted'));
-  const timer = setTimeout(
-    () => fail(errorOf(status.DEADLINE_EXCEEDED, 'timed out waiting for a response')),
-    Math.max(0, timeoutMs),
+  const cancelTimeout = afterUnblocked(timeoutMs, () =>
+    fail(errorOf(status.DEADLINE_EXCEEDED, 'timed out waiting for a response')),
   );
   stream.on('error', fail);
   stream.once('metadata', (headers: Metadata) => settle(() => listener.opened(stream, headers)));

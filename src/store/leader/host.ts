@@ -15,7 +15,7 @@ export interface LeaderHost {
   readonly disk: DiskState;
   readonly archive: ArchiveAccess;
   /** Undefined if memory is unlimited, as in a simulation. */
-  readonly memory?: Pick<MemoryGauge, 'use'> | undefined;
+  readonly memory?: Pick<MemoryGauge, 'use' | 'measuredUse'> | undefined;
   /** Whether to reply to sends before they are durable. Chaos tests enable this deliberate bug to prove that they catch it. */
   readonly ackEarly: boolean;
   /** The leader's constructor does not call this function, so its result may depend on the leader. */

@@ -7,9 +7,12 @@ import type { LeaderHost } from './host.ts';
 export interface MemoryNeed {
   readonly noun: string;
   readonly bytes: number;
+  /** Whether it ends with its connection. Existing clients then create it at each reconnect, so an estimate must not refuse it. */
+  readonly isTransient?: boolean;
 }
 
 export const sessionNeed: MemoryNeed = { noun: 'session', bytes: heapCosts.session };
+export const transientSessionNeed: MemoryNeed = { ...sessionNeed, isTransient: true };
 export const subscriptionNeed: MemoryNeed = { noun: 'subscription', bytes: heapCosts.session };
 export const settingsNeed: MemoryNeed = { noun: 'consumer group', bytes: heapCosts.group };
 
@@ -33,24 +36,25 @@ export class MemoryAdmission {
     this.#sessionsInFlight = sessionsInFlight;
   }
 
-  refusal({ noun, bytes }: MemoryNeed): Refusal | undefined {
-    const use = this.#fullUse(bytes);
+  refusal(need: MemoryNeed): Refusal | undefined {
+    const use = this.#fullUse(need);
     if (use === undefined) return undefined;
-    const text = `the leader is near its limit of ${limitText(use)}, and cannot add a ${noun}; ${memoryAdvice}`;
+    const text = `the leader is near its limit of ${limitText(use)}, and cannot add a ${need.noun}; ${memoryAdvice}`;
     return refused('LIMIT_EXCEEDED', text);
   }
 
   /** Reports the limit as soon as an ordinary consumer group no longer fits. */
   problems(): string[] {
-    const use = this.#fullUse(groupNeed(16).bytes);
+    const use = this.#fullUse(groupNeed(16));
     return use === undefined
       ? []
       : [`${memoryProblem}, ${limitText(use)}, and refuses new topics, consumer groups and sessions`];
   }
 
-  #fullUse(addedBytes: number): MemoryUse | undefined {
+  #fullUse({ bytes, isTransient = false }: MemoryNeed): MemoryUse | undefined {
     const inFlight = this.reservedBytes + this.#sessionsInFlight() * heapCosts.session;
-    const use = this.#host.memory?.use(inFlight + addedBytes);
+    const { memory } = this.#host;
+    const use = isTransient ? memory?.measuredUse(inFlight + bytes) : memory?.use(inFlight + bytes);
     return use !== undefined && use.ratio > 1 ? use : undefined;
   }
 }

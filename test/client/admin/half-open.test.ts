@@ -1,6 +1,8 @@
+import { mock } from 'node:test';
 import test, { type ExecutionContext } from 'ava';
 import { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { openClient } from '../../../src/net/channel.ts';
+import { connectionProblem } from '../../../src/net/connected.ts';
 import { plainDialer } from '../../../src/net/dialer.ts';
 import { ReusedClient } from '../../../src/net/reused-client.ts';
 import { startGateway } from '../../gateway/harness.ts';
@@ -50,6 +52,20 @@ test('a connection attempt that gets no response is replaced', async (t) => {
   proxy.alter = (chunk) => chunk;
   nowMs += 4000;
   t.is(await client.problem(Date.now() + 20_000), undefined);
+});
+
+test('a connection that became ready after its caller gave up is kept', async (t) => {
+  const { proxy } = await serve(t);
+  let nowMs = 0;
+  const first = openClient(proxy.address, plainDialer.credentials);
+  const open = mock.fn(() => first);
+  const client = new ReusedClient(open, () => nowMs);
+  t.teardown(() => client.close());
+  t.is(await client.problem(0), 'the connection attempt timed out');
+  await connectionProblem(first, Date.now() + 20_000);
+  nowMs += 60_000;
+  t.is(await client.problem(Date.now() + 20_000), undefined);
+  t.is(open.mock.callCount(), 1);
 });
 
 test('calls that are aborted early also cause a replacement', async (t) => {

@@ -55,12 +55,17 @@ interface Waiting {
   readonly onOutcome: OnFrameOutcome;
   readonly sentMs: number;
   readonly untilMs: number;
+  /** The number of sweeps since `untilMs`. */
+  lateSweeps: number;
   /** The encoded produce request while it waits for space in the stream's write buffer. */
   unwritten: readonly Buffer[] | undefined;
 }
 
-/** The extra time that the client waits for a response after a produce request's own timeout has expired. */
-const graceMs = 500;
+/**
+ * How many sweeps the client waits for a response after a produce request's own timeout has expired. Elapsed time would not do, because
+ * a process that was blocked runs its timers before it reads the responses that arrived meanwhile.
+ */
+const graceSweeps = 5;
 const heartbeatSeconds = 5;
 const sweepMs = 100;
 const noResponse = 'timed out waiting for a response';
@@ -209,7 +214,7 @@ export class ProduceStream implements AsyncDisposable {
       isNonAtomic,
       sentMs: Math.ceil(sentMs),
     });
-    this.#waiting.set(sequence, { onOutcome, sentMs, untilMs: sentMs + timeoutMs + graceMs, unwritten });
+    this.#waiting.set(sequence, { onOutcome, sentMs, untilMs: sentMs + timeoutMs, lateSweeps: 0, unwritten });
     this.#write();
     return this.writable;
   }
@@ -278,7 +283,8 @@ export class ProduceStream implements AsyncDisposable {
    */
   #sweep(): void {
     const now = performance.now();
-    const late = [...this.#waiting].filter(([, { untilMs }]) => untilMs <= now);
+    for (const waiting of this.#waiting.values()) if (waiting.untilMs <= now) waiting.lateSweeps += 1;
+    const late = [...this.#waiting].filter(([, { lateSweeps }]) => lateSweeps > graceSweeps);
     if (late.some(([, { sentMs }]) => sentMs > this.#lastResponseMs)) this.#finish(noResponse);
     for (const [sequence, { onOutcome }] of late)
       if (this.#waiting.delete(sequence)) onOutcome(unknown(noResponse));

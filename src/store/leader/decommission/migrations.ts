@@ -155,7 +155,7 @@ export class MigrationProcessor {
     if (topic !== undefined) return this.#store(topic, request, reply);
     if (!isPerBrokerGroup(request.topic))
       return this.#context.reads.read(reply, () => noTopic(request.topic));
-    return topics.create(deadLetterTopicConfig(request.topic), (outcome) => {
+    return topics.create({ ...deadLetterTopicConfig(request.topic), isRestored: true }, (outcome) => {
       const created = sends.topic(request.topic);
       if (created !== undefined) this.#store(created, request, reply);
       else reply(outcome.kind === 'done' ? noTopic(request.topic) : outcome);

@@ -11,7 +11,7 @@ import { sessionTimes } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import { willBytes, type RowKey, type SessionRow } from '../../codecs/session-rows.ts';
 import { resumableFrom } from '../../sessions/oldest-session.ts';
-import { sessionNeed } from '../memory-admission.ts';
+import { sessionNeed, transientSessionNeed } from '../memory-admission.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { Holders } from './holders.ts';
 import { dueMs, endBytes, eventBytes, graceEndMs, isExpired } from './lifecycle.ts';
@@ -126,7 +126,7 @@ export class OpenProcessor {
     // `#resultOf` responds to a retry, and refuses an open that a newer connection has overtaken.
     if (transaction.isKnown(key) || (old?.holder === holder && old.connection >= connection))
       return { kind: 'opened', taken: undefined };
-    const problem = this.#problem(transaction, open, old) ?? this.#memoryRefusal(old);
+    const problem = this.#problem(transaction, open, old) ?? this.#memoryRefusal(open, old);
     if (problem !== undefined) return problem;
     const taken = old?.holder === '' ? undefined : old;
     if (taken !== undefined && taken.epoch !== overdue) return { kind: 'connected', row: taken };
@@ -173,8 +173,9 @@ export class OpenProcessor {
     );
   }
 
-  #memoryRefusal(old: SessionRow | undefined): Refusal | undefined {
-    return old === undefined ? this.#deps.context.quotas.memory.refusal(sessionNeed) : undefined;
+  #memoryRefusal({ expiryMs }: Open, old: SessionRow | undefined): Refusal | undefined {
+    const need = expiryMs === 0 ? transientSessionNeed : sessionNeed;
+    return old === undefined ? this.#deps.context.quotas.memory.refusal(need) : undefined;
   }
 
   #mayResume({ topic, nowMs }: Transaction, open: Open, old: SessionRow): boolean {
