@@ -45,6 +45,7 @@ export function openClient(
  * Describes why one of this client's calls failed.
  * @param details the `details` field of the call's gRPC status
  */
-export function failureCause(client: Client, details: string): string {
-  return callCause(details, secureClients.has(client));
+export function failureCause(client: Client, details: string | undefined): string {
+  // Despite its types, grpc-js gives no details if it cannot decompress a damaged message.
+  return callCause(details ?? 'the response could not be read', secureClients.has(client));
 }

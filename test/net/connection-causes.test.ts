@@ -1,6 +1,7 @@
-import { Server, status, type sendUnaryData } from '@grpc/grpc-js';
+import { Client, credentials, Server, status, type sendUnaryData } from '@grpc/grpc-js';
 import test from 'ava';
 import { connect } from '../../src/client/index.ts';
+import { failureCause } from '../../src/net/channel.ts';
 import { callCause, withoutEmptyNote } from '../../src/net/connection-causes.ts';
 import { loadService } from '../../src/proto/loader.ts';
 import { listenLocally } from '../support/listen-locally.ts';
@@ -12,6 +13,12 @@ test("gRPC's resolution note is removed only if it is empty", (t) => {
   t.is(withoutEmptyNote(`${details}. Resolution note: `), details);
   t.is(withoutEmptyNote(`${details}. Resolution note: no IPv6`), `${details}. Resolution note: no IPv6`);
   t.is(callCause(`${details}. Resolution note: `, false), cause);
+});
+
+test('a gRPC status without details still has a cause', (t) => {
+  const client = new Client('127.0.0.1:1', credentials.createInsecure());
+  t.teardown(() => client.close());
+  t.is(failureCause(client, undefined), 'the response could not be read');
 });
 
 test("the reason for a failed send omits gRPC's empty resolution note", async (t) => {
