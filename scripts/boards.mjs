@@ -341,6 +341,10 @@ const boards = {
       lines('Time that ports are overloaded by connects', 'percentunit', [
         [rate('flotilla_listener_overload_seconds_total'), '{{instance}} {{address}}'],
       ]),
+      lines('Evaluations of expensive filters', 'ops', [
+        [rate('flotilla_filter_evaluations_expensive_total'), '{{instance}} expensive'],
+        [rate('flotilla_filter_evaluations_deferred_total'), '{{instance}} deferred'],
+      ]),
       lines('Authentications with an old secret key', 'cps', [
         [`sum by (user) (${rate('flotilla_old_secret_authentications_total')})`, '{{user}}'],
       ]),
