@@ -51,7 +51,7 @@ async function measure(load: Load, { cluster, measureMs }: Rig, context: CaseCon
   const sets = [`memory.budgetBytes=${budgetMiB}MiB`];
   const scene = await load.start({ brokers: 3, dataDir, env, sets, logLevel: 'warn', signal }, resources);
   resources.use(killOnAbort(scene.cluster, signal));
-  const warmUpMs = measureMs * (load.cpuPercent === undefined ? 0.125 : 0.5);
+  const warmUpMs = measureMs * (load.warmUp ?? 0.125);
   await Promise.all([closedRate(scene.client, load.inFlight, warmUpMs), closedRate(scene.quiet, 3, 300)]);
   if (load.cpuPercent !== undefined) await limitCpu(scene.cluster, load.cpuPercent, resources);
   const capacity = await measureCapacity(scene, load.inFlight, measureMs / 8);

@@ -3,9 +3,6 @@ import { randomBytes } from 'node:crypto';
 import { connect as connectHttp2, constants, type ClientHttp2Session } from 'node:http2';
 import { MessageStamp } from '../../chaos/client/messages.ts';
 import { decodeStatusOnly, okCode } from '../../chaos/client/responses.ts';
-import { ClassicError } from '../../src/classic-client/classic-error.ts';
-import { ClassicClient } from '../../src/classic-client/client.ts';
-import { sendMessage } from '../../src/classic-client/requests/produce.ts';
 import { connect, FlotillaError, type ConnectOptions } from '../../src/client/index.ts';
 import { messagePrefixBytes } from '../support/http2-frames.ts';
 import { MessageIds } from '../support/ids.ts';
@@ -28,24 +25,6 @@ export async function sdkProducer(
       ),
     [Symbol.asyncDispose]: async () => flotilla[Symbol.asyncDispose](),
   };
-}
-
-export function classicProducer({ broker, topic, body, attempts }: Producer): Client {
-  const client = new ClassicClient({ timeoutMs: sendTimeoutMs });
-  return {
-    request() {
-      const request = sendMessage({ producerGroup: 'producers', topic, queueId: -1 }, { body });
-      return withRetries(attempts, () =>
-        client.call(broker.clientAddress, request).then(() => done, classicFailure),
-      );
-    },
-    [Symbol.asyncDispose]: () => Promise.resolve(client.close()),
-  };
-}
-
-function classicFailure(error: unknown): Outcome {
-  if (!(error instanceof ClassicError)) return String(error);
-  return error.responseCode === undefined ? error.kind : `response code ${error.responseCode}`;
 }
 
 /** Like RocketMQ's gRPC clients, it states its deadline, cancels a call that has expired, and replaces a closed connection. */
@@ -92,12 +71,13 @@ function callSend(session: ClientHttp2Session, clientId: string, message: Buffer
     const chunks: Buffer[] = [];
     const timer = setTimeout(() => {
       resolve(timedOut);
-      stream.close(constants.NGHTTP2_CANCEL);
+      stream.off('close', finish).close(constants.NGHTTP2_CANCEL);
     }, sendTimeoutMs);
     const finish = (): void => {
       clearTimeout(timer);
       const response = Buffer.concat(chunks).subarray(messagePrefixBytes);
-      if (response.length === 0) return resolve('no response');
+      if (response.length === 0 || stream.rstCode !== constants.NGHTTP2_NO_ERROR)
+        return resolve('no response');
       const { code } = decodeStatusOnly(response);
       resolve(code === okCode ? done : `status ${code}`);
     };

@@ -7,8 +7,9 @@ import type { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import type { LocalClusterOptions } from '../../src/local-cluster/options.ts';
 import { mqttAddressOf } from '../mqtt/cluster.ts';
-import { classicProducer, grpcProducer, sdkProducer } from './calling-clients.ts';
+import { grpcProducer, sdkProducer } from './calling-clients.ts';
 import { amqpChannel, mqttChannel, stompChannel } from './channels.ts';
+import { ClassicProducer } from './classic-producer.ts';
 import { attemptsMax, roundRobin, type Client, type Producer } from './client.ts';
 import { Fleet, fleetDevices } from './fleet.ts';
 import { WindowedClient, type Channel, type ChannelListener } from './windowed-client.ts';
@@ -31,12 +32,16 @@ export interface Load {
   readonly title: string;
   /** The share of a core that each broker gets after the warm-up. Without it, the disks are limited instead. */
   readonly cpuPercent?: number;
+  /** The length of the warm-up, as a multiple of `--seconds`. Until V8 has compiled the code, it uses much of a CPU limit. */
+  readonly warmUp?: number;
   /** The requests in flight with which a closed loop reaches the capacity. */
   readonly inFlight: number;
   start(options: ClusterOptions, resources: ResourceStack): Promise<Scene>;
 }
 
 type Open = (producer: Producer) => Client | Promise<Client>;
+
+const classicProducer: Open = (producer) => new ClassicProducer(producer);
 
 function windowed(open: (producer: Producer, listener: ChannelListener) => Channel): Open {
   return (producer) => WindowedClient.connect((listener) => open(producer, listener));
@@ -87,12 +92,24 @@ function diskLimited(
   };
 }
 
+function cpuLimited(name: string, open: Open): Load {
+  const cpuPercent = 15;
+  return {
+    title: `${name} of 1 KiB, on ${cpuPercent} % of a core`,
+    cpuPercent,
+    warmUp: 2.5,
+    inFlight: 256,
+    start: sends(open, 1024),
+  };
+}
+
 /** All devices connect to the leader. A handshake costs the client as much as the broker, so it could not overload all three. */
 function connects(iterations: number): Load {
   const cpuPercent = 20;
   return {
     title: `MQTT connects with TLS and password hashes of ${iterations} iterations, on ${cpuPercent} % of a core`,
     cpuPercent,
+    warmUp: 0.5,
     inFlight: 16,
     async start(options, resources) {
       const security = resources.use(
@@ -122,12 +139,8 @@ export const loads: Readonly<Record<string, Load>> = {
   mqtt: diskLimited('MQTT publishes at QoS 1', windowed(mqttChannel), { mqtt: true }),
   amqp: diskLimited('AMQP sends', windowed(amqpChannel), { amqp: true }),
   stomp: diskLimited('STOMP sends', windowed(stompChannel), { stomp: true }),
-  'classic-cpu': {
-    title: 'classic sends of 1 KiB, on 15 % of a core',
-    cpuPercent: 15,
-    inFlight: 64,
-    start: sends(classicProducer, 1024),
-  },
+  'classic-cpu': cpuLimited('classic sends', classicProducer),
+  'grpc-cpu': cpuLimited('RocketMQ gRPC sends', grpcProducer),
   connect: connects(defaultIterations),
   'connect-costly': connects(20_000),
 };

@@ -188,6 +188,11 @@ export class Gateway {
     return new TrustedAccess(this.#state, topic);
   }
 
+  /** Counts a send that a front has dropped because this server could not start it in time. */
+  countLateSend(): void {
+    this.#state.refusals.count('gateway-late');
+  }
+
   /** Logs an error that no handler expected. */
   readonly onInternalError = (error: unknown): void =>
     this.#logger?.error({ err: error }, 'request failed unexpectedly');

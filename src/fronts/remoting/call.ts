@@ -34,6 +34,8 @@ export interface BrokerCall extends Call {
   readonly brokerName: string;
   readonly brokerGroup: string;
   readonly classic: ClassicBrokerGroup;
+  /** How long a send has waited in socket buffers and in the `SendQueue`. It is 0 for other requests. */
+  readonly waitedMs: number;
 }
 
 /** Serves one request code. A handler that resolves to undefined sends no response, so that the client's request times out. */

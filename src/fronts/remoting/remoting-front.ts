@@ -13,12 +13,14 @@ import { accessKeyOf, hasValidSignature } from '../../proto/remoting/signature.t
 import { delay, type Scheduled } from '../../runtime/clock.ts';
 import type { FrontHost } from '../front-host.ts';
 import type { Front } from '../front.ts';
+import { lateSend, SendQueue } from '../send-queue.ts';
 import { Addresses } from './addresses.ts';
 import type { FrontState } from './call.ts';
 import { Connection } from './connection.ts';
 import { FailedQueries } from './consume/failed-queries.ts';
 import { brokerHandlers, nameServerHandlers } from './handlers.ts';
 import { Decompressor } from './produce/decompressor.ts';
+import { peekSend } from './produce/incoming.ts';
 import { failureResponse, isTransient, ResponseError, type Response } from './response.ts';
 import { ReadBudget } from './read-budget.ts';
 import { Session } from './session.ts';
@@ -33,6 +35,9 @@ const untimed: ReadonlySet<number> = new Set([requestCodes.pullMessage, requestC
 const codeNames: ReadonlyMap<number, string> = new Map(
   Object.entries(responseCodes).map(([name, code]) => [code, code === 0 ? 'OK' : name]),
 );
+const late = failureResponse(lateSend);
+
+type Respond = (response: Response | undefined) => void;
 
 /** Serves the classic RocketMQ protocol, which RocketMQ calls remoting. See docs/classic-clients.md. */
 export class RemotingFront implements Front {
@@ -40,6 +45,7 @@ export class RemotingFront implements Front {
   readonly #host: FrontHost;
   readonly #state: FrontState;
   readonly #readBudget: ReadBudget;
+  readonly #sendQueue: SendQueue;
   readonly #sessions = new Set<Session>();
   readonly #times = new Map<number, (code: string, ms: number) => void>();
   #idleTimer: Scheduled | undefined;
@@ -49,6 +55,7 @@ export class RemotingFront implements Front {
     this.#gateway = gateway;
     this.#host = host;
     this.#readBudget = new ReadBudget(gateway.clock);
+    this.#sendQueue = new SendQueue(gateway);
     this.#state = {
       settings,
       addresses: new Addresses(gateway.clock, settings),
@@ -71,7 +78,7 @@ export class RemotingFront implements Front {
       this.#gateway.clock,
       socket,
       {
-        request: (command, respond) => void this.#serve(command, session, respond),
+        request: (command, respond) => this.#onRequest(command, session, respond),
         closed: () => {
           this.#sessions.delete(session);
           session.closed();
@@ -110,11 +117,25 @@ export class RemotingFront implements Front {
     }
   }
 
-  async #serve(
-    command: Command,
-    session: Session,
-    respond: (response: Response | undefined) => void,
-  ): Promise<void> {
+  #onRequest(command: Command, session: Session, respond: Respond): void {
+    const send = peekSend(command);
+    if (send === undefined) return void this.#serve(command, session, respond, 0);
+    // Producers set a new born time for each attempt.
+    const waitedMs = send.bornMs > 0 ? session.connection.waitedMs(send.bornMs) : 0;
+    return this.#sendQueue.add(send.topic, {
+      arrivedMs: this.#gateway.clock.monotonicMs() - waitedMs,
+      start: (totalMs, finished) => {
+        const finish: Respond = (response) => {
+          finished();
+          respond(response);
+        };
+        void this.#serve(command, session, finish, totalMs);
+      },
+      drop: () => respond(late),
+    });
+  }
+
+  async #serve(command: Command, session: Session, respond: Respond, waitedMs: number): Promise<void> {
     const startMs = this.#gateway.clock.monotonicMs();
     let response: Response | undefined;
     let user: string | undefined;
@@ -125,7 +146,7 @@ export class RemotingFront implements Front {
       if (authenticated.kind === 'done') ({ user } = authenticated.value);
       // This server has not loaded the users yet. The client gets no response to an offset query, so it may reconnect.
       else if (isTransient(authenticated)) user = accessKeyOf(command.fields);
-      response = await this.#handle(command, session, authenticated);
+      response = await this.#handle(command, session, authenticated, waitedMs);
     } catch (error) {
       response = this.#errorResponse(error);
     }
@@ -140,6 +161,7 @@ export class RemotingFront implements Front {
     command: Command,
     session: Session,
     authenticated: Checked<Caller>,
+    waitedMs: number,
   ): Promise<Response | undefined> | Response | undefined {
     const { brokerName, brokerGroup } = this.#host;
     if (authenticated.kind !== 'done') return refuseLogin(command, session, authenticated);
@@ -165,6 +187,7 @@ export class RemotingFront implements Front {
         brokerName,
         brokerGroup,
         classic: caller.classic.brokerGroup(brokerGroup),
+        waitedMs,
       })
     );
   }

@@ -19,6 +19,7 @@ import {
   type ReceiveRequest,
 } from './receive/requests.ts';
 import type { OwnAddresses } from '../front-host.ts';
+import { SendQueue } from '../send-queue.ts';
 import { AccessPoints } from './clients/access-points.ts';
 import { heartbeat, notifyClientTermination } from './clients/clients.ts';
 import { refuseLite } from './lite.ts';
@@ -60,6 +61,7 @@ export function createMessagingService(
 ): FrontService {
   const routing = { hasTls, accessPoints: addresses && new AccessPoints(gateway.clock, addresses) };
   const fastConsumers = new FastConsumers(gateway.clock);
+  const sendQueue = new SendQueue(gateway);
   const method = <Req, Res>(handle: Handler<Req, Res>): UnaryHandler<Req, Res | StatusOnly> =>
     unary(
       guarded<Req, Res | StatusOnly>(gateway, handle, (status) => ({ status })),
@@ -82,7 +84,14 @@ export function createMessagingService(
     RecallMessage: method(busy(recallMessage)),
     EndTransaction: method(busy(endTransaction)),
     SyncLiteSubscription: method(refuseLite),
-    SendMessage: unary(guarded(gateway, unlessClosed(sendMessage), refuseSend), gateway),
+    SendMessage: unary(
+      guarded(
+        gateway,
+        unlessClosed((request: Buffer, call) => sendMessage(request, call, sendQueue)),
+        refuseSend,
+      ),
+      gateway,
+    ),
   };
   const receive = serverStream(
     guarded(

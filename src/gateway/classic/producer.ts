@@ -1,12 +1,4 @@
-import {
-  done,
-  mapDone,
-  refused,
-  unknown,
-  type Failure,
-  type Outcome,
-  type Refusal,
-} from '../../errors/outcome.ts';
+import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { classicContent } from '../../model/classic/content.ts';
 import type { QueueSendResult } from '../../model/classic/queues.ts';
 import { messageView } from '../../model/message/message-record.ts';
@@ -51,8 +43,6 @@ export interface ClassicTransactionEnd {
   readonly ids: readonly string[];
 }
 
-const late = unknown('the server cannot keep up with the sends on this connection; retry later');
-
 /** Serves a classic producer's requests to one broker group. Each request requires the right `pub` on its topic. */
 export class ClassicProducer {
   readonly #state: GatewayState;
@@ -76,12 +66,6 @@ export class ClassicProducer {
     return config === undefined
       ? this.#sendElsewhere(send, limits)
       : this.#store(send, { type: config.type, brokerGroup: this.#brokerGroup }, limits);
-  }
-
-  /** Counts a send that this server has read too late. Its outcome is unknown, because it may be the retry of a stored message. */
-  dropLate(): Failure {
-    this.#state.refusals.count('gateway-late');
-    return late;
   }
 
   /**

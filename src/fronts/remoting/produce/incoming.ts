@@ -79,6 +79,27 @@ export const transient = [
 
 const newUniqueKey = uniqueKeyGenerator();
 
+const sendNames = new Map<number, { readonly b: string; readonly g: string }>([
+  [requestCodes.sendMessage, longNames],
+  [requestCodes.sendMessageV2, shortNames],
+  [requestCodes.sendBatchMessage, shortNames],
+]);
+
+/**
+ * Returns the unvalidated topic and born time of a send that may be dropped. Nobody waits for a one-way send, and a consumer's retry
+ * settles a message, so these are never dropped.
+ */
+export function peekSend({
+  code,
+  fields,
+  isOneWay,
+}: Pick<Command, 'code' | 'fields' | 'isOneWay'>): { topic: string; bornMs: number } | undefined {
+  const names = sendNames.get(code);
+  if (names === undefined || isOneWay) return undefined;
+  const topic = fields[names.b] ?? '';
+  return topic.includes('%RETRY%') ? undefined : { topic, bornMs: Number(fields[names.g]) };
+}
+
 /** @throws RemotingFormatError */
 export function readSendHeader({ code, fields }: Command): SendHeader {
   const names =

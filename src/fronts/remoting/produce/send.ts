@@ -21,20 +21,15 @@ import { storeOneWay } from './one-way.ts';
 import { recallHandle } from './recall.ts';
 
 const ignore = (): undefined => undefined;
-/** A send that has waited this long in socket buffers is dropped unread. It is a third of the clients' default timeout. */
-const lateMs = 1000;
 
 /** Serves SEND_MESSAGE, SEND_MESSAGE_V2 and SEND_BATCH_MESSAGE. */
 export async function send(call: BrokerCall): Promise<Response> {
-  const { command, caller, session, front } = call;
+  const { command, caller, session, front, waitedMs } = call;
   try {
     const { deadlineMs, signal } = callLimits(caller.clock);
     const header = readSendHeader(command);
     const topic = classicTopicKey(header.topic);
     const group = groupOfRetries(topic);
-    // A consumer's retry settles a message, so it is never late.
-    const waitedMs = group === undefined ? waitedMsOf(call, header) : 0;
-    if (waitedMs > lateMs) return failureResponse(call.classic.producer.dropLate());
     // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
     const limits = { deadlineMs: deadlineMs - waitedMs, signal, onMissing: ignore };
     const body = isCompressed(header.sysFlag)
@@ -54,11 +49,6 @@ export async function send(call: BrokerCall): Promise<Response> {
   } catch (error) {
     return illegalMessage(error);
   }
-}
-
-/** Producers set a new born time for each attempt. Nobody waits for a one-way send. */
-function waitedMsOf({ command, session }: BrokerCall, { bornMs }: SendHeader): number {
-  return command.isOneWay || bornMs <= 0 ? 0 : session.connection.waitedMs(bornMs);
 }
 
 function store(

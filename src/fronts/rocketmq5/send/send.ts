@@ -2,6 +2,8 @@ import type { Outcome } from '../../../errors/outcome.ts';
 import { checkIdsHeader } from '../../../proto/check-ids.ts';
 import { messageType } from '../../../model/message/fields.ts';
 import { messageHandles, operationLimits } from '../../../gateway/api.ts';
+import { smallBytes } from '../../../net/memory/budget.ts';
+import { lateSend, type SendQueue } from '../../send-queue.ts';
 import { failureStatus, sendFailures } from '../outcomes.ts';
 import { copyMessageIds, emptyMessageIds, encodeSendResponse, type Stored } from './send-response.ts';
 import { okStatus, rejectedStatus, type BodyStatus } from '../status.ts';
@@ -20,7 +22,7 @@ const handleFields: Readonly<Record<number, Stored['handleField']>> = {
  * Serves SendMessage without decoding the request. The messages of a request are stored atomically, so all response entries have
  * the same status. The sender's queue id is ignored, because the leader chooses the queue.
  */
-export async function sendMessage(request: Buffer, call: ClientCall): Promise<Buffer> {
+export async function sendMessage(request: Buffer, call: ClientCall, queue: SendQueue): Promise<Buffer> {
   const { caller, namespace, context } = call;
   const { sender } = caller;
   const prepared = sender.prepare(request, namespace);
@@ -32,12 +34,31 @@ export async function sendMessage(request: Buffer, call: ClientCall): Promise<Bu
   const handleField = handleFields[types];
   const handles = handleField === undefined ? undefined : messageHandles(records);
   const checksIds = context.header(checkIdsHeader) === '1';
-  const outcome = await sender.send(prepared, operationLimits(caller.clock, context, records.length), {
-    checksIds,
-  });
+  const limits = operationLimits(caller.clock, context, records.length);
+  const send = async () => sender.send(prepared, limits, { checksIds });
+  // A large request bypasses the queue, where it would not count against the memory budget.
+  const outcome = await (records.length > smallBytes
+    ? send()
+    : inTurn(queue, topic, caller.clock.monotonicMs(), send));
   if (outcome.kind !== 'done') return encodeSendResponse(sendFailure(outcome, topic), ids, undefined);
   const { queueIds, queueOffsets } = outcome.value;
   return encodeSendResponse(okStatus, ids, { queueIds, queueOffsets, handles, handleField });
+}
+
+/** The gateway does not forward a send whose call has expired or been cancelled meanwhile. */
+function inTurn<T>(
+  queue: SendQueue,
+  topic: string,
+  arrivedMs: number,
+  send: () => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  return new Promise((resolve, reject) => {
+    queue.add(topic, {
+      arrivedMs,
+      start: (_waitedMs, finished) => void send().then(resolve, reject).then(finished),
+      drop: () => resolve(lateSend),
+    });
+  });
 }
 
 /** Returns the status of a failed send. Topic errors use the wording that RocketMQ clients expect. */

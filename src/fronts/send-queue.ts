@@ -1,0 +1,175 @@
+import { unknown, type Failure } from '../errors/outcome.ts';
+import type { Gateway } from '../gateway/api.ts';
+import type { Clock } from '../runtime/clock.ts';
+
+/** The outcome of a dropped send is unknown, because it may be the retry of a stored message. */
+export const lateSend: Failure = unknown(
+  'the server cannot keep up with the sends to this topic; retry later',
+);
+
+const sendQueueLimits = {
+  /** How long one turn of the event loop starts sends. A send needs about ten turns until it is confirmed. */
+  turnMs: 10,
+  /** A send that has waited this long is dropped. It is a third of the clients' default timeout. */
+  lateMs: 1000,
+  /** Replaces `lateMs` from a topic's first drop until none of its sends waits, so that the retries end soon after the overload. */
+  overloadedLateMs: 400,
+  /** A broker that is short of CPU limits each topic's sends in flight, so that they take about this long. */
+  targetMs: 300,
+  windowMin: 32,
+} as const;
+
+/** The broker is short of CPU while long turns exceed `share` of its time by `minMs`. The excess is capped, so that the state ends soon. */
+const longTurns = { share: 0.1, minMs: 100, maxMs: 400 } as const;
+const retryMs = 50;
+
+export interface QueuedSend {
+  /** When the send reached this machine. */
+  readonly arrivedMs: number;
+  /** Must call `finished` exactly once. */
+  start(waitedMs: number, finished: () => void): void;
+  drop(): void;
+}
+
+interface Line {
+  readonly topic: string;
+  readonly sends: QueuedSend[];
+  /** The index of the oldest send that is still waiting. */
+  head: number;
+  inFlight: number;
+  window: number;
+  lateMs: number;
+}
+
+/**
+ * Admits only as many sends as a broker that is short of CPU, and its leader, can finish in time. The others wait in one
+ * line per topic, and the topics take turns. With enough CPU, sends start at once, so a slow disk or an election holds none back.
+ */
+export class SendQueue {
+  readonly #gateway: Pick<Gateway, 'clock' | 'countLateSend'>;
+  readonly #clock: Clock;
+  /** The lines with sends that are waiting or in flight. */
+  readonly #lines = new Map<string, Line>();
+  /** The lines with waiting sends. The first is served next. */
+  readonly #waiting = new Set<Line>();
+  /** When the current turn first had work for this queue, if it has had any. */
+  #turnStartMs: number | undefined;
+  #turnEndMs = 0;
+  #excessMs = 0;
+  #isRetryScheduled = false;
+
+  constructor(gateway: Pick<Gateway, 'clock' | 'countLateSend'>) {
+    this.#gateway = gateway;
+    this.#clock = gateway.clock;
+  }
+
+  /** Calls either `start` or `drop`, possibly before it returns. */
+  add(topic: string, send: QueuedSend): void {
+    const nowMs = this.#clock.monotonicMs();
+    const turnMs = nowMs - this.#joinTurn(nowMs);
+    if (nowMs - send.arrivedMs > sendQueueLimits.lateMs) return this.#drop(send);
+    const line = this.#lines.get(topic) ?? this.#open(topic);
+    if (turnMs <= sendQueueLimits.turnMs && !this.#waiting.has(line) && this.#hasRoom(line))
+      return this.#start(line, send, nowMs);
+    line.sends.push(send);
+    return void this.#waiting.add(line);
+  }
+
+  #open(topic: string): Line {
+    const { windowMin, lateMs } = sendQueueLimits;
+    const line = { topic, sends: [], head: 0, inFlight: 0, window: windowMin, lateMs };
+    this.#lines.set(topic, line);
+    return line;
+  }
+
+  #closeIfIdle(line: Line): void {
+    if (line.inFlight === 0 && !this.#waiting.has(line)) this.#lines.delete(line.topic);
+  }
+
+  #hasRoom({ inFlight, window }: Line): boolean {
+    return inFlight < window || this.#excessMs < longTurns.minMs;
+  }
+
+  #start(line: Line, send: QueuedSend, startMs: number): void {
+    const inFlight = (line.inFlight += 1);
+    send.start(startMs - send.arrivedMs, () => {
+      const { targetMs, windowMin } = sendQueueLimits;
+      const nowMs = this.#clock.monotonicMs();
+      line.inFlight -= 1;
+      line.window = Math.max(windowMin, (inFlight * targetMs) / Math.max(1, nowMs - startMs));
+      if (this.#waiting.has(line)) this.#joinTurn(nowMs);
+      this.#closeIfIdle(line);
+    });
+  }
+
+  /** Returns when the current turn started. */
+  #joinTurn(nowMs: number): number {
+    if (this.#turnStartMs !== undefined) return this.#turnStartMs;
+    this.#clock.soon(this.#endTurn);
+    this.#excessMs = Math.max(0, this.#excessMs - longTurns.share * (nowMs - this.#turnEndMs));
+    return (this.#turnStartMs = nowMs);
+  }
+
+  readonly #endTurn = (): void => {
+    for (const line of this.#waiting) this.#dropLate(line);
+    const hasMore = this.#startWaiting();
+    const nowMs = (this.#turnEndMs = this.#clock.monotonicMs());
+    const turnMs = nowMs - (this.#turnStartMs ?? nowMs);
+    if (turnMs > sendQueueLimits.turnMs) this.#excessMs = Math.min(longTurns.maxMs, this.#excessMs + turnMs);
+    this.#turnStartMs = undefined;
+    if (hasMore) this.#joinTurn(nowMs);
+    else if (this.#waiting.size > 0 && !this.#isRetryScheduled) {
+      this.#isRetryScheduled = true;
+      this.#clock.after(retryMs, this.#retry);
+    }
+  };
+
+  readonly #retry = (): void => {
+    this.#isRetryScheduled = false;
+    this.#joinTurn(this.#clock.monotonicMs());
+  };
+
+  /** Returns true if the time was up before all lines were empty or had full windows. */
+  #startWaiting(): boolean {
+    const untilMs = this.#clock.monotonicMs() + sendQueueLimits.turnMs;
+    for (const line of this.#waiting) {
+      const nowMs = this.#clock.monotonicMs();
+      if (nowMs > untilMs) return true;
+      const send = line.sends[line.head];
+      if (send === undefined || !this.#hasRoom(line)) continue;
+      this.#shift(line);
+      if (this.#waiting.delete(line)) this.#waiting.add(line);
+      this.#start(line, send, nowMs);
+    }
+    return false;
+  }
+
+  #dropLate(line: Line): void {
+    const oldestMs = this.#clock.monotonicMs() - line.lateMs;
+    for (
+      let send = line.sends[line.head];
+      send !== undefined && send.arrivedMs < oldestMs;
+      send = line.sends[line.head]
+    ) {
+      line.lateMs = sendQueueLimits.overloadedLateMs;
+      this.#shift(line);
+      this.#drop(send);
+    }
+    this.#closeIfIdle(line);
+  }
+
+  #shift(line: Line): void {
+    line.head += 1;
+    if (2 * line.head < line.sends.length) return;
+    line.sends.splice(0, line.head);
+    line.head = 0;
+    if (line.sends.length > 0) return;
+    this.#waiting.delete(line);
+    line.lateMs = sendQueueLimits.lateMs;
+  }
+
+  #drop(send: QueuedSend): void {
+    this.#gateway.countLateSend();
+    send.drop();
+  }
+}

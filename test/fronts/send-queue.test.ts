@@ -1,0 +1,117 @@
+import test from 'ava';
+import { SendQueue } from '../../src/fronts/send-queue.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
+
+/** A queue whose clock advances only when the test says so, and by the cost of each send that it starts. */
+class Scripted {
+  nowMs = 0;
+  counted = 0;
+  readonly started: string[] = [];
+  readonly dropped: string[] = [];
+  readonly finishers: (() => void)[] = [];
+  readonly #tasks: (() => void)[] = [];
+  readonly #queue = new SendQueue({
+    clock: {
+      ...systemClock,
+      monotonicMs: () => this.nowMs,
+      soon: (run) => void this.#tasks.push(run),
+      after: (_ms, run) => {
+        this.#tasks.push(run);
+        return { [Symbol.dispose]: () => undefined };
+      },
+    },
+    countLateSend: () => void this.counted++,
+  });
+
+  add(topic: string, count: number, { costMs = 0, waitedMs = 0 } = {}): void {
+    for (let n = 0; n < count; n++)
+      this.#queue.add(topic, {
+        arrivedMs: this.nowMs - waitedMs,
+        start: (_waitedMs, finished) => {
+          this.started.push(`${topic}${n}`);
+          this.finishers.push(finished);
+          this.nowMs += costMs;
+        },
+        drop: () => this.dropped.push(`${topic}${n}`),
+      });
+  }
+
+  /** Makes the broker short of CPU. */
+  stall(): void {
+    this.add('stall', 1, { costMs: 500 });
+    this.turns(1);
+    this.finish();
+    this.started.length = 0;
+  }
+
+  turns(count: number): void {
+    for (let n = 0; n < count; n++) for (const run of this.#tasks.splice(0)) run();
+  }
+
+  finish(): void {
+    for (const finished of this.finishers.splice(0)) finished();
+  }
+}
+
+test('with enough CPU, sends start at once however slowly they finish', (t) => {
+  const scripted = new Scripted();
+  for (let n = 0; n < 4; n++) {
+    scripted.add('a', 500);
+    scripted.turns(1);
+    scripted.nowMs += 2000;
+    scripted.finish();
+  }
+  t.deepEqual([scripted.started.length, scripted.dropped], [2000, []]);
+});
+
+test('a turn starts sends for a limited time, in order, and the topics take turns', (t) => {
+  const scripted = new Scripted();
+  scripted.add('a', 6, { costMs: 6 });
+  scripted.add('b', 1, { costMs: 6 });
+  t.deepEqual(scripted.started, ['a0', 'a1']);
+  scripted.turns(1);
+  t.deepEqual(scripted.started.slice(2), ['a2', 'b0']);
+  scripted.turns(2);
+  t.deepEqual(scripted.started.slice(4), ['a3', 'a4', 'a5']);
+});
+
+test('a broker that is short of CPU limits the sends in flight of each topic by their latency', (t) => {
+  const scripted = new Scripted();
+  scripted.stall();
+  scripted.add('a', 1000);
+  scripted.add('b', 1);
+  scripted.turns(1);
+  t.deepEqual([scripted.finishers.length, scripted.started.at(-1)], [33, 'b0']);
+  const inFlightAfter = (latencyMs: number): number => {
+    scripted.nowMs += latencyMs;
+    scripted.finish();
+    scripted.turns(2);
+    return scripted.finishers.length;
+  };
+  t.deepEqual([inFlightAfter(100), inFlightAfter(600)], [96, 48]);
+});
+
+test('the limit ends when the broker has enough CPU again', (t) => {
+  const scripted = new Scripted();
+  scripted.stall();
+  scripted.nowMs += 3500;
+  scripted.add('a', 1000);
+  t.is(scripted.started.length, 1000);
+});
+
+test('a send is dropped after 1 s, and after 0.4 s until the line of its topic is empty', (t) => {
+  const scripted = new Scripted();
+  const droppedAfter = (ms: number): number => {
+    scripted.nowMs += ms;
+    scripted.turns(2);
+    return scripted.dropped.length;
+  };
+  scripted.stall();
+  scripted.add('a', 1, { waitedMs: 1001 });
+  scripted.add('a', 33);
+  t.is(droppedAfter(900), 1);
+  scripted.add('a', 1);
+  t.deepEqual([droppedAfter(101), droppedAfter(300)], [2, 3]);
+  scripted.add('a', 1);
+  t.deepEqual([droppedAfter(500), scripted.counted, scripted.started.length], [3, 3, 32]);
+});
