@@ -10,13 +10,17 @@ export const lateSend: Failure = unknown(
 const sendQueueLimits = {
   /** How long one turn of the event loop starts sends. A send needs about ten turns until it is confirmed. */
   turnMs: 10,
-  /** A send that has waited this long is dropped. It is a third of the clients' default timeout. */
-  lateMs: 1000,
-  /** Replaces `lateMs` from a topic's first drop until none of its sends waits, so that the retries end soon after the overload. */
+  /** A send that has waited this long is dropped. It is half of the clients' default timeout. */
+  lateMs: 1500,
+  /**
+   * Replaces `lateMs` for `overloadMs` after a send has exceeded that, so that the retries end soon after the overload. It must not
+   * last, because the line of a producer with a deep pipeline is never short.
+   */
   overloadedLateMs: 400,
+  overloadMs: 2000,
   /** A broker that is short of CPU limits each topic's sends in flight, so that they take about this long. */
   targetMs: 300,
-  windowMin: 32,
+  windowMin: 64,
 } as const;
 
 /** The broker is short of CPU while long turns exceed `share` of its time by `minMs`. The excess is capped, so that the state ends soon. */
@@ -38,7 +42,7 @@ interface Line {
   head: number;
   inFlight: number;
   window: number;
-  lateMs: number;
+  overloadedUntilMs: number;
 }
 
 /**
@@ -76,8 +80,8 @@ export class SendQueue {
   }
 
   #open(topic: string): Line {
-    const { windowMin, lateMs } = sendQueueLimits;
-    const line = { topic, sends: [], head: 0, inFlight: 0, window: windowMin, lateMs };
+    const { windowMin } = sendQueueLimits;
+    const line = { topic, sends: [], head: 0, inFlight: 0, window: windowMin, overloadedUntilMs: -Infinity };
     this.#lines.set(topic, line);
     return line;
   }
@@ -145,13 +149,16 @@ export class SendQueue {
   }
 
   #dropLate(line: Line): void {
-    const oldestMs = this.#clock.monotonicMs() - line.lateMs;
+    const { lateMs, overloadedLateMs, overloadMs } = sendQueueLimits;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - (line.sends[line.head]?.arrivedMs ?? nowMs) > lateMs)
+      line.overloadedUntilMs = nowMs + overloadMs;
+    const oldestMs = nowMs - (nowMs < line.overloadedUntilMs ? overloadedLateMs : lateMs);
     for (
       let send = line.sends[line.head];
       send !== undefined && send.arrivedMs < oldestMs;
       send = line.sends[line.head]
     ) {
-      line.lateMs = sendQueueLimits.overloadedLateMs;
       this.#shift(line);
       this.#drop(send);
     }
@@ -163,9 +170,7 @@ export class SendQueue {
     if (2 * line.head < line.sends.length) return;
     line.sends.splice(0, line.head);
     line.head = 0;
-    if (line.sends.length > 0) return;
-    this.#waiting.delete(line);
-    line.lateMs = sendQueueLimits.lateMs;
+    if (line.sends.length === 0) this.#waiting.delete(line);
   }
 
   #drop(send: QueuedSend): void {

@@ -81,14 +81,14 @@ test('a broker that is short of CPU limits the sends in flight of each topic by 
   scripted.add('a', 1000);
   scripted.add('b', 1);
   scripted.turns(1);
-  t.deepEqual([scripted.finishers.length, scripted.started.at(-1)], [33, 'b0']);
+  t.deepEqual([scripted.finishers.length, scripted.started.at(-1)], [65, 'b0']);
   const inFlightAfter = (latencyMs: number): number => {
     scripted.nowMs += latencyMs;
     scripted.finish();
     scripted.turns(2);
     return scripted.finishers.length;
   };
-  t.deepEqual([inFlightAfter(100), inFlightAfter(600)], [96, 48]);
+  t.deepEqual([inFlightAfter(100), inFlightAfter(600)], [192, 96]);
 });
 
 test('the limit ends when the broker has enough CPU again', (t) => {
@@ -99,19 +99,22 @@ test('the limit ends when the broker has enough CPU again', (t) => {
   t.is(scripted.started.length, 1000);
 });
 
-test('a send is dropped after 1 s, and after 0.4 s until the line of its topic is empty', (t) => {
+test('a send is dropped after 1.5 s, and then others after 0.4 s for a while', (t) => {
   const scripted = new Scripted();
   const droppedAfter = (ms: number): number => {
-    scripted.nowMs += ms;
-    scripted.turns(2);
+    for (let left = ms; left > 0; left -= 100) {
+      scripted.add('slow', 1, { costMs: 100 });
+      scripted.turns(1);
+      scripted.finishers.pop()?.();
+    }
     return scripted.dropped.length;
   };
   scripted.stall();
-  scripted.add('a', 1, { waitedMs: 1001 });
-  scripted.add('a', 33);
-  t.is(droppedAfter(900), 1);
+  scripted.add('a', 1, { waitedMs: 1501 });
+  scripted.add('a', 65);
+  t.deepEqual([droppedAfter(1300), droppedAfter(400)], [1, 2]);
   scripted.add('a', 1);
-  t.deepEqual([droppedAfter(101), droppedAfter(300)], [2, 3]);
+  t.deepEqual([droppedAfter(200), droppedAfter(2000)], [2, 3]);
   scripted.add('a', 1);
-  t.deepEqual([droppedAfter(500), scripted.counted, scripted.started.length], [3, 3, 32]);
+  t.deepEqual([droppedAfter(1000), scripted.counted], [3, 3]);
 });

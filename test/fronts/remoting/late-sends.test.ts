@@ -12,7 +12,7 @@ test('a send that the broker cannot start in time is not stored, and its outcome
   const queue = { topic: 'ready', queueId: 0 };
   const send = sendMessage({ producerGroup: 'p', ...queue }, { body: Buffer.from('hello') });
   const monotonicMs = gatewayClock.monotonicMs.bind(gatewayClock);
-  let [stallMs, stalledMs] = [1100, 0];
+  let [stallMs, stalledMs] = [1600, 0];
   gatewayClock.monotonicMs = () => monotonicMs() + (stalledMs += stallMs);
   const { remark } = await call(rawRequest(send.code, send.fields, send.body));
   stallMs = 0;
