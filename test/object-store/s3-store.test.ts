@@ -389,7 +389,7 @@ test.serial('an installation without the AWS SDK says what to install', async (t
   const { access } = await serve(t);
   const root = tempDir(t);
   const filter = (path: string): boolean => !/\.(map|ts)$/.test(path);
-  for (const folder of ['object-store', 'errors', 'runtime', 'config'])
+  for (const folder of ['object-store', 'errors', 'runtime', 'config', 'net'])
     cpSync(join(source, folder), join(root, folder), { recursive: true, filter });
   writeFileSync(join(root, 'package.json'), '{ "type": "module" }');
   const { stdout } = await readInProcess(root, access.endpoint);
