@@ -9,6 +9,7 @@ const loads = [
   ['amqp', 'AMQP sends, limited disks'],
   ['stomp', 'STOMP sends, limited disks'],
   ['classic-cpu', 'Classic sends, limited CPU'],
+  ['grpc-cpu', 'gRPC sends, limited CPU'],
   ['connect', 'Connects, limited CPU'],
   ['connect-costly', 'The same with costly hashes'],
 ];

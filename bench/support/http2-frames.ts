@@ -54,12 +54,12 @@ function lengthPrefix(length: number): Buffer {
   return Buffer.from([...bytes, rest]);
 }
 
-/** Encodes the frames of a request with one gRPC message. */
-export function requestFrames(stream: number, headers: Buffer, message: Buffer): Buffer {
+/** Encodes the DATA frames of a request with one gRPC message. */
+export function messageFrames(stream: number, message: Buffer): Buffer {
   const data = Buffer.allocUnsafe(messagePrefixBytes + message.length);
   data[0] = 0;
   message.copy(data, data.writeUInt32BE(message.length, 1));
-  const frames = [frame({ type: frameType.headers, flags: frameFlag.endHeaders, stream }, headers)];
+  const frames: Buffer[] = [];
   for (let from = 0; from < data.length; from += payloadBytesMax) {
     const payload = data.subarray(from, from + payloadBytesMax);
     const flags = from + payloadBytesMax >= data.length ? frameFlag.endStream : 0;

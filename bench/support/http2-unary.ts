@@ -7,11 +7,11 @@ import {
   FrameReader,
   frameType,
   type FrameHead,
+  messageFrames,
   messagePrefixBytes,
   pathHeader,
   preface,
   repeatedHeaders,
-  requestFrames,
   splitMessages,
 } from './http2-frames.ts';
 
@@ -19,10 +19,12 @@ import {
 const firstWindowBytes = 65_535;
 const grantBytes = 1 << 29;
 const none: Buffer = Buffer.alloc(0);
+const cancelCode = Buffer.of(0, 0, 0, 8);
 
 interface Call {
   readonly resolve: (responses: Buffer[]) => void;
   readonly chunks: Buffer[];
+  readonly startMs: number;
 }
 
 /**
@@ -38,9 +40,10 @@ export class Http2Sender implements Disposable {
   readonly #frames = new FrameReader();
   readonly #calls = new Map<number, Call>();
   #lastStream = -1;
-  /** The connection's remaining send window. Requests that do not fit wait for a window update. */
+  /** The connection's remaining send window. The messages that do not fit wait for a window update. */
   #windowBytes = firstWindowBytes;
-  readonly #waiting: { readonly frames: Buffer; readonly bytes: number }[] = [];
+  /** By stream, oldest first. */
+  readonly #waiting = new Map<number, { readonly frames: Buffer; readonly bytes: number }>();
   #ungrantedBytes = 0;
   #isCorked = false;
 
@@ -84,11 +87,27 @@ export class Http2Sender implements Disposable {
     const bytes = messagePrefixBytes + request.length;
     if (bytes > firstWindowBytes) throw new RangeError(`a request of ${request.length} bytes is too large`);
     if (this.#socket.destroyed) return Promise.resolve([]);
-    this.#lastStream += 2;
-    this.#waiting.push({ frames: requestFrames(this.#lastStream, this.#headersOf(method), request), bytes });
+    const stream = (this.#lastStream += 2);
+    const head = { type: frameType.headers, flags: frameFlag.endHeaders, stream };
+    this.#write(frame(head, this.#headersOf(method)));
+    this.#waiting.set(stream, { frames: messageFrames(stream, request), bytes });
     this.#flush();
-    const stream = this.#lastStream;
-    return new Promise((resolve) => this.#calls.set(stream, { resolve, chunks: [] }));
+    const startMs = performance.now();
+    return new Promise((resolve) => this.#calls.set(stream, { resolve, chunks: [], startMs }));
+  }
+
+  get isClosed(): boolean {
+    return this.#socket.destroyed;
+  }
+
+  /** Cancels the calls that started more than `ageMs` ago. */
+  cancelOlder(ageMs: number): void {
+    const oldestMs = performance.now() - ageMs;
+    for (const [stream, { startMs }] of this.#calls) {
+      if (startMs > oldestMs) return;
+      this.#write(frame({ type: frameType.reset, flags: 0, stream }, cancelCode));
+      this.#end(stream);
+    }
   }
 
   [Symbol.dispose](): void {
@@ -105,14 +124,12 @@ export class Http2Sender implements Disposable {
   }
 
   #flush(): void {
-    let sent = 0;
-    for (const { frames, bytes } of this.#waiting) {
+    for (const [stream, { frames, bytes }] of this.#waiting) {
       if (bytes > this.#windowBytes) break;
       this.#windowBytes -= bytes;
       this.#write(frames);
-      sent += 1;
+      this.#waiting.delete(stream);
     }
-    this.#waiting.splice(0, sent);
   }
 
   #write(bytes: Buffer): void {
@@ -155,6 +172,7 @@ export class Http2Sender implements Disposable {
   #end(stream: number): void {
     const call = this.#calls.get(stream);
     this.#calls.delete(stream);
+    this.#waiting.delete(stream);
     call?.resolve(splitMessages(Buffer.concat(call.chunks)));
   }
 }
