@@ -67,6 +67,11 @@ export class SendQueue {
     this.#clock = gateway.clock;
   }
 
+  /** Whether sends are waiting because the broker is short of CPU. */
+  get isBacklogged(): boolean {
+    return this.#waiting.size > 0 && this.#excessMs >= longTurns.minMs;
+  }
+
   /** Calls either `start` or `drop`, possibly before it returns. */
   add(topic: string, send: QueuedSend): void {
     const nowMs = this.#clock.monotonicMs();

@@ -114,7 +114,7 @@ function capTimeout(received: IncomingHttpHeaders): void {
 }
 
 /** Parses a `grpc-timeout` header. Returns Infinity if the header is absent, and NaN if it is malformed. */
-function timeoutMsOf(text: string | string[] | undefined): number {
+export function timeoutMsOf(text: string | string[] | undefined): number {
   if (text === undefined) return Infinity;
   const [, value, unit = ''] = timeoutPattern.exec(String(text)) ?? [];
   return Number(value) * (unitMs.get(unit) ?? Number.NaN);

@@ -1,4 +1,4 @@
-import type { Http2Server, ServerHttp2Stream } from 'node:http2';
+import type { Http2Server, Http2Session, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import {
   Server,
@@ -60,6 +60,14 @@ export class GrpcEndpoint {
   onStream(listener: (stream: ServerHttp2Stream, path: string) => void): void {
     for (const http2 of http2ServersOf(this.#server))
       http2.on('stream', (stream, headers) => listener(stream, headers[':path'] ?? ''));
+  }
+
+  /** Calls the listener for each new HTTP/2 connection. */
+  onSession(listener: (session: Http2Session, socket: Socket) => void): void {
+    for (const http2 of http2ServersOf(this.#server))
+      http2.prependListener('connection', (socket: Socket) =>
+        http2.once('session', (session) => listener(session, socket)),
+      );
   }
 
   /** Calls the listener when HTTP/2 closes a connection because its client has reset too many streams. */

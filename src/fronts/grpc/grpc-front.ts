@@ -4,6 +4,8 @@ import type { ConnectionObserver } from '../../net/connection-log.ts';
 import { GrpcEndpoint, type GrpcService } from '../../net/grpc-server.ts';
 import type { Front } from '../front.ts';
 import { decompressInTurn } from './request-buffers.ts';
+import type { SendBackpressure } from './send-backpressure.ts';
+import { staleCause, watchSends } from './send-connections.ts';
 import { limitUpload, requestBytesMax, type SendMethod } from './stream-upload.ts';
 
 export interface FrontService extends GrpcService {
@@ -18,6 +20,8 @@ export interface FrontService extends GrpcService {
   readonly untimed?: readonly string[];
   /** Lets the front refuse an unfinished send for lack of memory as the service would refuse a complete one. */
   readonly sendMethod?: SendMethod;
+  /** Pauses the connections that call `sendMethod` faster than the broker's CPU allows. */
+  readonly backpressure?: SendBackpressure;
 }
 
 /** The server pings a connection that has been idle for `timeMs`, and closes it if there is no reply within `timeoutMs`. */
@@ -60,9 +64,16 @@ export class GrpcFront implements Front {
     const streaming = new Set(methods.filter(({ requestStream }) => requestStream).map(({ path }) => path));
     const sends = new Map(services.map(({ sendMethod }) => [sendMethod?.path, sendMethod]));
     this.#endpoint.onStream((stream, path) => limitUpload(stream, streaming.has(path), sends.get(path)));
-    this.#endpoint.onResetLimit((address, cause) =>
-      connections?.failed({ kind: 'clientPort', address }, cause),
-    );
+    const report = (address: string, cause: string): void =>
+      connections?.failed({ kind: 'clientPort', address }, cause);
+    this.#endpoint.onResetLimit(report);
+    for (const { sendMethod: { path } = {}, backpressure } of services)
+      if (path !== undefined && backpressure !== undefined)
+        this.#endpoint.onSession((session, socket) =>
+          watchSends({ session, socket }, { path, backpressure }, () =>
+            report(socket.remoteAddress ?? '', staleCause),
+          ),
+        );
   }
 
   recognizes(): boolean {

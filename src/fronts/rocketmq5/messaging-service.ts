@@ -19,6 +19,7 @@ import {
   type ReceiveRequest,
 } from './receive/requests.ts';
 import type { OwnAddresses } from '../front-host.ts';
+import { SendBackpressure } from '../grpc/send-backpressure.ts';
 import { SendQueue } from '../send-queue.ts';
 import { AccessPoints } from './clients/access-points.ts';
 import { heartbeat, notifyClientTermination } from './clients/clients.ts';
@@ -117,6 +118,7 @@ export function createMessagingService(
     codeOf: codeInBody,
     untimed: ['SendMessage'],
     sendMethod,
+    backpressure: new SendBackpressure(gateway.clock, () => sendQueue.isBacklogged),
   };
 }
 

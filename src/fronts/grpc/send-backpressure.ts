@@ -1,0 +1,87 @@
+import type { Clock } from '../../runtime/clock.ts';
+
+export const backpressureLimits = {
+  /** A connection is busy if it starts this many sends within `busyMs`. Other connections are always read. */
+  busySends: 8,
+  busyMs: 100,
+  /** How often the server checks whether it can resume a connection. It resumes one after `resumeMsMax` in any case. */
+  checkMs: 2,
+  resumeMsMax: 1000,
+  /** A paused connection is closed if its sends wait in socket buffers for half of their timeout, and for at least this long. */
+  staleMsMin: 1000,
+} as const;
+
+export interface SendConnection {
+  pause(): void;
+  resume(): void;
+  ping(onAcknowledged: () => void): void;
+  close(): void;
+}
+
+interface State {
+  sends: number;
+  sinceMs: number;
+  /** When the server sent the ping that the client has not acknowledged yet. */
+  pingedMs: number | undefined;
+}
+
+/**
+ * Pauses the busy gRPC connections of a broker that is short of CPU, because reading a call costs almost as much as serving it.
+ *
+ * Their sends then wait in socket buffers, where they may expire. A client acknowledges a ping behind the calls that it has already
+ * written, so an unacknowledged ping shows how long those have waited. Closing the connection discards them unread. Otherwise they and
+ * their retries would keep the broker overloaded after the burst.
+ */
+export class SendBackpressure {
+  readonly #clock: Clock;
+  readonly #isBacklogged: () => boolean;
+  readonly #states = new WeakMap<SendConnection, State>();
+  /** In the order in which they resume. */
+  readonly #paused = new Set<SendConnection>();
+  #resumedMs = 0;
+  #isScheduled = false;
+
+  constructor(clock: Clock, isBacklogged: () => boolean) {
+    this.#clock = clock;
+    this.#isBacklogged = isBacklogged;
+  }
+
+  /** Must be called for each new send. */
+  onSend(connection: SendConnection, timeoutMs: number): void {
+    const known = this.#states.get(connection);
+    if (known?.pingedMs === undefined && !this.#isBacklogged()) return;
+    const { busySends, busyMs, staleMsMin } = backpressureLimits;
+    const nowMs = this.#clock.monotonicMs();
+    const state = known ?? { sends: 0, sinceMs: nowMs, pingedMs: undefined };
+    this.#states.set(connection, state);
+    if (nowMs - (state.pingedMs ?? nowMs) > Math.max(staleMsMin, timeoutMs / 2)) return connection.close();
+    if (nowMs - state.sinceMs > busyMs) [state.sends, state.sinceMs] = [0, nowMs];
+    state.sends += 1;
+    if (state.sends >= busySends && this.#isBacklogged()) this.#pause(connection, state, nowMs);
+  }
+
+  #pause(connection: SendConnection, state: State, nowMs: number): void {
+    connection.pause();
+    this.#paused.add(connection);
+    if (state.pingedMs === undefined) {
+      state.pingedMs = nowMs;
+      connection.ping(() => (state.pingedMs = undefined));
+    }
+    if (this.#isScheduled) return;
+    [this.#isScheduled, this.#resumedMs] = [true, nowMs];
+    this.#clock.after(backpressureLimits.checkMs, this.#resumeNext);
+  }
+
+  readonly #resumeNext = (): void => {
+    const { checkMs, resumeMsMax } = backpressureLimits;
+    const [first] = this.#paused;
+    const nowMs = this.#clock.monotonicMs();
+    if (first !== undefined && (!this.#isBacklogged() || nowMs - this.#resumedMs > resumeMsMax)) {
+      this.#paused.delete(first);
+      this.#resumedMs = nowMs;
+      first.resume();
+    }
+    this.#isScheduled = this.#paused.size > 0;
+    if (this.#isScheduled) this.#clock.after(checkMs, this.#resumeNext);
+  };
+}
