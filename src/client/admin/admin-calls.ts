@@ -93,7 +93,7 @@ const silentSecondsMax = 5;
 interface Connections {
   readonly clients: readonly ReusedClient[];
   readonly relays: Relays | undefined;
-  /** The index in `clients` of the gRPC client that last completed a call. The next call tries that client first. */
+  /** The index in `clients` of the gRPC client that the next call tries first, which is usually the last one that responded. */
   preferred: number;
 }
 
@@ -153,10 +153,8 @@ export class AdminCalls implements Disposable {
     for await (const turn of this.#turns(progress)) {
       if (this.#options.signal?.aborted === true) break;
       const outcome = await this.#attempt(turn, call);
-      if (outcome.kind === 'done') {
-        if (this.#options.prefersFirst !== true) this.#connections.preferred = turn.at;
-        return outcome.value;
-      }
+      this.#choosePreferred(turn, outcome);
+      if (outcome.kind === 'done') return outcome.value;
       if (outcome.kind === 'unknown') {
         progress.maybeDone ||= call.retryKind !== 'read';
         recordRefusal(progress, refused('UNREACHABLE', outcome.message));
@@ -172,6 +170,17 @@ export class AdminCalls implements Disposable {
   [Symbol.dispose](): void {
     for (const client of this.#connections.clients) client.close();
     this.#connections.relays?.[Symbol.dispose]();
+  }
+
+  /** A call with a short timeout may end at a silent server, so the next call must start at another one. */
+  #choosePreferred({ at }: Turn, outcome: Outcome<unknown>): void {
+    if (this.#options.prefersFirst === true) return;
+    const connections = this.#connections;
+    const isSilent =
+      outcome.kind === 'unknown' || (outcome.kind === 'refused' && outcome.code === 'UNREACHABLE');
+    if (outcome.kind === 'done') connections.preferred = at;
+    else if (isSilent && at === connections.preferred)
+      connections.preferred = (at + 1) % connections.clients.length;
   }
 
   async *#turns(progress: Progress): AsyncGenerator<Turn> {

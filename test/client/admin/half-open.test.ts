@@ -37,6 +37,23 @@ test('after a call has timed out, the next call uses a new connection', async (t
   await t.notThrowsAsync(admin.within({ timeoutMs: 4000 }).call('ClusterStatus', {}));
 });
 
+test('calls whose timeout ends at a silent server move on to a fallback address', async (t) => {
+  const [silent, healthy] = [await serve(t), await serve(t)];
+  const addresses = [silent.proxy.address, healthy.proxy.address];
+  using admin = new AdminClient({ addresses, fallbacks: 1, timeoutMs: 60_000 });
+  await admin.call('ClusterStatus', {});
+  silent.proxy.alter = () => Buffer.alloc(0);
+  const succeeds = (): Promise<boolean> =>
+    admin
+      .within({ timeoutMs: 500 })
+      .call('ClusterStatus', {})
+      .then(
+        () => true,
+        () => false,
+      );
+  await t.notThrowsAsync(within(30_000, succeeds, 'a call succeeds'));
+});
+
 test('a connection attempt that gets no response is replaced', async (t) => {
   const { proxy } = await serve(t);
   let nowMs = 0;
