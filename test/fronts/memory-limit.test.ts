@@ -28,6 +28,8 @@ test.before(async (t) => {
   mock.method(MemoryGauge.prototype, 'use', () => ({ of: 'memory', limitBytes: 2 ** 30, ratio: 1.1 }));
 });
 
+test.after.always(() => mock.restoreAll());
+
 test('near the memory limit, STOMP serves existing queues and explains why it refuses new ones', async (t) => {
   t.regex(await stompSubscribe('old'), /^RECEIPT/);
   t.regex(await stompSubscribe('new'), noTopic);

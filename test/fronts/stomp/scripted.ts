@@ -100,9 +100,8 @@ export class Scripted {
   /** Sends chunks, of which null ends the input. Returns the frames that the server has written since the last call. */
   async exchange(...chunks: readonly (string | null)[]): Promise<Received[]> {
     for (const chunk of chunks) this.stream.push(chunk, 'latin1');
-    // The first turn processes the input, and the second one writes the output.
-    await setImmediate();
-    await setImmediate();
+    // One turn processes the input, two detect a client that has left after its CONNECT, and one writes the output.
+    for (let turn = 0; turn < 4; turn++) await setImmediate();
     const [frames, rest] = parseFrames(this.output);
     this.output = rest;
     return frames;
