@@ -32,6 +32,6 @@ export function timeoutAfter({ timeoutMs, holdMs }: SendTimeout, elapsedMs: numb
   if (timeoutMs === undefined) return {};
   return {
     timeoutMs: Math.max(0, Math.ceil(timeoutMs - elapsedMs)),
-    holdMs: holdMs && Math.max(1, Math.ceil(holdMs - elapsedMs)),
+    holdMs: holdMs === undefined ? undefined : Math.max(1, Math.ceil(holdMs - elapsedMs)),
   };
 }
