@@ -319,6 +319,17 @@ test('a new stream starts with the deliveries that an earlier one lost', async (
   t.true(['mine.4', 'mine.6', 'mine.7'].includes(gateway.backend.received[2]?.attemptId ?? ''));
 });
 
+test('a resumed stream ends its predecessor, which may be half-open', async (t) => {
+  await using gateway = await startGateway();
+  gateway.backend.addTopic('orders');
+  using old = TestStream.open(gateway.client, { resume: { id: 'mine', arrived: [0] } });
+  await eventually(() => gateway.backend.parked > 0);
+  using resumed = TestStream.open(gateway.client, { resume: { id: 'mine', arrived: [0] } });
+  t.is(await old.ended(), 'CLOSED');
+  await store(gateway, 1);
+  t.is((await resumed.messages(1)).length, 1);
+});
+
 test('a stream ends with a clear code for a malformed request or a missing client id', async (t) => {
   await using gateway = await startGateway();
   using broken = new TestStream(gateway.client);

@@ -40,6 +40,8 @@ interface SessionDeps {
   readonly selfName: string | undefined;
   /** Reports an unexpected error. */
   readonly onInternalError: (error: unknown) => void;
+  /** The open sessions of this server, by user and resume id. */
+  readonly resumable: Map<string, ConsumeSession>;
   /** Called once, when the stream has ended. */
   readonly onEnd: () => void;
 }
@@ -76,6 +78,7 @@ const resumeIdCharsMax = 64;
 const operationMs = 10_000;
 /** The minimum interval between warnings that a limit pauses the stream's deliveries. */
 const limitWarningMs = 60_000;
+const replaced = refused('CLOSED', 'a newer stream with the same resume_id has replaced this one');
 const nothing: ConsumeResponse = { deliveries: [], settled: [] };
 
 /**
@@ -228,6 +231,7 @@ export class ConsumeSession {
       this.#feedHost(subscription),
     );
     if (feed.kind !== 'done') return feed;
+    if (resume !== undefined) this.#replacePrevious(resume.id);
     this.#keepAlive(clientId);
     this.#refreshPolicy(subscription.group);
     const client = this.#deps.caller.track(nativeIdentity({ ...headers, connection: this.#call.getPeer() }));
@@ -247,6 +251,16 @@ export class ConsumeSession {
     subscription.watchLeases(clientId, leaseMs);
     this.#reportLeader(subscription.topic);
     return undefined;
+  }
+
+  /** The client's previous stream may be half-open. It would then keep leasing messages that reach nobody. */
+  #replacePrevious(resumeId: string): void {
+    const { caller, resumable } = this.#deps;
+    const key = JSON.stringify([caller.user, resumeId]);
+    const previous = resumable.get(key);
+    if (previous !== undefined) previous.#fail(replaced);
+    resumable.set(key, this);
+    this.#call.once('cancelled', () => resumable.get(key) === this && resumable.delete(key));
   }
 
   #feedHost(subscription: Subscription): FeedHost {

@@ -24,7 +24,11 @@ const tickMs = 2500;
 export function createConsumeService(gateway: Gateway, selfName?: string): FrontService {
   // Sessions on shared lanes tick separately, so that thousands of them cannot delay the keepalives of the others.
   const [dedicated, shared] = [new Set<ConsumeSession>(), new Set<ConsumeSession>()];
-  const { onInternalError } = gateway;
+  const common = {
+    selfName,
+    onInternalError: gateway.onInternalError,
+    resumable: new Map<string, ConsumeSession>(),
+  };
   const timers = [dedicated, shared].map((sessions) =>
     tickEach(gateway.clock, tickMs, sessions, { ref: false }),
   );
@@ -35,7 +39,7 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
       return;
     }
     const onEnd = (): void => void sessions.delete(session);
-    const session = new ConsumeSession(call, { caller: caller.value, selfName, onInternalError, onEnd });
+    const session = new ConsumeSession(call, { ...common, caller: caller.value, onEnd });
     const sessions: Set<ConsumeSession> = session.isShared ? shared : dedicated;
     sessions.add(session);
     session.start();
