@@ -21,8 +21,14 @@ export class LatencyWindow {
   #baseMs = 0;
   #singles = 0;
   readonly #samplesMs: number[] = [];
+  /** The total duration of all writes, and its value when the fixed latency was last set. */
+  #totalMs = 0;
+  #baseAtMs = -Infinity;
+  readonly #holdMs: number;
 
-  constructor(initialBytes: number = bytesMax) {
+  /** @param holdMs how long a low fixed latency is trusted. A writer that shares the log also waits for the other writers' large writes. */
+  constructor(initialBytes: number = bytesMax, holdMs = 0) {
+    this.#holdMs = holdMs;
     this.bytes = initialBytes;
     this.#assumedRate = initialBytes / targetMsMin;
   }
@@ -33,6 +39,7 @@ export class LatencyWindow {
    * @param requests the number of requests that it combined
    */
   record(bytes: number, requests: number, tookMs: number): void {
+    this.#totalMs += tookMs;
     this.#singles = requests <= 1 ? this.#singles + 1 : 0;
     if (bytes <= smallBytes) this.#measureBase(tookMs);
     else if (this.#singles >= singlesMin) this.#measureBase(tookMs / 2);
@@ -47,6 +54,9 @@ export class LatencyWindow {
 
   #measureBase(sampleMs: number): void {
     if (this.#samplesMs.push(sampleMs) > samplesMax) this.#samplesMs.shift();
-    this.#baseMs = Math.min(...this.#samplesMs);
+    const lowestMs = Math.min(...this.#samplesMs);
+    const raisesTarget = baseFactor * lowestMs > Math.max(targetMsMin, baseFactor * this.#baseMs);
+    if (raisesTarget && this.#totalMs - this.#baseAtMs < this.#holdMs) return;
+    [this.#baseMs, this.#baseAtMs] = [lowestMs, this.#totalMs];
   }
 }

@@ -15,6 +15,8 @@ import { isClose, workBytes, type Submitter, type Work } from './work.ts';
 /** A step takes no further work once it has reached either of these limits. */
 const stepBytes = 2 * 1024 * 1024;
 const stepWorks = limits.messagesPerRequest;
+/** Steps must be slow for this long before the queue blames the disk's latency instead of the other brokers' steps. */
+const baseHoldMs = 10_000;
 const closeRetryMs = 500;
 /** How long messages are held after a step has exceeded the topic's quota. */
 const throttleRetryMs = 100;
@@ -43,7 +45,7 @@ export class StepQueue {
   #bytes = 0;
   #chargedBytes = 0;
   /** Limits the queue and each step to what the leader stores quickly, so that busy publishers do not delay the others. */
-  readonly #window = new LatencyWindow();
+  readonly #window = new LatencyWindow(undefined, baseHoldMs);
   #mark: Mark | undefined;
   #running: Promise<void> | undefined;
   #hasFailed = false;
