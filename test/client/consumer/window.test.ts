@@ -100,18 +100,3 @@ test('a consumer requests one handler call at a time, until it knows that messag
   });
   t.deepEqual(granted, [4, 4, 164]);
 });
-
-test('on slow commits, a batch that fills its share of the credit enlarges the window', (t) => {
-  const creditAfter = (messages: number, roundTripMs: number): number => {
-    const window = new Window({ capacity, jobSize: 1, prefetch: undefined, reserve: 0 });
-    window.noteAttemptLimit(17);
-    window.grant(capacity, 0, roundTripMs);
-    window.arrived(messages, 0, true, 1);
-    for (let n = 0; n < messages; n++) window.taken(0);
-    window.grant(capacity, 1, roundTripMs);
-    return window.credit;
-  };
-  t.true(creditAfter(8, 1600) > 2 * capacity);
-  t.true(creditAfter(1, 1600) <= 2 * capacity);
-  t.true(creditAfter(8, 5) <= 2 * capacity);
-});

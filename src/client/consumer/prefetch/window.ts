@@ -11,9 +11,6 @@ const measureMs = 50;
 /** A receive takes a round of replication and a read, and the next one must be in flight while the handlers work. */
 const roundTripsAhead = 3;
 const growth = 4;
-const slowCommitMs = 200;
-/** The smallest part of the credit that the server gives to one receive. */
-const receiveShareMin = 1 / 8;
 /** If a message has waited this long in the prefetch buffer, the consumer gives it back, because another consumer may be idle. */
 const hoardedMs = 1000;
 
@@ -44,7 +41,6 @@ export class Window {
   readonly #ready = { messages: 0, bytes: 0 };
   /** The server's remaining flow-control credit, which is the number of further messages and bytes that it may send. */
   readonly #granted = { messages: 0, bytes: 0 };
-  #roundTripMs = 0;
   #taken = 0;
   #sinceMs = 0;
   /** For how long messages were waiting for a handler since `#sinceMs`. */
@@ -67,14 +63,8 @@ export class Window {
     this.#ready.bytes += bytes;
     this.#observe(nowMs);
     // Handlers were idle although the server had sent all requested messages, so prefetch more from now on.
-    if (isAwaited && this.#maxAttempts > 1 && this.#isAdaptive && this.#wasLimitedByCredit(messages))
+    if (isAwaited && this.#maxAttempts > 1 && this.#isAdaptive && this.#granted.messages <= 0)
       this.#ahead = Math.min(messagesMax, this.#ahead * growth);
-  }
-
-  /** The server divides the credit among its receives. If commits are slow, those of one queue finish one by one and never use it up. */
-  #wasLimitedByCredit(messages: number): boolean {
-    const left = this.#granted.messages;
-    return left <= 0 || (this.#roundTripMs > slowCommitMs && messages >= left * receiveShareMin);
   }
 
   /** Records the attempt limit that a delivery reports, and returns whether it has just become 1. */
@@ -154,7 +144,6 @@ export class Window {
    * @param roundTripMs how long the cluster currently takes to commit a request
    */
   grant(freeSlots: number, nowMs: number, roundTripMs: number): Credit | undefined {
-    this.#roundTripMs = roundTripMs;
     this.#observe(nowMs);
     this.#measure(nowMs, roundTripMs);
     const expected = this.#ready.messages + this.#granted.messages;
