@@ -75,6 +75,7 @@ const proofs: Readonly<Record<string, Proof>> = {
   'A single broker survives': 'test/scenarios/single-voter.txt',
   'There is no ordering': 'no promise',
   'To keep a message group in order': 'fifo',
+  'The SDK does that for you': 'test/client/producer/order.test.ts',
   'With commitLog.durability: page-cache': 'no promise',
   "A broker's status and log": 'test/gateway/admin/admin.test.ts',
   "Never restore one broker's disk": 'no promise',
