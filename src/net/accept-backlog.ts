@@ -8,7 +8,7 @@ export const backlogLimits = {
   waitMs: 250,
   /** How long the accept queue may stay non-empty before the port counts as overloaded. */
   burstMs: 500,
-  /** A port that accepts fewer connections per second cannot work off a burst before its clients time out. */
+  /** A port that accepts fewer connections per second cannot accept a whole burst before its clients time out. */
   slowPerSecond: 100,
   /** How long the accept queue of a slow port may stay non-empty before the first reset. */
   slowBurstMs: 2000,

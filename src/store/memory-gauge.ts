@@ -52,7 +52,7 @@ export interface GaugeParts {
 }
 
 /**
- * Tells how close a broker is to its memory limit. It takes the higher of two figures. The estimate covers memory that is committed
+ * Reports a broker's memory use relative to its limit, as the higher of two figures. The estimate covers memory that is committed
  * later, such as that of idle consumer groups or of a follower that becomes leader. The measurement covers what the estimate lacks.
  * The resident size is not used, because it includes garbage and rarely shrinks after a peak.
  */

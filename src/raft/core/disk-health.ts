@@ -11,7 +11,7 @@ export function slowWriteMs({ diskStallMs }: CoreOptions): number {
   return diskStallMs / slowerFactor;
 }
 
-/** Tells a slow local disk from a stalled or hung one (R16). */
+/** Distinguishes a slow local disk from a stalled or hung one (R16). */
 export class DiskHealth {
   /** How long the disk took for each group of writes, excluding the time that the group was queued. */
   readonly latency = new RecentLatency();

@@ -129,7 +129,7 @@ test('a waiting evaluation fails when its leader resigns', async (t) => {
   await Promise.all([t.throwsAsync(waiting, { code: 'NOT_LEADER' }), loop.turns(1)]);
 });
 
-test('an MQTT filter is charged for the branches that it searches in vain', (t) => {
+test('an MQTT filter is charged for the searched branches that do not match', (t) => {
   const filters = Array.from({ length: 256 }, (_, i) =>
     Array.from({ length: 8 }, (_unused, bit) => ((i >> bit) & 1 ? '+' : 'a')).join('/'),
   );

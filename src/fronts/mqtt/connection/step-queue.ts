@@ -15,7 +15,7 @@ import { isClose, workBytes, type Submitter, type Work } from './work.ts';
 /** A step takes no further work once it has reached either of these limits. */
 const stepBytes = 2 * 1024 * 1024;
 const stepWorks = limits.messagesPerRequest;
-/** Steps must be slow for this long before the queue blames the disk's latency instead of the other brokers' steps. */
+/** Steps must be slow for this long before the queue attributes the latency to the disk, and not to other brokers' steps. */
 const baseHoldMs = 10_000;
 const closeRetryMs = 500;
 /** How long messages are held after a step has exceeded the topic's quota. */

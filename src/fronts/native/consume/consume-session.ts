@@ -253,7 +253,7 @@ export class ConsumeSession {
     return undefined;
   }
 
-  /** The client's previous stream may be half-open. It would then keep leasing messages that reach nobody. */
+  /** The client's previous stream may be half-open. It would then keep leasing messages that the client never receives. */
   #replacePrevious(resumeId: string): void {
     const { caller, resumable } = this.#deps;
     const key = JSON.stringify([caller.user, resumeId]);

@@ -86,7 +86,7 @@ const sendNames = new Map<number, { readonly b: string; readonly g: string }>([
 ]);
 
 /**
- * Returns the unvalidated topic and born time of a send that may be dropped. Nobody waits for a one-way send, and a consumer's retry
+ * Returns the unvalidated topic and born time of a send that may be dropped. A one-way send gets no response, and a consumer's retry
  * settles a message, so these are never dropped.
  */
 export function peekSend({
