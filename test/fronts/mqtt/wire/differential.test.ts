@@ -101,12 +101,22 @@ async function decodeWithLink(bytes: Buffer, version: Version): Promise<Connect 
   return memory.packets[0];
 }
 
+/** Cuts the bytes at the end that their Remaining Length declares, because the library reads fields beyond that end. */
+function firstPacket(bytes: Buffer): Buffer {
+  let length = 0;
+  for (const [index, byte] of bytes.subarray(1, 5).entries()) {
+    length += (byte & 0x7f) * 128 ** index;
+    if (byte < 0x80) return bytes.subarray(0, 2 + index + length);
+  }
+  return bytes;
+}
+
 function decodeWithLibrary(bytes: Buffer, protocolVersion: Version): Packet | undefined {
   const packets: Packet[] = [];
   parser({ protocolVersion })
     .on('packet', (packet) => packets.push(packet))
     .on('error', () => undefined)
-    .parse(bytes);
+    .parse(firstPacket(bytes));
   return packets[0];
 }
 
