@@ -168,7 +168,12 @@ test.serial(
     const produced = async (): Promise<boolean> =>
       (await cli(aliceFile, 'produce', 'orders', 'body')).code === 0;
     await within(60_000, produced, 'the send permission');
-    t.regex(await output(t, cli(aliceFile, 'consume', 'orders', '-g', 'workers', '--max', '1')), /body/);
+    // The NameServer polls the rules every second, so it may have the first rule without the second.
+    const consumed = async (): Promise<boolean> => {
+      const run = cli(aliceFile, 'consume', 'orders', '-g', 'workers', '--max', '1');
+      return (await refusal(run)) !== 'FORBIDDEN' && t.regex(await output(t, run), /body/);
+    };
+    await within(60_000, consumed, 'the consume permission');
     t.is(await refusal(cli(aliceFile, 'consume', 'orders', '-g', 'others', '--max', '1')), 'FORBIDDEN');
 
     const { accessKey, accessSecret } = { accessKey: 'alice', accessSecret: pair.slice('alice:'.length) };
