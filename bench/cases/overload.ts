@@ -53,7 +53,7 @@ async function measure(load: Load, { cluster, measureMs }: Rig, context: CaseCon
   resources.use(killOnAbort(scene.cluster, signal));
   const warmUpMs = measureMs * (load.warmUp ?? 0.125);
   await Promise.all([closedRate(scene.client, load.inFlight, warmUpMs), closedRate(scene.quiet, 3, 300)]);
-  if (load.cpuPercent !== undefined) await limitCpu(scene.cluster, load.cpuPercent, resources);
+  if (load.cpuPercent !== undefined) await limitCpu(scene.cluster, load.cpuPercent, resources, load.cpuScope);
   const capacity = await measureCapacity(scene, load.inFlight, measureMs / 8);
   if (capacity === 0) throw new Error('no request succeeded in the closed loop');
   const recording = await record(scene, { capacity, factors, measureMs });

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import type { GroupScope } from '../../chaos/host/process/control-group.ts';
 import { LocalSecurity } from '../../chaos/live/deployment/local-security.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { importDevices } from '../../src/client/admin/devices.ts';
@@ -32,6 +33,7 @@ export interface Load {
   readonly title: string;
   /** The share of a core that each broker gets after the warm-up. Without it, the disks are limited instead. */
   readonly cpuPercent?: number;
+  readonly cpuScope?: GroupScope;
   /** The length of the warm-up, as a multiple of `--seconds`. Until V8 has compiled the code, it uses much of a CPU limit. */
   readonly warmUp?: number;
   /** The requests in flight with which a closed loop reaches the capacity. */
@@ -92,11 +94,16 @@ function diskLimited(
   };
 }
 
+/**
+ * The main thread is what limits a broker on a server with several cores. A limit on the whole process would mostly measure V8's
+ * compiler and garbage collector, whose threads need as much CPU time as they do at the full rate.
+ */
 function cpuLimited(name: string, open: Open): Load {
-  const cpuPercent = 15;
+  const cpuPercent = 10;
   return {
-    title: `${name} of 1 KiB, on ${cpuPercent} % of a core`,
+    title: `${name} of 1 KiB, with ${cpuPercent} % of a core for each main thread`,
     cpuPercent,
+    cpuScope: 'main thread',
     warmUp: 2.5,
     inFlight: 256,
     start: sends(open, 1024),

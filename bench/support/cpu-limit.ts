@@ -1,9 +1,11 @@
-import { ControlGroup } from '../../chaos/host/process/control-group.ts';
+import { ControlGroup, type GroupScope } from '../../chaos/host/process/control-group.ts';
 import type { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
 import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 
 /** A short CPU quota period makes a broker uniformly slow instead of pausing it periodically. */
 const periodMicros = 20_000;
+/** A high weight gives a broker its whole quota even if the host is busy. */
+const shares = 100_000;
 
 /**
  * Limits each broker to this percentage of one core, until `resources` is disposed.
@@ -13,14 +15,16 @@ export async function limitCpu(
   cluster: LocalCluster,
   percent: number,
   resources: ResourceStack,
+  scope: GroupScope = 'process',
 ): Promise<void> {
   const quota = {
     'cpu.cfs_period_us': periodMicros,
     'cpu.cfs_quota_us': Math.round((periodMicros * percent) / 100),
+    'cpu.shares': shares,
   };
   for (const { name, pid } of cluster.brokers) {
     if (pid === undefined) throw new Error(`${name} is not running`);
-    const around = { controller: 'cpu', name: `flotilla-bench-${process.pid}-${pid}` } as const;
+    const around = { controller: 'cpu', name: `flotilla-bench-${process.pid}-${pid}`, scope } as const;
     const group = await ControlGroup.around(pid, around, quota);
     resources.defer(() => group.remove());
   }

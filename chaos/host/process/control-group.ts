@@ -7,6 +7,14 @@ const controllers = ['cpu', 'blkio', 'memory'] as const;
 
 export type Controller = (typeof controllers)[number];
 
+export type GroupScope = 'process' | 'main thread';
+
+interface GroupOptions {
+  readonly controller: Controller;
+  readonly name: string;
+  readonly scope?: GroupScope;
+}
+
 /** Returns the mount point of a cgroup v1 controller, or undefined if it is not mounted. */
 async function controllerFolder(controller: Controller): Promise<string | undefined> {
   const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n').map((line) => line.split(' '));
@@ -35,18 +43,18 @@ export class ControlGroup {
   }
 
   /**
-   * Creates a group with these limits and moves the process into it.
+   * Creates a group with these limits and moves the process, or only its main thread, into it.
    * @throws HostError if a limit cannot be set, in which case the group is removed
    */
   static async around(
     pid: number,
-    { controller, name }: { readonly controller: Controller; readonly name: string },
+    { controller, name, scope = 'process' }: GroupOptions,
     limits: Readonly<Record<string, string | number>>,
   ): Promise<ControlGroup> {
     const group = await ControlGroup.create(controller, name);
     try {
       for (const [key, value] of Object.entries(limits)) await group.set(key, String(value));
-      await group.set('cgroup.procs', String(pid));
+      await group.set(scope === 'process' ? 'cgroup.procs' : 'tasks', String(pid));
     } catch (error) {
       await group.remove();
       throw error;
