@@ -84,6 +84,17 @@ test('only full leases are pipelined behind a lease in flight', async (t) => {
   t.deepEqual(bodies(second), names(33, 40));
 });
 
+test('batches smaller than the largest one are pipelined too, once they are full', async (t) => {
+  await using world = await open(12);
+  const waiting = Array.from({ length: 4 }, () => receive(world, { batchSize: 3 }));
+  await turn();
+  round(world);
+  t.deepEqual(
+    waiting.map((poll) => bodies(poll)),
+    [names(1, 4), names(4, 7), names(7, 10), undefined],
+  );
+});
+
 test('messages selected behind a refused lease are selected again, so none is skipped', async (t) => {
   await using world = await open(200);
   const waiting = Array.from({ length: 4 }, () => receive(world));

@@ -21,7 +21,10 @@ export interface QueueAhead {
   readonly hasRedeliveries: boolean;
   /** Whether any of the lease commands in flight leaves skipped messages for other consumers. */
   readonly hasSkipped: boolean;
-  /** How many new messages justify another lease command. Each has a fixed cost, so it needs a full batch while one is in flight. */
+  /**
+   * How many new messages justify another lease command. Each has a fixed cost, so it needs a full batch while one is in flight. A
+   * consumer with smaller batches must not wait for `maxBatch` messages, or it would get only one batch per commit.
+   */
   readonly batchMin: number;
 }
 
@@ -43,6 +46,8 @@ export class LeasesAhead {
   readonly #byQueue = new Map<number, Picked[]>();
   /** Caches the results of `of`, which every receive request calls for every queue. */
   readonly #summaries = new Map<number, QueueAhead>();
+  /** The batch size of the receive that added the latest lease command. */
+  #batchSize = maxBatch;
 
   get isEmpty(): boolean {
     return this.#byQueue.size === 0;
@@ -51,7 +56,7 @@ export class LeasesAhead {
   of(queueId: number): QueueAhead {
     const leases = this.#byQueue.get(queueId);
     if (leases === undefined) return nothing;
-    const summary = this.#summaries.get(queueId) ?? summaryOf(leases);
+    const summary = this.#summaries.get(queueId) ?? summaryOf(leases, this.#batchSize);
     this.#summaries.set(queueId, summary);
     return summary;
   }
@@ -68,7 +73,8 @@ export class LeasesAhead {
     return this.#byQueue.get(queueId)?.some(isCovering) === true;
   }
 
-  add(picked: Picked): void {
+  add(picked: Picked, batchSize: number): void {
+    this.#batchSize = batchSize;
     this.#summaries.delete(picked.queueId);
     const leases = this.#byQueue.get(picked.queueId);
     if (leases === undefined) this.#byQueue.set(picked.queueId, [picked]);
@@ -116,14 +122,14 @@ export function hasSkipped(
   return false;
 }
 
-function summaryOf(leases: readonly Picked[]): QueueAhead {
+function summaryOf(leases: readonly Picked[], batchSize: number): QueueAhead {
   return {
     leases: leases.length,
     next: leases.at(-1)?.next,
     messages: leases.reduce((sum, { picks }) => sum + newOf(picks), 0),
     hasRedeliveries: leases.some(({ redeliveries }) => redeliveries.length > 0),
     hasSkipped: leases.some(({ skipped }) => skipped !== undefined),
-    batchMin: buggify('smallLease') ? 1 : maxBatch,
+    batchMin: buggify('smallLease') ? 1 : Math.min(maxBatch, batchSize),
   };
 }
 

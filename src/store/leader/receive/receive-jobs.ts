@@ -314,7 +314,7 @@ function markInFlight(job: Job, found: readonly Picked[]): void {
   const { receives, held } = job;
   job.found = found;
   for (const picked of found) {
-    receives.ahead.add(picked);
+    receives.ahead.add(picked, job.poll.request.batchSize);
     const mayFollow = picked.progress !== undefined && picked.picks.length > 0 && !inOrder(receives);
     if (mayFollow && picked.grouping === undefined && held.delete(picked.queueId))
       unlock(receives, picked.queueId);
