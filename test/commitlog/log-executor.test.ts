@@ -68,6 +68,7 @@ async function open(
     counters,
     onRolled: () => undefined,
     onFloor: () => undefined,
+    syncMarkInBackground: () => void done.push('background sync'),
   };
   const executor = new LogExecutor(start, deps);
   t.teardown(() => executor.release());
@@ -163,6 +164,23 @@ test('S13 under steady load the mark is synced every second', async (t) => {
     clock.advance(100);
   }
   t.deepEqual(syncedAtMs, [1000, 2100]);
+});
+
+test('on a slow disk, no write waits for the periodic sync of the mark', async (t) => {
+  const clock = new FakeClock();
+  const { executor, done } = await open(t, { clock });
+  const monotonicMs = clock.monotonicMs.bind(clock);
+  const dataSyncs = (): number => done.filter((step) => step === `sync ${segment}`).length;
+  clock.monotonicMs = () => monotonicMs() + 800 * dataSyncs();
+  for (let index = 1; index <= 20; index++) {
+    executor.execute(data(Buffer.alloc(10, 1), index * 10, index), 0, 10);
+    executor.writeRun();
+    executor.finish();
+  }
+  const markSyncs = (): string[] => done.filter((step) => /background|sync flushmark/u.test(step));
+  t.deepEqual(markSyncs(), ['background sync', 'background sync']);
+  executor.idle();
+  t.is(markSyncs().at(-1), 'sync flushmark');
 });
 
 /** The operations that store a hard state. The second copy is written once the first is durable. */

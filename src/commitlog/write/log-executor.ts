@@ -42,6 +42,8 @@ interface LogExecutorDeps {
   readonly counters: Float64Array;
   readonly onRolled: (base: number) => void;
   readonly onFloor: (position: number) => void;
+  /** Starts a sync of the flush mark file in another thread. Used only on a slow disk. @default the executor waits for that sync */
+  readonly syncMarkInBackground?: () => void;
 }
 
 /**
@@ -81,12 +83,14 @@ export class LogExecutor {
   #markIndexMin: number;
   readonly #disk: Disk;
   readonly #onFloor: (position: number) => void;
+  readonly #syncMarkInBackground: (() => void) | undefined;
   #runData: Buffer = Buffer.alloc(0);
   #runStart = 0;
   #runBytes = 0;
   #runPosition = 0;
 
-  constructor(start: WriterStart, { disk, clock, counters, onRolled, onFloor }: LogExecutorDeps) {
+  constructor(start: WriterStart, deps: LogExecutorDeps) {
+    const { disk, clock, counters, onRolled, onFloor } = deps;
     const { dir, segmentBytes, hardState, mark, skipFsync } = start;
     this.#start = start;
     this.#clock = clock;
@@ -94,6 +98,7 @@ export class LogExecutor {
     this.#counters = counters;
     this.#disk = disk;
     this.#onFloor = onFloor;
+    this.#syncMarkInBackground = deps.syncMarkInBackground;
     this.#markIndexMin = start.markIndexMin;
     this.#hard = decodeHardState(Buffer.from(hardState.payload));
     this.#mark = decodeFlushMark(Buffer.from(mark.payload));
@@ -385,7 +390,11 @@ export class LogExecutor {
     const now = this.#clock.monotonicMs();
     if (now - this.#markedAtMs >= markEveryMs && !buggify('lateMark')) this.#writeMark();
     const deferMs = Math.max(markSyncMs, deferralFactor * (this.#counters[counter.lastSyncMs] ?? 0));
-    if (now - (this.#markUnsyncedSince ?? now) >= deferMs) this.#syncMark();
+    if (now - (this.#markUnsyncedSince ?? now) < deferMs) return;
+    if (deferMs === markSyncMs || this.#syncMarkInBackground === undefined) return this.#syncMark();
+    // The file still counts as unsynced, because the executor does not learn when that sync ends.
+    this.#markUnsyncedSince = now;
+    this.#syncMarkInBackground();
   }
 
   #noteSynced(): void {

@@ -2,6 +2,8 @@ import { Worker } from 'node:worker_threads';
 import { assert } from '../../errors/flotilla-error.ts';
 import type { DurationHistogram } from '../../metrics/duration-histogram.ts';
 import { toSeq } from '../../raft/core/types.ts';
+import { systemDisk } from '../../runtime/disk.ts';
+import { paths } from '../format/paths.ts';
 import { deferralFactor, idleSyncMs } from './log-executor.ts';
 import {
   newWriterMemory,
@@ -19,6 +21,7 @@ import {
   opKind,
   storageFailed,
   syncTimesOf,
+  writerFailure,
   type LogWriterEvents,
   type LogWriterFactory,
   type LogWriterPort,
@@ -63,11 +66,14 @@ class LogWriter implements LogWriterPort {
   /** Fires when no operation has been queued for `idleSyncMs`, and makes the writer thread perform its deferred syncs. */
   readonly #quiet: NodeJS.Timeout;
   #quietMs = 0;
+  readonly #markPath: string;
+  #markSync: Promise<void> | undefined;
 
   constructor(start: WriterStart, events: LogWriterEvents) {
     const memory = newWriterMemory(stagingBytes);
     this.#channel = openChannel(memory);
     this.#events = events;
+    this.#markPath = paths.flushMark(start.dir);
     const workerData: WriterThreadStart = { ...start, memory };
     this.#worker = new Worker(new URL('./writer-thread.js', import.meta.url), {
       workerData,
@@ -132,6 +138,7 @@ class LogWriter implements LogWriterPort {
     const timer = setTimeout(() => void this.#worker.terminate(), closeTimeoutMs);
     await this.#exited;
     clearTimeout(timer);
+    await this.#markSync;
   }
 
   #pump(): void {
@@ -216,6 +223,11 @@ class LogWriter implements LogWriterPort {
       case 'floor':
         this.#events.onFloor(report.position);
         break;
+      case 'syncMark':
+        this.#markSync ??= this.#syncMark()
+          .catch((error: unknown) => this.#fail(storageFailed(writerFailure(error))))
+          .finally(() => (this.#markSync = undefined));
+        break;
       case 'failed':
         this.#fail(storageFailed(report));
         break;
@@ -224,6 +236,13 @@ class LogWriter implements LogWriterPort {
         if (this.#state === 'closing') this.#state = 'closed';
         break;
     }
+  }
+
+  /** If the file cannot be opened, for example for lack of descriptors, the writer thread syncs it through its own descriptor. */
+  async #syncMark(): Promise<void> {
+    const file = await systemDisk.openAsync(this.#markPath, 'write').catch(() => undefined);
+    if (file !== undefined) await file.sync().finally(() => file.close());
+    else if (this.#state === 'open') this.#enqueue({ ...emptyOp, kind: opKind.idle });
   }
 
   #progress(): void {

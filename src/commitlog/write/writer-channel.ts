@@ -74,5 +74,6 @@ export type WriterReport =
   | { readonly kind: 'progress' }
   | { readonly kind: 'rolled'; readonly base: number }
   | { readonly kind: 'floor'; readonly position: number }
+  | { readonly kind: 'syncMark' }
   | ({ readonly kind: 'failed' } & WriterFailure)
   | { readonly kind: 'closed' };

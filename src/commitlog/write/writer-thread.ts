@@ -37,6 +37,7 @@ class LogWriterLoop {
       counters,
       onRolled: (base) => report({ kind: 'rolled', base }),
       onFloor: (position) => report({ kind: 'floor', position }),
+      syncMarkInBackground: () => report({ kind: 'syncMark' }),
     });
   }
 

@@ -241,6 +241,19 @@ test('R77 counters cost two writes per second under load, and none while idle, a
   }
 });
 
+test('R77 a routine write of the counters is not queued behind the first slow write', (t) => {
+  const { world, a, writes } = group('abc');
+  for (const value of ['x', 'y']) {
+    a.propose(value);
+    world.run(100);
+  }
+  a.propose('z');
+  world.syncAll = () => false;
+  writes.length = 0;
+  world.run(2 * counterSaveMs);
+  t.deepEqual(writes, []);
+});
+
 test('R77 a node that stops saves the counters that it has only in memory', (t) => {
   const { world, a } = group('abc');
   const b = world.node('b');

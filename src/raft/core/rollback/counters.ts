@@ -86,7 +86,9 @@ export function advanceCounters(s: CoreState): void {
   const { counters } = s;
   if (!hasPeers(s) && !counters.isRolledBack) return;
   const leaderDisk = upToDateWith(s);
-  const intervalMs = Math.max(counterSaveMs, writesPerSave * s.diskHealth.latency.lastMs);
+  // A pending write counts too, because the disk may have just become slow.
+  const writeMs = Math.max(s.diskHealth.latency.lastMs, s.diskHealth.waitMs(s.now));
+  const intervalMs = Math.max(counterSaveMs, writesPerSave * writeMs);
   if (leaderDisk !== undefined && (counters.isRolledBack || counters.raised?.term !== s.term))
     raise(s, leaderDisk);
   else if (counters.pending === undefined && s.now >= counters.savedAt + intervalMs)
