@@ -42,6 +42,11 @@ export interface CallLimits {
   readonly failsFast?: boolean;
   /** How long after its start the call stops waiting for a leader. A leader that has the request may still take until the deadline. */
   readonly leaderWaitMs?: number;
+  /**
+   * How long after the deadline the call still waits for a leader that has the request and responds to pings. It suits a client whose
+   * timeout is unknown. @default 0
+   */
+  readonly graceMs?: number;
   /** The id that the client has given its admin change. */
   readonly changeId?: ChangeId | undefined;
   /** The admin change to which the call belongs. Only `runChange` sets it. */
@@ -96,7 +101,7 @@ export function sendHoldMs(
 /** Returns for how long the leader may still store a send, or undefined if it must never drop the send. */
 export function sendTimeoutMs(
   clock: Clock,
-  { deadlineMs, patientUntilMs = deadlineMs }: CallLimits,
+  { deadlineMs, graceMs = 0, patientUntilMs = deadlineMs + graceMs }: CallLimits,
 ): number | undefined {
   return patientUntilMs === Infinity
     ? undefined

@@ -144,10 +144,11 @@ export class Call {
     return this.#onAbort !== undefined && !this.failsFast;
   }
 
-  /** Whether the call has passed its deadline, or has no leader to serve it after `CallLimits.leaderWaitMs`. */
+  /** Whether the call has passed its deadline and any `CallLimits.graceMs`, or has no leader to serve it after `CallLimits.leaderWaitMs`. */
   isOverdue(nowMs: number): boolean {
-    const { leaderWaitMs = Infinity } = this.#limits;
-    return nowMs >= this.deadlineMs || (this.#target === undefined && nowMs >= this.startedMs + leaderWaitMs);
+    const { leaderWaitMs = Infinity, graceMs = 0 } = this.#limits;
+    if (this.#target === undefined) return nowMs >= Math.min(this.deadlineMs, this.startedMs + leaderWaitMs);
+    return nowMs >= this.deadlineMs + (this.#target.isResponsive ? graceMs : 0);
   }
 
   /** Whether the next attempt should start now: the call is unfinished, has no attempt in flight, and its backoff has elapsed. */

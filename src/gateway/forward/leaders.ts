@@ -11,6 +11,8 @@ import type { BrokerGroupInfo, ClusterView } from '../../model/cluster.ts';
  * `Target` object, so callers compare targets by identity.
  */
 export interface Target {
+  /** Whether the leader's process is reachable and running, even if its requests are slow. */
+  readonly isResponsive: boolean;
   /**
    * Sends a request to the leader. Returns a function that withdraws the request. That function returns true if the request
    * definitely never reached the leader.
@@ -30,6 +32,7 @@ interface LeadersDeps {
 }
 
 class LocalTarget implements Target {
+  readonly isResponsive = true;
   readonly leader: BrokerGroupLeader;
 
   constructor(leader: BrokerGroupLeader) {
@@ -59,6 +62,10 @@ class RemoteTarget implements Target {
   constructor(key: string, link: ForwardLink) {
     this.key = key;
     this.link = link;
+  }
+
+  get isResponsive(): boolean {
+    return this.link.isResponsive;
   }
 
   run(operation: AnyOperation, request: unknown, reply: LinkReply): () => boolean {

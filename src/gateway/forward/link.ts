@@ -91,6 +91,11 @@ export class ForwardLink {
     return this.#requests.size;
   }
 
+  /** False if a ping has had no response for a second. */
+  get isResponsive(): boolean {
+    return this.#silentSeconds <= 1;
+  }
+
   /** Queues a request and returns its id for `withdraw`. `reply` may be called before this method returns. */
   request(operation: AnyOperation | undefined, request: unknown, reply: LinkReply): number {
     const bytes = operation === undefined ? 0 : heldBytes(operation, request);

@@ -92,6 +92,35 @@ test('a link times out when it is stalled, but not while a large request makes p
   t.is(outcomes[0], 'unknown');
 });
 
+test('a call gets its grace period only while it has a leader that responds', async (t) => {
+  const [clock, a] = [new FakeClock(), await FakeBroker.start('a')];
+  t.teardown(() => a.kill());
+  let events: OpenedEvents | undefined;
+  const open: Channel['open'] = (given) => {
+    events = given;
+    return { write: () => true, cancel: () => undefined };
+  };
+  const view = new FakeView([groupInfo([a], a)]);
+  await using router = view.router({ platform: { clock, dial: () => ({ open, close: () => undefined }) } });
+  const waitedMs = async (respondsForMs: number): Promise<number> => {
+    const startMs = clock.monotonicMs();
+    const limits = { ...within(0), deadlineMs: startMs + 2500, graceMs: 5000 };
+    const outcome = router.call(send, sendOf('t', 'x'), limits);
+    while (router.pending > 0) {
+      if (clock.monotonicMs() - startMs < respondsForMs) events?.moved();
+      clock.advance(500);
+    }
+    t.like(await outcome, { code: 'NO_LEADER' });
+    return clock.monotonicMs() - startMs;
+  };
+  // The router checks its deadlines every 40 ms, so a call may end in the following step.
+  const endsAt = (ms: number, expectedMs: number): boolean => ms >= expectedMs && ms <= expectedMs + 500;
+  t.true(endsAt(await waitedMs(0), 2500), 'a silent leader');
+  t.true(endsAt(await waitedMs(Infinity), 7500), 'a slow leader');
+  view.set(groupInfo([a], undefined));
+  t.true(endsAt(await waitedMs(Infinity), 2500), 'no leader');
+});
+
 test('a broker that responds late still reports the leader', async (t) => {
   const platform = systemPlatform(systemClock, credentials.createInsecure());
   const dial: Dial = (address) => {

@@ -12,7 +12,7 @@ import { defaultRegion, delayLevelMs, propertyNames, responseCodes } from '../..
 import { isCompressed } from '../../../proto/remoting/compression.ts';
 import { RemotingFormatError } from '../../../proto/remoting/format-error.ts';
 import { encodeOffsetMessageId } from '../../../proto/remoting/message-id.ts';
-import { callLimits, type BrokerCall } from '../call.ts';
+import { callLimits, holdMs, type BrokerCall } from '../call.ts';
 import { defaultMaxRetries } from '../consume/send-back.ts';
 import { failureResponse, type Response } from '../response.ts';
 import { templateQueues } from '../routes.ts';
@@ -21,6 +21,8 @@ import { storeOneWay } from './one-way.ts';
 import { recallHandle } from './recall.ts';
 
 const ignore = (): undefined => undefined;
+/** A request does not state the producer's timeout, which users may raise. A working leader therefore has 30 s in all to store a send. */
+const graceMs = 30_000 - holdMs;
 
 /** Serves SEND_MESSAGE, SEND_MESSAGE_V2 and SEND_BATCH_MESSAGE. */
 export async function send(call: BrokerCall): Promise<Response> {
@@ -31,7 +33,7 @@ export async function send(call: BrokerCall): Promise<Response> {
     const topic = classicTopicKey(header.topic);
     const group = groupOfRetries(topic);
     // If the broker group has long been without a leader, the send fails at once, so that the producer has time to try another.
-    const limits = { deadlineMs: deadlineMs - waitedMs, signal, onMissing: ignore };
+    const limits = { deadlineMs: deadlineMs - waitedMs, graceMs, signal, onMissing: ignore };
     const body = isCompressed(header.sysFlag)
       ? await front.decompressor.run(command.body, header.sysFlag)
       : command.body;
