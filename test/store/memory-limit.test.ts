@@ -1,6 +1,8 @@
 import test from 'ava';
 import { Reader, Writer } from '../../src/bytes/bytes.ts';
 import { problemAdvice } from '../../src/client/admin/process-findings.ts';
+import { describeRestore } from '../../src/gateway/operations/restores.ts';
+import { placed, spread } from '../../src/model/placement.ts';
 import { createTopic } from '../../src/gateway/operations/topics.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { memoryAdvice, memoryNotices } from '../../src/model/memory-use.ts';
@@ -114,6 +116,41 @@ test('near the memory limit, a leader takes the dead letters of a decommissioned
   limit(world, 0);
   const request = sendGroup({ id: 'dead', topic: '%DLQ%elsewhere' });
   t.like(await world.request((reply) => world.leader.migrations.take(request, reply)), done);
+});
+
+test('near the memory limit, a restore creates its target, also before data format 9', async (t) => {
+  await using world = await World.open();
+  limit(world, 0);
+  const restore = async (target: string) => {
+    await world.value((reply) => world.leader.run(describeRestore, { brokerGroup: 'g0', target }, reply));
+    return create(world, target);
+  };
+  t.like(await restore('unmarked'), full);
+  world.format = dataFormats.restoredTopics - 1;
+  t.like(await restore('restored'), done);
+  t.like(await create(world, 'new'), full);
+});
+
+test('near the memory limit, a topic moves in with its consumer groups', async (t) => {
+  await using world = await World.open();
+  limit(world, 0);
+  const placement = spread(placed(['g1'], 1), ['g0'], 2);
+  const moved = { config: { ...plain, placement }, consumers: ['old'] };
+  t.like(await world.request((reply) => world.leader.placements.take(moved, reply)), done);
+  const receive = (group: string) =>
+    world.request((reply) => world.leader.receives.receive(receiveRequest({ group }), reply));
+  t.like(await receive('old'), done);
+  t.like(await receive('new'), full);
+});
+
+test("near the memory limit, a deleted user's sessions are deleted, which makes room", async (t) => {
+  await using sessions = await SessionWorld.open();
+  const { world } = sessions;
+  await sessions.open('old', { user: 'ann' });
+  limit(world, 0);
+  t.like(await sessions.tryOpen('new'), full);
+  t.is(await world.value<number>((reply) => world.leader.sessions.deleteOfUser({ user: 'ann' }, reply)), 1);
+  t.like(await sessions.tryOpen('new'), { kind: 'opened' });
 });
 
 test('garbage never counts, and a peak counts only until it has been freed', async (t) => {

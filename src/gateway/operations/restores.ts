@@ -50,7 +50,10 @@ export const describeRestore: Operation<Placed<{ readonly target: string }>, Res
     progress: optional({ write: writeRestoreProgress, read: readRestoreProgress }),
     config: optional(config),
   }),
-  run: ({ restores }, { target }, reply) => restores.describe(target, reply),
+  run({ restores, topics }, { target }, reply) {
+    topics.expectRestore(target);
+    restores.describe(target, reply);
+  },
 };
 
 export const inspectArchive: Operation<Placed<InspectionRequest>, Inspection> = {

@@ -44,6 +44,7 @@ import { valuesOf, valuesProblem } from '../../../model/setting-table.ts';
 import { namesInPage, type ListPage } from '../../../model/util/list-page.ts';
 
 const topicPattern = /^[%|a-zA-Z0-9_-]+$/;
+const restoreTargetsMax = 64;
 const defaultSettings = valuesOf(topicSettings, (setting) => setting.default);
 
 /** `isRestored` marks a topic that takes the place of existing data, which the memory limit must not refuse. */
@@ -54,6 +55,7 @@ export class TopicProcessor {
   readonly hostChoices: HostChoices;
   readonly #context: LeaderContext;
   readonly #sends: SendProcessor;
+  readonly #restoreTargets = new Set<string>();
 
   constructor(context: LeaderContext, sends: SendProcessor) {
     this.#context = context;
@@ -75,9 +77,20 @@ export class TopicProcessor {
     this.#create(config, reply, false);
   }
 
+  /**
+   * Before data format 9, a forwarded creation cannot carry `isRestored`. The leader instead remembers the latest topics that a
+   * restore has asked about, which it does right before it creates its target.
+   */
+  expectRestore(name: string): void {
+    if (this.#context.format() >= dataFormats.restoredTopics) return;
+    this.#restoreTargets.delete(name);
+    const [oldest = name] = this.#restoreTargets.add(name);
+    if (this.#restoreTargets.size > restoreTargetsMax) this.#restoreTargets.delete(oldest);
+  }
+
   #create(creation: TopicCreation, reply: Reply<TopicConfig>, isNew: boolean): void {
-    const { user = '', isRestored, ...config } = creation;
-    const need = isNew && isRestored !== true ? this.#needOf(config) : undefined;
+    const { user = '', isRestored = this.#restoreTargets.has(creation.name), ...config } = creation;
+    const need = isNew && !isRestored ? this.#needOf(config) : undefined;
     const { state } = this.#context;
     const { prefixQuotas } = this.#sends;
     const problem = this.#context.closed ? notLeader : this.#checkTopic(config);
