@@ -1,10 +1,15 @@
 import test from 'ava';
+import { unversioned } from '../../src/store/settings/version.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
+import { send as sendOperation } from '../../src/gateway/operations/send.ts';
+import { encodeCommand } from '../../src/store/commands/commands.ts';
+import { commandWork } from '../../src/store/leader/command-work.ts';
+import { frozen } from '../../src/store/leader/relocation-gate.ts';
 import { Refusals } from '../../src/metrics/refusals.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
-import type { SendRequest, SendResult } from '../../src/store/api.ts';
+import type { Reply, SendRequest, SendResult } from '../../src/store/api.ts';
 import { expired, noTopic, writeQueueFull } from '../../src/store/leader/refusals.ts';
-import { timingOf } from '../../src/store/leader/send-backlog.ts';
+import { SendBacklog, timingOf, type QueuedSend } from '../../src/store/leader/send-backlog.ts';
 import { WorkQueue, type Work } from '../../src/store/leader/work-queue.ts';
 import { plain, sendGroup, World } from './support.ts';
 
@@ -219,14 +224,154 @@ test('a full work queue does not refuse a duplicate', async (t) => {
   );
 });
 
-test('the backlog of a deleted topic fails, and that of a former leader is refused', async (t) => {
+test('a former leader refuses its backlog', async (t) => {
   await using world = await worldWithMessage();
   const [, held] = ['a', 'b'].map((id) => send(world, id));
   startBacklog(world);
-  world.leader.sends.forget(plain.name);
-  t.deepEqual(held, [noTopic(plain.name)]);
-  const [, other] = ['c', 'd'].map((id) => send(world, id));
-  startBacklog(world);
   world.leader.resign();
-  t.like(other?.[0], { code: 'NOT_LEADER' });
+  t.like(held?.[0], { code: 'NOT_LEADER' });
+});
+
+test('shedding does not visit the sends that stay', (t) => {
+  const backlog = new SendBacklog<QueuedSend>();
+  const share = { held: 0 };
+  let visits = 0;
+  for (let n = 0; n < 1000; n++) {
+    const timing = timingOf(
+      { timeoutMs: n === 500 ? 100 : 9000, holdMs: n < 600 ? undefined : 9000 },
+      n < 3 ? 0 : 900,
+    );
+    backlog.add(
+      {
+        bytes: n,
+        share,
+        get timing() {
+          visits += 1;
+          return timing;
+        },
+      },
+      0,
+    );
+  }
+  visits = 0;
+  t.deepEqual(
+    backlog.shed(1000, 10).map(({ bytes }) => bytes),
+    [500, 0, 1, 2],
+  );
+  t.true(visits < 10);
+  t.like(backlog, { size: 996 });
+  t.is(backlog.peek()?.bytes, 3);
+});
+
+/** Queues 20 sends that only a fence can shed, and moves them to the backlog. */
+function patientBacklog(world: World): Outcome<SendResult>[][] {
+  const sends = Array.from({ length: 20 }, (_, n) => send(world, `m${n}`, { timeoutMs: undefined }));
+  startBacklog(world);
+  return sends;
+}
+
+/** Lets 100 ms pass, and commits an entry with one request. */
+async function commitSlowly(world: World): Promise<void> {
+  await new Promise(setImmediate);
+  world.nowMs += 100;
+  world.leader.tick();
+  const entry = world.propose(1);
+  if (entry !== undefined) world.applyTo(entry.index);
+}
+
+const readOnly = { name: 'g0', deleted: false, mode: 'read-only', stamp: unversioned } as const;
+const user = { user: 'ann', administrator: false, enabled: true };
+const restrictions: Record<string, (world: World, reply: Reply<unknown>) => void> = {
+  'read-only mode': ({ leader }, reply) => leader.brokerGroups.setMode(readOnly, reply),
+  'read-only mode from another broker group': ({ leader }, reply) =>
+    leader.brokerGroups.setMode({ ...readOnly, stamp: { ms: 1, brokerGroup: 'g1' } }, reply),
+  'a read-only topic': ({ leader }, reply) =>
+    leader.topicUpdates.update({ name: plain.name, permission: 'READ' }, reply),
+  'the deletion of a user': ({ leader }, reply) =>
+    leader.access.change({ kind: 'deleteUser', user: 'ann' }, reply),
+};
+
+for (const [name, restrict] of Object.entries(restrictions))
+  test(`S161: no waiting send is stored after ${name} has been confirmed, even to a retry`, async (t) => {
+    await using world = await worldWithMessage();
+    await world.value((reply) =>
+      world.leader.access.change({ kind: 'setUser', sealedSecret: Buffer.alloc(40), ...user }, reply),
+    );
+    const sends = patientBacklog(world);
+    const unfinished: number[] = [];
+    const confirm: Reply<unknown> = ({ kind }) => {
+      t.is(kind, 'done');
+      unfinished.push(sends.filter(({ length }) => length === 0).length);
+    };
+    restrict(world, confirm);
+    for (let n = 0; n < 3; n++) await commitSlowly(world);
+    restrict(world, confirm);
+    for (let n = 0; n < 9; n++) await commitSlowly(world);
+    t.deepEqual(unfinished, [0, 0]);
+    t.deepEqual(sends.at(-1), [writeQueueFull(plain.name)]);
+    t.is(world.leader.pendingBytes + world.leader.waitingBytes, 0);
+  });
+
+test('a restriction of one topic sheds nothing of another, and an election makes its outcome unknown', async (t) => {
+  await using world = await worldWithMessage();
+  await world.value((reply) => world.leader.topics.create({ ...plain, name: 'other' }, reply));
+  const sends = patientBacklog(world);
+  const restrict = (name: string) =>
+    world.issue((reply) => world.leader.topicUpdates.update({ name, permission: 'READ' }, reply)).outcomes;
+  const other = restrict('other');
+  for (let n = 0; n < 10; n++) await commitSlowly(world);
+  t.like(other, [{ kind: 'done' }]);
+  t.deepEqual(sends.at(-1), []);
+  const own = restrict(plain.name);
+  for (let n = 0; n < 3; n++) await commitSlowly(world);
+  world.leader.resign();
+  t.like(own, [{ kind: 'unknown' }]);
+});
+
+test('a waiting send does not reach a recreated topic, even if it enters the backlog after the deletion', async (t) => {
+  await using world = await worldWithMessage();
+  world.issue((reply) => world.leader.topics.delete(plain.name, reply));
+  const deletion = world.propose();
+  world.issue((reply) => world.leader.topics.create({ ...plain, name: 'other' }, reply));
+  const large = sendGroup({ id: 'a', body: 'x'.repeat(5000) });
+  const held = send(world, 'a', large);
+  world.applyTo(deletion?.index ?? toIndex(0));
+  world.issue((reply) => world.leader.topics.create(plain, reply));
+  world.nowMs += 200;
+  world.applyTo(world.propose(2000)?.index ?? toIndex(0));
+  t.true(world.store.state.topics.live.has(plain.name));
+  await world.settle();
+  t.deepEqual(held, [noTopic(plain.name)]);
+});
+
+test('a topic that is frozen for a move stores none of its backlog, and the gateway retries those sends', async (t) => {
+  await using world = await worldWithMessage();
+  const sends = ['a', 'b', 'c'].map(
+    (id) => world.issue((reply) => world.leader.run(sendOperation, sendGroup({ id }), reply)).outcomes,
+  );
+  startBacklog(world);
+  const freeze = encodeCommand({ kind: 'freezeTopic', topic: plain.name, target: 'g1', attempt: 'x' });
+  const work = commandWork({
+    bytes: 1,
+    encode: () => freeze,
+    applied: () => undefined,
+    failed: () => t.fail(),
+  });
+  world.leader.sends.context.workQueue.submit(work);
+  startBacklog(world);
+  await world.settle();
+  t.deepEqual(sends.slice(1), [[frozen], [frozen]]);
+});
+
+test('retention and restores overtake the backlog, and are never shed', async (t) => {
+  await using world = await worldWithMessage();
+  const sends = patientBacklog(world);
+  const requests = [
+    world.issue((reply) => world.leader.beginSegment(reply)),
+    world.issue((reply) => world.leader.restores.settle(reply)),
+  ];
+  world.nowMs += 60_000;
+  for (let n = 0; n < 3; n++) await commitSlowly(world);
+  t.like(requests, [{ outcomes: [{ kind: 'done' }] }, { outcomes: [{ kind: 'done' }] }]);
+  t.deepEqual(sends.at(-1), []);
 });

@@ -1,11 +1,17 @@
-import { DueHeap, HeapPlaces } from '../delays-and-transactions/due-heap.ts';
+import { KeyedHeap } from './keyed-heap.ts';
+
+/** An item and its place in a `FairQueue`. */
+export interface Place<T> {
+  readonly item: T;
+  readonly line: Line<T>;
+  previous: Place<T> | undefined;
+  next: Place<T> | undefined;
+}
 
 interface Line<T> {
   readonly key: object;
-  readonly slot: number;
-  items: T[];
-  /** The index of the oldest item that has not been removed. */
-  head: number;
+  first: Place<T> | undefined;
+  last: Place<T> | undefined;
   /** The virtual time at which the line's next item is due. */
   turn: number;
 }
@@ -17,12 +23,7 @@ interface Line<T> {
 export class FairQueue<T> {
   readonly #costOf: (item: T) => number;
   readonly #lines = new Map<object, Line<T>>();
-  readonly #slots: (Line<T> | undefined)[] = [];
-  readonly #freeSlots: number[] = [];
-  readonly #heap = new DueHeap(
-    new HeapPlaces(),
-    (a, b) => (this.#slots[a]?.turn ?? 0) < (this.#slots[b]?.turn ?? 0),
-  );
+  readonly #turns = new KeyedHeap<Line<T>>();
   #time = 0;
   #size = 0;
 
@@ -34,70 +35,51 @@ export class FairQueue<T> {
     return this.#size;
   }
 
-  add(key: object, item: T): void {
+  keys(): Iterable<object> {
+    return this.#lines.keys();
+  }
+
+  add(key: object, item: T): Place<T> {
+    const line = this.#lines.get(key) ?? this.#open(key, item);
+    const place = { item, line, previous: line.last, next: undefined };
+    if (line.last === undefined) line.first = place;
+    else line.last.next = place;
+    line.last = place;
     this.#size += 1;
-    const known = this.#lines.get(key);
-    if (known !== undefined) return void known.items.push(item);
-    const slot = this.#freeSlots.pop() ?? this.#slots.length;
-    const line = { key, slot, items: [item], head: 0, turn: this.#time + this.#costOf(item) };
-    this.#lines.set(key, line);
-    this.#slots[slot] = line;
-    return this.#heap.add(slot);
+    return place;
   }
 
-  peek(): T | undefined {
-    const line = this.#next();
-    return line?.items[line.head];
+  /** Returns the item whose turn it is. */
+  peek(): Place<T> | undefined {
+    return this.#turns.peek()?.first;
   }
 
-  /** Removes the item that `peek` has returned. */
-  shift(): void {
-    const line = this.#next();
-    if (line === undefined) return;
+  oldest(key: object): Place<T> | undefined {
+    return this.#lines.get(key)?.first;
+  }
+
+  /** Ends the turn of the item that `peek` has returned. The caller must then delete the item. */
+  serve({ line, next }: Place<T>): void {
     this.#time = line.turn;
-    const following = this.#advance(line);
-    if (following === undefined) return;
-    line.turn += this.#costOf(following);
-    this.#heap.update(line.slot);
+    if (next !== undefined) this.#turns.set(line, (line.turn += this.#costOf(next.item)));
   }
 
-  /**
-   * Removes and returns the items that pass a test, which sees each line's oldest item first. The lines keep their turns.
-   * @param passes receives an item and the remaining length of its line
-   */
-  remove(passes: (item: T, length: number) => boolean): T[] {
-    const removed: T[] = [];
-    for (const line of this.#lines.values()) {
-      const items = line.items.slice(line.head);
-      [line.items, line.head] = [[], 0];
-      for (const [index, item] of items.entries())
-        (passes(item, line.items.length + items.length - index) ? removed : line.items).push(item);
-      if (line.items.length === 0) this.#delete(line);
-    }
-    this.#size -= removed.length;
-    return removed;
-  }
-
-  #next(): Line<T> | undefined {
-    return this.#size === 0 ? undefined : this.#slots[this.#heap.peek()];
-  }
-
-  /** Removes the line's oldest item, and returns the next one. */
-  #advance(line: Line<T>): T | undefined {
+  /** Removes an item. Its line keeps its turn. */
+  delete({ line, previous, next }: Place<T>): void {
+    if (previous === undefined) line.first = next;
+    else previous.next = next;
+    if (next === undefined) line.last = previous;
+    else next.previous = previous;
     this.#size -= 1;
-    line.head += 1;
-    if (2 * line.head >= line.items.length) {
-      line.items = line.items.slice(line.head);
-      line.head = 0;
-    }
-    if (line.items.length === 0) this.#delete(line);
-    return line.items[line.head];
+    if (line.first !== undefined) return;
+    this.#turns.delete(line);
+    this.#lines.delete(line.key);
   }
 
-  #delete({ key, slot }: Line<T>): void {
-    this.#heap.remove(slot);
-    this.#lines.delete(key);
-    this.#slots[slot] = undefined;
-    this.#freeSlots.push(slot);
+  #open(key: object, item: T): Line<T> {
+    const line = { key, first: undefined, last: undefined, turn: this.#time + this.#costOf(item) };
+    this.#lines.set(key, line);
+    this.#turns.set(line, line.turn);
+    return line;
   }
 }

@@ -5,9 +5,10 @@ import type { Index } from '../../raft/core/types.ts';
 import type { Refusals } from '../../metrics/refusals.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
 import { LatencyWindow } from '../../runtime/latency-window.ts';
+import type { Reply } from '../api.ts';
 import { maySpend, type Share } from '../share.ts';
 import { expired, noFormat, notLeader, overloaded } from './refusals.ts';
-import { SendBacklog, type QueuedSend, type SendTiming } from './send-backlog.ts';
+import { SendBacklog, waitMsMin, type QueuedSend, type SendTiming } from './send-backlog.ts';
 import type { LeaderHost } from './host.ts';
 
 /** Collects the records of a draft, which is a log entry that has not been proposed yet. */
@@ -78,6 +79,13 @@ interface Flight {
   readonly windowBytes: number;
 }
 
+/** A reply that waits for the sends that were in the backlog at `sinceMs`. */
+interface Fence {
+  readonly work: Work;
+  readonly share: Share | undefined;
+  readonly sinceMs: number;
+}
+
 export interface WorkQueueOptions {
   readonly groupName: string;
   readonly maxPendingBytes: number;
@@ -105,6 +113,7 @@ export const worksPerEntry = 512;
 const backlogAfterMs = 100;
 /** A new leader often finds many sends waiting, before it knows how fast its log is. */
 const initialWindowBytes = 512 * 1024;
+const unfenced = unknown('the change took effect, but the leader could not complete the sends before it');
 
 /**
  * Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied.
@@ -120,6 +129,7 @@ export class WorkQueue {
   #gathered: { readonly draft: BatchDraft; readonly works: Work[] } | undefined;
   readonly #flights: Flight[] = [];
   readonly #backlog = new SendBacklog<Send>();
+  readonly #fences: Fence[] = [];
   /** Set if the latest entry had no room for the backlog, which other requests could otherwise starve. */
   #isBacklogFirst = false;
   /** Limits the sends in flight, because a quiet topic cannot overtake them. */
@@ -175,12 +185,45 @@ export class WorkQueue {
     return true;
   }
 
+  /**
+   * Returns a reply that holds back a success until no earlier send can still be stored. A change that forbids sends must be confirmed
+   * this way, because it overtakes the backlog. The earlier sends that are still there after `waitMsMin` are shed.
+   * @param share selects the sends of one topic instead of all
+   */
+  afterSends<T>(reply: Reply<T>, share?: Share): Reply<T> {
+    return (outcome) => {
+      if (outcome.kind !== 'done' || this.#pendingBytes === 0) return reply(outcome);
+      const work: Work = {
+        bytes: 0,
+        emit: () => true,
+        applied: () => reply(outcome),
+        failed: () => reply(unfenced),
+      };
+      const emit = (): boolean => {
+        if (!this.#backlog.has(share)) return true;
+        this.#fences.push({ work, share, sinceMs: this.#options.elapsedMs() });
+        return false;
+      };
+      return void this.submit({ ...work, emit });
+    };
+  }
+
   /** Refuses the sends that have waited too long under overload. Called about every 50 ms. */
   shed(): void {
-    if (this.#backlog.size === 0) return;
     const nowMs = this.#options.elapsedMs();
+    for (let fence = this.#fences[0]; fence !== undefined; fence = this.#fences[0]) {
+      if (nowMs - fence.sinceMs < waitMsMin) break;
+      this.#fences.shift();
+      this.#shed(this.#backlog.remove(fence.sinceMs, fence.share));
+      this.submit(fence.work);
+    }
+    if (this.#backlog.size === 0) return;
     const commitMs = Math.max(this.#commitMs, nowMs - (this.#flights[0]?.proposedMs ?? nowMs));
-    for (const send of this.#backlog.shed(nowMs, commitMs)) {
+    this.#shed(this.#backlog.shed(nowMs, commitMs));
+  }
+
+  #shed(sends: readonly Send[]): void {
+    for (const send of sends) {
       if (send.isDuplicate?.() === true) {
         this.#waiting.push(send);
         continue;
@@ -190,13 +233,6 @@ export class WorkQueue {
       this.#options.refusals.count('overload');
       refuse(send, overloaded);
     }
-  }
-
-  /** Fails a deleted topic's sends in the backlog, which would otherwise reach a new topic with the same name. */
-  failBacklog(share: Share, refusal: Outcome<never>): void {
-    const sends = this.#backlog.remove(share);
-    for (const { bytes } of sends) this.#waitingBytes -= bytes;
-    this.#fail(sends, refusal);
   }
 
   /** Returns a refusal if leadership has ended, or if the broker group does not use the data format `since` yet. */
@@ -213,7 +249,7 @@ export class WorkQueue {
   }
 
   #hasRoom({ bytes, share }: Work): boolean {
-    if (this.#pendingBytes === 0) return true;
+    if (this.#pendingBytes === 0 || bytes === 0) return true;
     const max = this.#options.maxPendingBytes;
     if (share === undefined) return this.#pendingBytes + bytes <= max;
     return maySpend(share, bytes, max * (1 - reservedPart) - this.#pendingBytes);
@@ -357,7 +393,11 @@ export class WorkQueue {
     this.#closed = true;
     const flights = this.#flights.splice(0);
     const maybe = [...flights.flatMap((flight) => flight.works), ...(this.#gathered?.works ?? [])];
-    const waiting = [...this.#waiting.splice(0).slice(this.#head), ...this.#backlog.remove()];
+    const waiting = [
+      ...this.#waiting.splice(0).slice(this.#head),
+      ...this.#backlog.remove(Infinity),
+      ...this.#fences.splice(0).map(({ work }) => work),
+    ];
     this.#gathered = undefined;
     this.#head = 0;
     this.#waitingBytes = 0;

@@ -134,12 +134,12 @@ export class SendWork implements Work {
   }
 
   isDuplicate(): boolean {
-    const topic = this.timing && this.#processor.topic(this.#request.topic);
+    const topic = this.timing && this.#topic();
     return topic !== undefined && hasOnlyDuplicates(this.#processor, topic, this.#request);
   }
 
   emit(draft: DraftBuilder): boolean {
-    const topic = this.#processor.topic(this.#request.topic);
+    const topic = this.#topic();
     const refusal = this.#refusal();
     if (topic === undefined || refusal !== undefined) {
       this.#respond(refusal ?? noTopic(this.#request.topic));
@@ -162,6 +162,13 @@ export class SendWork implements Work {
     if (this.#freshCount() > 0 || this.#duplicatesInFlight) return true;
     this.#respond(this.#result());
     return false;
+  }
+
+  /** Other requests overtake a producer's send, which must not reach a new topic with the name of the one that admitted it. */
+  #topic(): TopicState | undefined {
+    const topic = this.#processor.topic(this.#request.topic);
+    if (topic === undefined || this.timing === undefined) return topic;
+    return this.#processor.tail(topic).share === this.share ? topic : undefined;
   }
 
   #refusal(): Outcome<never> | undefined {

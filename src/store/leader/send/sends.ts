@@ -306,9 +306,7 @@ export class SendProcessor implements SendHost {
   /** Discards the leader's in-memory send state and traffic counters for a topic, once the topic's deletion has been applied. */
   forget(name: string): void {
     this.deleting.delete(name);
-    const share = this.#tails.get(name)?.share;
     this.#tails.delete(name);
-    if (share !== undefined) this.context.workQueue.failBacklog(share, noTopic(name));
     // The sends of the deletion's own entry are counted after the store has dropped the counters.
     this.context.traffic.forget(name, '');
     for (const processor of this.context.processors()) processor.topicDeleted?.(name);

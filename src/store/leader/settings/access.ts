@@ -36,7 +36,7 @@ export class AccessProcessor {
    * groups must adopt. Before data format 3, the reply is null, and the other broker groups apply the original change instead.
    */
   change(change: AccessChange, reply: Reply<AccessChange | null>): void {
-    if (change.kind === 'adoptUser') this.#adopt(change, reply);
+    if (change.kind === 'adoptUser') this.#adopt(change, this.#context.workQueue.afterSends(reply));
     else this.#context.settingsSync.whenCompared(() => this.#decide(change, reply));
   }
 
@@ -48,8 +48,9 @@ export class AccessProcessor {
     }
     const { settingsSync, state } = this.#context;
     const { users, records } = state.access;
+    const confirm = this.#context.workQueue.afterSends(reply);
     if (!users.has(change.user) && !creates(change)) {
-      settingsSync.read(reply, () => withoutUser(change));
+      settingsSync.read(confirm, () => withoutUser(change));
       return;
     }
     const stamp = (nowMs: number): object => {
@@ -63,8 +64,8 @@ export class AccessProcessor {
         // If a deletion of the user was committed first, this change had no effect.
         if (!users.has(change.user) && change.kind !== 'deleteUser') return reply(withoutUser(change));
         const record = records.get(change.user);
-        if (record === undefined || settingsSync.isOff) return reply(done(null));
-        return reply(done(adoptionOf(recordAfter(change, record))));
+        if (record === undefined || settingsSync.isOff) return confirm(done(null));
+        return confirm(done(adoptionOf(recordAfter(change, record))));
       },
       failed: reply,
     });

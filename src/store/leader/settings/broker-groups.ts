@@ -66,14 +66,15 @@ export class BrokerGroupProcessor {
     return settingsSync.whenCompared(() => {
       if (format() < formatOfRecord(record)) return reply(noFormat(groupName, formatOfRecord(record)));
       const known = state.brokerGroups.records.get(name);
-      if (known !== undefined && isSatisfiedBy(known, record)) return reads.read(reply, () => done(known));
+      if (known !== undefined && isSatisfiedBy(known, record))
+        return reads.read(this.#confirming(reply), () => done(known));
       if (known?.mode === 'retired')
         return reply(refused('CHANGE_REFUSED', `broker group "${name}" has left the cluster`));
       if (mode !== 'open' && mode !== 'read-only' && !this.#hasOpen(name)) return reply(lastOpen(name));
       if (mode !== 'open') this.#closing.add(name);
       const end: Reply<null> = (outcome) => {
         this.#closing.delete(name);
-        reply(mapDone(outcome, () => state.brokerGroups.records.get(name) ?? record));
+        this.#confirming(reply)(mapDone(outcome, () => state.brokerGroups.records.get(name) ?? record));
       };
       return this.#decide({ ...record, deleted: false }, end, reply);
     });
@@ -104,8 +105,15 @@ export class BrokerGroupProcessor {
   /** Stores a `BrokerGroupRecord` that was received from another broker group, unless the local record is at least as new. */
   adopt(received: BrokerGroupRecord, reply: Reply<null>): void {
     const record = this.#context.settingsSync.hasStoredPolicies ? received : withoutPolicy(received);
-    if (this.#context.state.brokerGroups.records.isChangedBy(record)) this.#log(() => record, reply);
-    else reply(done(null));
+    const confirm = this.#confirming(reply);
+    if (this.#context.state.brokerGroups.records.isChangedBy(record)) this.#log(() => record, confirm);
+    else confirm(done(null));
+  }
+
+  /** Once read-only mode has been confirmed, no send may be stored. */
+  #confirming<T>(reply: Reply<T>): Reply<T> {
+    const { state, workQueue } = this.#context;
+    return (outcome) => (state.brokerGroups.isReadOnly ? workQueue.afterSends(reply) : reply)(outcome);
   }
 
   /** @param requestReply identifies the admin change, if there is one (`ChangeIdProcessor.once`) */

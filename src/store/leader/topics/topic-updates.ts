@@ -44,8 +44,11 @@ export class TopicUpdateProcessor {
       topicProblem({ ...topic.config, ...changedValues(topicSettings, update) }) ??
       formatProblem(this.#context, update);
     if (problem !== undefined) return reply(problem);
-    const work = new UpdateWork(this.#sends, update, reply);
-    this.#context.workQueue.submit(this.#context.changeIds.once(reply, work));
+    const { workQueue } = this.#context;
+    const confirm =
+      update.permission === undefined ? reply : workQueue.afterSends(reply, this.#sends.tail(topic).share);
+    const work = new UpdateWork(this.#sends, update, confirm);
+    workQueue.submit(this.#context.changeIds.once(reply, work));
   }
 }
 
