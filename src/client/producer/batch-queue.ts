@@ -1,4 +1,5 @@
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { errorCodes, isErrorCode, type ErrorCode } from '../../errors/codes.ts';
+import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
 import type { OutgoingMessage } from '../../model/message/encode-message.ts';
 import type { Places } from '../../proto/produce-wire.ts';
 import type { Content } from './content.ts';
@@ -236,14 +237,7 @@ export class BatchQueue {
     this.#end(frame, () => frame.failed(errorsOf(frame, error)));
     if (!this.#options.isOrdered) return;
     const messageGroups = frame.messageGroups;
-    const code = FlotillaError.is(error) && error.outcome === 'refused' ? error.code : 'UNREACHABLE';
-    const reason = new FlotillaError(
-      code,
-      'an earlier message in the message group failed or has an unknown outcome',
-      {
-        cause: error,
-      },
-    );
+    const reason = behindFailure(error);
     for (const behind of this.#queue) behind.refuse(messageGroups, errorsOf(behind, reason));
     this.#options.room.refuse(
       ({ topic, messageGroup = '' }) => topic === frame.content.topic && messageGroups.has(messageGroup),
@@ -262,6 +256,21 @@ export class BatchQueue {
     for (const part of parts) this.#options.room.take(part.content.topic, part.content.size);
     this.#options.room.free(frame.content.topic, frame.content.size);
   }
+}
+
+/** Returns the error for the messages that wait behind a failed one of their message group. */
+function behindFailure(cause: unknown): FlotillaError {
+  const earlier = asFlotillaError(cause);
+  const what = earlier.outcome === 'refused' ? 'failed' : 'has an unknown outcome';
+  const text = `the message was not sent, because an earlier message in its message group ${what}: ${earlier.message}`;
+  return new FlotillaError(refusalCodeOf(earlier), text, { cause });
+}
+
+/** An unsent message cannot share an unknown outcome. It gets the last attempt's refusal, or OVERLOADED like a timeout in the queue. */
+function refusalCodeOf({ outcome, code, details }: FlotillaError): ErrorCode {
+  if (outcome === 'refused') return code;
+  const last = String(details?.['lastRefusal']);
+  return isErrorCode(last) && errorCodes[last].retry !== 'unknown' ? last : 'OVERLOADED';
 }
 
 /** Returns how many full frames may be in flight to a leader that stored `frames` frames in `tookMs`. */

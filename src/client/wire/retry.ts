@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../errors/codes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Outcome } from '../../errors/outcome.ts';
+import type { Failure, Outcome } from '../../errors/outcome.ts';
 import { isPermanent, isUnavailable } from '../../errors/retry-policy.ts';
 import type { CallOptions, Hooks } from '../arguments/options.ts';
 import { sleep } from '../../net/aborts.ts';
@@ -49,8 +49,7 @@ export async function retry<T>(
     if (outcome.kind === 'done') return outcome.value;
     maybeDone ||= outcome.kind === 'unknown';
     const code = codeOf(outcome);
-    const shown = maybeDone ? 'OUTCOME_UNKNOWN' : code;
-    failure = failureToReport(failure, failureOf(shown, outcome.message, { messageId, ...means }));
+    failure = failureToReport(failure, failureOf(outcome, maybeDone, { messageId, ...means }));
     if (signal?.aborted === true) throw aborted(failure, signal);
     if (!(await shouldRetry(code, outcome.message))) throw failure;
     const pause = Math.min(pauseMs.last, pauseMs.first * 2 ** (count - 1));
@@ -66,11 +65,14 @@ export function failureToReport(earlier: FlotillaError | undefined, latest: Flot
 }
 
 function failureOf(
-  code: ErrorCode,
-  message: string,
+  last: Failure,
+  maybeDone: boolean,
   { messageId, identity }: Pick<RetryOptions, 'messageId' | 'identity'>,
 ): FlotillaError {
-  return new FlotillaError(code, explainRefusal(message, identity?.source), { messageId });
+  const message = explainRefusal(last.message, identity?.source);
+  if (!maybeDone) return new FlotillaError(codeOf(last), message, { messageId });
+  const details = last.kind === 'refused' ? { lastRefusal: last.code } : undefined;
+  return new FlotillaError('OUTCOME_UNKNOWN', message, { messageId, details });
 }
 
 function aborted(failure: FlotillaError, { reason }: AbortSignal): unknown {

@@ -1,23 +1,20 @@
 import test from 'ava';
-import { PackSeries } from '../../../src/client/producer/content.ts';
 import { BatchQueue } from '../../../src/client/producer/batch-queue.ts';
-import { BufferLimit } from '../../../src/client/producer/buffer-limit.ts';
+import { retry } from '../../../src/client/wire/retry.ts';
+import { refused, unknown, type Failure } from '../../../src/errors/outcome.ts';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import type { Places } from '../../../src/proto/produce-wire.ts';
+import { queueOptions } from './queue-options.ts';
 
 test('with two frames in flight, the next one accumulates unless the last was sent a while ago', async (t) => {
-  const packs = new PackSeries('t');
   const left: number[] = [];
   const responders: ((places: Places) => void)[] = [];
   let nowMs = 1000;
   let stored = 0;
   let leaders = 1;
   const batchQueue = new BatchQueue({
-    isOrdered: false,
-    room: new BufferLimit(1 << 20),
-    open: () => packs.next(),
+    ...queueOptions('NORMAL'),
     leaders: () => leaders,
-    owners: () => undefined,
     send: ({ count }) => {
       left.push(count);
       return new Promise((resolve) => responders.push(resolve));
@@ -56,17 +53,11 @@ test('with two frames in flight, the next one accumulates unless the last was se
 });
 
 test('up to sixteen full frames are in flight, but only four on a slow connection', async (t) => {
-  const packs = new PackSeries('t');
   const responders: ((places: Places) => void)[] = [];
   let nowMs = 1000;
   const batchQueue = new BatchQueue({
-    isOrdered: false,
-    room: new BufferLimit(64 << 20),
-    open: () => packs.next(),
-    leaders: () => 1,
-    owners: () => undefined,
+    ...queueOptions('NORMAL'),
     send: () => new Promise((resolve) => responders.push(resolve)),
-    wake: () => undefined,
     nowMs: () => nowMs,
   });
   const message = { topic: 't', id: undefined, body: Buffer.alloc(200 << 10), bornMs: Date.now() };
@@ -88,18 +79,12 @@ test('up to sixteen full frames are in flight, but only four on a slow connectio
 });
 
 test('after a timeout in the queue, frames that cannot be stored in time fail early', async (t) => {
-  const packs = new PackSeries('t');
   const responders: ((places: Places) => void)[] = [];
   const failed: number[] = [];
   let nowMs = 0;
   const batchQueue = new BatchQueue({
-    isOrdered: false,
-    room: new BufferLimit(1 << 20),
-    open: () => packs.next(),
-    leaders: () => 1,
-    owners: () => undefined,
+    ...queueOptions('NORMAL'),
     send: () => new Promise((resolve) => responders.push(resolve)),
-    wake: () => undefined,
     nowMs: () => nowMs,
   });
   const put = (bornMs: number): void => {
@@ -118,4 +103,28 @@ test('after a timeout in the queue, frames that cannot be stored in time fail ea
   batchQueue.expire(3000, reason);
   batchQueue.expire(3000, reason);
   t.deepEqual(failed, [0, 400]);
+});
+
+test('the sends behind a failed one of their message group are refused with its cause', async (t) => {
+  const behind = (...attempts: Failure[]): Promise<unknown> =>
+    new Promise((resolve) => {
+      const attempt = () => Promise.resolve(attempts.shift() ?? unknown('too many attempts'));
+      const options = { call: 'send', hooks: {}, givesUp: () => attempts.length === 0 };
+      const batchQueue = new BatchQueue({ ...queueOptions('FIFO'), send: () => retry(attempt, {}, options) });
+      const message = { topic: 't', id: undefined, messageGroup: 'a', body: 'x', bornMs: Date.now() };
+      batchQueue.putWhole([message], { stored: () => t.fail(), failed: () => undefined }, 60_000);
+      batchQueue.put(message, { stored: () => t.fail(), failed: resolve }, 60_000);
+      batchQueue.flush();
+    });
+  const [late, notSent] = [
+    unknown('timed out'),
+    'the message was not sent, because an earlier message in its message group',
+  ];
+  t.like(await behind(refused('DISK_FULL', 'full')), {
+    code: 'DISK_FULL',
+    message: `${notSent} failed: full`,
+  });
+  t.like(await behind(late), { code: 'OVERLOADED', message: `${notSent} has an unknown outcome: timed out` });
+  for (const code of ['OVERLOADED', 'NO_LEADER', 'UNREACHABLE'] as const)
+    t.like(await behind(late, refused(code, 'refused')), { code, outcome: 'refused' });
 });

@@ -1,11 +1,10 @@
 import test from 'ava';
 import { RunRandom } from '../../../chaos/history/random.ts';
-import { SingleContent } from '../../../src/client/producer/content.ts';
 import type { Frame } from '../../../src/client/producer/frame.ts';
 import { BatchQueue } from '../../../src/client/producer/batch-queue.ts';
-import { BufferLimit } from '../../../src/client/producer/buffer-limit.ts';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import { seed } from '../../support/seed.ts';
+import { queueOptions } from './queue-options.ts';
 
 const placements = [
   [0, 2, 1, 2],
@@ -22,10 +21,7 @@ test('message groups keep their order for any response order and any reported ow
   let owners: readonly number[] | undefined;
   let maxInFlight = 0;
   const batchQueue = new BatchQueue({
-    isOrdered: true,
-    room: new BufferLimit(1 << 30),
-    open: (isWhole) => new SingleContent('t', { type: 'FIFO', isNonAtomic: !isWhole }),
-    leaders: () => 1,
+    ...queueOptions('FIFO'),
     owners: () => owners,
     send: (frame) =>
       new Promise((resolve, reject) => {
@@ -33,7 +29,6 @@ test('message groups keep their order for any response order and any reported ow
         maxInFlight = Math.max(maxInFlight, inFlight.length);
       }),
     wake: () => batchQueue.flush(),
-    nowMs: () => 0,
   });
   const callback = {
     stored: ({ content }: Frame, index: number) => void stored.push(content.messageId(index)),
