@@ -44,6 +44,7 @@ import { MemberAdmin, type MemberAdminDeps } from './members/member-admin.ts';
 import type { FrontDeps } from './mqtt.ts';
 import { serveOptionalFronts } from './optional-fronts.ts';
 import { openPortOf } from './open-ports.ts';
+import { OverloadMonitor } from './overload-monitor.ts';
 import { reportIdleness } from './idle.ts';
 import { truncateQueueFiles } from './storage/queue-repair/truncate.ts';
 import { notMember, Readiness, unroutedReason } from './readiness.ts';
@@ -340,6 +341,7 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
         directory,
         lineage,
         frontNotices,
+        overload: stack.use(new OverloadMonitor({ clock: systemClock, refusals, logger })),
       }),
       history: stack.use(
         recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger, onFatal }),

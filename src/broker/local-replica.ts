@@ -28,6 +28,7 @@ interface LocalReplicaParts {
   readonly busyClients: BusyClientTable;
   readonly directory: { readonly view: ClusterView };
   readonly lineage: Pick<Lineage, 'problem'>;
+  readonly overload: { readonly notices: readonly string[] };
   readonly frontNotices: readonly (() => readonly string[])[];
 }
 
@@ -93,7 +94,13 @@ export async function readLog(replica: Replica, part: LogPart): Promise<Buffer> 
 function statusOf(
   config: BrokerConfig,
   replica: Replica,
-  { readiness, directory, lineage, frontNotices }: Omit<LocalReplicaParts, 'recentSends' | 'busyClients'>,
+  {
+    readiness,
+    directory,
+    lineage,
+    overload,
+    frontNotices,
+  }: Omit<LocalReplicaParts, 'recentSends' | 'busyClients'>,
 ): BrokerStatus {
   const { name, group, commitLog } = config;
   const { node, log, seeding, membership } = replica;
@@ -131,6 +138,7 @@ function statusOf(
       ...(status.rollback === 'resolved' ? [`the disk of "${name}" ${caughtUpNotice}`] : []),
       ...[replica.leader?.quotas, replica.leader?.prefixQuotas].flatMap((each) => each?.notices() ?? []),
       ...memoryNotices(replica.memory?.use()),
+      ...overload.notices,
       ...frontNotices.flatMap((read) => read()),
     ],
     clockMs: Date.now(),

@@ -21,6 +21,9 @@ import type { Finding } from './types/cluster.ts';
 /** The lag up to which a standby counts as healthy. */
 const standbyLagMsMax = 5000;
 
+/** Matches the causes that the leader's links and this client's calls report after a timeout. */
+const timeoutPattern = /timed out|did not respond in time|no TCP connection within|Deadline exceeded/;
+
 /** The problems that a broker reports together with their remedy. */
 const problemsWithAdvice = [abandonedProblem, rolledBackProblem, divergedProblem];
 
@@ -106,7 +109,7 @@ export function leadership(facts: BrokerGroupFacts): Finding[] {
   const next =
     silent.length === 0
       ? 'all brokers are running; resolve the other findings, and read the broker logs'
-      : `start the brokers that do not respond, and read their logs, which show how to restore if the disks are empty; ${recoveryAdvice(group)}`;
+      : `${revivalAdvice(facts, silent, 'start the brokers that do not respond')}, and read their logs, which show how to restore if the disks are empty; ${recoveryAdvice(group)}`;
   return [finding(facts, 'critical', [what, next])];
 }
 
@@ -150,7 +153,8 @@ function quorum(facts: BrokerGroupFacts): Finding[] {
   const voters = members.members.filter(({ role }) => role === 'voter');
   const alive = voters.filter((voter) => voter.alive).length;
   const majority = Math.floor(voters.length / 2) + 1;
-  const next = 'start the voters that do not respond, or replace them with `flotilla cluster replace`';
+  const down = voters.filter((voter) => !voter.alive).map(({ name }) => name);
+  const next = `${revivalAdvice(facts, down, 'start the voters that do not respond')}, or replace them with \`flotilla cluster replace\``;
   if (alive < majority)
     return [
       finding(facts, 'critical', [
@@ -181,11 +185,9 @@ function quorum(facts: BrokerGroupFacts): Finding[] {
 function seats(facts: BrokerGroupFacts): Finding[] {
   const { members } = facts;
   if (members === undefined) return [];
-  const leader = facts.statuses.find(({ name }) => name === members.leader);
   const found = members.members.flatMap((member) => {
     if (isDiverged(facts, member.name)) return [];
-    const link = leader?.diagnostics?.failedConnections.find(({ peer }) => peer === member.name);
-    const trouble = troubleOf(member, link?.cause);
+    const trouble = troubleOf(facts, member);
     return trouble === undefined ? [] : [finding(facts, 'warning', trouble)];
   });
   if (!members.committed)
@@ -204,11 +206,29 @@ function isDiverged({ statuses }: BrokerGroupFacts, broker: string): boolean {
   return status?.problems.some((problem) => problem.startsWith(divergedProblem)) === true;
 }
 
-/**
- * Returns a broker's most serious problem, as a pair of description and advice. Returns undefined if the broker is healthy.
- * @param cause why the leader cannot connect to the broker
- */
-function troubleOf(member: GroupMember, cause: string | undefined): [string, string] | undefined {
+/** Returns why the leader cannot connect to a broker. */
+function linkCause({ statuses, members }: BrokerGroupFacts, broker: string): string | undefined {
+  const leader = statuses.find(({ name }) => name === members?.leader);
+  return leader?.diagnostics?.failedConnections.find(({ peer }) => peer === broker)?.cause;
+}
+
+/** Whether connections to a broker time out. Only a refused connection shows that its process is not running. */
+function timesOut(facts: BrokerGroupFacts, broker: string): boolean {
+  const causes = `${linkCause(facts, broker)} ${facts.errors?.get(broker)?.message}`;
+  return !causes.includes('ECONNREFUSED') && timeoutPattern.test(causes);
+}
+
+/** @param start the advice for brokers that are not running */
+function revivalAdvice(facts: BrokerGroupFacts, brokers: readonly string[], start: string): string {
+  const frozen = brokers.filter((name) => timesOut(facts, name));
+  if (frozen.length === 0) return start;
+  const check = `connections to ${frozen.map((name) => `"${name}"`).join(', ')} time out instead of being refused, so check for a frozen process, a lack of CPU or memory, and a failed machine or network`;
+  const others = frozen.length < brokers.length ? ', start the other brokers that do not respond' : '';
+  return `${check}; restart the brokers that stay frozen${others}`;
+}
+
+/** Returns a broker's most serious problem, as a pair of description and advice. Returns undefined if the broker is healthy. */
+function troubleOf(facts: BrokerGroupFacts, member: GroupMember): [string, string] | undefined {
   const { name, address, diskId, seenDiskId, stalledMs = 0 } = member;
   const place = address ?? 'HOST:PORT';
   if (diskId !== undefined && seenDiskId !== undefined && diskId !== seenDiskId)
@@ -216,7 +236,7 @@ function troubleOf(member: GroupMember, cause: string | undefined): [string, str
       `"${name}" has a different disk than before: its data was lost or replaced`,
       `run ${inlineCommand`flotilla cluster replace ${name} ${name} ${place}`}`,
     ];
-  if (!member.alive) return silence(member, cause);
+  if (!member.alive) return silence(facts, member);
   if (member.busy)
     return [`"${name}" is busy: its memory or disk is full, or its disk hangs`, 'check its disk and its log'];
   if (stalledMs > 0)
@@ -237,18 +257,20 @@ function isFollowingStandby({ isStandby, state, lagEntries, lagMs }: GroupMember
   return isStandby && state === 'replicate' && lagEntries > 0 && lagMs <= standbyLagMsMax;
 }
 
-function silence({ name, role, isStandby, site }: GroupMember, cause = ''): [string, string] {
+function silence(facts: BrokerGroupFacts, { name, role, isStandby, site }: GroupMember): [string, string] {
+  const cause = linkCause(facts, name) ?? '';
+  const revive = (start: string): string => revivalAdvice(facts, [name], start);
   if (cause.includes(waitsForSpace)) return [`"${name}": ${waitsForSpace}`, spaceAdvice];
   if (isStandby)
     return [
       `the standby "${name}" at site "${site}" does not respond to the leader${cause === '' ? '' : `: ${cause}`}`,
       tlsAdvice(cause) ??
-        `clients are not affected; start it and check the link between the sites; if it reports that the group was recovered without it, run \`flotilla broker rejoin\` on it`,
+        `clients are not affected; ${revive('start it')}, and check the link between the sites; if it reports that the group was recovered without it, run \`flotilla broker rejoin\` on it`,
     ];
   const next =
     role === 'learner'
-      ? `start it with \`raft.join: true\` in its configuration, or remove it with ${inlineCommand`flotilla cluster remove ${name}`}`
-      : `start it; if its address has changed, run ${inlineCommand`flotilla cluster add ${name} HOST:PORT`}; if its disk is lost, run ${inlineCommand`flotilla cluster replace ${name} NEW_NAME HOST:PORT`}`;
+      ? `${revive('start it with `raft.join: true` in its configuration')}, or remove it with ${inlineCommand`flotilla cluster remove ${name}`}`
+      : `${revive('start it')}; if its address has changed, run ${inlineCommand`flotilla cluster add ${name} HOST:PORT`}; if its disk is lost, run ${inlineCommand`flotilla cluster replace ${name} NEW_NAME HOST:PORT`}`;
   return [
     `"${name}" does not respond to the leader${cause === '' ? '' : `: ${cause}`}`,
     tlsAdvice(cause) ?? next,

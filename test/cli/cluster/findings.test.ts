@@ -3,6 +3,7 @@ import { findingsOf, type BrokerGroupFacts } from '../../../src/client/admin/fin
 import { diskNotices } from '../../../src/client/admin/disk-findings.ts';
 import { withRemoval } from '../../../src/client/admin/facts.ts';
 import { storeTimeNotices } from '../../../src/client/admin/process-findings.ts';
+import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import { facts, group, member, status, voters } from './members.ts';
 
 function found(given: BrokerGroupFacts): string[] {
@@ -65,6 +66,44 @@ test('a problem of one member comes with advice', (t) => {
     t.regex(finding?.what ?? '', what);
     t.regex(finding?.next ?? '', next);
     t.is(finding?.level, 'warning');
+  }
+});
+
+test('the advice for a broker that does not respond distinguishes a refused connection from a timeout', (t) => {
+  const members = group(voters.map((voter) => ({ ...voter, alive: voter.name !== 'b' })));
+  const advice = (given: Partial<BrokerGroupFacts>): string =>
+    findingsOf(facts({ members, ...given }))
+      .map(({ next }) => next)
+      .join('\n');
+  const byLeader = (cause: string): string => {
+    const failedConnections = [{ what: 'cannot connect', cause, peer: 'b' }];
+    const diagnostics = {
+      certificates: [],
+      rejectedFiles: [],
+      issuers: [],
+      lockedOutUsers: 0,
+      failedConnections,
+    };
+    return advice({ statuses: [status('a', { diagnostics })] });
+  };
+  const errors = (text: string) => new Map([['b', new FlotillaError('UNREACHABLE', text)]]);
+  const late = errors('b:2: the connection attempt timed out');
+  const brokers = [{ name: 'b', clientAddress: 'b:2', peerAddress: 'b:1', live: false }];
+  const leaderless = { members: undefined, statuses: [], group: { ...facts().group, brokers } };
+  for (const text of [
+    byLeader('the peer did not respond in time'),
+    advice({ errors: late }),
+    advice({ ...leaderless, errors: late }),
+  ]) {
+    t.regex(text, /connections to "b" time out instead of being refused, so check for a frozen process/);
+    t.notRegex(text, /\bstart /);
+  }
+  for (const text of [
+    byLeader('connect ECONNREFUSED 10.0.0.2:1'),
+    advice({ ...leaderless, errors: errors('b:2: connect ECONNREFUSED 10.0.0.2:2') }),
+  ]) {
+    t.regex(text, /^start /);
+    t.notRegex(text, /frozen/);
   }
 });
 
