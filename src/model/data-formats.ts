@@ -100,6 +100,7 @@ export const dataFormats = {
   prefixQuotas: 9,
   hostChoices: 9,
   sendTimeouts: 9,
+  streamEpochs: 9,
   restoredTopics: 9,
   newest: 9,
 } as const;

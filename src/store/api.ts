@@ -69,6 +69,8 @@ export interface ReceiveRequest {
    * response.
    */
   readonly attemptId: string;
+  /** The consume stream's `resume_epoch`, if it has one. A request with a higher epoch ends those of the consumer's older streams. */
+  readonly epoch?: number;
   /** The long-poll timeout: how long to wait if no message is available. With 0, the leader responds immediately. */
   readonly pollMs: number;
   /**

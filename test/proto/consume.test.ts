@@ -15,7 +15,7 @@ const request = {
     tags: 'a || b',
     sql: '',
     leaseMs: 30_000,
-    resume: { id: 'x', arrived: [300, 302] },
+    resume: { id: 'x', arrived: [300, 302], epoch: 3 },
   },
   credit: { messages: 300, bytes: 2 ** 33 },
   settlements: [
@@ -66,7 +66,14 @@ test('requests round-trip and match the schema', (t) => {
   const frame = encodeConsumeRequest(request);
   t.deepEqual(decodeConsumeRequest(frame), request);
   t.like(method?.requestDeserialize(frame), {
-    open: { group: 'billing', topic: 'größe', leaseMs: 30_000, resumeId: 'x', arrived: [300, 302] },
+    open: {
+      group: 'billing',
+      topic: 'größe',
+      leaseMs: 30_000,
+      resumeId: 'x',
+      arrived: [300, 302],
+      resumeEpoch: 3,
+    },
     creditMessages: 300,
     settlements: [
       { action: 'ACKNOWLEDGE', count: 1000 },

@@ -42,15 +42,17 @@ import { receivedRecords } from './records.ts';
  * that the client named, because clients pick a queue arbitrarily.
  */
 const anyQueue = 0;
-const receiveFlag = { autoRenew: 1, early: 2, selective: 4, drain: 8 } as const;
-type ReceiveFlags = Pick<ReceiveRequest, 'autoRenew' | 'isEarly' | 'isSelective' | 'isDrain'>;
+const receiveFlag = { autoRenew: 1, early: 2, selective: 4, drain: 8, epoch: 16 } as const;
+type ReceiveFlags = Pick<ReceiveRequest, 'autoRenew' | 'isEarly' | 'isSelective' | 'isDrain' | 'epoch'>;
 
-function receiveFlagsOf(flags: number): ReceiveFlags {
+function readReceiveFlags(reader: Reader): ReceiveFlags {
+  const flags = reader.u8();
   return {
     autoRenew: (flags & receiveFlag.autoRenew) !== 0,
     ...((flags & receiveFlag.early) !== 0 && { isEarly: true }),
     ...((flags & receiveFlag.selective) !== 0 && { isSelective: true }),
     ...((flags & receiveFlag.drain) !== 0 && { isDrain: true }),
+    ...((flags & receiveFlag.epoch) !== 0 && { epoch: reader.varint() }),
   };
 }
 
@@ -64,6 +66,12 @@ function encodeReceiveFlags(
     (isSelective === true ? receiveFlag.selective : 0) +
     (isDrain === true && format >= dataFormats.selectors ? receiveFlag.drain : 0)
   );
+}
+
+function writeReceiveFlags(writer: Writer, request: ReceiveFlags, format: number): void {
+  const flags = encodeReceiveFlags(request, format);
+  if (request.epoch === undefined || format < dataFormats.streamEpochs) writer.u8(flags);
+  else writer.u8(flags + receiveFlag.epoch).varint(request.epoch);
 }
 
 export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
@@ -83,7 +91,7 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
       writer.string(request.group).string(request.topic).varint(anyQueue);
       filterCodec.write(writer, request.filter);
       writer.varint(whole(request.batchSize)).varint(whole(request.invisibleMs));
-      writer.u8(encodeReceiveFlags(request, format));
+      writeReceiveFlags(writer, request, format);
       writer.string(request.clientId).string(request.attemptId).varint(whole(request.pollMs));
       // Omit `runBytes` for a leader that predates packs. Such a leader returns messages individually.
       if (format >= dataFormats.packs && request.runBytes !== undefined)
@@ -98,7 +106,7 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
         filter: filterCodec.read(reader, brokerGroup),
         batchSize: reader.varint(),
         invisibleMs: reader.varint(),
-        ...receiveFlagsOf(reader.u8()),
+        ...readReceiveFlags(reader),
         clientId: reader.string(),
         attemptId: reader.string(),
         pollMs: reader.varint(),

@@ -385,7 +385,7 @@ export class Feed {
   }
 
   #request({ messages, bytes }: Credit, number: number): ReceiveRequest {
-    const { leaseMs, resume: _resume, isOrdered: _isOrdered, ...subscription } = this.#subscription;
+    const { leaseMs, resume, isOrdered: _isOrdered, ...subscription } = this.#subscription;
     return {
       batchSize: messages,
       ...subscription,
@@ -394,6 +394,7 @@ export class Feed {
       autoRenew: leaseMs === 0,
       attemptId: this.#batches.attemptId(number),
       pollMs: limits.pollMs,
+      ...(resume?.epoch !== undefined && { epoch: resume.epoch }),
       ...(this.#drain !== undefined && { pollMs: 0, isDrain: true }),
     };
   }

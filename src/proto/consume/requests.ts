@@ -34,6 +34,8 @@ export interface Resume {
    * cumulative. For example, `[5, 7]` means that batches 1 to 5 and batch 7 arrived.
    */
   readonly arrived: readonly number[];
+  /** Numbers the client's streams with this id, starting at 1, so that the leaders can end an older one. @default none */
+  readonly epoch?: number;
 }
 
 const actions = ['acknowledge', 'giveBack', 'reject', 'extend'] as const;
@@ -117,6 +119,7 @@ const openTag = {
   leaseMs: 0x28,
   resumeId: 0x32,
   arrived: 0x3a,
+  resumeEpoch: 0x40,
 } as const;
 const settlementTag = {
   sequence: 0x08,
@@ -149,9 +152,10 @@ function writeOpen(writer: Writer, open: NonNullable<ConsumeRequest['open']>): v
   writer.varint(openTag.group).string(open.group).varint(openTag.topic).string(open.topic);
   writer.varint(openTag.tags).string(open.tags).varint(openTag.sql).string(open.sql);
   writer.varint(openTag.leaseMs).varint(open.leaseMs);
-  const { id = '', arrived = [] } = open.resume ?? {};
+  const { id = '', arrived = [], epoch = 0 } = open.resume ?? {};
   if (id !== '') writer.varint(openTag.resumeId).string(id);
   if (arrived.length > 0) writePacked(writer.varint(openTag.arrived), arrived);
+  if (epoch > 0) writer.varint(openTag.resumeEpoch).varint(epoch);
   writer.patchLength(at);
 }
 
@@ -206,6 +210,7 @@ function readOpen(reader: Reader): ConsumeOpen {
   const open = { group: '', topic: '', tags: '', sql: '', leaseMs: 0 };
   const arrived: number[] = [];
   let id = '';
+  let epoch = 0;
   while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === openTag.group) open.group = reader.string();
@@ -215,9 +220,10 @@ function readOpen(reader: Reader): ConsumeOpen {
     else if (tag === openTag.leaseMs) open.leaseMs = reader.varint();
     else if (tag === openTag.resumeId) id = reader.string();
     else if (tag === openTag.arrived) readPacked(reader, arrived);
+    else if (tag === openTag.resumeEpoch) epoch = reader.varint();
     else skipField(reader, tag);
   }
-  return id === '' ? open : { ...open, resume: { id, arrived } };
+  return id === '' ? open : { ...open, resume: { id, arrived, ...(epoch > 0 && { epoch }) } };
 }
 
 type Cause = { isUntouched?: boolean; isByPolicy?: boolean; error?: string };

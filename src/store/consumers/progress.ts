@@ -19,6 +19,7 @@ import {
   type RecordCrashCommand,
   type Redeliveries,
 } from '../commands/leases.ts';
+import { AttemptIndex } from './attempt-index.ts';
 import { earliestEndMs } from './lease-limits.ts';
 import { QueueLeases } from './queue-leases.ts';
 import { GroupOwners } from './group-owners.ts';
@@ -75,14 +76,13 @@ const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode
 const finishedFlag = 0x80;
 /** Likewise for `filters`. */
 const filtersFlag = 0x40;
-const rememberedAttempts = 64;
 /** Sizes the buffer of a checkpoint, so that encoding thousands of leases does not grow it repeatedly. */
 const typicalLeaseBytes = 128;
 
 /** The part of a queue's progress that exists only while the queue has leases. */
 class LeaseState {
   readonly leases = new QueueLeases();
-  readonly attempts = new Map<string, number[]>();
+  readonly attempts = new AttemptIndex();
   waiting = 0;
   skipped = 0;
   parkable = 0;
@@ -114,11 +114,7 @@ export class QueueProgress extends ProgressFields {
     return (this.#state ?? idle).leases;
   }
 
-  /**
-   * Maps the `attemptId` of each recent receive request to the offsets that the request leased, so that a retry of the request
-   * gets the same messages. The offsets are a flat array of (first offset, count) pairs. The map is derived from the leases.
-   */
-  get attempts(): ReadonlyMap<string, readonly number[]> {
+  get attempts(): Pick<AttemptIndex, 'get'> {
     return (this.#state ?? idle).attempts;
   }
 
@@ -239,7 +235,7 @@ export class QueueProgress extends ProgressFields {
     if (command.attemptId === '') this.#givenBack(redeliveryCount(command.redeliveries));
     if (grouping !== undefined) this.#updateOwners(grouping, command.clientId, granted);
     this.nextExpiryMs = Math.min(this.nextExpiryMs, earliestEndMs(command, nowMs));
-    if (command.attemptId !== '') this.#rememberAttempt(command.attemptId, granted);
+    if (command.attemptId !== '') this.#state?.attempts.set(command.attemptId, granted, this.leases);
   }
 
   /** Even a give-back without a delay may wait behind a retry, and a retry may block the waiting messages of its group. */
@@ -495,17 +491,6 @@ export class QueueProgress extends ProgressFields {
     }
   }
 
-  #rememberAttempt(attemptId: string, offsets: number[]): void {
-    this.#state?.attempts.delete(attemptId);
-    if (offsets.length === 0) return;
-    this.#writable.attempts.set(attemptId, offsets);
-    if (this.attempts.size <= rememberedAttempts) return;
-    for (const oldest of this.attempts.keys()) {
-      this.#writable.attempts.delete(oldest);
-      break;
-    }
-  }
-
   /**
    * Encodes everything but the parked leases.
    * @param hasRuns whether to store equal leases as runs, which requires data format 7
@@ -553,22 +538,7 @@ export class QueueProgress extends ProgressFields {
     if ((mode & filtersFlag) !== 0) progress.filters = readGroupFilters(reader);
     if (reader.remaining > 0) progress.idleMs = reader.varint();
     if (reader.remaining > 0) progress.owners = GroupOwners.read(reader);
-    if (progress.leases.size > 0) progress.#restoreAttempts();
+    progress.#state?.attempts.restore(progress.leases);
     return progress;
-  }
-
-  #restoreAttempts(): void {
-    const found = new Map<string, { generation: number; offsets: number[] }>();
-    for (const [offset, lease] of this.leases.active) {
-      if (lease.attemptId === '') continue;
-      const known = found.get(lease.attemptId);
-      if (known === undefined)
-        found.set(lease.attemptId, { generation: lease.generation, offsets: [offset, 1] });
-      else addNumber(known.offsets, offset);
-    }
-    const newest = [...found]
-      .toSorted((a, b) => a[1].generation - b[1].generation)
-      .slice(-rememberedAttempts);
-    for (const [attemptId, { offsets }] of newest) this.#writable.attempts.set(attemptId, offsets);
   }
 }

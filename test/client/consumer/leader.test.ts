@@ -64,6 +64,8 @@ test('a consumer moves to the leader without losing messages, and returns if the
   for (let more = 0; more < 20; more += 1) await consumer.send();
   t.deepEqual(consumer.got, consumer.expected());
   t.is(consumer.connected.filter((address) => address === leader.address).length, 1);
+  const epochs = [...new Set(backend.received.map(({ epoch = 0 }) => epoch))];
+  t.true(epochs.length >= 2 && !epochs.includes(0), 'each stream must have its own epoch');
 });
 
 for (const transport of ['auto', 'grpc'] as const)

@@ -1,10 +1,15 @@
 import test, { type ExecutionContext } from 'ava';
+import { Reader, Writer } from '../../../src/bytes/bytes.ts';
 import { refused } from '../../../src/errors/outcome.ts';
 import type { ClusterBackend } from '../../../src/gateway/backend.ts';
-import { Feed } from '../../../src/gateway/receive/feed.ts';
+import { Feed, type FeedHost } from '../../../src/gateway/receive/feed.ts';
+import { receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
+import { clientKey } from '../../../src/model/identity/client-key.ts';
 import { placed } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
+import type { Credit, Resume } from '../../../src/proto/consume/requests.ts';
 import type { Delivery } from '../../../src/store/api.ts';
 import { messageEnd } from '../../../src/model/message/record-fields.ts';
 import { bodyOf, plain, receiveRequest, sendGroup } from '../../store/support.ts';
@@ -48,11 +53,19 @@ async function loseBatch(groups: TopicGroups, name: string, batch: number): Prom
   return bodiesOf(lost).length;
 }
 
+type Stream = Partial<Credit & Pick<Resume, 'id' | 'epoch'> & Pick<FeedHost, 'failed'>>;
+
 /** Opens the next stream of a client that has received only batch 1. Returns the bodies that the stream delivers. */
 function resume(
   t: ExecutionContext,
   backend: ClusterBackend,
-  { messages = 100, bytes = 2 ** 25 } = {},
+  {
+    messages = 100,
+    bytes = 2 ** 25,
+    id = 'mine',
+    epoch,
+    failed = ({ message }) => t.fail(message),
+  }: Stream = {},
 ): readonly string[] {
   const bodies: string[] = [];
   const { group, topic, filter, clientId } = receiveRequest();
@@ -62,7 +75,7 @@ function resume(
     filter,
     clientId,
     leaseMs: 60_000,
-    resume: { id: 'mine', arrived: [1] },
+    resume: { id, arrived: [1], ...(epoch !== undefined && { epoch }) },
   };
   const feed = new Feed(backend, subscription, {
     authorize: () => undefined,
@@ -71,7 +84,7 @@ function resume(
       bodies.push(...bodiesOf(deliveries));
       return 0;
     },
-    failed: ({ message }) => t.fail(message),
+    failed,
     threw: (error) => t.fail(String(error)),
   });
   t.teardown(() => feed.close());
@@ -136,3 +149,63 @@ for (const [unit, credit] of Object.entries({ bytes: { bytes: 4 }, messages: { m
     await runUntil(groups, () => bodies.length === 3);
     t.deepEqual(bodies, ['a', 'b', 'c']);
   });
+
+test('a resumed stream gets every batch that a half-open stream has lost, at its first attempt', async (t) => {
+  const groups = await open(t, { ...plain, queues: 1 });
+  const ids = Array.from({ length: 200 }, (_, at) => `m${at}`);
+  const gateway = groups.gateway();
+  for (const [at, id] of ids.entries()) {
+    await groups.value(gateway, send, sendGroup({ id }));
+    await loseBatch(groups, 'g0', at + 2);
+  }
+  const bodies = resume(t, gateway, { messages: 1000 });
+  await runUntil(groups, () => bodies.length === ids.length);
+  t.deepEqual(bodies.toSorted(), ids.toSorted());
+  const leases = groups
+    .world('g0')
+    .store.state.topics.get(plain.name)
+    ?.progress(receiveRequest().group, 0)?.leases;
+  t.deepEqual(new Set([...(leases?.active.values() ?? [])].map(({ attempt }) => attempt)), new Set([1]));
+});
+
+for (const [hosts, topic] of Object.entries({ 'one broker group': single, 'two broker groups': shared }))
+  test(`a resumed stream ends its predecessor on another server, with ${hosts}`, async (t) => {
+    const groups = await open(t, topic);
+    const ends: string[] = [];
+    const old = resume(t, groups.gateway(), { epoch: 1, failed: ({ code }) => ends.push(code) });
+    await runUntil(groups, () => groups.world('g0').leader.receives.waitingCount >= 4);
+    const bodies = resume(t, groups.gateway(), { epoch: 2 });
+    await runUntil(groups, () => ends.length > 0);
+    t.is(ends[0], 'RESOURCE_LOCKED');
+    await store(groups, 'a', 'a', 'b');
+    await runUntil(groups, () => bodies.length === 2);
+    t.deepEqual({ old, bodies }, { old: [], bodies: ['a', 'b'] });
+  });
+
+test('a late request of a replaced stream cannot take the batch that its client is handling', async (t) => {
+  const groups = await open(t, single);
+  await store(groups, 'a', 'a');
+  const bodies = resume(t, groups.gateway(), { epoch: 2, messages: 1 });
+  await runUntil(groups, () => bodies.length === 1);
+  const late = receiveRequest({ attemptId: 'mine.2', epoch: 1 });
+  t.like(await groups.request(groups.gateway(), receive, late), { code: 'RESOURCE_LOCKED' });
+});
+
+test("a resumed stream ends neither another user's stream nor one without an epoch", async (t) => {
+  const groups = await open(t, single);
+  resume(t, groups.gateway(), { id: clientKey('bob', 'mine'), epoch: 1 });
+  resume(t, groups.gateway(), { id: clientKey('alice', 'mine') });
+  resume(t, groups.gateway(), { id: clientKey('alice', 'mine'), epoch: 2 });
+  const { receives } = groups.world('g0').leader;
+  await runUntil(groups, () => receives.waitingCount === 12);
+  t.is(receives.waitingCount, 12);
+});
+
+test("a stream's epoch is forwarded, but not to an older leader", (t) => {
+  const forward = (format: number): number | undefined => {
+    const writer = new Writer();
+    receive.request.write(writer, receiveRequest({ epoch: 300 }), format);
+    return receive.request.read(new Reader(writer.finish()), 'g0').epoch;
+  };
+  t.deepEqual([dataFormats.streamEpochs, dataFormats.streamEpochs - 1].map(forward), [300, undefined]);
+});

@@ -9,6 +9,7 @@ export class Arrivals {
   readonly #id = randomUUID();
   /** All message batches numbered 1 through this value have arrived. */
   #all = 0;
+  #epoch = 0;
   readonly #others = new Set<number>();
 
   add(batch: number): void {
@@ -16,7 +17,8 @@ export class Arrivals {
     while (this.#others.delete(this.#all + 1)) this.#all += 1;
   }
 
-  get resume(): Resume {
-    return { id: this.#id, arrived: [this.#all, ...this.#others] };
+  nextStream(): Resume {
+    this.#epoch += 1;
+    return { id: this.#id, arrived: [this.#all, ...this.#others], epoch: this.#epoch };
   }
 }

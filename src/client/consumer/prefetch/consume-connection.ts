@@ -129,7 +129,7 @@ export class ConsumeConnection {
    * undefined if the client ended it on purpose in order to open a new one.
    */
   async #once(): Promise<Failure | undefined> {
-    const open = { ...this.#options.open, resume: this.#arrivals.resume };
+    const open = { ...this.#options.open, resume: this.#arrivals.nextStream() };
     const limits = { untilMs: Date.now() + openMaxMs, signal: this.#closed.signal };
     let onEnd: TransportListener['onEnd'] = () => undefined;
     const ended = new Promise<Failure | undefined>((resolve) => (onEnd = resolve));

@@ -193,10 +193,10 @@ export class Picker {
     if (attemptId === '' || progress.leases.size === 0) return [];
     const nowMs = this.#context.clock();
     const ownsGroups = hasGroups(topic, progress) && this.#groups.isSticky(request);
-    // `attempts` has only the latest requests. If an owner's retry missed its batch, later messages would overtake that batch.
+    // `attempts` may lack a batch that was given back in part. If an owner's retry missed it, later messages would overtake that batch.
     const candidates = ownsGroups
       ? scanForAttempt(progress, attemptId)
-      : numbersOf(progress.attempts.get(attemptId) ?? []);
+      : numbersOf(progress.attempts.get(attemptId));
     const offsets = candidates.filter((offset) => {
       const lease = progress.leases.get(offset);
       return lease?.attemptId === attemptId && this.#context.clients.leaseEnd(lease) > nowMs;

@@ -9,6 +9,7 @@ import { Timer } from '../scheduling/timer-wheel.ts';
 import { WaitQuota, type WaitOwner } from '../scheduling/wait-quota.ts';
 import type { Peek } from './notified-receivers.ts';
 import { Poll, GroupReceives, type WaitingReceive } from './group-receives.ts';
+import { StreamFence, streamReplaced } from './stream-fence.ts';
 
 /** How long a `GroupReceives` is kept after its last use. */
 const idleMs = 60_000;
@@ -24,6 +25,7 @@ interface Hooks {
 /** All waiting receives and peeks of a leader, in one `GroupReceives` per topic and consumer group. */
 export class PollTable {
   readonly byClient = new ClientIndex<WaitingReceive>();
+  readonly fence = new StreamFence();
   readonly #context: LeaderContext;
   readonly #hooks: Hooks;
   readonly #quota: WaitQuota;
@@ -80,7 +82,13 @@ export class PollTable {
   }
 
   refusal(request: ReceiveRequest): Refusal | undefined {
-    return this.#quota.refusal(ownerOf(request));
+    return this.fence.refusal(request) ?? this.#quota.refusal(ownerOf(request));
+  }
+
+  /** Fails the requests of the stream that this request's stream replaces. As after a cancellation, leases in flight are given back. */
+  endReplaced(request: ReceiveRequest): void {
+    for (const { receives, waiting } of this.fence.record(request))
+      this.fail(receives, waiting, streamReplaced);
   }
 
   add(receives: GroupReceives, waiting: Poll | Peek): void {
@@ -95,6 +103,7 @@ export class PollTable {
     } else receives.peeks.add(waiting);
     receives.waiting.set(waiting, entry);
     this.byClient.add(waiting.request.clientId, entry);
+    this.fence.add(entry);
     this.#quota.add(ownerOf(waiting.request), 1);
     this.schedule(entry);
   }
@@ -142,6 +151,7 @@ export class PollTable {
     receives.steps += 1;
     this.#context.timers.clear(entry.timer);
     this.byClient.delete(waiting.request.clientId, entry);
+    this.fence.delete(entry);
     this.#quota.add(ownerOf(waiting.request), -1);
     // The request may have kept a selective one from leasing or discarding messages.
     if (receives.isSelective) receives.waiter.wake();

@@ -212,6 +212,7 @@ export class ReceiveProcessor {
     }
     const nowMs = this.#context.clock();
     this.#context.clients.recordActivity(request.clientId, nowMs);
+    this.#table.endReplaced(request);
     const receives = this.#table.get(topic, request.group);
     const refusal = this.groupFilters.record(receives, request, filter);
     if (refusal === undefined) return this.#accept(receives, request, filter, nowMs);
@@ -422,6 +423,7 @@ export class ReceiveProcessor {
     if (nowMs - this.#prunedMs < pruneMs) return;
     this.#prunedMs = nowMs;
     this.#filters.pruneConflicts();
+    this.#table.fence.prune();
     const { clients, slicing } = this.#context;
     new Sweep(slicing).start(clients.ids(), (clientId) => clients.prune(clientId, nowMs));
   }

@@ -25,6 +25,11 @@ export interface ConsumeOpen {
    */
   'resumeId'?: (string);
   'arrived'?: (number | string | Long)[];
+  /**
+   * Numbers the streams with this `resume_id`, starting at 1. An older stream on another server, which may be half-open, then
+   * fails with RESOURCE_LOCKED once this one requests messages. With 0, only an older stream on the same server ends.
+   */
+  'resumeEpoch'?: (number | string | Long);
 }
 
 export interface ConsumeOpen__Output {
@@ -50,4 +55,9 @@ export interface ConsumeOpen__Output {
    */
   'resumeId': (string);
   'arrived': (number)[];
+  /**
+   * Numbers the streams with this `resume_id`, starting at 1. An older stream on another server, which may be half-open, then
+   * fails with RESOURCE_LOCKED once this one requests messages. With 0, only an older stream on the same server ends.
+   */
+  'resumeEpoch': (number);
 }
