@@ -43,12 +43,13 @@ test.serial('a classic send waits up to 30 s for a leader whose commits are slow
   await send();
   using _stopped = gatewayClock.runAt(0);
   const sendWithCommitOf = async (ms: number): Promise<string> => {
-    using _stalled = clock.stall();
+    const stalled = clock.stall();
     const outcome = send().then(() => 'stored', String);
     await client.call(clientAddress, getRoute('ready'));
     gatewayClock.advance(ms);
     // The router checks its deadlines every 40 ms.
     await delay(gatewayClock, 50);
+    stalled[Symbol.dispose]();
     return outcome;
   };
   t.is(await sendWithCommitOf(29_999), 'stored');

@@ -241,8 +241,12 @@ class LogWriter implements LogWriterPort {
   /** If the file cannot be opened, for example for lack of descriptors, the writer thread syncs it through its own descriptor. */
   async #syncMark(): Promise<void> {
     const file = await systemDisk.openAsync(this.#markPath, 'write').catch(() => undefined);
-    if (file !== undefined) await file.sync().finally(() => file.close());
-    else if (this.#state === 'open') this.#enqueue({ ...emptyOp, kind: opKind.idle });
+    if (file === undefined && this.#state === 'open') this.#enqueue({ ...emptyOp, kind: opKind.idle });
+    try {
+      await file?.sync();
+    } finally {
+      await file?.close();
+    }
   }
 
   #progress(): void {
