@@ -1,21 +1,14 @@
 import { connect, type Socket } from 'node:net';
 import { sendMessage } from '../../src/classic-client/requests/produce.ts';
 import { splitAddress } from '../../src/net/address.ts';
-import { responseCodes, versions } from '../../src/proto/remoting/codes.ts';
+import { responseCodes } from '../../src/proto/remoting/codes.ts';
 import { encodeCommand, type Command } from '../../src/proto/remoting/command.ts';
 import { FrameReader } from '../../src/proto/remoting/frame-reader.ts';
+import { classicHeader } from '../support/classic-header.ts';
 import { done, sendTimeoutMs, timedOut, withRetries } from './client.ts';
 import type { Client, Outcome, Producer } from './client.ts';
 
 const sweepMs = 20;
-const header = {
-  isResponse: false,
-  isOneWay: false,
-  language: 'JAVA',
-  version: versions.v4_9_8,
-  remark: '',
-  encoding: 'json',
-} as const;
 
 /**
  * Sends over one classic connection. `ClassicClient` creates a timer for each attempt and an exception for each failure, so it costs
@@ -45,7 +38,7 @@ export class ClassicProducer implements Client {
     return withRetries(attempts, () => {
       const opaque = ++this.#opaque;
       // Like RocketMQ's clients, it sets a new born time for each attempt.
-      this.#write({ ...header, code, opaque, fields: { ...fields, g: String(Date.now()) }, body });
+      this.#write({ ...classicHeader, code, opaque, fields: { ...fields, g: String(Date.now()) }, body });
       return new Promise((finish) => this.#attempts.set(opaque, { sentMs: performance.now(), finish }));
     });
   }

@@ -20,8 +20,13 @@ const sendQueueLimits = {
   overloadMs: 2000,
   /** A broker that is short of CPU limits each topic's sends in flight, so that they take about this long. */
   targetMs: 300,
-  windowMin: 64,
 } as const;
+
+/**
+ * Refusing a send on arrival is much cheaper than dropping it later. An overloaded line therefore accepts only what it can start in
+ * `targetMs`, at its average rate over `averageMs`. Afterwards, that time grows until a send is late again or a deep pipeline fits.
+ */
+const tailDrop = { averageMs: 1000, growth: 0.2 } as const;
 
 /** The broker is short of CPU while long turns exceed `share` of its time by `minMs`. The excess is capped, so that the state ends soon. */
 const longTurns = { share: 0.1, minMs: 100, maxMs: 400 } as const;
@@ -43,6 +48,11 @@ interface Line {
   inFlight: number;
   window: number;
   overloadedUntilMs: number;
+  /** `tailDrop` applies until `overloadMs` after the latest late or refused send. */
+  boundedUntilMs: number;
+  /** A moving average, as of `lastStartMs`. */
+  startsPerMs: number;
+  lastStartMs: number;
 }
 
 /**
@@ -56,13 +66,18 @@ export class SendQueue {
   readonly #lines = new Map<string, Line>();
   /** The lines with waiting sends. The first is served next. */
   readonly #waiting = new Set<Line>();
+  /** The lines to which `tailDrop` applies. They stay open. */
+  readonly #bounded = new Set<Line>();
+  readonly #windowMin: number;
   /** When the current turn first had work for this queue, if it has had any. */
   #turnStartMs: number | undefined;
   #turnEndMs = 0;
   #excessMs = 0;
   #isRetryScheduled = false;
 
-  constructor(gateway: Pick<Gateway, 'clock' | 'countLateSend'>) {
+  /** @param windowMin how many sends of each topic may always be in flight */
+  constructor(gateway: Pick<Gateway, 'clock' | 'countLateSend'>, windowMin = 64) {
+    this.#windowMin = windowMin;
     this.#gateway = gateway;
     this.#clock = gateway.clock;
   }
@@ -70,6 +85,25 @@ export class SendQueue {
   /** Whether sends are waiting because the broker is short of CPU. */
   get isBacklogged(): boolean {
     return this.#waiting.size > 0 && this.#excessMs >= longTurns.minMs;
+  }
+
+  /** While this is false, `refuses` returns false for every topic. */
+  get mayRefuse(): boolean {
+    return this.#bounded.size > 0;
+  }
+
+  /** Returns true, and counts the send, if the topic's line is full. The caller must then drop the send instead of adding it. */
+  refuses(topic: string): boolean {
+    const line = this.#lines.get(topic);
+    if (line === undefined || !this.#bounded.has(line)) return false;
+    const { targetMs, overloadMs } = sendQueueLimits;
+    const nowMs = this.#clock.monotonicMs();
+    const waitMs = targetMs + tailDrop.growth * Math.max(0, nowMs - line.overloadedUntilMs);
+    if (nowMs >= line.boundedUntilMs || line.sends.length - line.head <= line.startsPerMs * waitMs)
+      return false;
+    line.boundedUntilMs = nowMs + overloadMs;
+    this.#gateway.countLateSend();
+    return true;
   }
 
   /** Calls either `start` or `drop`, possibly before it returns. */
@@ -85,14 +119,24 @@ export class SendQueue {
   }
 
   #open(topic: string): Line {
-    const { windowMin } = sendQueueLimits;
-    const line = { topic, sends: [], head: 0, inFlight: 0, window: windowMin, overloadedUntilMs: -Infinity };
+    const line = {
+      topic,
+      sends: [],
+      head: 0,
+      inFlight: 0,
+      window: this.#windowMin,
+      overloadedUntilMs: -Infinity,
+      boundedUntilMs: -Infinity,
+      startsPerMs: 0,
+      lastStartMs: -Infinity,
+    };
     this.#lines.set(topic, line);
     return line;
   }
 
   #closeIfIdle(line: Line): void {
-    if (line.inFlight === 0 && !this.#waiting.has(line)) this.#lines.delete(line.topic);
+    if (line.inFlight === 0 && !this.#waiting.has(line) && !this.#bounded.has(line))
+      this.#lines.delete(line.topic);
   }
 
   #hasRoom({ inFlight, window }: Line): boolean {
@@ -101,11 +145,14 @@ export class SendQueue {
 
   #start(line: Line, send: QueuedSend, startMs: number): void {
     const inFlight = (line.inFlight += 1);
+    const { averageMs } = tailDrop;
+    line.startsPerMs = line.startsPerMs * Math.exp((line.lastStartMs - startMs) / averageMs) + 1 / averageMs;
+    line.lastStartMs = startMs;
     send.start(startMs - send.arrivedMs, () => {
-      const { targetMs, windowMin } = sendQueueLimits;
+      const { targetMs } = sendQueueLimits;
       const nowMs = this.#clock.monotonicMs();
       line.inFlight -= 1;
-      line.window = Math.max(windowMin, (inFlight * targetMs) / Math.max(1, nowMs - startMs));
+      line.window = Math.max(this.#windowMin, (inFlight * targetMs) / Math.max(1, nowMs - startMs));
       if (this.#waiting.has(line)) this.#joinTurn(nowMs);
       this.#closeIfIdle(line);
     });
@@ -121,6 +168,7 @@ export class SendQueue {
 
   readonly #endTurn = (): void => {
     for (const line of this.#waiting) this.#dropLate(line);
+    for (const line of this.#bounded) this.#expireBound(line);
     const hasMore = this.#startWaiting();
     const nowMs = (this.#turnEndMs = this.#clock.monotonicMs());
     const turnMs = nowMs - (this.#turnStartMs ?? nowMs);
@@ -156,8 +204,10 @@ export class SendQueue {
   #dropLate(line: Line): void {
     const { lateMs, overloadedLateMs, overloadMs } = sendQueueLimits;
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - (line.sends[line.head]?.arrivedMs ?? nowMs) > lateMs)
-      line.overloadedUntilMs = nowMs + overloadMs;
+    if (nowMs - (line.sends[line.head]?.arrivedMs ?? nowMs) > lateMs) {
+      line.overloadedUntilMs = line.boundedUntilMs = nowMs + overloadMs;
+      this.#bounded.add(line);
+    }
     const oldestMs = nowMs - (nowMs < line.overloadedUntilMs ? overloadedLateMs : lateMs);
     for (
       let send = line.sends[line.head];
@@ -167,6 +217,12 @@ export class SendQueue {
       this.#shift(line);
       this.#drop(send);
     }
+    this.#closeIfIdle(line);
+  }
+
+  #expireBound(line: Line): void {
+    if (this.#clock.monotonicMs() < line.boundedUntilMs) return;
+    this.#bounded.delete(line);
     this.#closeIfIdle(line);
   }
 

@@ -9,8 +9,9 @@ class Scripted {
   readonly started: string[] = [];
   readonly dropped: string[] = [];
   readonly finishers: (() => void)[] = [];
+  readonly #added: string[] = [];
   readonly #tasks: (() => void)[] = [];
-  readonly #queue = new SendQueue({
+  readonly queue = new SendQueue({
     clock: {
       ...systemClock,
       monotonicMs: () => this.nowMs,
@@ -24,8 +25,9 @@ class Scripted {
   });
 
   add(topic: string, count: number, { costMs = 0, waitedMs = 0 } = {}): void {
+    this.#added.push(...Array.from({ length: count }, () => topic));
     for (let n = 0; n < count; n++)
-      this.#queue.add(topic, {
+      this.queue.add(topic, {
         arrivedMs: this.nowMs - waitedMs,
         start: (_waitedMs, finished) => {
           this.started.push(`${topic}${n}`);
@@ -34,6 +36,18 @@ class Scripted {
         },
         drop: () => this.dropped.push(`${topic}${n}`),
       });
+  }
+
+  waiting(topic: string): number {
+    const ended = [...this.started, ...this.dropped].filter((name) => name.startsWith(topic));
+    return this.#added.filter((name) => name === topic).length - ended.length;
+  }
+
+  /** Adds sends until the queue refuses one, and returns their number. */
+  fill(topic: string, most: number): number {
+    let count = 0;
+    for (; count < most && !this.queue.refuses(topic); count++) this.add(topic, 1);
+    return count;
   }
 
   /** Makes the broker short of CPU. */
@@ -117,4 +131,30 @@ test('a send is dropped after 1.5 s, and then others after 0.4 s for a while', (
   t.deepEqual([droppedAfter(200), droppedAfter(2000)], [2, 3]);
   scripted.add('a', 1);
   t.deepEqual([droppedAfter(1000), scripted.counted], [3, 3]);
+});
+
+test('only after a send was late, a line refuses what it cannot start soon, and a deep pipeline fits again later', (t) => {
+  const scripted = new Scripted();
+  /** Passes 300 ms, in which the broker is short of CPU and finishes the sends in flight. */
+  const serve = (): void => {
+    scripted.add('slow', 1, { costMs: 100 });
+    scripted.turns(1);
+    scripted.nowMs += 200;
+    scripted.finish();
+    scripted.turns(1);
+  };
+  scripted.stall();
+  t.is(scripted.fill('a', 1000), 1000);
+  t.false(scripted.queue.mayRefuse);
+  while (scripted.dropped.length === 0) serve();
+  const accepted = scripted.fill('a', 1000);
+  t.true(accepted > 32 && accepted < 200, String(accepted));
+  t.deepEqual([scripted.counted, scripted.fill('b', 100)], [scripted.dropped.length + 1, 100]);
+  const refusals = Array.from({ length: 45 }, () => {
+    serve();
+    const wanted = 256 - scripted.waiting('a');
+    return wanted - scripted.fill('a', wanted);
+  });
+  t.true((refusals[0] ?? 0) > 0);
+  t.deepEqual([Math.max(...refusals.slice(25)), scripted.queue.mayRefuse], [0, false]);
 });

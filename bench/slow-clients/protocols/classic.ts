@@ -1,7 +1,7 @@
 import type { ClassicRequest } from '../../../src/classic-client/request.ts';
 import { pullMessages } from '../../../src/classic-client/requests/consume.ts';
 import { sendMessage } from '../../../src/classic-client/requests/produce.ts';
-import { responseCodes, versions } from '../../../src/proto/remoting/codes.ts';
+import { responseCodes } from '../../../src/proto/remoting/codes.ts';
 import {
   decodeCommand,
   encodeCommand,
@@ -10,18 +10,9 @@ import {
   prefixBytes,
   type Command,
 } from '../../../src/proto/remoting/command.ts';
+import { classicHeader } from '../../support/classic-header.ts';
 import { SlowLink } from '../slow-link.ts';
 import type { Protocol } from './protocol.ts';
-
-const header = {
-  opaque: 1,
-  isResponse: false,
-  isOneWay: false,
-  language: 'JAVA',
-  version: versions.v4_9_8,
-  remark: '',
-  encoding: 'json',
-} as const;
 
 export const classic: Protocol = {
   address: 'clientAddress',
@@ -48,7 +39,7 @@ export const classic: Protocol = {
 /** Returns the response without its body. */
 async function call(link: SlowLink, request: ClassicRequest<unknown>): Promise<Command> {
   const { code, fields, body } = request;
-  await link.write(encodeCommand({ code, fields, body, ...header }), body);
+  await link.write(encodeCommand({ ...classicHeader, code, opaque: 1, fields, body }), body);
   const prefix = await link.read(prefixBytes);
   const head = Buffer.concat([prefix, await link.read(headerSize(prefix, 0))]);
   await link.skip(frameSize(prefix, 0) - head.length);

@@ -7,7 +7,9 @@ import { readLimiter } from '../../net/memory/read-limiter.ts';
 import { socketReadAheadBytes, Upload, uploads } from '../../net/memory/uploads.ts';
 import { responseCodes, versions } from '../../proto/remoting/codes.ts';
 import {
+  decodeCommand,
   encodeCommand,
+  encodeForEach,
   noBody,
   type Command,
   type Fields,
@@ -15,10 +17,11 @@ import {
 } from '../../proto/remoting/command.ts';
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
 import { FrameReader } from '../../proto/remoting/frame-reader.ts';
+import type { PeekedSend } from '../../proto/remoting/peek-send.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { TransitDelay } from '../transit-delay.ts';
 import type { ReadBudget } from './read-budget.ts';
-import type { Response } from './response.ts';
+import { lateSendResponse, type Response } from './response.ts';
 import { resetSocket } from '../../net/reset-socket.ts';
 
 export const connectionLimits = {
@@ -42,7 +45,9 @@ export interface ServerRequest {
 }
 
 interface ConnectionEvents {
-  /** Called for each request. The listener must call `respond` exactly once, even for a one-way request. */
+  /** Called for each frame before it is decoded. If the listener returns a send, the connection refuses it as late. */
+  shed(frame: Buffer): PeekedSend | undefined;
+  /** Called for each other request. The listener must call `respond` exactly once, even for a one-way request. */
   request(command: Command, respond: (response: Response | undefined) => void): void;
   closed(): void;
   failed(error: unknown): void;
@@ -50,6 +55,8 @@ interface ConnectionEvents {
 
 /** How long a request may plausibly wait in socket buffers while the server is not busy. */
 const jitterMs = 250;
+/** How long the responses to shed sends are collected for one write. Producers retry without a pause, so this is also their backoff. */
+const shedDelayMs = 100;
 const requestOverheadBytes = 512;
 const noFields: Fields = {};
 const notReading: Response = {
@@ -73,6 +80,8 @@ export class Connection {
     refuse: () => this.close(),
   });
   readonly #calls = new Map<number, (response: Command | undefined) => void>();
+  /** The request ids of the shed sends that await their response. */
+  readonly #shed = new Map<HeaderEncoding, number[]>();
   #encoding: HeaderEncoding = 'json';
   #requests = 0;
   #requestBytes = 0;
@@ -155,7 +164,7 @@ export class Connection {
     this.#lastReadMs = this.#clock.monotonicMs();
     if (this.#budget.defers(this.#lastReadMs, this.#proceed)) this.#isDeferred = true;
     try {
-      this.#reader.push(chunk, this.#onCommand);
+      this.#reader.split(chunk, this.#onFrame);
     } catch (error) {
       // The protocol has no response for an invalid frame.
       if (!(error instanceof RemotingFormatError)) this.#events.failed(error);
@@ -170,7 +179,27 @@ export class Connection {
     this.#account();
   };
 
-  readonly #onCommand = (command: Command): void => {
+  readonly #onFrame = (frame: Buffer): void => {
+    const send = this.#events.shed(frame);
+    if (send === undefined) return this.#onCommand(decodeCommand(frame));
+    if (this.#shed.size === 0) this.#clock.after(shedDelayMs, () => this.#respondToShed());
+    const opaques = this.#shed.get(send.encoding);
+    if (opaques === undefined) this.#shed.set(send.encoding, [send.opaque]);
+    else opaques.push(send.opaque);
+    this.#requests += 1;
+  };
+
+  #respondToShed(): void {
+    for (const [encoding, opaques] of this.#shed) {
+      this.#outbox.add([encodeForEach(commandOf(lateSendResponse, 0, encoding), opaques)]);
+      this.#requests -= opaques.length;
+    }
+    this.#shed.clear();
+    this.#outbox.flush();
+    this.#account();
+  }
+
+  #onCommand(command: Command): void {
     if (command.isResponse) return this.#calls.get(command.opaque)?.(command);
     const { opaque, isOneWay, encoding } = command;
     let bytes = command.body.length + requestOverheadBytes;
@@ -191,7 +220,7 @@ export class Connection {
       response?.release?.();
       this.#account();
     });
-  };
+  }
 
   /** Only requests that change nothing have a response with a body, so the client can repeat them. */
   #dropsBody({ body, parts }: Response): boolean {
@@ -203,21 +232,8 @@ export class Connection {
 
   #respond(wanted: Response, opaque: number, encoding: HeaderEncoding): void {
     const response = this.#dropsBody(wanted) ? notReading : wanted;
-    const { code = responseCodes.success, remark = '', fields = noFields, body = noBody } = response;
-    const command: Command = {
-      code,
-      opaque,
-      isResponse: true,
-      isOneWay: false,
-      language: 'JAVA',
-      version: versions.v4_9_8,
-      remark,
-      fields,
-      body,
-      encoding,
-    };
     try {
-      this.#write(command, response.parts);
+      this.#write(commandOf(response, opaque, encoding), response.parts);
     } catch (error) {
       if (!(error instanceof RemotingFormatError)) throw error;
       this.#respond(
@@ -287,4 +303,20 @@ export class Connection {
     uploads.close(this.#upload);
     this.#events.closed();
   }
+}
+
+function commandOf(response: Response, opaque: number, encoding: HeaderEncoding): Command {
+  const { code = responseCodes.success, remark = '', fields = noFields, body = noBody } = response;
+  return {
+    code,
+    opaque,
+    isResponse: true,
+    isOneWay: false,
+    language: 'JAVA',
+    version: versions.v4_9_8,
+    remark,
+    fields,
+    body,
+    encoding,
+  };
 }

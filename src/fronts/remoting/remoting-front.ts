@@ -9,11 +9,12 @@ import { requestCodes, responseCodes } from '../../proto/remoting/codes.ts';
 import type { Command } from '../../proto/remoting/command.ts';
 import { optionalText } from '../../proto/remoting/fields.ts';
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
+import { peekTwoWaySend, type PeekedSend } from '../../proto/remoting/peek-send.ts';
 import { accessKeyOf, hasValidSignature } from '../../proto/remoting/signature.ts';
 import { delay, type Scheduled } from '../../runtime/clock.ts';
 import type { FrontHost } from '../front-host.ts';
 import type { Front } from '../front.ts';
-import { lateSend, SendQueue } from '../send-queue.ts';
+import { SendQueue } from '../send-queue.ts';
 import { Addresses } from './addresses.ts';
 import type { FrontState } from './call.ts';
 import { Connection } from './connection.ts';
@@ -21,13 +22,15 @@ import { FailedQueries } from './consume/failed-queries.ts';
 import { brokerHandlers, nameServerHandlers } from './handlers.ts';
 import { Decompressor } from './produce/decompressor.ts';
 import { peekSend } from './produce/incoming.ts';
-import { failureResponse, isTransient, ResponseError, type Response } from './response.ts';
+import { failureResponse, isTransient, lateSendResponse, ResponseError, type Response } from './response.ts';
 import { ReadBudget } from './read-budget.ts';
 import { Session } from './session.ts';
 import { unsupportedRequest } from './unsupported.ts';
 
 const idleCheckMs = 10_000;
 const closeCheckMs = 10;
+/** Classic sends are cheap, so with fewer in flight, the log entries of a leader that is short of CPU would be too small to be efficient. */
+const sendWindowMin = 128;
 /** How long a client counts as using this broker after a send or the start of a pull. Pulls wait for up to 20 s by default. */
 const pinnedMs = 30_000;
 /** The requests whose latency is not recorded, because they wait for messages. */
@@ -35,7 +38,6 @@ const untimed: ReadonlySet<number> = new Set([requestCodes.pullMessage, requestC
 const codeNames: ReadonlyMap<number, string> = new Map(
   Object.entries(responseCodes).map(([name, code]) => [code, code === 0 ? 'OK' : name]),
 );
-const late = failureResponse(lateSend);
 
 type Respond = (response: Response | undefined) => void;
 
@@ -55,7 +57,7 @@ export class RemotingFront implements Front {
     this.#gateway = gateway;
     this.#host = host;
     this.#readBudget = new ReadBudget(gateway.clock);
-    this.#sendQueue = new SendQueue(gateway);
+    this.#sendQueue = new SendQueue(gateway, sendWindowMin);
     this.#state = {
       settings,
       addresses: new Addresses(gateway.clock, settings),
@@ -78,6 +80,7 @@ export class RemotingFront implements Front {
       this.#gateway.clock,
       socket,
       {
+        shed: (frame) => this.#shed(frame),
         request: (command, respond) => this.#onRequest(command, session, respond),
         closed: () => {
           this.#sessions.delete(session);
@@ -117,9 +120,15 @@ export class RemotingFront implements Front {
     }
   }
 
+  #shed(frame: Buffer): PeekedSend | undefined {
+    const send = this.#sendQueue.mayRefuse ? peekTwoWaySend(frame) : undefined;
+    return send !== undefined && this.#sendQueue.refuses(send.topic) ? send : undefined;
+  }
+
   #onRequest(command: Command, session: Session, respond: Respond): void {
     const send = peekSend(command);
     if (send === undefined) return void this.#serve(command, session, respond, 0);
+    if (this.#sendQueue.refuses(send.topic)) return respond(lateSendResponse);
     // Producers set a new born time for each attempt.
     const waitedMs = send.bornMs > 0 ? session.connection.waitedMs(send.bornMs) : 0;
     return this.#sendQueue.add(send.topic, {
@@ -131,7 +140,7 @@ export class RemotingFront implements Front {
         };
         void this.#serve(command, session, finish, totalMs);
       },
-      drop: () => respond(late),
+      drop: () => respond(lateSendResponse),
     });
   }
 

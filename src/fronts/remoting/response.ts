@@ -3,6 +3,7 @@ import type { Failure, Outcome } from '../../errors/outcome.ts';
 import { responseCodes } from '../../proto/remoting/codes.ts';
 import type { Fields } from '../../proto/remoting/command.ts';
 import { stringifyFastjson } from '../../proto/remoting/fastjson.ts';
+import { lateSend } from '../send-queue.ts';
 
 /** The parts of a response that a handler decides. */
 export interface Response {
@@ -68,6 +69,8 @@ export function failureResponse(failure: Failure): Required<Pick<Response, 'code
     remark: `${failure.code}: ${failure.message}`,
   };
 }
+
+export const lateSendResponse: Response = failureResponse(lateSend);
 
 /** @throws ResponseError unless the request succeeded */
 export function unwrap<T>(outcome: Outcome<T>): T {

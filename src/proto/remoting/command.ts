@@ -39,6 +39,9 @@ export const noBody: Buffer = Buffer.alloc(0);
 const responseBit = 1;
 const oneWayBit = 2;
 const fixedBinaryBytes = 21;
+const binaryOpaqueAt = prefixBytes + 5;
+const opaqueKey = '"opaque":';
+const longestOpaque = -(2 ** 31);
 const knownLanguages: ReadonlyMap<unknown, Language> = new Map(
   languages.flatMap((name, index): [unknown, Language][] => [
     [name, name],
@@ -85,6 +88,28 @@ export function encodeCommand(command: Command, bodyBytes: number = command.body
   head.writeUInt32BE(head.length - prefixBytes, 4);
   head[4] = isJson ? 0 : 1;
   return head;
+}
+
+/** Returns one frame for each request id. The frames have no body, and equal `command` in everything else. */
+export function encodeForEach(command: Command, opaques: readonly number[]): Buffer {
+  let head = encodeCommand({ ...command, opaque: longestOpaque }, 0);
+  const frames = Buffer.allocUnsafe(opaques.length * head.length);
+  if (command.encoding === 'binary') {
+    frames.fill(head);
+    opaques.forEach((opaque, index) => frames.writeInt32BE(opaque, index * head.length + binaryOpaqueAt));
+    return frames;
+  }
+  const opaqueAt = head.lastIndexOf(opaqueKey) + opaqueKey.length;
+  const otherBytes = head.length - String(longestOpaque).length;
+  let end = 0;
+  for (const opaque of opaques) {
+    const digits = String(opaque);
+    if (head.length !== otherBytes + digits.length) head = encodeCommand({ ...command, opaque }, 0);
+    frames.set(head, end);
+    for (let n = 0; n < digits.length; n++) frames[end + opaqueAt + n] = digits.charCodeAt(n);
+    end += head.length;
+  }
+  return frames.subarray(0, end);
 }
 
 function flagOf(command: Command): number {

@@ -32,6 +32,11 @@ export class FrameReader {
    * Throws `RemotingFormatError` at the first invalid frame, after which the caller must close the connection.
    */
   push(chunk: Buffer, onCommand: (command: Command) => void): void {
+    this.split(chunk, (frame) => onCommand(decodeCommand(frame)));
+  }
+
+  /** Like `push`, but validates only the prefixes and does not decode the frames. */
+  split(chunk: Buffer, onFrame: (frame: Buffer) => void): void {
     let at = 0;
     while (at < chunk.length) {
       const size =
@@ -39,11 +44,11 @@ export class FrameReader {
           ? this.#checkedSize(chunk, at)
           : Infinity;
       if (size <= chunk.length - at) {
-        onCommand(decodeCommand(chunk.subarray(at, at + size)));
+        onFrame(chunk.subarray(at, at + size));
         at += size;
       } else {
         at += this.#collect(chunk, at);
-        if (this.#partial.length === this.#size) onCommand(decodeCommand(this.#takeFrame()));
+        if (this.#partial.length === this.#size) onFrame(this.#takeFrame());
       }
     }
   }

@@ -25,6 +25,7 @@ function script(t: ExecutionContext): Scripted {
     clock,
     socket,
     {
+      shed: () => undefined,
       request: (_command, respond) => responders.push(respond),
       closed: () => undefined,
       failed: () => t.fail(),
