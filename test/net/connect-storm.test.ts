@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import test from 'ava';
-import { AcceptBacklog, backlogLimits } from '../../src/net/accept-backlog.ts';
+import { AcceptBacklog, adaptBacklog, backlogLimits } from '../../src/net/accept-backlog.ts';
 import { ConnectionLog } from '../../src/net/connection-log.ts';
 import { HandshakeQueue, handshakesPerTurn } from '../../src/net/handshake-queue.ts';
 import { Listener } from '../../src/net/listener.ts';
@@ -94,6 +94,23 @@ onLinux('the kernel applies the reduced backlog', async (t) => {
   t.is(countQueued(), 100);
   while (overloads.length === 0) await setImmediate();
   t.is(countQueued(), 0);
+});
+
+test.serial('a runtime that hides the listening socket still reports the overload', async (t) => {
+  let nowMs = 0;
+  performance.now = () => nowMs;
+  t.teardown(() => Reflect.deleteProperty(performance, 'now'));
+  for (const handle of [undefined, null, {}, { listen: 0 }]) {
+    const server = Object.assign(createServer(), { _handle: handle });
+    const overloads: number[] = [];
+    adaptBacklog(server, (ms) => void overloads.push(ms));
+    for (let turn = 0; turn < 20; turn += 1) {
+      server.emit('connection');
+      nowMs += backlogLimits.burstMs / 20;
+      await setImmediate();
+    }
+    t.deepEqual(overloads, [backlogLimits.burstMs]);
+  }
 });
 
 test.serial('a reset closes the queued connections, and the port keeps listening', async (t) => {
