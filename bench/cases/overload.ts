@@ -43,18 +43,22 @@ export const overload: BenchCase = {
   },
 };
 
-async function measure(load: Load, { cluster, measureMs }: Rig, context: CaseContext): Promise<Recording> {
+async function measure(load: Load, rig: Rig, context: CaseContext): Promise<Recording> {
   const { brokerEnv: env, factors, signal } = context;
   await using resources = new ResourceStack();
-  const dataDir = join(cluster.dataDir, 'overload');
+  const dataDir = join(rig.cluster.dataDir, 'overload');
   resources.defer(() => rm(dataDir, { recursive: true, force: true }));
   const sets = [`memory.budgetBytes=${budgetMiB}MiB`];
   const scene = await load.start({ brokers: 3, dataDir, env, sets, logLevel: 'warn', signal }, resources);
   resources.use(killOnAbort(scene.cluster, signal));
-  const warmUpMs = measureMs * (load.warmUp ?? 0.125);
-  await Promise.all([closedRate(scene.client, load.inFlight, warmUpMs), closedRate(scene.quiet, 3, 300)]);
+  const warmUpMs = rig.measureMs * (load.warmUp ?? 0.125);
+  await Promise.all([
+    closedRate(scene.warmUpClient ?? scene.client, load.inFlight, warmUpMs),
+    closedRate(scene.quiet, 3, warmUpMs),
+  ]);
   if (load.cpuPercent !== undefined) await limitCpu(scene.cluster, load.cpuPercent, resources, load.cpuScope);
-  const capacity = await measureCapacity(scene, load.inFlight, measureMs / 8);
+  const measureMs = rig.measureMs * (load.stretch ?? 1);
+  const capacity = await measureCapacity(scene, load.inFlight, 0.75 * measureMs);
   if (capacity === 0) throw new Error('no request succeeded in the closed loop');
   const recording = await record(scene, { capacity, factors, measureMs });
   // A graceful stop would first store the brokers' backlog.

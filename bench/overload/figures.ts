@@ -22,6 +22,8 @@ export interface Step {
   readonly generatorCores: number;
 }
 
+export type Result = Pick<Sample, 'endMs' | 'outcome'>;
+
 export interface Recording {
   /** Requests per second in a closed loop. */
   readonly capacity: number;
@@ -44,7 +46,11 @@ export function dueIn(samples: readonly Sample[], { startMs, endMs }: Step): Sam
 }
 
 /** Omits the first third of the step, in which the queues are still short. */
-function ratePerSecond(samples: readonly Sample[], step: Step, outcome: string): number {
+export function ratePerSecond(
+  samples: readonly Result[],
+  step: Pick<Step, 'startMs' | 'endMs'>,
+  outcome: string,
+): number {
   const fromMs = step.startMs + (step.endMs - step.startMs) / 3;
   const ended = samples.filter(({ endMs }) => endMs >= fromMs && endMs < step.endMs);
   return (1000 * ended.filter((sample) => sample.outcome === outcome).length) / (step.endMs - fromMs);

@@ -24,20 +24,24 @@ export class Fleet implements Client {
   disconnects = 0;
   readonly #address: string;
   readonly #secureContext: SecureContext;
+  readonly #isWarmUp: boolean;
   readonly #sockets = new Set<TLSSocket>();
   #devices = 0;
   #isDisposed = false;
 
-  constructor(address: string, ca: string | undefined) {
+  /** @param isWarmUp whether devices disconnect at once, because an unlimited broker would admit thousands of them */
+  constructor(address: string, ca: string | undefined, { isWarmUp }: { readonly isWarmUp: boolean }) {
+    this.#isWarmUp = isWarmUp;
     this.#address = address;
-    this.#secureContext = createSecureContext({ ca });
+    // The host's OpenSSL configuration may prefer a slower curve, on which the load generator would spend most of its time.
+    this.#secureContext = createSecureContext({ ca, ecdhCurve: 'X25519' });
   }
 
   request(): Promise<Outcome> {
     const device = this.#devices++;
     const login = generate({
       cmd: 'connect',
-      clientId: nameOf(device),
+      clientId: this.#isWarmUp ? `warm-up-${device}` : nameOf(device),
       clean: false,
       keepalive: 300,
       username: nameOf(device % deviceCount),
@@ -64,7 +68,7 @@ export class Fleet implements Client {
       let isOnline = false;
       const finish = (outcome: Outcome): void => {
         clearTimeout(timer);
-        isOnline = outcome === done;
+        isOnline = outcome === done && !this.#isWarmUp;
         if (!isOnline) socket.destroy();
         resolve(outcome);
       };

@@ -23,6 +23,8 @@ const quietBody = randomBytes(1024);
 export interface Scene {
   readonly cluster: LocalCluster;
   readonly client: Client;
+  /** @default client */
+  readonly warmUpClient?: Client;
   /** Sends to another topic over its own connections. */
   readonly quiet: Client;
 }
@@ -36,6 +38,8 @@ export interface Load {
   readonly cpuScope?: GroupScope;
   /** The length of the warm-up, as a multiple of `--seconds`. Until V8 has compiled the code, it uses much of a CPU limit. */
   readonly warmUp?: number;
+  /** Lengthens the measurements by this factor, so that they count enough requests at a low rate. @default 1 */
+  readonly stretch?: number;
   /** The requests in flight with which a closed loop reaches the capacity. */
   readonly inFlight: number;
   start(options: ClusterOptions, resources: ResourceStack): Promise<Scene>;
@@ -111,13 +115,14 @@ function cpuLimited(name: string, open: Open): Load {
 }
 
 /** All devices connect to the leader. A handshake costs the client as much as the broker, so it could not overload all three. */
-function connects(iterations: number): Load {
-  const cpuPercent = 20;
+function connects(iterations: number, cpuPercent: number, cpuScope: GroupScope): Load {
   return {
-    title: `MQTT connects with TLS and password hashes of ${iterations} iterations, on ${cpuPercent} % of a core`,
+    title: `MQTT connects with TLS and password hashes of ${iterations} iterations, with ${cpuPercent} % of a core for each ${cpuScope}`,
     cpuPercent,
-    warmUp: 0.5,
-    inFlight: 16,
+    cpuScope,
+    warmUp: 1.5,
+    stretch: 2,
+    inFlight: 32,
     async start(options, resources) {
       const security = resources.use(
         await LocalSecurity.start(options.dataDir, { hasTls: true, hasUsers: true }),
@@ -134,7 +139,8 @@ function connects(iterations: number): Load {
       const [address = ''] = cluster.brokers.filter(({ name }) => name === leader).map(mqttAddressOf);
       const open: Open = (producer) => sdkProducer(producer, { tls, credentials: security.user });
       const quiet = await openAll(open, quietProducers(cluster), resources);
-      return { cluster, quiet, client: resources.use(new Fleet(address, tls?.ca)) };
+      const fleet = (isWarmUp: boolean): Fleet => resources.use(new Fleet(address, tls?.ca, { isWarmUp }));
+      return { cluster, quiet, client: fleet(false), warmUpClient: fleet(true) };
     },
   };
 }
@@ -148,6 +154,7 @@ export const loads: Readonly<Record<string, Load>> = {
   stomp: diskLimited('STOMP sends', windowed(stompChannel), { stomp: true }),
   'classic-cpu': cpuLimited('classic sends', classicProducer),
   'grpc-cpu': cpuLimited('RocketMQ gRPC sends', grpcProducer),
-  connect: connects(defaultIterations),
-  'connect-costly': connects(20_000),
+  connect: connects(defaultIterations, 15, 'main thread'),
+  // Expensive hashes run in the thread pool.
+  'connect-costly': connects(20_000, 20, 'process'),
 };

@@ -1,12 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { closedLoad } from '../support/load.ts';
-import { median } from '../support/median.ts';
 import { readMetric } from '../support/metrics.ts';
 import { ownCpuMicros, peakRssBytes } from '../support/proc.ts';
 import { until } from '../support/until.ts';
 import { done, type Client } from './client.ts';
-import { lastAbnormalMs, normalMs, type Recording, type Step } from './figures.ts';
+import {
+  lastAbnormalMs,
+  normalMs,
+  ratePerSecond,
+  type Recording,
+  type Result,
+  type Step,
+} from './figures.ts';
 import type { Scene } from './loads.ts';
 import { OpenLoop } from './open-loop.ts';
 
@@ -25,23 +31,27 @@ export interface Plan {
   readonly measureMs: number;
 }
 
-/** Returns the successful requests per second in a closed loop. */
+/** Returns the successful requests per second in a closed loop, measured like a step, so that its start and its end do not count. */
 export async function closedRate(client: Client, inFlight: number, ms: number): Promise<number> {
-  const { perSecond } = await closedLoad(inFlight, ms, async () => Number((await client.request()) === done));
-  return perSecond;
+  const results: Result[] = [];
+  const startMs = performance.now();
+  await closedLoad(inFlight, ms, async () => {
+    const outcome = await client.request();
+    results.push({ endMs: performance.now(), outcome });
+    return Number(outcome === done);
+  });
+  return ratePerSecond(results, { startMs, endMs: startMs + ms }, done);
 }
 
-/** Returns the median of three turns in a closed loop. The quiet topic uses a part of the brokers' resources, as it does in every step. */
+/** The quiet topic uses a part of the brokers' resources, as it does in every step. */
 export async function measureCapacity(
   { client, quiet }: Scene,
   inFlight: number,
-  turnMs: number,
+  ms: number,
 ): Promise<number> {
   using quietLoad = new OpenLoop(quiet);
   quietLoad.setRate(quietPerSecond);
-  const rates: number[] = [];
-  while (rates.length < 3) rates.push(await closedRate(client, inFlight, turnMs));
-  return median(rates);
+  return await closedRate(client, inFlight, ms);
 }
 
 /** Offers each load in turn, without a pause in which the brokers could catch up, and then drops the load. */
