@@ -63,7 +63,7 @@ async function measure(load: Load, rig: Rig, context: CaseContext): Promise<Reco
   const recording = await record(scene, { capacity, factors, measureMs });
   // A graceful stop would first store the brokers' backlog.
   await Promise.all(scene.cluster.brokers.map(({ name }) => scene.cluster.kill(name)));
-  return recording;
+  return load.closesConnections === true ? { ...recording, disconnects: undefined } : recording;
 }
 
 /** Shows how the requests of each step ended, which helps to explain a missed target. */

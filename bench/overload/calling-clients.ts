@@ -27,7 +27,7 @@ export async function sdkProducer(
   };
 }
 
-/** Like RocketMQ's gRPC clients, it states its deadline, cancels a call that has expired, and replaces a closed connection. */
+/** Like RocketMQ's gRPC clients, it states its deadline, obeys the stream limit, cancels a call that has expired, and replaces a closed connection. */
 export function grpcProducer({ broker, topic, body, attempts }: Producer): Client {
   const stamp = new MessageStamp(topic, body.length);
   const clientId = randomBytes(8).toString('hex');
@@ -38,9 +38,10 @@ export function grpcProducer({ broker, topic, body, attempts }: Producer): Clien
   async function attempt(request: Buffer): Promise<Outcome> {
     if (isDisposed) return 'closed';
     if (sender.isClosed) [sender, disconnects] = [open(), disconnects + 1];
-    const used = sender;
+    const [used, startMs] = [sender, performance.now()];
     const response = await used.call('SendMessage', request);
-    if (response === undefined) return used.isClosed ? 'disconnected' : timedOut;
+    if (used.isClosed) return 'disconnected';
+    if (response === undefined) return performance.now() - startMs < sendTimeoutMs ? 'refused' : timedOut;
     const { code } = decodeStatusOnly(response);
     return code === okCode ? done : `status ${code}`;
   }

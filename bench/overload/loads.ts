@@ -40,6 +40,8 @@ export interface Load {
   readonly warmUp?: number;
   /** Lengthens the measurements by this factor, so that they count enough requests at a low rate. @default 1 */
   readonly stretch?: number;
+  /** Whether a broker may close a connection whose calls it refuses. */
+  readonly closesConnections?: boolean;
   /** The requests in flight with which a closed loop reaches the capacity. */
   readonly inFlight: number;
   start(options: ClusterOptions, resources: ResourceStack): Promise<Scene>;
@@ -102,14 +104,13 @@ function diskLimited(
  * The main thread is what limits a broker on a server with several cores. A limit on the whole process would mostly measure V8's
  * compiler and garbage collector, whose threads need as much CPU time as they do at the full rate.
  */
-function cpuLimited(name: string, open: Open): Load {
-  const cpuPercent = 10;
+function cpuLimited(name: string, open: Open, cpuPercent: number): Load {
   return {
     title: `${name} of 1 KiB, with ${cpuPercent} % of a core for each main thread`,
     cpuPercent,
     cpuScope: 'main thread',
     warmUp: 2.5,
-    inFlight: 256,
+    inFlight: 512,
     start: sends(open, 1024),
   };
 }
@@ -152,8 +153,8 @@ export const loads: Readonly<Record<string, Load>> = {
   mqtt: diskLimited('MQTT publishes at QoS 1', windowed(mqttChannel), { mqtt: true }),
   amqp: diskLimited('AMQP sends', windowed(amqpChannel), { amqp: true }),
   stomp: diskLimited('STOMP sends', windowed(stompChannel), { stomp: true }),
-  'classic-cpu': cpuLimited('classic sends', classicProducer),
-  'grpc-cpu': cpuLimited('RocketMQ gRPC sends', grpcProducer),
+  'classic-cpu': cpuLimited('classic sends', classicProducer, 10),
+  'grpc-cpu': { ...cpuLimited('RocketMQ gRPC sends', grpcProducer, 15), closesConnections: true },
   connect: connects(defaultIterations, 15, 'main thread'),
   // Expensive hashes run in the thread pool.
   'connect-costly': connects(20_000, 20, 'process'),

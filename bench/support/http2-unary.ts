@@ -21,7 +21,11 @@ const grantBytes = 1 << 29;
 const none: Buffer = Buffer.alloc(0);
 const cancelCode = Buffer.of(0, 0, 0, 8);
 
+const settingId = { maxConcurrentStreams: 3, initialWindowSize: 4 } as const;
+
 interface Call {
+  readonly method: string;
+  readonly request: Buffer;
   readonly resolve: (responses: Buffer[]) => void;
   readonly chunks: Buffer[];
   readonly startMs: number;
@@ -39,13 +43,19 @@ export class Http2Sender implements Disposable {
   readonly #headers = new Map<string, Buffer>();
   readonly #frames = new FrameReader();
   readonly #calls = new Map<number, Call>();
+  /** The calls that exceed the server's limit on concurrent streams, oldest first. */
+  readonly #queued = new Set<Call>();
+  /** Like the gRPC libraries, the client waits for the server's settings. */
+  #streamsMax = 0;
+  #streamWindowBytes = firstWindowBytes;
+  #hasSettings = false;
   #lastStream = -1;
   /** The connection's remaining send window. The messages that do not fit wait for a window update. */
   #windowBytes = firstWindowBytes;
   /** By stream, oldest first. */
-  readonly #waiting = new Map<number, { readonly frames: Buffer; readonly bytes: number }>();
+  readonly #waiting = new Map<number, Buffer>();
   #ungrantedBytes = 0;
-  #isCorked = false;
+  #unwritten: Buffer[] = [];
 
   /** @param headers further headers of every call */
   constructor(address: string, clientId: string, headers: Readonly<Record<string, string>> = {}) {
@@ -62,7 +72,7 @@ export class Http2Sender implements Disposable {
     this.#socket = connect({ ...splitAddress(address), noDelay: true });
     this.#socket.on('error', () => undefined);
     this.#socket.on('close', () => {
-      for (const stream of this.#calls.keys()) this.#end(stream);
+      this.cancelOlder(-1);
     });
     const onFrame = (head: FrameHead, payload: Buffer): void => this.#onFrame(head, payload);
     this.#socket.on('data', (chunk: Buffer) => this.#frames.read(chunk, onFrame));
@@ -84,16 +94,14 @@ export class Http2Sender implements Disposable {
 
   /** Makes a server-streaming call to the client API. Returns the encoded responses when the call has ended. */
   stream(method: string, request: Buffer): Promise<Buffer[]> {
-    const bytes = messagePrefixBytes + request.length;
-    if (bytes > firstWindowBytes) throw new RangeError(`a request of ${request.length} bytes is too large`);
+    if (messagePrefixBytes + request.length > firstWindowBytes)
+      throw new RangeError(`a request of ${request.length} bytes is too large`);
     if (this.#socket.destroyed) return Promise.resolve([]);
-    const stream = (this.#lastStream += 2);
-    const head = { type: frameType.headers, flags: frameFlag.endHeaders, stream };
-    this.#write(frame(head, this.#headersOf(method)));
-    this.#waiting.set(stream, { frames: messageFrames(stream, request), bytes });
-    this.#flush();
-    const startMs = performance.now();
-    return new Promise((resolve) => this.#calls.set(stream, { resolve, chunks: [], startMs }));
+    return new Promise((resolve) => {
+      const call = { method, request, resolve, chunks: [], startMs: performance.now() };
+      if (this.#calls.size < this.#streamsMax && this.#queued.size === 0) this.#start(call);
+      else this.#queued.add(call);
+    });
   }
 
   get isClosed(): boolean {
@@ -103,6 +111,11 @@ export class Http2Sender implements Disposable {
   /** Cancels the calls that started more than `ageMs` ago. */
   cancelOlder(ageMs: number): void {
     const oldestMs = performance.now() - ageMs;
+    for (const call of this.#queued) {
+      if (call.startMs > oldestMs) break;
+      this.#queued.delete(call);
+      call.resolve([]);
+    }
     for (const [stream, { startMs }] of this.#calls) {
       if (startMs > oldestMs) return;
       this.#write(frame({ type: frameType.reset, flags: 0, stream }, cancelCode));
@@ -112,6 +125,24 @@ export class Http2Sender implements Disposable {
 
   [Symbol.dispose](): void {
     this.#socket.destroy();
+  }
+
+  #start(call: Call): void {
+    const { method, request } = call;
+    const stream = (this.#lastStream += 2);
+    const head = { type: frameType.headers, flags: frameFlag.endHeaders, stream };
+    this.#calls.set(stream, call);
+    this.#write(frame(head, this.#headersOf(method)));
+    this.#waiting.set(stream, request);
+    this.#flush();
+  }
+
+  #startQueued(): void {
+    for (const call of this.#queued) {
+      if (this.#calls.size >= this.#streamsMax) return;
+      this.#queued.delete(call);
+      this.#start(call);
+    }
   }
 
   #headersOf(method: string): Buffer {
@@ -124,24 +155,21 @@ export class Http2Sender implements Disposable {
   }
 
   #flush(): void {
-    for (const [stream, { frames, bytes }] of this.#waiting) {
-      if (bytes > this.#windowBytes) break;
+    for (const [stream, request] of this.#waiting) {
+      const bytes = messagePrefixBytes + request.length;
+      if (bytes > this.#windowBytes || bytes > this.#streamWindowBytes) break;
       this.#windowBytes -= bytes;
-      this.#write(frames);
+      this.#write(messageFrames(stream, request));
       this.#waiting.delete(stream);
     }
   }
 
   #write(bytes: Buffer): void {
-    if (!this.#isCorked) {
-      this.#isCorked = true;
-      this.#socket.cork();
-      process.nextTick(() => {
-        this.#isCorked = false;
-        this.#socket.uncork();
-      });
-    }
-    this.#socket.write(bytes);
+    if (this.#unwritten.push(bytes) > 1) return;
+    process.nextTick(() => {
+      this.#socket.write(Buffer.concat(this.#unwritten));
+      this.#unwritten = [];
+    });
   }
 
   #onFrame({ type, flags, stream }: FrameHead, payload: Buffer): void {
@@ -150,9 +178,25 @@ export class Http2Sender implements Disposable {
       this.#windowBytes += payload.readUInt32BE();
       this.#flush();
     } else if ((type === frameType.settings || type === frameType.ping) && (flags & frameFlag.ack) === 0)
-      this.#write(frame({ type, flags: frameFlag.ack, stream }, type === frameType.ping ? payload : none));
+      this.#acknowledge(type, payload);
     const isLast = type === frameType.data || type === frameType.headers ? flags & frameFlag.endStream : 0;
     if (isLast !== 0 || type === frameType.reset) this.#end(stream);
+  }
+
+  #acknowledge(type: number, payload: Buffer): void {
+    this.#write(frame({ type, flags: frameFlag.ack, stream: 0 }, type === frameType.ping ? payload : none));
+    if (type === frameType.ping) return;
+    if (!this.#hasSettings) [this.#hasSettings, this.#streamsMax] = [true, Infinity];
+    for (let at = 0; at < payload.length; at += 6) {
+      const [id, value] = [payload.readUInt16BE(at), payload.readUInt32BE(at + 2)];
+      if (id === settingId.maxConcurrentStreams) this.#streamsMax = value;
+      else if (id === settingId.initialWindowSize) this.#streamWindowBytes = value;
+    }
+    // The rest of the chunk may change the settings again, or refuse waiting calls.
+    process.nextTick(() => {
+      this.#startQueued();
+      this.#flush();
+    });
   }
 
   #onData(stream: number, payload: Buffer): void {
@@ -173,6 +217,7 @@ export class Http2Sender implements Disposable {
     const call = this.#calls.get(stream);
     this.#calls.delete(stream);
     this.#waiting.delete(stream);
-    call?.resolve(splitMessages(Buffer.concat(call.chunks)));
+    call?.resolve(call.chunks.length === 0 ? [] : splitMessages(Buffer.concat(call.chunks)));
+    this.#startQueued();
   }
 }

@@ -188,9 +188,9 @@ export class Gateway {
     return new TrustedAccess(this.#state, topic);
   }
 
-  /** Counts a send that a front has dropped because this server could not start it in time. */
-  countLateSend(): void {
-    this.#state.refusals.count('gateway-late');
+  /** Counts sends that a front has dropped because this server could not start them in time. */
+  countLateSend(sends = 1): void {
+    this.#state.refusals.count('gateway-late', sends);
   }
 
   /** Logs an error that no handler expected. */

@@ -27,8 +27,8 @@ export type RefusalReason = (typeof refusalReasons)[number];
 export class Refusals {
   readonly #counts = new Map<RefusalReason, number>(refusalReasons.map((reason) => [reason, 0]));
 
-  count(reason: RefusalReason): void {
-    this.#counts.set(reason, this.of(reason) + 1);
+  count(reason: RefusalReason, requests = 1): void {
+    this.#counts.set(reason, this.of(reason) + requests);
   }
 
   of(reason: RefusalReason): number {

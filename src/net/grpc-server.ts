@@ -10,11 +10,13 @@ import { channelOptions, messageBytesMax } from './channel.ts';
 import { DirectServer, type DirectService } from './direct-server.ts';
 import { LaneServer, type LaneService } from './lane/lane-server.ts';
 import { readLimiter } from './memory/read-limiter.ts';
-import { serverResetLimit, watchResets } from './stream-resets.ts';
+import { serverResetLimit } from './stream-resets.ts';
 import { TcpPort, type TcpPortOptions } from './tcp-port.ts';
 
 /** How long a client may keep its side of a connection open after the server has shut down. */
 const lingerMs = 1000;
+/** Node.js counts each call that exceeds a lowered stream limit as an invalid frame, and by default closes the connection after 1,000. */
+const refusalLimits = { maxSessionInvalidFrames: 2 ** 31 - 1, maxSessionRejectedStreams: 2 ** 31 - 1 };
 
 /** A gRPC service's definition and handlers. */
 export interface GrpcService extends DirectService, LaneService {
@@ -44,8 +46,8 @@ export class GrpcEndpoint {
     this.#lanes = new LaneServer({ messageBytesMax: bytesMax, silentSecondsMax, isBudgeted });
     this.#isBudgeted = isBudgeted;
     this.#server = new Server(options);
-    // grpc-js has no option for the limit, but creates its HTTP/2 server from this private field.
-    Object.assign(Reflect.get(this.#server, 'commonServerOptions') ?? {}, serverResetLimit());
+    // grpc-js has no options for these limits, but creates its HTTP/2 server from this private field.
+    Object.assign(Reflect.get(this.#server, 'commonServerOptions') ?? {}, serverResetLimit(), refusalLimits);
     for (const service of services)
       this.#server.addService(service.definition, this.#lanes.register(service));
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
@@ -68,11 +70,6 @@ export class GrpcEndpoint {
       http2.prependListener('connection', (socket: Socket) =>
         http2.once('session', (session) => listener(session, socket)),
       );
-  }
-
-  /** Calls the listener when HTTP/2 closes a connection because its client has reset too many streams. */
-  onResetLimit(listener: (host: string, cause: string) => void): void {
-    for (const http2 of http2ServersOf(this.#server)) watchResets(http2, listener);
   }
 
   accept(socket: Socket): void {

@@ -1,4 +1,4 @@
-import { constants, type Http2Server, type Http2Stream } from 'node:http2';
+import { constants, type Http2Session, type Http2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { status, type StatusObject } from '@grpc/grpc-js';
 
@@ -68,22 +68,23 @@ export class CallCounter {
   }
 }
 
-/** Reports each connection that exceeds the server's limit. The resets are counted here, because Node.js emits no event for it. */
-export function watchResets(server: Http2Server, onExceeded: (host: string, cause: string) => void): void {
+/** Reports a connection that exceeds the server's limit. The resets are counted here, because Node.js emits no event for it. */
+export function watchResets(
+  session: Http2Session,
+  socket: Socket,
+  onExceeded: (cause: string) => void,
+): void {
   const limit = serverResetLimit();
   const advice = limit === defaultResetLimit ? 'run the server on Node.js 22.10 or later, or ' : '';
   const cause = `the client cancelled or timed out more than ${limit.streamResetBurst} gRPC calls in a burst, or ${limit.streamResetRate} per second, on one connection; ${advice}spread its calls over more connections`;
-  server.prependListener('connection', (socket: Socket) => {
-    const host = socket.remoteAddress ?? '';
-    const budget = new ResetBudget(limit);
-    let isReported = false;
-    function onAborted(this: Http2Stream): void {
-      // Node.js also cancels the streams of a socket that has closed.
-      if (isReported || this.rstCode !== constants.NGHTTP2_CANCEL || socket.destroyed) return;
-      budget.take();
-      isReported = budget.left < 0;
-      if (isReported) onExceeded(host, cause);
-    }
-    server.once('session', (session) => session.on('stream', (stream) => stream.on('aborted', onAborted)));
-  });
+  const budget = new ResetBudget(limit);
+  let isReported = false;
+  function onAborted(this: Http2Stream): void {
+    // Node.js also cancels the streams of a socket that has closed.
+    if (isReported || this.rstCode !== constants.NGHTTP2_CANCEL || socket.destroyed) return;
+    budget.take();
+    isReported = budget.left < 0;
+    if (isReported) onExceeded(cause);
+  }
+  session.on('stream', (stream: Http2Stream) => stream.on('aborted', onAborted));
 }

@@ -4,6 +4,8 @@ import { FakeClock } from '../support/fake-clock.ts';
 
 class Connection implements SendConnection {
   state = 'reading';
+  isStale = false;
+  window = Infinity;
   acknowledge = (): void => undefined;
 
   pause(): void {
@@ -12,8 +14,14 @@ class Connection implements SendConnection {
   resume(): void {
     this.state = 'reading';
   }
-  close(): void {
-    this.state = 'closed';
+  reportStale(): void {
+    this.isStale = true;
+  }
+  limit(sends: number): void {
+    this.window = sends;
+  }
+  lift(): void {
+    this.window = Infinity;
   }
   ping(onAcknowledged: () => void): void {
     this.acknowledge = onAcknowledged;
@@ -23,12 +31,38 @@ class Connection implements SendConnection {
 class Broker {
   readonly clock = new FakeClock();
   isBacklogged = true;
-  readonly #backpressure = new SendBackpressure(this.clock, () => this.isBacklogged);
+  refused = 0;
+  readonly backpressure = new SendBackpressure(
+    { clock: this.clock, countLateSend: (count = 1) => void (this.refused += count) },
+    () => this.isBacklogged,
+  );
 
   /** Returns the connection's state after the sends. */
-  read(connection: Connection, sends: number, timeoutMs = 3000): string {
-    for (let n = 0; n < sends; n++) this.#backpressure.onSend(connection, timeoutMs);
+  read(connection: Connection, sends: number, { timeoutMs = 3000, refused = 0 } = {}): string {
+    this.backpressure.throttle.onRefused(refused);
+    for (let inFlight = 1; inFlight <= sends; inFlight++)
+      this.backpressure.onSend(connection, { timeoutMs, inFlight });
     return connection.state;
+  }
+
+  startThrottle(): void {
+    const stale = new Connection();
+    this.read(stale, 8);
+    this.wait(1600);
+    this.read(stale, 1);
+  }
+
+  /** Fills the connection's window once per 100 ms, and returns the last limit. */
+  overload(connection: Connection, ms: number): number {
+    let window = 16;
+    for (let n = 0; n < ms; n += 100) {
+      this.read(connection, Number.isFinite(connection.window) ? connection.window : 2 * window + 16, {
+        refused: 500,
+      });
+      ({ window } = connection);
+      this.wait(100);
+    }
+    return window;
   }
 
   wait(ms: number): void {
@@ -62,14 +96,65 @@ test('paused connections resume in turn, even if the backlog never ends', (t) =>
   t.deepEqual(states(), ['reading', 'reading']);
 });
 
-test('a connection is closed only if its sends have waited unread for half of their timeout', (t) => {
+test('the throttle starts only if the sends of a connection have waited unread for half of their timeout', (t) => {
   const broker = new Broker();
   const [stale, patient, current] = [new Connection(), new Connection(), new Connection()];
   for (const connection of [stale, patient, current]) broker.read(connection, 8);
   current.acknowledge();
   broker.isBacklogged = false;
   broker.wait(1600);
-  t.is(broker.read(stale, 1), 'closed');
-  t.is(broker.read(patient, 1, 10_000), 'reading');
-  t.is(broker.read(current, 1), 'reading');
+  broker.read(patient, 100, { timeoutMs: 10_000 });
+  broker.read(current, 100);
+  t.deepEqual([patient.window, current.window], [Infinity, Infinity]);
+  broker.read(stale, 100);
+  t.deepEqual([patient.isStale, current.isStale, stale.isStale, stale.window], [false, false, true, 16]);
+});
+
+test('the throttle limits only busy connections, and lifts a limit after an eighth of the timeout', (t) => {
+  const broker = new Broker();
+  broker.startThrottle();
+  const [quiet, busy, patient] = [new Connection(), new Connection(), new Connection()];
+  const limited = (): boolean[] => [quiet, busy, patient].map(({ window }) => Number.isFinite(window));
+  broker.read(quiet, 15);
+  t.is(broker.read(busy, 16), 'reading');
+  broker.read(patient, 16, { timeoutMs: 10_000 });
+  broker.wait(300);
+  t.deepEqual(limited(), [false, true, true]);
+  broker.wait(200);
+  t.deepEqual(limited(), [false, false, true]);
+});
+
+test('the window shrinks while the broker is backlogged, and grows afterwards', (t) => {
+  const broker = new Broker();
+  broker.startThrottle();
+  const busy = new Connection();
+  t.is(broker.overload(busy, 5000), 4);
+  broker.isBacklogged = false;
+  t.true(broker.overload(busy, 3000) > 32);
+});
+
+test('the throttle counts the refusals, and ends when they do', (t) => {
+  const broker = new Broker();
+  broker.startThrottle();
+  const [busy, patient] = [new Connection(), new Connection()];
+  broker.read(patient, 16, { timeoutMs: Infinity });
+  broker.read(busy, 1, { refused: 1000 });
+  broker.wait(7000);
+  t.deepEqual([broker.refused, patient.window], [1000, 4]);
+  broker.wait(1100);
+  t.is(patient.window, Infinity);
+  t.is(broker.read(busy, 8), 'paused');
+});
+
+test('the throttle limits a new connection at once, but not to the window of the busy ones', (t) => {
+  const broker = new Broker();
+  const [before, during] = [new Connection(), new Connection()];
+  broker.backpressure.throttle.onConnect(before);
+  broker.startThrottle();
+  broker.overload(new Connection(), 5000);
+  broker.backpressure.throttle.onConnect(during);
+  broker.wait(200);
+  t.deepEqual([before.window, during.window], [Infinity, 16]);
+  broker.read(during, 16);
+  t.is(during.window, 4);
 });

@@ -2,10 +2,11 @@ import type { Socket } from 'node:net';
 import type { ServerOptions } from '@grpc/grpc-js';
 import type { ConnectionObserver } from '../../net/connection-log.ts';
 import { GrpcEndpoint, type GrpcService } from '../../net/grpc-server.ts';
+import { watchResets } from '../../net/stream-resets.ts';
 import type { Front } from '../front.ts';
 import { decompressInTurn } from './request-buffers.ts';
 import type { SendBackpressure } from './send-backpressure.ts';
-import { staleCause, watchSends } from './send-connections.ts';
+import { callsMax, Http2SendConnection } from './send-connections.ts';
 import { limitUpload, requestBytesMax, type SendMethod } from './stream-upload.ts';
 
 export interface FrontService extends GrpcService {
@@ -20,7 +21,7 @@ export interface FrontService extends GrpcService {
   readonly untimed?: readonly string[];
   /** Lets the front refuse an unfinished send for lack of memory as the service would refuse a complete one. */
   readonly sendMethod?: SendMethod;
-  /** Pauses the connections that call `sendMethod` faster than the broker's CPU allows. */
+  /** Slows down the connections that call `sendMethod` faster than the broker's CPU allows. */
   readonly backpressure?: SendBackpressure;
 }
 
@@ -33,7 +34,7 @@ export interface Keepalive {
 const serverOptions: ServerOptions = {
   'grpc.max_receive_message_length': requestBytesMax,
   'grpc.max_send_message_length': -1,
-  'grpc.max_concurrent_streams': 10_000,
+  'grpc.max_concurrent_streams': callsMax,
   interceptors: [decompressInTurn],
 };
 
@@ -64,16 +65,14 @@ export class GrpcFront implements Front {
     const streaming = new Set(methods.filter(({ requestStream }) => requestStream).map(({ path }) => path));
     const sends = new Map(services.map(({ sendMethod }) => [sendMethod?.path, sendMethod]));
     this.#endpoint.onStream((stream, path) => limitUpload(stream, streaming.has(path), sends.get(path)));
-    const report = (address: string, cause: string): void =>
-      connections?.failed({ kind: 'clientPort', address }, cause);
-    this.#endpoint.onResetLimit(report);
-    for (const { sendMethod: { path } = {}, backpressure } of services)
-      if (path !== undefined && backpressure !== undefined)
-        this.#endpoint.onSession((session, socket) =>
-          watchSends({ session, socket }, { path, backpressure }, () =>
-            report(socket.remoteAddress ?? '', staleCause),
-          ),
-        );
+    this.#endpoint.onSession((session, socket) => {
+      const address = socket.remoteAddress ?? '';
+      const report = (cause: string): void => connections?.failed({ kind: 'clientPort', address }, cause);
+      watchResets(session, socket, report);
+      for (const { sendMethod, backpressure } of services)
+        if (sendMethod !== undefined && backpressure !== undefined)
+          new Http2SendConnection(session, socket, report).watch(sendMethod.path, backpressure);
+    });
   }
 
   recognizes(): boolean {

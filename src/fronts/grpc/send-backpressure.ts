@@ -1,4 +1,10 @@
 import type { Clock } from '../../runtime/clock.ts';
+import {
+  SendThrottle,
+  type ThrottledConnection,
+  type ThrottledSend,
+  type ThrottleHost,
+} from './send-throttle.ts';
 
 export const backpressureLimits = {
   /** A connection is busy if it starts this many sends within `busyMs`. Other connections are always read. */
@@ -7,15 +13,16 @@ export const backpressureLimits = {
   /** How often the server checks whether it can resume a connection. It resumes one after `resumeMsMax` in any case. */
   checkMs: 2,
   resumeMsMax: 1000,
-  /** A paused connection is closed if its sends wait in socket buffers for half of their timeout, and for at least this long. */
+  /** The throttle starts when the sends of a paused connection wait in socket buffers for half of their timeout, and for at least this long. */
   staleMsMin: 1000,
 } as const;
 
-export interface SendConnection {
+export interface SendConnection extends ThrottledConnection {
   pause(): void;
   resume(): void;
   ping(onAcknowledged: () => void): void;
-  close(): void;
+  /** Called if this connection's sends start the throttle. */
+  reportStale(): void;
 }
 
 interface State {
@@ -29,10 +36,11 @@ interface State {
  * Pauses the busy gRPC connections of a broker that is short of CPU, because reading a call costs almost as much as serving it.
  *
  * Their sends then wait in socket buffers, where they may expire. A client acknowledges a ping behind the calls that it has already
- * written, so an unacknowledged ping shows how long those have waited. Closing the connection discards them unread. Otherwise they and
- * their retries would keep the broker overloaded after the burst.
+ * written, so an unacknowledged ping shows how long those have waited. If that is too long, the load is more than a burst, and
+ * `SendThrottle` takes over.
  */
 export class SendBackpressure {
+  readonly throttle: SendThrottle;
   readonly #clock: Clock;
   readonly #isBacklogged: () => boolean;
   readonly #states = new WeakMap<SendConnection, State>();
@@ -41,20 +49,25 @@ export class SendBackpressure {
   #resumedMs = 0;
   #isScheduled = false;
 
-  constructor(clock: Clock, isBacklogged: () => boolean) {
-    this.#clock = clock;
+  constructor(gateway: ThrottleHost, isBacklogged: () => boolean) {
+    this.#clock = gateway.clock;
     this.#isBacklogged = isBacklogged;
+    this.throttle = new SendThrottle(gateway, isBacklogged);
   }
 
   /** Must be called for each new send. */
-  onSend(connection: SendConnection, timeoutMs: number): void {
+  onSend(connection: SendConnection, send: ThrottledSend): void {
+    if (this.throttle.isActive) return this.throttle.onSend(connection, send);
     const known = this.#states.get(connection);
     if (known?.pingedMs === undefined && !this.#isBacklogged()) return;
     const { busySends, busyMs, staleMsMin } = backpressureLimits;
     const nowMs = this.#clock.monotonicMs();
     const state = known ?? { sends: 0, sinceMs: nowMs, pingedMs: undefined };
     this.#states.set(connection, state);
-    if (nowMs - (state.pingedMs ?? nowMs) > Math.max(staleMsMin, timeoutMs / 2)) return connection.close();
+    if (nowMs - (state.pingedMs ?? nowMs) > Math.max(staleMsMin, send.timeoutMs / 2)) {
+      connection.reportStale();
+      return this.throttle.start();
+    }
     if (nowMs - state.sinceMs > busyMs) [state.sends, state.sinceMs] = [0, nowMs];
     state.sends += 1;
     if (state.sends >= busySends && this.#isBacklogged()) this.#pause(connection, state, nowMs);
@@ -76,7 +89,10 @@ export class SendBackpressure {
     const { checkMs, resumeMsMax } = backpressureLimits;
     const [first] = this.#paused;
     const nowMs = this.#clock.monotonicMs();
-    if (first !== undefined && (!this.#isBacklogged() || nowMs - this.#resumedMs > resumeMsMax)) {
+    if (
+      first !== undefined &&
+      (this.throttle.isActive || !this.#isBacklogged() || nowMs - this.#resumedMs > resumeMsMax)
+    ) {
       this.#paused.delete(first);
       this.#resumedMs = nowMs;
       first.resume();

@@ -118,7 +118,7 @@ export function createMessagingService(
     codeOf: codeInBody,
     untimed: ['SendMessage'],
     sendMethod,
-    backpressure: new SendBackpressure(gateway.clock, () => sendQueue.isBacklogged),
+    backpressure: new SendBackpressure(gateway, () => sendQueue.isBacklogged),
   };
 }
 
