@@ -10,7 +10,7 @@ import { wrongPassword } from './authenticator.ts';
 import { keylessLogin, type Login, type UserSource } from './login.ts';
 import { hashPassword, openHash } from './password-hash.ts';
 import { PasswordVerifier } from './password-verifier.ts';
-import type { Rights } from './rights.ts';
+import type { Dependencies, Rights } from './rights.ts';
 import type { SecretBox } from './secret-box.ts';
 
 /** A broker's copy of the users and devices. */
@@ -33,6 +33,7 @@ export class DeviceAuthenticator {
   readonly #decoy = hashPassword(randomBytes(32));
   /** The devices whose latest password was wrong. */
   readonly #failing = new WeakSet<DeviceRow>();
+  readonly #dependencies = new WeakMap<User, Dependencies>();
   #hasReportedKey = false;
 
   constructor(clock: Clock, source: AccountSource, secrets: SecretBox, logger: GatewayLogger | undefined) {
@@ -57,10 +58,18 @@ export class DeviceAuthenticator {
     if (row === undefined && this.#source.isSyncing()) return notLoaded;
     const user = row && this.#source.users()?.get(row.user);
     // The login is created first, so that it notices a revocation during the verification.
-    const login = row && user?.enabled === true ? new DeviceLogin(row, user, this.#source) : undefined;
+    const login = row && user?.enabled === true ? this.#logIn(row, user) : undefined;
     const matches = await this.#verify(row, password, hasLeft);
     if (matches.kind !== 'done') return matches;
     return matches.value && login?.isRevoked === false ? done(login) : wrongPassword;
+  }
+
+  #logIn(row: DeviceRow, user: User): DeviceLogin {
+    const { users, devices } = this.#source;
+    const dependencies =
+      this.#dependencies.get(user) ?? (() => [users()?.get(row.user), devices(), devices().revision]);
+    this.#dependencies.set(user, dependencies);
+    return new DeviceLogin(row, user, this.#source, dependencies);
   }
 
   /** Wrong passwords have a share of their own, so that they cannot lock out the other devices of the same user. */
@@ -97,14 +106,16 @@ class DeviceLogin implements Rights {
   readonly administrator = false;
   readonly user: string;
   readonly device: string;
+  readonly dependencies: Dependencies;
   readonly #row: DeviceRow;
   readonly #devices: () => DeviceTable;
   readonly #userLogin: Login;
 
-  constructor(row: DeviceRow, user: User, { users, devices }: AccountSource) {
+  constructor(row: DeviceRow, user: User, { users, devices }: AccountSource, dependencies: Dependencies) {
     this.user = row.user;
     this.device = row.name;
     this.#row = row;
+    this.dependencies = dependencies;
     this.#devices = devices;
     this.#userLogin = keylessLogin(user, users);
   }

@@ -2,7 +2,7 @@ import { userShare } from '../../config/quotas.ts';
 import type { Refusal } from '../../errors/outcome.ts';
 import { Usage } from '../../model/quotas.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
-import type { Rights } from './rights.ts';
+import type { Dependencies, Rights } from './rights.ts';
 
 /** Ends a watch. Later calls have no effect. */
 export type Unwatch = () => void;
@@ -21,6 +21,12 @@ interface Watch {
   rules: Rights['rules'];
 }
 
+/** Watches that were up to date when their dependencies had these values. */
+interface Dormant {
+  readonly values: readonly unknown[];
+  readonly watches: Set<Watch>;
+}
+
 const checkEveryMs = 250;
 /** Beyond this number, or its user's share of it, a holding is not watched, and only its own timeout releases it. */
 const holdingsMax = 125_000;
@@ -33,6 +39,8 @@ const unwatched: Unwatch = () => undefined;
 export class RightsWatcher {
   readonly #clock: Clock;
   readonly #watches = new Set<Watch>();
+  /** These watches need no check, so that an idle fleet of devices costs nothing. */
+  readonly #dormant = new Map<Dependencies, Dormant>();
   readonly #holdings = new Map<
     string,
     { readonly user: string; readonly untilMs: number; readonly unwatch: Unwatch }
@@ -53,7 +61,10 @@ export class RightsWatcher {
     const watch = { rights, onChange, rules: rights.rules };
     this.#watches.add(watch);
     this.#timer ??= this.#clock.every(checkEveryMs, () => this.#check(), { ref: false });
-    return () => void this.#watches.delete(watch);
+    return () => {
+      this.#watches.delete(watch);
+      if (rights.dependencies !== undefined) this.#dormant.get(rights.dependencies)?.watches.delete(watch);
+    };
   }
 
   /** Calls `end` once, when a change of the user makes `authorize` return a refusal. */
@@ -98,10 +109,13 @@ export class RightsWatcher {
   #check(): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [key, { untilMs }] of this.#holdings) if (untilMs < nowMs) this.#forget(key);
+    this.#wake();
     for (const watch of this.#watches) {
       const { rules } = watch.rights;
-      if (rules === undefined && watch.rights.isRevoked === true) this.#watches.delete(watch);
-      else if (rules === undefined || rules === watch.rules) continue;
+      const isRevoked = rules === undefined && watch.rights.isRevoked === true;
+      if (isRevoked) this.#watches.delete(watch);
+      else this.#suspend(watch);
+      if (!isRevoked && (rules === undefined || rules === watch.rules)) continue;
       watch.rules = rules;
       try {
         watch.onChange();
@@ -109,8 +123,27 @@ export class RightsWatcher {
         this.#onInternalError(error);
       }
     }
-    if (this.#watches.size > 0) return;
+    if (this.#watches.size + this.#dormant.size > 0) return;
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
+  }
+
+  #suspend(watch: Watch): void {
+    const { dependencies } = watch.rights;
+    if (dependencies === undefined) return;
+    const dormant = this.#dormant.get(dependencies) ?? { values: dependencies(), watches: new Set() };
+    this.#dormant.set(dependencies, dormant);
+    dormant.watches.add(watch);
+    this.#watches.delete(watch);
+  }
+
+  /** Resumes the watches whose dependencies have changed. */
+  #wake(): void {
+    for (const [dependencies, { values, watches }] of this.#dormant) {
+      const isUnchanged = dependencies().every((value, at) => value === values[at]);
+      if (isUnchanged && watches.size > 0) continue;
+      this.#dormant.delete(dependencies);
+      for (const watch of watches) this.#watches.add(watch);
+    }
   }
 }

@@ -32,6 +32,8 @@ export interface Rights {
   readonly rules?: readonly AccessRule[] | undefined;
   /** Whether the login has lost all rights for good, because its user was deleted, disabled or evicted. @default false */
   readonly isRevoked?: boolean | undefined;
+  /** If present, `rules` and `isRevoked` change only when one of the returned values does. Many logins share one function. */
+  readonly dependencies?: Dependencies;
   may(action: Action, resource: ResourceKind, name: string): boolean;
 }
 
@@ -152,3 +154,5 @@ export function maySeePrefix(rights: Rights, prefix: string): boolean {
 export function maySeeGroup(rights: Rights, group: string): boolean {
   return rights.may('sub', 'group', group) || rights.may('admin', 'group', group);
 }
+
+export type Dependencies = () => readonly unknown[];

@@ -35,6 +35,8 @@ export class DeviceTable extends RowTable<DeviceRow> {
   readonly sums = new RecordSums();
   /** The number of rows that are not tombstones. */
   count = 0;
+  /** Increases with every change of a row. */
+  revision = 0;
   readonly #access: AccessTable;
   readonly #tombstonesByBucket = new Map<string, Set<DeviceRow>>();
   /** The other rows, by their user's name and creation time. */
@@ -88,6 +90,7 @@ export class DeviceTable extends RowTable<DeviceRow> {
   }
 
   protected override replaced(old: DeviceRow | undefined, row: DeviceRow | undefined): void {
+    this.revision += 1;
     if (old !== undefined) this.#index(old, -1);
     if (row !== undefined) this.#index(row, 1);
   }
