@@ -138,17 +138,26 @@ test('replacing or deleting a device closes only its own connections', async (t)
     { name: 'replaced', password: 'new' },
   ];
   t.deepEqual(await users.importDevices('change', devices), { added: 0, replaced: 1, unchanged: 1 });
-  t.like(await replaced.closed(), [{ reasonCode: notAuthorized }]);
   t.is(await users.deleteDevices('change', ['deleted']), 1);
-  t.like(await deleted.closed(), [{ reasonCode: notAuthorized }]);
+  for (const client of [replaced, deleted]) t.like(await client.closed(), [{ reasonCode: notAuthorized }]);
   t.true(await mayPublish(kept, 'sp/1/kept'));
   t.like(await mqtt.session('replaced'), { user: 'change/replaced' });
   t.is(await mqtt.session('deleted'), undefined);
   t.regex((await mqtt.lastEvents('deleted')).lastDisconnect?.detail ?? '', /device/);
   for (const name of ['replaced', 'deleted']) await logIn(t, name, wrongPassword);
   await logIn(t, 'replaced', 0, { password: Buffer.from('new') });
-  await users.set({ name: 'change', enabled: false });
-  t.like(await kept.closed(), [{ reasonCode: notAuthorized }]);
+});
+
+test('a device that has been idle for a while is closed when it is replaced or its user is disabled', async (t) => {
+  const { users } = await fleet('idle', 'i1', 'i2', 'i3');
+  const [first, second, third] = [await logIn(t, 'i1'), await logIn(t, 'i2'), await logIn(t, 'i3')];
+  // Each close proves that the broker has checked the remaining devices.
+  await users.importDevices('idle', [{ name: 'i1', password: 'new' }]);
+  t.like(await first.closed(), [{ reasonCode: notAuthorized }]);
+  await users.importDevices('idle', [{ name: 'i2', password: 'new' }]);
+  t.like(await second.closed(), [{ reasonCode: notAuthorized }]);
+  await users.set({ name: 'idle', enabled: false });
+  t.like(await third.closed(), [{ reasonCode: notAuthorized }]);
 });
 
 test('disabling a user locks out its devices, and deleting it deletes them with their sessions', async (t) => {
