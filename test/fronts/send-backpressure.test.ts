@@ -33,7 +33,7 @@ class Broker {
   isBacklogged = true;
   refused = 0;
   readonly backpressure = new SendBackpressure(
-    { clock: this.clock, countLateSend: (count = 1) => void (this.refused += count) },
+    { clock: this.clock, countLateSend: (count: number) => void (this.refused += count) },
     () => this.isBacklogged,
   );
 

@@ -48,8 +48,12 @@ export class Http2SendConnection implements SendConnection {
       if (stream.destroyed) return;
       const isSend = headers[':path'] === path;
       stream.on('close', isSend ? this.#endSend : this.#endOther);
-      if (!isSend) return void this.#others++;
-      backpressure.onSend(this, { timeoutMs: timeoutMsOf(headers['grpc-timeout']), inFlight: ++this.#sends });
+      if (isSend)
+        backpressure.onSend(this, {
+          timeoutMs: timeoutMsOf(headers['grpc-timeout']),
+          inFlight: ++this.#sends,
+        });
+      else this.#others++;
     });
     this.#session.on('error', ({ code }: NodeJS.ErrnoException) => {
       if (code === 'ERR_HTTP2_ERROR' && this.#callsMax < callsMax) throttle.onRefused(refusalsMax);
