@@ -166,9 +166,12 @@ test('S13 under steady load the mark is synced every second', async (t) => {
   t.deepEqual(syncedAtMs, [1000, 2100]);
 });
 
-test('on a slow disk, no write waits for the periodic sync of the mark', async (t) => {
+test('on a slow disk, no write waits for the periodic sync of the mark, and a truncation does', async (t) => {
   const clock = new FakeClock();
-  const { executor, done } = await open(t, { clock });
+  const { dir, executor, done } = await open(t, { clock });
+  const cut = { ...emptyOp, kind: opKind.truncate, chain };
+  executor.execute({ ...cut, extra: 1 }, 0, 0);
+  done.length = 0;
   const monotonicMs = clock.monotonicMs.bind(clock);
   const dataSyncs = (): number => done.filter((step) => step === `sync ${segment}`).length;
   clock.monotonicMs = () => monotonicMs() + 800 * dataSyncs();
@@ -179,8 +182,9 @@ test('on a slow disk, no write waits for the periodic sync of the mark', async (
   }
   const markSyncs = (): string[] => done.filter((step) => /background|sync flushmark/u.test(step));
   t.deepEqual(markSyncs(), ['background sync', 'background sync']);
-  executor.idle();
+  executor.execute({ ...cut, position: 200, extra: 20 }, 0, 0);
   t.is(markSyncs().at(-1), 'sync flushmark');
+  t.is(inspectLog(onDisk(dir)).hardState?.truncFrom, toIndex(20));
 });
 
 /** The operations that store a hard state. The second copy is written once the first is durable. */

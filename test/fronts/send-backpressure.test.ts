@@ -158,3 +158,13 @@ test('the throttle limits a new connection at once, but not to the window of the
   broker.read(during, 16);
   t.is(during.window, 4);
 });
+
+test('a client that freezes while it is paused does not start the throttle after the backlog has ended', (t) => {
+  const broker = new Broker();
+  const frozen = new Connection();
+  broker.read(frozen, 8);
+  broker.isBacklogged = false;
+  broker.wait(5000);
+  broker.read(frozen, 100);
+  t.deepEqual([frozen.isStale, frozen.window], [false, Infinity]);
+});

@@ -312,6 +312,16 @@ for (const [name, restrict] of Object.entries(restrictions))
     t.is(world.leader.pendingBytes + world.leader.waitingBytes, 0);
   });
 
+test('a new user and a permission that allows sends shed nothing', async (t) => {
+  await using world = await worldWithMessage();
+  const sends = patientBacklog(world);
+  const { access, topicUpdates } = world.leader;
+  world.issue((reply) => access.change({ kind: 'setUser', sealedSecret: Buffer.alloc(40), ...user }, reply));
+  world.issue((reply) => topicUpdates.update({ name: plain.name, permission: 'READ_WRITE' }, reply));
+  for (let n = 0; n < 10; n++) await commitSlowly(world);
+  t.false(sends.flat().some(({ kind }) => kind !== 'done'));
+});
+
 test('a restriction of one topic sheds nothing of another, and an election makes its outcome unknown', async (t) => {
   await using world = await worldWithMessage();
   await world.value((reply) => world.leader.topics.create({ ...plain, name: 'other' }, reply));

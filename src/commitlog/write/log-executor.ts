@@ -73,6 +73,8 @@ export class LogExecutor {
   #markWritten = true;
   /** The time of the oldest unsynced write to the flush mark file, or undefined if that file is synced. */
   #markUnsyncedSince: number | undefined;
+  /** Whether the latest sync of the flush mark file was left to another thread. */
+  #isMarkSyncDelegated = false;
   #markedAtMs = Number.NEGATIVE_INFINITY;
   #lazySince = 0;
   #damaged: WriterStart['damaged'];
@@ -328,6 +330,8 @@ export class LogExecutor {
    * truncated entries as synced. Without the record, recovery after a crash would report those entries as lost.
    */
   #truncate(op: WriterOp): void {
+    // Only its own sync lets the executor forget an old truncation, which would otherwise weaken the flush mark (S14).
+    if (this.#isMarkSyncDelegated) this.idle();
     this.#truncFromOpen = Math.min(this.#truncFromOpen, op.extra);
     this.#hard = {
       ...this.#hard,
@@ -394,6 +398,7 @@ export class LogExecutor {
     if (deferMs === markSyncMs || this.#syncMarkInBackground === undefined) return this.#syncMark();
     // The file still counts as unsynced, because the executor does not learn when that sync ends.
     this.#markUnsyncedSince = now;
+    this.#isMarkSyncDelegated = true;
     this.#syncMarkInBackground();
   }
 
@@ -414,6 +419,7 @@ export class LogExecutor {
     if (this.#markUnsyncedSince === undefined) return;
     if (!this.#start.skipFsync) this.#markSlots.sync();
     this.#markUnsyncedSince = undefined;
+    this.#isMarkSyncDelegated = false;
     // Forget the earlier truncations. Recovery needs them only to correct an outdated flush mark, and the synced one is current.
     this.#truncFromOpen = Number.MAX_SAFE_INTEGER;
   }

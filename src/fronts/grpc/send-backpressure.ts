@@ -15,6 +15,8 @@ export const backpressureLimits = {
   resumeMsMax: 1000,
   /** The throttle starts when the sends of a paused connection wait in socket buffers for half of their timeout, and for at least this long. */
   staleMsMin: 1000,
+  /** The throttle starts only this soon after a pause. */
+  recentMs: 2000,
 } as const;
 
 export interface SendConnection extends ThrottledConnection {
@@ -46,6 +48,7 @@ export class SendBackpressure {
   readonly #states = new WeakMap<SendConnection, State>();
   /** In the order in which they resume. */
   readonly #paused = new Set<SendConnection>();
+  #pausedMs = -Infinity;
   #resumedMs = 0;
   #isScheduled = false;
 
@@ -60,11 +63,13 @@ export class SendBackpressure {
     if (this.throttle.isActive) return this.throttle.onSend(connection, send);
     const known = this.#states.get(connection);
     if (known?.pingedMs === undefined && !this.#isBacklogged()) return;
-    const { busySends, busyMs, staleMsMin } = backpressureLimits;
+    const { busySends, busyMs, staleMsMin, recentMs } = backpressureLimits;
     const nowMs = this.#clock.monotonicMs();
     const state = known ?? { sends: 0, sinceMs: nowMs, pingedMs: undefined };
     this.#states.set(connection, state);
-    if (nowMs - (state.pingedMs ?? nowMs) > Math.max(staleMsMin, send.timeoutMs / 2)) {
+    // A client that has merely frozen acknowledges its ping late too, when the backlog has long ended.
+    const isStale = nowMs - (state.pingedMs ?? nowMs) > Math.max(staleMsMin, send.timeoutMs / 2);
+    if (isStale && nowMs - this.#pausedMs < recentMs) {
       connection.reportStale();
       return this.throttle.start();
     }
@@ -76,6 +81,7 @@ export class SendBackpressure {
   #pause(connection: SendConnection, state: State, nowMs: number): void {
     connection.pause();
     this.#paused.add(connection);
+    this.#pausedMs = nowMs;
     if (state.pingedMs === undefined) {
       state.pingedMs = nowMs;
       connection.ping(() => (state.pingedMs = undefined));

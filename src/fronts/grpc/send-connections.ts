@@ -27,6 +27,7 @@ export class Http2SendConnection implements SendConnection {
   #sends = 0;
   #others = 0;
   #callsMax = callsMax;
+  #wasLimited = false;
   #isLiftDue = false;
 
   constructor(session: Http2Session, socket: Socket, report: (cause: string) => void) {
@@ -43,7 +44,7 @@ export class Http2SendConnection implements SendConnection {
     this.#session.on('stream', (stream: Http2Stream, headers: IncomingHttpHeaders) => {
       // Node.js emits no event for a refused call, but a client uses consecutive odd stream ids.
       const { id = nextId } = stream;
-      if (id > nextId) throttle.onRefused((id - nextId) / 2);
+      if (id > nextId && this.#wasLimited) throttle.onRefused(Math.min(callsMax, (id - nextId) / 2));
       nextId = id + 2;
       if (stream.destroyed) return;
       const isSend = headers[':path'] === path;
@@ -78,7 +79,7 @@ export class Http2SendConnection implements SendConnection {
   }
 
   limit(sends: number): void {
-    this.#isLiftDue = false;
+    [this.#wasLimited, this.#isLiftDue] = [true, false];
     this.#setLimit(sends);
   }
 

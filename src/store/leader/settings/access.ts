@@ -48,7 +48,8 @@ export class AccessProcessor {
     }
     const { settingsSync, state } = this.#context;
     const { users, records } = state.access;
-    const confirm = this.#context.workQueue.afterSends(reply);
+    const isNewUser = !users.has(change.user) && creates(change);
+    const confirm = isNewUser ? reply : this.#context.workQueue.afterSends(reply);
     if (!users.has(change.user) && !creates(change)) {
       settingsSync.read(confirm, () => withoutUser(change));
       return;

@@ -45,8 +45,8 @@ export class TopicUpdateProcessor {
       formatProblem(this.#context, update);
     if (problem !== undefined) return reply(problem);
     const { workQueue } = this.#context;
-    const confirm =
-      update.permission === undefined ? reply : workQueue.afterSends(reply, this.#sends.tail(topic).share);
+    const forbidsSends = update.permission === 'READ' || update.permission === 'NONE';
+    const confirm = forbidsSends ? workQueue.afterSends(reply, this.#sends.tail(topic).share) : reply;
     const work = new UpdateWork(this.#sends, update, confirm);
     workQueue.submit(this.#context.changeIds.once(reply, work));
   }

@@ -123,6 +123,7 @@ export class TopicProcessor {
       undo: () => prefixQuotas.endCreation(config.name),
       applied: () => {
         prefixQuotas.endCreation(config.name);
+        this.#restoreTargets.delete(config.name);
         const topic = state.topics.get(config.name);
         // If the topic was deleted in the same batch, the creation still took effect.
         reply(topic === undefined ? done(config) : created(topic, config, this.#context.groupName));
