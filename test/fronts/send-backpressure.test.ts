@@ -4,7 +4,6 @@ import { FakeClock } from '../support/fake-clock.ts';
 
 class Connection implements SendConnection {
   state = 'reading';
-  isStale = false;
   window = Infinity;
   acknowledge = (): void => undefined;
 
@@ -13,9 +12,6 @@ class Connection implements SendConnection {
   }
   resume(): void {
     this.state = 'reading';
-  }
-  reportStale(): void {
-    this.isStale = true;
   }
   limit(sends: number): void {
     this.window = sends;
@@ -107,7 +103,7 @@ test('the throttle starts only if the sends of a connection have waited unread f
   broker.read(current, 100);
   t.deepEqual([patient.window, current.window], [Infinity, Infinity]);
   broker.read(stale, 100);
-  t.deepEqual([patient.isStale, current.isStale, stale.isStale, stale.window], [false, false, true, 16]);
+  t.is(stale.window, 16);
 });
 
 test('the throttle limits only busy connections, and lifts a limit after an eighth of the timeout', (t) => {
@@ -166,5 +162,5 @@ test('a client that freezes while it is paused does not start the throttle after
   broker.isBacklogged = false;
   broker.wait(5000);
   broker.read(frozen, 100);
-  t.deepEqual([frozen.isStale, frozen.window], [false, Infinity]);
+  t.is(frozen.window, Infinity);
 });

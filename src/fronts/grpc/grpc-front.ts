@@ -67,11 +67,10 @@ export class GrpcFront implements Front {
     this.#endpoint.onStream((stream, path) => limitUpload(stream, streaming.has(path), sends.get(path)));
     this.#endpoint.onSession((session, socket) => {
       const address = socket.remoteAddress ?? '';
-      const report = (cause: string): void => connections?.failed({ kind: 'clientPort', address }, cause);
-      watchResets(session, socket, report);
+      watchResets(session, socket, (cause) => connections?.failed({ kind: 'clientPort', address }, cause));
       for (const { sendMethod, backpressure } of services)
         if (sendMethod !== undefined && backpressure !== undefined)
-          new Http2SendConnection(session, socket, report).watch(sendMethod.path, backpressure);
+          new Http2SendConnection(session, socket).watch(sendMethod.path, backpressure);
     });
   }
 

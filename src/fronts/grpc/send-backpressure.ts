@@ -23,8 +23,6 @@ export interface SendConnection extends ThrottledConnection {
   pause(): void;
   resume(): void;
   ping(onAcknowledged: () => void): void;
-  /** Called if this connection's sends start the throttle. */
-  reportStale(): void;
 }
 
 interface State {
@@ -69,10 +67,7 @@ export class SendBackpressure {
     this.#states.set(connection, state);
     // A client that has merely frozen acknowledges its ping late too, when the backlog has long ended.
     const isStale = nowMs - (state.pingedMs ?? nowMs) > Math.max(staleMsMin, send.timeoutMs / 2);
-    if (isStale && nowMs - this.#pausedMs < recentMs) {
-      connection.reportStale();
-      return this.throttle.start();
-    }
+    if (isStale && nowMs - this.#pausedMs < recentMs) return this.throttle.start();
     if (nowMs - state.sinceMs > busyMs) [state.sends, state.sinceMs] = [0, nowMs];
     state.sends += 1;
     if (state.sends >= busySends && this.#isBacklogged()) this.#pause(connection, state, nowMs);

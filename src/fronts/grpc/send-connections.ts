@@ -11,14 +11,11 @@ export const callsMax = 10_000;
 /** Since version 1.67, nghttp2 closes a connection after this many refusals in a burst. Node.js has no option for it. */
 const refusalsMax = 1000;
 const initialWindowSize = channelOptions['grpc-node.flow_control_window'];
-const staleCause =
-  'the server has too little CPU for the gRPC sends of this connection, and refuses those that it cannot serve in time; send batches, or give the server more CPU';
 
 /** Applies the backpressure to an HTTP/2 connection. */
 export class Http2SendConnection implements SendConnection {
   readonly #session: Http2Session;
   readonly #socket: Socket;
-  readonly #report: (cause: string) => void;
   readonly #endSend = (): void => {
     if (--this.#sends === 0) this.#liftIfDrained();
   };
@@ -30,10 +27,9 @@ export class Http2SendConnection implements SendConnection {
   #wasLimited = false;
   #isLiftDue = false;
 
-  constructor(session: Http2Session, socket: Socket, report: (cause: string) => void) {
+  constructor(session: Http2Session, socket: Socket) {
     this.#session = session;
     this.#socket = socket;
-    this.#report = report;
     session.on('localSettings', () => this.#liftIfDrained());
   }
 
@@ -72,10 +68,6 @@ export class Http2SendConnection implements SendConnection {
 
   ping(onAcknowledged: () => void): void {
     if (!this.#session.destroyed) this.#session.ping(onAcknowledged);
-  }
-
-  reportStale(): void {
-    this.#report(staleCause);
   }
 
   limit(sends: number): void {
