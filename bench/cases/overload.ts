@@ -52,10 +52,12 @@ async function measure(load: Load, rig: Rig, context: CaseContext): Promise<Reco
   const scene = await load.start({ brokers: 3, dataDir, env, sets, logLevel: 'warn', signal }, resources);
   resources.use(killOnAbort(scene.cluster, signal));
   const warmUpMs = rig.measureMs * (load.warmUp ?? 0.125);
-  await Promise.all([
-    closedRate(scene.warmUpClient ?? scene.client, load.inFlight, warmUpMs),
-    closedRate(scene.quiet, 3, warmUpMs),
-  ]);
+  // With few requests in flight, V8 also compiles the code that runs once per turn or per log entry.
+  for (const inFlight of [3, load.inFlight])
+    await Promise.all([
+      closedRate(scene.warmUpClient ?? scene.client, inFlight, warmUpMs / 2),
+      closedRate(scene.quiet, 3, warmUpMs / 2),
+    ]);
   if (load.cpuPercent !== undefined) await limitCpu(scene.cluster, load.cpuPercent, resources, load.cpuScope);
   const measureMs = rig.measureMs * (load.stretch ?? 1);
   const capacity = await measureCapacity(scene, load.inFlight, 0.75 * measureMs);

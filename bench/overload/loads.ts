@@ -104,12 +104,13 @@ function diskLimited(
  * The main thread is what limits a broker on a server with several cores. A limit on the whole process would mostly measure V8's
  * compiler and garbage collector, whose threads need as much CPU time as they do at the full rate.
  */
-function cpuLimited(name: string, open: Open, cpuPercent: number): Load {
+function cpuLimited(name: string, open: Open): Load {
+  const cpuPercent = 15;
   return {
     title: `${name} of 1 KiB, with ${cpuPercent} % of a core for each main thread`,
     cpuPercent,
     cpuScope: 'main thread',
-    warmUp: 2.5,
+    warmUp: 4,
     inFlight: 512,
     start: sends(open, 1024),
   };
@@ -121,7 +122,7 @@ function connects(iterations: number, cpuPercent: number, cpuScope: GroupScope):
     title: `MQTT connects with TLS and password hashes of ${iterations} iterations, with ${cpuPercent} % of a core for each ${cpuScope}`,
     cpuPercent,
     cpuScope,
-    warmUp: 1.5,
+    warmUp: 2.5,
     stretch: 2,
     inFlight: 32,
     async start(options, resources) {
@@ -153,8 +154,8 @@ export const loads: Readonly<Record<string, Load>> = {
   mqtt: diskLimited('MQTT publishes at QoS 1', windowed(mqttChannel), { mqtt: true }),
   amqp: diskLimited('AMQP sends', windowed(amqpChannel), { amqp: true }),
   stomp: diskLimited('STOMP sends', windowed(stompChannel), { stomp: true }),
-  'classic-cpu': cpuLimited('classic sends', classicProducer, 10),
-  'grpc-cpu': { ...cpuLimited('RocketMQ gRPC sends', grpcProducer, 15), closesConnections: true },
+  'classic-cpu': cpuLimited('classic sends', classicProducer),
+  'grpc-cpu': { ...cpuLimited('RocketMQ gRPC sends', grpcProducer), closesConnections: true },
   connect: connects(defaultIterations, 15, 'main thread'),
   // Expensive hashes run in the thread pool.
   'connect-costly': connects(20_000, 20, 'process'),
