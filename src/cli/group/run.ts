@@ -22,6 +22,7 @@ import { formatRetryPolicy } from '../../model/retry-policy.ts';
 import { valuesOf, formatValue, currentValue } from '../../model/setting-table.ts';
 import { settingsIn, valuesByKey } from '../shared/settings.ts';
 import { noteLiteralStar, prune, type PruneOptions } from '../shared/prune.ts';
+import { lagTimeOf, measureRates, printRates, type RatesByTopic } from './pace.ts';
 
 interface SetGroupOptions extends ClusterOptions, OutputOptions {
   /** Resets all omitted settings to their defaults. */
@@ -111,29 +112,44 @@ function printDeadLetters(pending: number | undefined): void {
   if (pending !== 0) print(`dead letters ${pending === undefined ? 'unknown' : count(pending)}`);
 }
 
-function noteCauses(status: Parameters<typeof lagCauses>[0]): void {
-  for (const { what, next, stall } of lagCauses(status)) {
+function noteCauses(status: Parameters<typeof lagCauses>[0], rates: RatesByTopic): void {
+  for (const { what, next, stall } of lagCauses(status, (topic) => rates.get(topic))) {
     const error =
       stall === undefined || stall.error === '' ? '' : ` Latest error: ${JSON.stringify(stall.error)}.`;
     note(`${what}${error} Next: ${next}.`);
   }
 }
 
+function printLagTime(lag: number, lagMs: number | undefined, missing: MissingGroups): void {
+  if (lag > 0) print(`lag time ${lagMs === undefined ? 'unknown' : missing.atLeast(span(lagMs))}`);
+}
+
 export async function describeGroup(group: string, options: ClusterOptions & OutputOptions): Promise<void> {
   const missing = new MissingGroups();
-  const [{ settings, subscriptions, queues, stalls, limits = [] }, deadLetters] = await withAdmin(
-    options,
-    (admin) => Promise.all([admin.describeGroup(group, missing.note), countDeadLetters(admin, group)]),
-  );
+  const format = formatOf(options);
+  const [described, deadLetters, lagMs, rates] = await withAdmin(options, (admin) => {
+    const status = admin.describeGroup(group, missing.note);
+    // Scripts poll the other formats, so only the table waits for the rates.
+    const isMeasured = (): boolean => format === 'table' && missing.names.length === 0;
+    return Promise.all([
+      status,
+      countDeadLetters(admin, group),
+      lagTimeOf(admin, group),
+      status.then((first): Promise<RatesByTopic> | RatesByTopic =>
+        isMeasured() ? measureRates(admin, first) : new Map(),
+      ),
+    ]);
+  });
+  const { settings, subscriptions, queues, stalls, limits = [] } = described;
   const consumed = queues.filter(({ topic }) => countsAsLag(topic, group));
   const lag = consumed.reduce((sum, queue) => sum + queue.lag, 0);
   const leased = consumed.reduce((sum, queue) => sum + queue.leased, 0);
-  const format = formatOf(options);
   if (format !== 'table' && format !== 'csv') {
     const status = {
       group,
       settings: shown(settings),
       lag,
+      lagMs,
       leased,
       queues,
       subscriptions,
@@ -147,6 +163,8 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
   if (format === 'table') {
     const [left, inHand] = [lag, leased].map((sum) => missing.atLeast(count(sum)));
     print(`${group}  lag ${left}, received but not acknowledged ${inHand}`);
+    printLagTime(lag, lagMs, missing);
+    printRates(rates);
     printDeadLetters(deadLetters);
     printDeliverySettings(settings, retriesImmediately(group, settings.retry, queues));
     printOptionalSettings(group, settings);
@@ -155,7 +173,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     for (const { topic, filter, clientId } of subscriptions)
       print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
     if (stalls === undefined && lag > 0) note(stallsUnknown);
-    noteCauses({ group, settings, queues, subscriptions, limits, stalls: stalls ?? [] });
+    noteCauses({ ...described, stalls: stalls ?? [] }, rates);
   }
   printList(options, {
     // Scripts read the number of pending dead letters from the dead-letter topic's row, so only the table omits it.

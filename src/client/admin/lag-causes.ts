@@ -189,18 +189,21 @@ function slow({ topic, lag, leased }: Backlog, rates: TopicRates | undefined): L
   const { inRate, outRate } = rates;
   // A few messages that a consumer has just received are not a backlog, even though none was acknowledged yet.
   if (outRate === 0 && lag <= leased) return undefined;
-  const outlook =
-    outRate > inRate
-      ? `They catch up in about ${span((lag / (outRate - inRate)) * 1000)}.`
-      : 'At this rate they do not catch up.';
   return {
     kind: 'slow',
     topic,
-    what: `Consumers of ${topic} acknowledge ${perSecond(outRate)} messages per second while ${perSecond(inRate)} arrive. ${outlook}`,
+    what: `Consumers of ${topic} acknowledge ${perSecond(outRate)} messages per second while ${perSecond(inRate)} arrive. ${outlook(lag, rates)}`,
     next: 'add consumers, raise their concurrency, or speed up the handler',
   };
 }
 
-function perSecond(rate: number): string {
+function outlook(lag: number, { inRate, outRate }: TopicRates): string {
+  if (outRate > inRate) return `They catch up in about ${span((lag / (outRate - inRate)) * 1000)}.`;
+  return inRate === 0
+    ? 'Their handlers take longer than the few seconds that were measured.'
+    : 'At this rate they do not catch up.';
+}
+
+export function perSecond(rate: number): string {
   return rate > 0 && rate < 10 ? rate.toFixed(1) : count(rate);
 }
