@@ -42,6 +42,13 @@ const specs = {
     advice: 'fix the failing consumers',
     code: 'OVERLOADED',
   },
+  blockedMessages: {
+    max: 1_250_000,
+    per: 'Group',
+    noun: 'messages that are parked behind unacknowledged ones',
+    advice: 'fix the slow consumers',
+    code: 'OVERLOADED',
+  },
   delays: {
     max: 64_000_000,
     ceiling: 10_000_000_000,

@@ -110,6 +110,7 @@ export const markNames = [
   'leaseFollowed',
   'rangeAcknowledged',
   'leasesParked',
+  'blockedParked',
   'leasedOnArrival',
   'leaseDroppedWithAnother',
   // packs

@@ -99,6 +99,7 @@ export const dataFormats = {
   copyRights: 9,
   prefixQuotas: 9,
   hostChoices: 9,
+  blockedParking: 9,
   sendTimeouts: 9,
   streamEpochs: 9,
   restoredTopics: 9,

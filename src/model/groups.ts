@@ -117,7 +117,7 @@ export interface QueueStall {
 export interface ReachedLimit {
   readonly topic: string;
   readonly queueId: number;
-  /** The limit's configuration key: `limits.leasesPerQueue`, or `limits.retries` for that quota or the group's share of it. */
+  /** The limit's configuration key, such as `limits.leasesPerQueue`. A quota's key also stands for the group's share of it. */
   readonly key: string;
 }
 

@@ -109,18 +109,33 @@ function classicRetries(topic: string, lag: number): LagCause {
   };
 }
 
+type LimitText = readonly [key: string, reason: string, next: string];
+
+const behindUnacknowledged = 'too many messages wait behind unacknowledged messages of their message groups';
+const leaseLimitText: LimitText = [
+  'limits.leasesPerQueue',
+  'the consumers hold too many unacknowledged messages',
+  'acknowledge messages sooner, add queues, or raise limits.leasesPerQueue',
+];
+const limitTexts: readonly LimitText[] = [
+  [
+    'limits.retries',
+    'too many messages wait for a retry',
+    'fix the failing consumers, or raise limits.retries and limits.retriesPerGroup',
+  ],
+  [
+    'limits.blockedMessages',
+    behindUnacknowledged,
+    'fix the slow consumer, or raise limits.blockedMessages and limits.blockedMessagesPerGroup',
+  ],
+  ['limits.blockedPerQueue', behindUnacknowledged, 'fix the slow consumer, or raise limits.blockedPerQueue'],
+  ['limits.selectorWindow', behindUnacknowledged, 'fix the slow consumer, or raise limits.selectorWindow'],
+];
+
 function atLimit(topic: string, limits: readonly ReachedLimit[]): LagCause | undefined {
   const own = limits.filter((limit) => limit.topic === topic);
   if (own.length === 0) return undefined;
-  const [reason, next] = own.some(({ key }) => key === 'limits.retries')
-    ? [
-        'too many messages wait for a retry',
-        'fix the failing consumers, or raise limits.retries and limits.retriesPerGroup',
-      ]
-    : [
-        'the consumers hold too many unacknowledged messages',
-        'acknowledge messages sooner, add queues, or raise limits.leasesPerQueue',
-      ];
+  const [, reason, next] = limitTexts.find(([name]) => own.some(({ key }) => key === name)) ?? leaseLimitText;
   return {
     kind: 'limit',
     topic,

@@ -154,6 +154,8 @@ export interface RecordCrashCommand extends QueueRef {
 /** Moves active leases to the queue's retry table (S120). It requires data format 8. */
 export interface ParkLeasesCommand extends QueueRef {
   readonly kind: 'parkLeases';
+  /** Whether the messages wait behind a held message instead of a retry. It requires data format 9. */
+  readonly isBehindHeld?: boolean;
   /** A flat array of (queue offset, lease generation) pairs. */
   readonly entries: readonly number[];
 }
@@ -213,6 +215,7 @@ export function writeLeasingCommand(writer: Writer, command: LeasingCommand): vo
     case 'doubtLeases':
       writeRef(writer, command);
       writeNumbers(writer, command.entries);
+      if (command.kind === 'parkLeases' && command.isBehindHeld === true) writer.u8(1);
       break;
     case 'clearParked':
       writeRef(writer, command);
@@ -235,9 +238,10 @@ export function readLeasingCommand(kind: LeasingCommand['kind'], reader: Reader)
     case 'ack':
     case 'ackRanges':
     case 'recordCrash':
-    case 'parkLeases':
     case 'doubtLeases':
       return { kind, ...readRef(reader), entries: readNumbers(reader) };
+    case 'parkLeases':
+      return readParking(reader);
     case 'clearParked':
       return { kind, ...readRef(reader) };
     case 'changeInvisible':
@@ -276,6 +280,15 @@ function writeLease(writer: Writer, command: AnyLeaseCommand): void {
   writeNumbers(writer, grouping.closed);
   writer.varint(grouping.departed.length);
   for (const clientId of grouping.departed) writer.string(clientId);
+}
+
+function readParking(reader: Reader): ParkLeasesCommand {
+  return {
+    kind: 'parkLeases',
+    ...readRef(reader),
+    entries: readNumbers(reader),
+    ...(reader.remaining > 0 && { isBehindHeld: reader.u8() === 1 }),
+  };
 }
 
 function readGrouping(reader: Reader): Grouping {

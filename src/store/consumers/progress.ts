@@ -335,7 +335,7 @@ export class QueueProgress extends ProgressFields {
   #park(command: ParkLeasesCommand): void {
     forEachRange(command, (offset, _count, generation) => {
       const lease = this.leases.active.get(offset);
-      if (lease?.generation === generation) this.leases.park(offset, lease);
+      if (lease?.generation === generation) this.leases.park(offset, lease, command.isBehindHeld);
     });
     this.#afterRelease();
   }

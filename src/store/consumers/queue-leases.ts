@@ -72,9 +72,9 @@ export class QueueLeases implements Iterable<[number, Lease]> {
     else this.active.delete(offset, count);
   }
 
-  park(offset: number, lease: Lease): void {
+  park(offset: number, lease: Lease, isBehindHeld = false): void {
     this.active.delete(offset);
-    this.#writable.add(offset, lease);
+    this.#writable.add(offset, lease, isBehindHeld);
   }
 
   loadParked(rows: Buffer): void {

@@ -18,8 +18,15 @@ const field = {
 } as const;
 export const retryRowBytes = 52;
 const memberBytes = 16;
-/** A `blocked` row follows another row of its message group. */
-const flag = { messageGroup: 1, blocked: 2, operation: 4, crashes: 8, currentCrash: 16 } as const;
+/** A `blocked` row follows another row of its message group. A `behindHeld` row was parked behind a held message, and is no retry. */
+const flag = {
+  messageGroup: 1,
+  blocked: 2,
+  operation: 4,
+  crashes: 8,
+  currentCrash: 16,
+  behindHeld: 32,
+} as const;
 
 /** Lets searches and counts skip a block. */
 interface Summary {
@@ -32,14 +39,17 @@ interface Summary {
 }
 
 /**
- * The parked leases of one queue: the messages that wait for a retry, and the later messages of their message groups. A row keeps
- * the lease's generation and deadline, so its receipt handle stays valid, but it omits the attempt id and hashes the other ids.
+ * The parked leases of one queue: the messages that wait for a retry, and those that wait behind a retry or a held message. A row
+ * keeps the lease's generation and deadline, so its receipt handle stays valid, but it omits the attempt id and hashes the other ids.
  */
 export class RetryTable {
   /** The number of rows with attempt number 0. */
   undelivered = 0;
   /** The number of rows that follow another row of their message group. */
   blocked = 0;
+  /** The number of rows that were parked behind a held message, and how many of those are not `blocked`. */
+  behindHeld = 0;
+  firstBehindHeld = 0;
   /** An upper bound for the deadlines of the extended leases, whose messages a consumer may still be processing. */
   extendedUntilMs = 0;
   /** Increases with every change. */
@@ -70,6 +80,11 @@ export class RetryTable {
   get(offset: number): Lease | undefined {
     const row = this.#find(offset);
     return row && readLease(row.block.view, row.at);
+  }
+
+  isBehindHeld(offset: number): boolean {
+    const row = this.behindHeld === 0 ? undefined : this.#find(offset);
+    return row !== undefined && has(row.block.view, row.at, flag.behindHeld);
   }
 
   /** Returns the lowest offset from `from` on, or infinity. */
@@ -167,10 +182,11 @@ export class RetryTable {
   }
 
   /** The offset must not have a row yet. */
-  add(offset: number, lease: Lease): void {
+  add(offset: number, lease: Lease, isBehindHeld = false): void {
     const first = this.firstOf(lease.messageGroup);
     const { block, at } = this.#rows.insert(offset, lease.generation);
     writeLease(block.view, at, lease);
+    if (isBehindHeld) setFlag(block.view, at, flag.behindHeld, true);
     this.#count(block.view, at);
     if (lease.messageGroup !== noMessageGroup) this.#members.insert(lease.messageGroup, offset);
     this.#setBlocked(Math.max(first, offset), true);
@@ -183,6 +199,7 @@ export class RetryTable {
     if (row === undefined) return false;
     const { messageGroup, attempt } = readLease(row.block.view, row.at);
     const wasBlocked = has(row.block.view, row.at, flag.blocked);
+    this.#countBehindHeld(row.block.view, row.at, -1);
     this.#rows.remove(row);
     const member = messageGroup === noMessageGroup ? undefined : this.#members.seek(messageGroup, offset);
     if (member !== undefined) this.#members.remove(member);
@@ -205,6 +222,8 @@ export class RetryTable {
     copy.#members.copyFrom(this.#members);
     copy.undelivered = this.undelivered;
     copy.blocked = this.blocked;
+    copy.behindHeld = this.behindHeld;
+    copy.firstBehindHeld = this.firstBehindHeld;
     copy.extendedUntilMs = this.extendedUntilMs;
     return copy;
   }
@@ -225,8 +244,15 @@ export class RetryTable {
   #count(view: DataView, at: number): void {
     if (view.getUint32(at + field.attempt, true) === 0) this.undelivered += 1;
     if (has(view, at, flag.blocked)) this.blocked += 1;
+    this.#countBehindHeld(view, at, 1);
     if (has(view, at, flag.operation))
       this.extendedUntilMs = Math.max(this.extendedUntilMs, view.getFloat64(at + field.deadlineMs, true));
+  }
+
+  #countBehindHeld(view: DataView, at: number, change: number): void {
+    if (!has(view, at, flag.behindHeld)) return;
+    this.behindHeld += change;
+    if (!has(view, at, flag.blocked)) this.firstBehindHeld += change;
   }
 
   #find(offset: number): Cursor<Summary> | undefined {
@@ -237,8 +263,9 @@ export class RetryTable {
   #setBlocked(offset: number, isBlocked: boolean): void {
     const row = this.#find(offset);
     if (row === undefined) return;
-    const [view, at] = [this.#rows.writable(row.block), row.at + field.flags];
-    view.setUint8(at, isBlocked ? view.getUint8(at) | flag.blocked : view.getUint8(at) & ~flag.blocked);
+    const view = this.#rows.writable(row.block);
+    setFlag(view, row.at, flag.blocked, isBlocked);
+    if (has(view, row.at, flag.behindHeld)) this.firstBehindHeld += isBlocked ? -1 : 1;
     this.blocked += isBlocked ? 1 : -1;
   }
 
@@ -304,6 +331,11 @@ function earliest({ view, end }: Block<Summary>, afterMs: number): number {
 
 function has(view: DataView, at: number, bit: number): boolean {
   return (view.getUint8(at + field.flags) & bit) !== 0;
+}
+
+function setFlag(view: DataView, at: number, bit: number, isSet: boolean): void {
+  const flags = view.getUint8(at + field.flags);
+  view.setUint8(at + field.flags, isSet ? flags | bit : flags & ~bit);
 }
 
 function writeLease(view: DataView, at: number, lease: Lease): void {

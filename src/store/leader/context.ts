@@ -30,6 +30,7 @@ import type { LeaseHolders } from './leases/lease-holders.ts';
 import type { Slicing } from '../../runtime/sweep.ts';
 import type { TimerWheel } from './scheduling/timer-wheel.ts';
 import type { Wakeups } from './scheduling/wakeups.ts';
+import type { BlockedParking } from './leases/blocked-parking.ts';
 import type { Parking } from './leases/parking.ts';
 import type { Processor } from './processor.ts';
 import type { FilterLoad } from '../../model/filter/filter-load.ts';
@@ -93,6 +94,7 @@ export interface LeaderContext extends StoreParts, Pick<LeaderCallbacks, 'proces
   readonly clients: ClientLiveness;
   readonly crashes: Crashes;
   readonly parking: Parking;
+  readonly blockedParking: BlockedParking;
   readonly classicClients: ClientTable;
   readonly classicActivity: ClassicActivity;
   readonly reads: ReadProcessor;

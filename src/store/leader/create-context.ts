@@ -20,6 +20,7 @@ import { LeaseHolders } from './leases/lease-holders.ts';
 import type { Slicing } from '../../runtime/sweep.ts';
 import { TimerWheel } from './scheduling/timer-wheel.ts';
 import { Wakeups } from './scheduling/wakeups.ts';
+import { BlockedParking } from './leases/blocked-parking.ts';
 import { Parking } from './leases/parking.ts';
 import { FilterScheduler } from '../../model/filter/filter-scheduler.ts';
 
@@ -96,6 +97,7 @@ export function createContext(
     settingsSync,
     quotas,
     parking: new Parking({ state, limits, quotas, workQueue, wakeups, clock, format }),
+    blockedParking: new BlockedParking({ state, limits, quotas, workQueue, wakeups, clock, format }),
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, elapsedMs),
     unreadable: new UnreadableRanges(queues, elapsedMs, (topic) => wakeups.wakeTopic(topic)),

@@ -73,6 +73,12 @@ export class BlockedQueues {
     return undefined;
   }
 
+  /** Returns the limit for which a queue's consumers are waiting, if any. */
+  keyOf(progress: QueueProgress): BlockingKey | undefined {
+    const block = this.#lasting(progress);
+    return block?.hasFailedConsumer === false ? block.key : undefined;
+  }
+
   count(key: BlockingKey): number {
     return this.#all().filter((block) => block.key === key).length;
   }
@@ -112,7 +118,7 @@ function useOf({ key, progress: { ref } }: Block): string {
 }
 
 function noticeOf(block: Block): string {
-  return `new messages wait, because ${useOf(block)}; fix the slow consumer, use more message groups, or raise that key`;
+  return `new messages wait, because ${useOf(block)}; fix the slow consumer, use more message groups, or raise that key or limits.blockedMessages`;
 }
 
 function distinct(texts: readonly string[]): string[] {

@@ -2,6 +2,7 @@ import { isHeld, noMessageGroup, type Lease } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import { inOffsetOrder } from '../../consumers/queue-leases.ts';
 import type { RetryTable } from '../../consumers/retry-table.ts';
+import { Counts } from '../../quota.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
@@ -14,6 +15,8 @@ export const recheckMs = 1000;
 export const dueBatch = 1024;
 /** How many parked leases of one message group a search examines at least. This exceeds the batch of an official client. */
 const membersMin = 64;
+/** How many of the leases that are parked behind held messages a search examines for each sticky consumer. */
+const ownedMax = 256;
 
 interface Search {
   readonly topic: TopicState;
@@ -22,6 +25,8 @@ interface Search {
   readonly max: number;
   /** Whether a consumer may receive more messages of a message group while it holds some. */
   readonly isSticky?: boolean;
+  /** Whether to include the leases behind a held message although their message group is busy. */
+  readonly includesBlocked?: boolean;
 }
 
 /** Where the searches of a table start, and since when they have found the same first lease there. */
@@ -44,6 +49,8 @@ export class DueLeases implements Iterable<[number, Lease]> {
   readonly #resumedGeneration: number;
   /** The first omitted offset of each message group in `parked`. */
   #omitted: Map<number, number> | undefined;
+  /** The number of leases in `parked` that `#addOwned` has added, by owner. */
+  #owned: Counts | undefined;
 
   constructor(context: LeaderContext, search: Search, nowMs: number) {
     this.#context = context;
@@ -87,17 +94,46 @@ export class DueLeases implements Iterable<[number, Lease]> {
     const roundMs = Math.min(this.#nowMs, rounds.get(this.#table) ?? Infinity);
     let isRoundOver = true;
     for (const [offset, lease] of this.#dueHeads(roundMs)) {
-      if (busy.has(lease.messageGroup)) continue;
-      if (wanted <= 0 || this.parked.length >= dueBatch) {
+      const isBehindHeld = this.#table.isBehindHeld(offset);
+      if (this.#mustWait(busy.has(lease.messageGroup), isBehindHeld)) continue;
+      if (isBehindHeld && this.#addOwned(offset, lease)) continue;
+      if (wanted <= 0 || this.#isFull) {
         stop = offset;
         break;
       }
-      const added = this.#addGroup(offset, lease, wanted);
-      if (added > 0 && lease.deadlineMs <= roundMs) isRoundOver = false;
+      const added = this.#addGroup(offset, lease, this.#membersMax(wanted));
+      if (added > 0 && lease.deadlineMs <= roundMs && !isBehindHeld) isRoundOver = false;
       wanted -= added;
     }
     rounds.set(this.#table, isRoundOver ? this.#nowMs : roundMs);
     this.#endBatch(stop, wanted > 0);
+  }
+
+  #mustWait(isBusy: boolean, isBehindHeld: boolean): boolean {
+    const { isSticky = false, includesBlocked = false } = this.#search;
+    return isBusy && (isBehindHeld ? !includesBlocked : !isSticky);
+  }
+
+  get #isFull(): boolean {
+    return this.parked.length - (this.#owned?.total() ?? 0) >= dueBatch;
+  }
+
+  #membersMax(wanted: number): number {
+    return this.#search.isSticky === true ? membersMin : Math.max(membersMin, wanted);
+  }
+
+  /**
+   * Gives each sticky consumer a batch of its own, because a stuck one would otherwise fill the shared batch with messages that
+   * nobody else may take. Returns false if the lease belongs in the shared batch.
+   */
+  #addOwned(offset: number, head: Lease): boolean {
+    const { isSticky, progress } = this.#search;
+    if (isSticky !== true || !this.#isDeliverable(offset, head)) return false;
+    const owner = progress.owners?.ownerOf(head.messageGroup) ?? '';
+    const owned = (this.#owned ??= new Counts());
+    if (owned.of(owner) < ownedMax)
+      owned.add(owner, this.#addGroup(offset, head, ownedMax - owned.of(owner)));
+    return true;
   }
 
   /** @param stop the first due lease that the batch omits */
@@ -105,7 +141,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
     if (stop === undefined) {
       this.nextDueMs = this.#table.nextDueAfter(this.#nowMs);
       rotations.delete(this.#table);
-    } else if (this.parked.length >= dueBatch) this.#rotate(stop, isShort);
+    } else if (this.#isFull) this.#rotate(stop, isShort);
     this.parked.sort(([a], [b]) => a - b);
   }
 
@@ -123,8 +159,8 @@ export class DueLeases implements Iterable<[number, Lease]> {
       last = lease;
       if (isLive) unexpired += 1;
       if (isLive && lease.attempt > 1 && isHeld(lease)) retried += 1;
-      if (lease.messageGroup === noMessageGroup || this.#search.isSticky === true) return;
-      if (isLive || this.#blocksParked(offset, lease)) busy.add(lease.messageGroup);
+      if (lease.messageGroup !== noMessageGroup && this.#blocksParked(offset, lease, isLive))
+        busy.add(lease.messageGroup);
     });
     const limit = limits.maxLeasesPerQueue;
     return { room: Math.min(Math.ceil(limit / 2) - retried, 2 * limit + dueBatch - unexpired), busy };
@@ -145,8 +181,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
   }
 
   /** Adds a due lease and the next ones of its message group. Returns how many of them are deliverable. */
-  #addGroup(first: number, head: Lease, wanted: number): number {
-    const membersMax = this.#search.isSticky === true ? membersMin : Math.max(membersMin, wanted);
+  #addGroup(first: number, head: Lease, membersMax: number): number {
     const { messageGroup } = head;
     let [offset, count, isDue] = [first, 0, true];
     for (let lease: Lease | undefined = head; lease !== undefined && isDue && count < membersMax; count++) {
@@ -159,8 +194,13 @@ export class DueLeases implements Iterable<[number, Lease]> {
     return isDue && this.#isDeliverable(first, head) ? count : 0;
   }
 
-  #blocksParked(offset: number, lease: Lease): boolean {
-    return !this.#isDeliverable(offset, lease) && offset < this.#table.firstOf(lease.messageGroup);
+  /** Selectors make a whole batch active, so the leases behind a held message wait until the previous batch is finished. */
+  #blocksParked(offset: number, lease: Lease, isLive: boolean): boolean {
+    if (this.#search.isSticky === true) return isLive && !lease.autoRenew;
+    if (isLive) return true;
+    if (this.#table.behindHeld === 0 && this.#isDeliverable(offset, lease)) return false;
+    const first = this.#table.firstOf(lease.messageGroup);
+    return offset < first && (this.#table.isBehindHeld(first) || !this.#isDeliverable(offset, lease));
   }
 
   #isDeliverable(offset: number, lease: Lease): boolean {

@@ -21,7 +21,7 @@ import type { Wakeups } from '../scheduling/wakeups.ts';
  * active, and the queue's limits eventually pause its first deliveries.
  */
 
-interface Parts {
+export interface ParkingParts {
   readonly state: ReplicatedState;
   readonly limits: StoreLimits;
   readonly quotas: Quotas;
@@ -31,21 +31,21 @@ interface Parts {
   readonly format: () => number;
 }
 
-const leasesPerCommand = 1024;
+export const leasesPerCommand = 1024;
 /** Roughly how many waiting retries may stay active in all queues together. */
 const unparkedMax = 100_000;
 /** Bounds the time to apply one log entry when many queues have full tables, as they may after an upgrade. */
-const inFlightMax = 2 * leasesPerCommand;
+export const inFlightMax = 2 * leasesPerCommand;
 
 export class Parking {
-  readonly #parts: Parts;
+  readonly #parts: ParkingParts;
   readonly #quota: Quota;
   readonly #inFlight = new Counts();
   readonly #busy = new Set<QueueProgress>();
   /** The queues that wait for fewer commands in flight. */
   readonly #deferred = new Set<QueueProgress>();
 
-  constructor(parts: Parts) {
+  constructor(parts: ParkingParts) {
     this.#parts = parts;
     const { counts } = parts.state.topics.retries;
     this.#quota = parts.quotas.track('retries', {
@@ -73,14 +73,14 @@ export class Parking {
   review(progress: QueueProgress): void {
     if (!this.#isWanted(progress) || this.#busy.has(progress)) return;
     if (this.#inFlight.total() >= inFlightMax) return void this.#deferred.add(progress);
-    const { limits, clock } = this.#parts;
+    const { limits, clock, format } = this.#parts;
     const room = Math.min(
       leasesPerCommand,
       Math.ceil(limits.maxEntryBytes / 64),
       this.#quota.room(progress.ref.group),
     );
     if (room <= 0) return;
-    const entries = findParkable(progress, clock());
+    const entries = findParkable(progress, clock(), format() >= dataFormats.blockedParking);
     progress.parkable = Math.max(0, entries.length / 2 - room);
     // Half of the threshold suffices, so that a few acknowledged leases do not waste the scan.
     if (entries.length / 2 >= this.#threshold / 2) this.#park(progress, entries.slice(0, 2 * room));
@@ -136,12 +136,23 @@ export class Parking {
   }
 }
 
-/** Returns the (offset, generation) pairs of the active leases that wait for their deadline, or behind a lease that does. */
-function findParkable({ leases: { active, parked } }: QueueProgress, nowMs: number): number[] {
+/**
+ * Returns the (offset, generation) pairs of the active leases that wait for their deadline, or behind a lease that does.
+ * @param isExact whether to omit the leases behind a parked message that is no retry, because `BlockedParking` handles them
+ */
+export function findParkable(
+  { leases: { active, parked } }: QueueProgress,
+  nowMs: number,
+  isExact: boolean,
+): number[] {
   const entries: number[] = [];
   const delayed = new Set<number>();
+  const followsRetry = (offset: number, first: number): boolean => {
+    const head = first < offset ? parked.get(first) : undefined;
+    return head !== undefined && (!isExact || head.attempt > 0 || head.deadlineMs > nowMs);
+  };
   const waits = (offset: number, { deadlineMs, messageGroup }: Lease): boolean =>
-    deadlineMs > nowMs || delayed.has(messageGroup) || parked.firstOf(messageGroup) < offset;
+    deadlineMs > nowMs || delayed.has(messageGroup) || followsRetry(offset, parked.firstOf(messageGroup));
   active.each((offset, lease) => {
     if (lease.autoRenew || isHeld(lease) || !waits(offset, lease)) return;
     if (lease.messageGroup !== noMessageGroup) delayed.add(lease.messageGroup);

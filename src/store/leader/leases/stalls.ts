@@ -49,13 +49,15 @@ export class Stalls {
     });
   }
 
-  /** Lists the queues whose new messages wait because of the lease limit or the retry quota. */
+  /** Lists the queues whose new messages wait because of a limit or a quota. */
   limitsOf(topic: TopicState, group: string): ReachedLimit[] {
     const { limits, parking } = this.#context;
     return topic.queueIds.flatMap((queueId) => {
       const progress = topic.progress(group, queueId);
       if (progress === undefined || progress.next >= topic.maxOffset(queueId)) return [];
       const isAtQuota = parking.isAtQuota(progress);
+      const blocking = isAtQuota ? undefined : this.#blockingKey(progress);
+      if (blocking !== undefined) return { topic: topic.config.name, queueId, key: blocking };
       const isPaused =
         progress.outstanding >= limits.maxLeasesPerQueue ||
         (isAtQuota && progress.waiting >= limits.maxWaitingPerQueue);
@@ -63,6 +65,12 @@ export class Stalls {
         ? { topic: topic.config.name, queueId, key: isAtQuota ? 'limits.retries' : 'limits.leasesPerQueue' }
         : [];
     });
+  }
+
+  #blockingKey(progress: QueueProgress): string | undefined {
+    const { blockedParking, quotas } = this.#context;
+    const key = quotas.blocked.keyOf(progress);
+    return key !== undefined && blockedParking.isAtQuota(progress) ? 'limits.blockedMessages' : key;
   }
 
   #describe(topic: TopicState, progress: QueueProgress): QueueStall | undefined {
@@ -95,7 +103,8 @@ export class Stalls {
   #stalled(topic: TopicState, { leases: { active, parked }, ref }: QueueProgress, nowMs: number): Survey {
     const kept = minOffset(topic, this.#context.queues, ref.queueId);
     const heads = new Map<number, Stalled | undefined>();
-    const survey: Survey = { stalled: [], retrying: parked.size - parked.blocked, blocked: parked.blocked };
+    const blocked = parked.blocked + parked.firstBehindHeld;
+    const survey: Survey = { stalled: [], retrying: parked.size - blocked, blocked };
     for (const [offset, lease] of inOffsetOrder(active, sampleOf(parked, kept))) {
       if (offset < kept) continue;
       const { messageGroup } = lease;
@@ -107,7 +116,7 @@ export class Stalls {
       if (head !== undefined || parked.firstOf(messageGroup) < offset) survey.blocked += 1;
       if (isFirst && messageGroup !== noMessageGroup) heads.set(messageGroup, stalled);
       if (stalled === undefined) continue;
-      stalled.blocked = Math.max(0, parked.countOf(messageGroup) - 1);
+      stalled.blocked = countBehindFirst(parked, messageGroup);
       survey.stalled.push(stalled);
       survey.retrying += Number(stalled.isRetrying);
     }
@@ -129,9 +138,16 @@ export class Stalls {
   }
 }
 
-/** Returns the oldest parked leases that follow no other parked lease of their message groups. */
+/** Counts a message group's parked leases, apart from the one that `sampleOf` may return. */
+function countBehindFirst(parked: RetryTable, messageGroup: number): number {
+  const count = parked.countOf(messageGroup);
+  return parked.isBehindHeld(parked.firstOf(messageGroup)) ? count : Math.max(0, count - 1);
+}
+
+/** Returns the oldest parked retries that follow no other parked lease of their message groups. */
 function sampleOf(parked: RetryTable, from: number): [number, Lease][] {
   const sample: [number, Lease][] = [];
-  for (const entry of parked.due(Number.MAX_VALUE, from)) if (sample.push(entry) === sampleSize) break;
+  for (const entry of parked.due(Number.MAX_VALUE, from))
+    if (!parked.isBehindHeld(entry[0]) && sample.push(entry) === sampleSize) break;
   return sample;
 }

@@ -35,9 +35,13 @@ interface Ready {
   readonly open: Set<number>;
   /** The queues that are at the lease limit. */
   readonly full: Set<number>;
+  /** The queues whose new messages wait, because too many earlier ones wait for their message groups. */
+  readonly blocked: QueueProgress[];
   /** Whether even the queues that other receives have locked are known to have no message for the request. */
   readonly isDrained: boolean;
 }
+
+type QueueState = 'open' | 'full' | 'blocked' | 'nothing';
 
 export type ReadyFor = (request: ReceiveRequest) => Ready;
 
@@ -61,21 +65,29 @@ export class Availability {
       topic.groups.get(group)?.some((progress) => hasGroups(topic, progress)) === true
     )
       return (request) =>
-        this.#withReserve(
+        this.#forIdle(
           receives,
           request,
           this.#find(receives, this.#groups.isSticky(request) ? request : undefined),
         );
     const ready = this.#find(receives, undefined);
-    return (request) => this.#withReserve(receives, request, ready);
+    return (request) => this.#forIdle(receives, request, ready);
+  }
+
+  /** Looks further for a request that finds no open queue. JMS selectors cannot search parked messages, so their groups park none. */
+  #forIdle(receives: GroupReceives, request: ReceiveRequest, ready: Ready): Ready {
+    if (ready.open.size > 0) return ready;
+    if (!receives.hasSelectors)
+      for (const progress of ready.blocked) this.#context.blockedParking.review(progress, receives.waiter);
+    return this.#withReserve(receives, request, ready);
   }
 
   /** Opens the queues that are at the lease limit to a consumer that holds less than its share of them. */
   #withReserve(receives: GroupReceives, { clientId }: ReceiveRequest, ready: Ready): Ready {
-    if (ready.full.size === 0 || ready.open.size > 0) return ready;
+    if (ready.full.size === 0) return ready;
     const open = [...ready.full].filter((queueId) => {
       const progress = receives.topic.progress(receives.group, queueId);
-      if (progress === undefined || !receives.isFree(queueId) || receives.isHeld(queueId)) return false;
+      if (progress === undefined || !isUnused(receives, queueId)) return false;
       return (
         !this.#context.parking.isAtQuota(progress) && leaseRoom(this.#context, progress, clientId, 0) > 0
       );
@@ -84,7 +96,13 @@ export class Availability {
   }
 
   #find(receives: GroupReceives, sticky: ReceiveRequest | undefined): Ready {
-    const ready = { open: new Set<number>(), full: new Set<number>(), isDrained: sticky !== undefined };
+    const blocked: QueueProgress[] = [];
+    const ready = {
+      open: new Set<number>(),
+      full: new Set<number>(),
+      blocked,
+      isDrained: sticky !== undefined,
+    };
     const { topic, group } = receives;
     if (isWithheld(this.#context, receives)) return ready;
     const growth = growthAhead(topic, group);
@@ -97,14 +115,23 @@ export class Availability {
           ? this.#availabilityOf(receives, queueId, growth)
           : this.#availabilityFor(sticky, receives, queueId, growth);
       if (availability === 'nothing') continue;
-      ready.isDrained = false;
-      if (availability === 'full') {
-        ready.full.add(queueId);
-        if (progress !== undefined) this.#context.atLeaseLimit.add(progress);
-      } else if (sticky === undefined || (receives.isFree(queueId) && !receives.isHeld(queueId)))
-        ready.open.add(queueId);
+      if (availability !== 'blocked') ready.isDrained = false;
+      if (availability !== 'open') this.#addStopped(ready, progress, queueId, availability);
+      else if (sticky === undefined || isUnused(receives, queueId)) ready.open.add(queueId);
     }
     return ready;
+  }
+
+  #addStopped(
+    { full, blocked }: Ready,
+    progress: QueueProgress | undefined,
+    queueId: number,
+    state: 'full' | 'blocked',
+  ): void {
+    if (state === 'full') full.add(queueId);
+    if (progress === undefined) return;
+    if (state === 'full') this.#context.atLeaseLimit.add(progress);
+    if (state === 'blocked' || this.#context.parking.isAtQuota(progress)) blocked.push(progress);
   }
 
   /** Returns what a queue has for a sticky consumer, ignoring the receives in progress. */
@@ -113,7 +140,7 @@ export class Availability {
     receives: GroupReceives,
     queueId: number,
     growth: Growth | undefined,
-  ): 'open' | 'full' | 'nothing' {
+  ): QueueState {
     const { topic, group } = receives;
     const { barriers, limits, quotas } = this.#context;
     const progress = topic.progress(group, queueId);
@@ -132,11 +159,7 @@ export class Availability {
     return this.#withoutRoom(progress, hasNew, isBlocked);
   }
 
-  #availabilityOf(
-    receives: GroupReceives,
-    queueId: number,
-    growth: Growth | undefined,
-  ): 'open' | 'full' | 'nothing' {
+  #availabilityOf(receives: GroupReceives, queueId: number, growth: Growth | undefined): QueueState {
     if (receives.isTaken(queueId)) return 'nothing';
     const { topic, group } = receives;
     const progress = topic.progress(group, queueId);
@@ -162,15 +185,20 @@ export class Availability {
   }
 
   /** Many blocked messages are normal behind a busy consumer, so a receive fails only if the retry quota keeps them from being parked. */
-  #withoutRoom(progress: QueueProgress | undefined, hasNew: boolean, isBlocked: boolean): 'full' | 'nothing' {
+  #withoutRoom(progress: QueueProgress | undefined, hasNew: boolean, isBlocked: boolean): QueueState {
+    if (!hasNew) return 'nothing';
     const isAtQuota = progress !== undefined && this.#context.parking.isAtQuota(progress);
-    return hasNew && (!isBlocked || isAtQuota) ? 'full' : 'nothing';
+    return !isBlocked || isAtQuota ? 'full' : 'blocked';
   }
 
   #mayRedeliver(topic: TopicState, progress: QueueProgress | undefined, inFlight: QueueAhead): boolean {
     if (inFlight.hasRedeliveries || progress === undefined || progress.leases.size === 0) return false;
     return this.#picker.hasExpiredLease(topic, progress);
   }
+}
+
+function isUnused(receives: GroupReceives, queueId: number): boolean {
+  return receives.isFree(queueId) && !receives.isHeld(queueId);
 }
 
 /** Returns the range that holds a queue's first retained message from the offset `next` on, if that message is unreadable. */

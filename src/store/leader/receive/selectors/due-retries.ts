@@ -25,7 +25,9 @@ export class DueRetries {
     if (this.#isInFlight || progress === undefined || progress.leases.parked.size === 0)
       return this.#isInFlight;
     const max = progress.leases.parked.nextDueMs > nowMs ? 0 : this.#room(progress, nowMs);
-    const due = new DueLeases(this.#context, { topic, progress, max }, nowMs);
+    // The owner of a JMS message group may need later messages before it acknowledges the earlier ones.
+    const includesBlocked = this.#window.mixed === undefined;
+    const due = new DueLeases(this.#context, { topic, progress, max, includesBlocked }, nowMs);
     waiter.wakeAt(due.parked.length > 0 ? Math.min(due.nextDueMs, nowMs + recheckMs) : due.nextDueMs);
     const redeliveries: number[] = [];
     for (const [offset, { generation, attempt, deadlineMs }] of due.parked)

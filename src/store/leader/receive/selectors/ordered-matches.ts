@@ -30,14 +30,17 @@ export class OrderedMatches {
     return found;
   }
 
-  /** Whether a new message of the window follows a retry of its group, so that the leader can park it once it is skipped. */
-  hasParkable(nowMs: number): boolean {
+  /**
+   * Whether a new message of the window follows a retry of its group, so that the leader can park it once it is skipped.
+   * @param isStalled whether the messages behind held ones count too
+   */
+  hasParkable(nowMs: number, isStalled: boolean): boolean {
     const { progress, firstNew, end } = this.#window;
     if (progress === undefined) return false;
     const { active, parked } = progress.leases;
     const delayed = new Set<number>();
     active.each((_offset, lease) => {
-      if (lease.deadlineMs > nowMs && !isHeld(lease)) delayed.add(lease.messageGroup);
+      if (isHeld(lease) ? isStalled : lease.deadlineMs > nowMs) delayed.add(lease.messageGroup);
     });
     if (delayed.size + parked.size === 0) return false;
     for (let offset = firstNew; offset < end; offset++) {

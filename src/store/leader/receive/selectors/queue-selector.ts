@@ -211,16 +211,25 @@ export class QueueSelector {
     return pending;
   }
 
-  /** Skips a full window whose FIFO messages wait behind retries, because parking them moves the window on. */
   #afterSearch(
     search: Search,
     request: ReceiveRequest,
     nowMs: number,
     resuming: Finding | undefined,
   ): Finding {
-    const { queueId, isFull, end, mixed } = this.#window;
-    if (!isFull || mixed === undefined || this.#ordered?.hasParkable(nowMs) !== true)
-      return resuming ?? this.#atWindowEnd(search, request, nowMs);
+    return this.#parkWindow(nowMs) ?? resuming ?? this.#atWindowEnd(search, request, nowMs);
+  }
+
+  /** Skips a full window whose FIFO messages wait behind retries or held messages, because parking them moves the window on. */
+  #parkWindow(nowMs: number): Finding | undefined {
+    const { queueId, isFull, end, mixed, progress, waiter } = this.#window;
+    if (!isFull || mixed === undefined || progress === undefined || this.#ordered === undefined)
+      return undefined;
+    const { blockedParking } = this.#context;
+    if (!this.#ordered.hasParkable(nowMs, blockedParking.isStalled(progress, waiter))) {
+      blockedParking.review(progress, waiter);
+      return blockedParking.isPending(progress) ? pending : undefined;
+    }
     const { groupOf } = this.#index;
     return this.#mayLease()
       ? { kind: 'selected', queueId, matches: [], expired: [], groupOf, skipTo: end }
