@@ -220,7 +220,30 @@ test.serial('a mistake changes nothing, and its error says what to do', async (t
   t.regex(await undo('--as other', 1), /already exists and has messages/);
   const [, at = ''] = /already deleted .* --at (\S+Z)/.exec(await errorOf('gone', now)) ?? [];
   await t.throwsAsync(client.admin.topic('gone'), { code: 'TOPIC_NOT_FOUND' });
+  t.regex((await topic('restore', 'other')).stderr, /cannot find the last deletion of topic other[^]*--at/);
+  t.like(JSON.parse((await topic('restore', 'gone', '--dry-run', '--json')).stdout), { at, messages: 1 });
   t.like(await topic('restore', 'gone', '--at', at), { code: 0, stdout: 'gone\n' });
   t.regex(await errorOf('gone', now), /was already restored/);
   t.deepEqual([await stored(client, 'gone'), await stored(client, 'other')], [['gone'], ['other']]);
 });
+
+test.serial(
+  'the default time is that of the last deletion, even after the brokers have restarted',
+  async (t) => {
+    const { client, cluster } = shared;
+    for (const body of ['first', 'last']) {
+      await client.admin.createTopic({ name: 'twice' });
+      await client.send('twice', body);
+      await remove(t, 'twice');
+    }
+    for (const { name } of cluster.brokers) {
+      await cluster.kill(name, 'SIGTERM');
+      cluster.restart(name);
+    }
+    await cluster.waitReady();
+    await cluster.groupsMet();
+    const { code, stderr } = await topic('restore', 'twice');
+    t.is(code, 0, stderr);
+    t.deepEqual(await stored(client, 'twice'), ['last']);
+  },
+);

@@ -81,13 +81,14 @@ export function addTopicCommands(program: CliCommand): void {
     .runs(async () => (await import('./run.ts')).deleteTopic);
   withOutput(withCluster(topic.command('restore <name>')))
     .description("restore a topic and its consumers' progress from the archive (modifies state)")
-    .requiredOption(
+    .option(
       '--at <time>',
-      'time to restore, such as 2026-01-31T08:00Z, or a duration before now such as 10m',
+      'time to restore, such as 2026-01-31T08:00Z, or a duration before now such as 10m (default: just before the last deletion)',
     )
     .option('--as <name>', 'restore under another name')
     .option('--dry-run', 'only show what would be restored', false)
     .examples(
+      'flotilla topic restore orders',
       'flotilla topic restore orders --at 10m --dry-run',
       'flotilla topic restore orders --at 2026-01-31T08:00Z',
       'flotilla topic restore orders --at 1d --as orders-yesterday',

@@ -3,6 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { AdminClient } from '../../client/admin/admin-client.ts';
 import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
 import { isUnavailable } from '../../errors/retry-policy.ts';
+import { deletionTimeIn } from '../../model/backup/topic-restore.ts';
 import { isOrdered } from '../../model/topics.ts';
 import { topicFrom } from '../../proto/admin-wire.ts';
 import type { RestoreTopicRequest } from '../../proto/gen/flotilla/v1/RestoreTopicRequest.ts';
@@ -22,13 +23,14 @@ const retryMs = 1000;
 const outageMaxMs = 120_000;
 
 interface RestoreOptions extends ClusterOptions, OutputOptions {
-  readonly at: string;
+  readonly at?: string;
   readonly as?: string;
   readonly dryRun: boolean;
 }
 
 export async function restoreTopic(name: string, options: RestoreOptions): Promise<void> {
-  const atMs = Math.max(0, timeOf('--at', options.at, Date.now())?.getTime() ?? 0);
+  const givenMs = timeOf('--at', options.at, Date.now())?.getTime();
+  const atMs = Math.max(0, givenMs ?? (await withAdmin(options, (admin) => lastDeletionMs(admin, name))));
   const { as: target = name, dryRun } = options;
   const isTable = formatOf(options) === 'table';
   const request = { name, target, atMs, run: randomUUID() } satisfies RestoreTopicRequest;
@@ -60,6 +62,26 @@ export async function restoreTopic(name: string, options: RestoreOptions): Promi
     if (!isTable) printObject(options, result, target);
     else if (!dryRun) print(target);
     if (unreadable + plan.missing.length > 0) throw incomplete(unreadable);
+  });
+}
+
+/** Returns the time that selects a topic's state just before its last deletion. */
+async function lastDeletionMs(admin: AdminClient, name: string): Promise<number> {
+  const { atMs } = await admin.call('TopicDeletionTime', { name });
+  if (atMs > 0) return atMs;
+  // A broker forgets the time when it restarts. The archive has it, and reports it when it refuses a later time.
+  let reason = 'the topic exists';
+  try {
+    await poll(admin, { name, target: name, atMs: Date.now(), run: randomUUID(), dryRun: true });
+  } catch (error) {
+    const { code, message } = asFlotillaError(error);
+    const deletedMs = deletionTimeIn(message);
+    if (deletedMs !== undefined) return deletedMs;
+    if (code !== 'CHANGE_REFUSED' && code !== 'INVALID_ARGUMENT') throw error;
+    reason = message;
+  }
+  throw new FlotillaError('INVALID_ARGUMENT', `cannot find the last deletion of topic ${name}: ${reason}`, {
+    next: 'pass the time to restore with --at; `flotilla audit --action topic.delete` lists the deletions',
   });
 }
 

@@ -1,5 +1,6 @@
 // A topic restore appends the archived messages of a topic (the source) to a topic of the running cluster (the target).
 import type { Reader, Writer } from '../../bytes/bytes.ts';
+import { command } from '../../errors/command.ts';
 import type { ArchivedHistory } from './archive.ts';
 import type { TopicConfig } from '../topics.ts';
 
@@ -64,6 +65,17 @@ export interface InspectionRequest {
 
 /** The `problem` of an inspection that withholds the topic from its user. Gateways compare this text, so it must not change. */
 export const formerOwnerProblem = 'the user had no right on the topic at that time';
+
+/** The CLI reads the time of the deletion from this text, so it must not change. */
+export function alreadyDeletedText(topic: string, at: string, deletedAt: string): string {
+  return `topic ${topic} was already deleted at ${at}; to restore its last state, pass ${command`--at ${deletedAt}`}`;
+}
+
+/** Returns the time of the deletion if the message contains `alreadyDeletedText`. */
+export function deletionTimeIn(message: string): number | undefined {
+  const time = /to restore its last state, pass --at (\S+Z)/.exec(message)?.[1];
+  return time === undefined ? undefined : Date.parse(time);
+}
 
 /** The archived log that holds one broker group's part of the source. */
 export interface RestoreSource {

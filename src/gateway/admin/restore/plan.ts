@@ -5,6 +5,7 @@ import { ownerOf, ownersOf, placed, versionOf } from '../../../model/placement.t
 import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import { restoredGroup } from '../../../model/backup/restored-groups.ts';
 import {
+  alreadyDeletedText,
   formerOwnerProblem,
   type ArchivedPart,
   type Inspection,
@@ -87,8 +88,7 @@ function notFound(name: string, atMs: number, found: readonly Inspection[]): Flo
     .filter((problem) => problem !== '' && problem !== formerOwnerProblem);
   const time = timeText(atMs);
   let text = `the archive has no topic ${name} at ${time}; check the name, and choose a time before the deletion, which \`flotilla audit --action topic.delete\` shows`;
-  if (deletedMs > 0)
-    text = `topic ${name} was already deleted at ${time}; to restore its last state, pass ${command`--at ${timeText(deletedMs)}`}`;
+  if (deletedMs > 0) text = alreadyDeletedText(name, time, timeText(deletedMs));
   else if (problems.length === found.length) text = `the archive does not cover ${time}`;
   return new FlotillaError('INVALID_ARGUMENT', [text, ...problems].join('; '));
 }
