@@ -27,7 +27,7 @@ test('a trace shows when a majority had the message, and the effect of a reset',
     /<[^>]*>/g,
     '',
   );
-  t.regex(text, /synced to a majority by this time a, term 1/);
+  t.regex(text, /synced to a majority \(estimated time\) a, term 1/);
   t.regex(text, /skipped or rewound in an offset reset by consumer group billing/);
 });
 

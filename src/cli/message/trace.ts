@@ -49,7 +49,7 @@ function details({ attempt, clientId, untilMs, broker, term, step }: TraceStep):
     clientId === '' ? '' : `client ${clientId}`,
     untilMs === undefined ? '' : `until ${timeOf(untilMs)}`,
     isStored(step) && term > 0 ? `by ${broker === '' ? '?' : broker}, term ${term}` : '',
-    step === 'synced' ? 'at the latest' : '',
+    step === 'synced' ? 'estimated time' : '',
   ];
   return parts.filter((part) => part !== '').join(', ');
 }

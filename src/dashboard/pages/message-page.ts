@@ -55,7 +55,7 @@ const stepTexts: Readonly<Record<TraceStep['step'], string>> = {
   stored: 'stored',
   delayed: 'stored, waiting for its delivery time',
   half: 'stored, waiting for its transaction to end',
-  synced: 'synced to a majority by this time',
+  synced: 'synced to a majority (estimated time)',
   delivered: 'delivered',
   acknowledged: 'acknowledged',
   givenBack: 'given back (nacked)',

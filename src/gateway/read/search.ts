@@ -167,12 +167,24 @@ export async function traceInGroups(
   if (traces.length === 0 && failure !== undefined) return failure;
   const silent = brokerGroups.filter((_group, at) => outcomes[at]?.kind !== 'done');
   return done({
-    steps: byTime(traces.flatMap(({ steps }) => steps)),
+    steps: byTime(traces.flatMap(({ steps }) => syncedBeforeDelivery(steps))),
     consumption: traces.flatMap(({ consumption }) => consumption),
     gaps: [
       ...traces.flatMap(({ gaps }) => gaps),
       ...silent.map((group) => `broker group ${group} did not respond, so its part of the trace is missing`),
     ],
+  });
+}
+
+/**
+ * A leader dates the step `synced` by a later log entry, which may follow the delivery's. A delivery is committed with or after its
+ * message, so its time is the better estimate then.
+ */
+function syncedBeforeDelivery(steps: MessageTrace['steps']): MessageTrace['steps'] {
+  return steps.map((step, at) => {
+    if (step.step !== 'synced' || step.atMs === undefined) return step;
+    const delivered = steps.slice(at).find((later) => later.step === 'delivered');
+    return { ...step, atMs: Math.min(step.atMs, delivered?.atMs ?? Infinity) };
   });
 }
 

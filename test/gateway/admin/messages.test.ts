@@ -117,3 +117,31 @@ test('a trace merges the results of all broker groups', async (t) => {
   t.deepEqual(steps[0], { ...step, atMs: 1, untilMs: 1, brokerGroup: 'g0' });
   t.deepEqual(rest, { consumption: [consumption, consumption], gaps: ['gap 0', 'gap 1'] });
 });
+
+test('a trace lists the sync before the delivery, even if only a later entry proves the sync', async (t) => {
+  const { admin, leaders } = await twoGroups(t);
+  const place = {
+    topic: 't',
+    queueId: 0,
+    queueOffset: 0,
+    brokerGroup: 'g0',
+    broker: 'a',
+    term: 1,
+    position: 0,
+  };
+  const common = { ...place, group: '', clientId: '', attempt: 0, untilMs: undefined };
+  const times = [
+    ['stored', 10],
+    ['synced', 900],
+    ['delivered', 12],
+    ['acknowledged', 900],
+  ] as const;
+  for (const [at, leader] of leaders.entries()) {
+    const steps = at === 0 ? times.map(([step, atMs]) => ({ ...common, step, atMs })) : [];
+    leader.trace = { steps, consumption: [], gaps: [] };
+  }
+  t.deepEqual(
+    (await admin.traceMessage('m', 't')).steps.map(({ step, atMs }) => `${step} ${atMs}`),
+    ['stored 10', 'synced 12', 'delivered 12', 'acknowledged 900'],
+  );
+});

@@ -10,7 +10,7 @@ export interface TraceStep {
    */
   'step'?: (string);
   /**
-   * In ms since 1970, or absent if the log has no time. For synced, a majority had synced the message by this time.
+   * In ms since 1970, or absent if the log has no time. For synced, it is an estimate, and never follows a delivery.
    */
   'atMs'?: (number | string | Long);
   'topic'?: (string);
@@ -56,7 +56,7 @@ export interface TraceStep__Output {
    */
   'step': (string);
   /**
-   * In ms since 1970, or absent if the log has no time. For synced, a majority had synced the message by this time.
+   * In ms since 1970, or absent if the log has no time. For synced, it is an estimate, and never follows a delivery.
    */
   'atMs'?: (number);
   'topic': (string);
