@@ -102,6 +102,7 @@ export const dataFormats = {
   blockedParking: 9,
   sendTimeouts: 9,
   streamEpochs: 9,
+  onePerGroup: 9,
   restoredTopics: 9,
   newest: 9,
 } as const;

@@ -94,6 +94,8 @@ export interface ReceiveRequest {
    * @default false
    */
   readonly isDrain?: boolean;
+  /** Whether the response may hold only one message of each message group. Only for topics that keep FIFO order. @default false */
+  readonly isOnePerGroup?: boolean;
 }
 /** Makes waiting receives respond now. Unlike a cancellation, this still delivers the messages that are being leased to them. */
 export interface EndReceivesRequest {

@@ -1,6 +1,10 @@
 import test from 'ava';
 import { quirksOf, retryFor } from '../../src/fronts/rocketmq5/clients/quirks.ts';
-import { call, headers, openTelemetry, startGateway } from './harness.ts';
+import { Reader, Writer } from '../../src/bytes/bytes.ts';
+import { receive as receiveOperation } from '../../src/gateway/operations/receive.ts';
+import { dataFormats } from '../../src/model/data-formats.ts';
+import { receiveRequest } from '../store/support.ts';
+import { call, headers, openTelemetry, receive, startGateway } from './harness.ts';
 import { defaultGroupSettings, type GroupSettings } from '../../src/model/groups.ts';
 
 const growing: GroupSettings = {
@@ -72,4 +76,40 @@ test('a consumer gets the settings of its group and namespace, or defaults if th
   gateway.backend.failures.set('groupSettings', { kind: 'refused', code: 'NO_LEADER', message: '' });
   t.like(await fetchPolicy('tenant'), { maxAttempts: 17 });
   t.like((await call(gateway, 'Heartbeat', {})).status, { code: 'OK' });
+});
+
+test('only Go and C# push consumers of FIFO topics get one message per message group', async (t) => {
+  await using gateway = await startGateway();
+  gateway.backend.addTopic('ordered', { type: 'FIFO' });
+  gateway.backend.addTopic('plain');
+  const isLimited = async (language: string, name = 'ordered', autoRenew = true): Promise<boolean> => {
+    const request = {
+      group: { name: 'billing' },
+      messageQueue: { topic: { name } },
+      batchSize: 32,
+      autoRenew,
+      invisibleDuration: { seconds: 30 },
+      longPollingTimeout: { seconds: 0 },
+    };
+    await receive(gateway, request, { metadata: headers({ 'x-mq-language': language }) });
+    const [received] = gateway.backend.received.splice(0);
+    t.is(received?.batchSize, 32);
+    return received?.isOnePerGroup === true;
+  };
+  for (const language of ['GO', 'DOTNET']) t.true(await isLimited(language), language);
+  for (const language of ['JAVA', 'PYTHON', 'HTTP', 'RUST', 'CPP'])
+    t.false(await isLimited(language), language);
+  t.false(await isLimited('GO', 'plain'));
+  t.false(await isLimited('GO', 'ordered', false));
+});
+
+test('a leader that cannot limit a batch to one message per message group is asked for one message', (t) => {
+  const forward = (format: number): unknown => {
+    const writer = new Writer();
+    receiveOperation.request.write(writer, receiveRequest({ batchSize: 32, isOnePerGroup: true }), format);
+    const { batchSize, isOnePerGroup } = receiveOperation.request.read(new Reader(writer.finish()), 'g0');
+    return [batchSize, isOnePerGroup];
+  };
+  t.deepEqual(forward(dataFormats.onePerGroup), [32, true]);
+  t.deepEqual(forward(dataFormats.onePerGroup - 1), [1, undefined]);
 });

@@ -52,6 +52,20 @@ test('a batch holds the next messages of each message group, in order', async (t
   t.deepEqual(idsOf(await receive(world)), []);
 });
 
+test('with isOnePerGroup, a batch holds one message of each message group, whether new or waiting', async (t) => {
+  await using world = await open(['a0', 'a1', 'b0', 'a2', 'b1']);
+  const next = async (): Promise<string[]> => {
+    const batch = await receive(world, { isOnePerGroup: true });
+    t.deepEqual(await receive(world, { isOnePerGroup: true }), []);
+    await ack(world, ...batch);
+    return idsOf(batch);
+  };
+  t.deepEqual(await next(), ['a0', 'b0']);
+  await send(world, ['b2', 'c0', 'c1']);
+  t.deepEqual(await next(), ['a1', 'b1', 'c0']);
+  t.deepEqual(await next(), ['a2', 'b2', 'c1']);
+});
+
 test('a leased message holds back its message group only', async (t) => {
   await using world = await open(['a0', 'a1', 'b0', 'a2', 'b1', 'c0']);
   const [a0] = await receive(world, { batchSize: 1 });

@@ -198,6 +198,20 @@ test('prefetched FIFO messages that are released behind a retry do not block the
   t.deepEqual(await queue.drain(), ['b.0']);
 });
 
+test('with isOnePerGroup, a batch takes the first parked message of several message groups', async (t) => {
+  await using queue = await open('FIFO', {}, { isOnePerGroup: true });
+  await queue.send([...names('a.', 40), ...names('b.', 40)]);
+  await queue.giveBack(await queue.receive());
+  t.deepEqual(await queue.receive(), []);
+  t.is(queue.progress.leases.parked.size, 80);
+  queue.world.nowMs += retryMs;
+  for (const at of [0, 1]) {
+    const batch = await queue.receive();
+    t.deepEqual(idsOf(batch), [`a.${at}`, `b.${at}`]);
+    await queue.ack(batch);
+  }
+});
+
 test('the handle of an extended lease stays valid while it is parked, also under a new leader', async (t) => {
   await using queue = await open('NORMAL');
   await queue.send(names('m', 32));

@@ -42,8 +42,11 @@ import { receivedRecords } from './records.ts';
  * that the client named, because clients pick a queue arbitrarily.
  */
 const anyQueue = 0;
-const receiveFlag = { autoRenew: 1, early: 2, selective: 4, drain: 8, epoch: 16 } as const;
-type ReceiveFlags = Pick<ReceiveRequest, 'autoRenew' | 'isEarly' | 'isSelective' | 'isDrain' | 'epoch'>;
+const receiveFlag = { autoRenew: 1, early: 2, selective: 4, drain: 8, epoch: 16, onePerGroup: 32 } as const;
+type ReceiveFlags = Pick<
+  ReceiveRequest,
+  'autoRenew' | 'isEarly' | 'isSelective' | 'isDrain' | 'epoch' | 'isOnePerGroup'
+>;
 
 function readReceiveFlags(reader: Reader): ReceiveFlags {
   const flags = reader.u8();
@@ -52,19 +55,21 @@ function readReceiveFlags(reader: Reader): ReceiveFlags {
     ...((flags & receiveFlag.early) !== 0 && { isEarly: true }),
     ...((flags & receiveFlag.selective) !== 0 && { isSelective: true }),
     ...((flags & receiveFlag.drain) !== 0 && { isDrain: true }),
+    ...((flags & receiveFlag.onePerGroup) !== 0 && { isOnePerGroup: true }),
     ...((flags & receiveFlag.epoch) !== 0 && { epoch: reader.varint() }),
   };
 }
 
 function encodeReceiveFlags(
-  { autoRenew, isEarly, isSelective, isDrain }: ReceiveFlags,
+  { autoRenew, isEarly, isSelective, isDrain, isOnePerGroup }: ReceiveFlags,
   format: number,
 ): number {
   return (
     (autoRenew ? receiveFlag.autoRenew : 0) +
     (isEarly === true && format >= dataFormats.releases ? receiveFlag.early : 0) +
     (isSelective === true ? receiveFlag.selective : 0) +
-    (isDrain === true && format >= dataFormats.selectors ? receiveFlag.drain : 0)
+    (isDrain === true && format >= dataFormats.selectors ? receiveFlag.drain : 0) +
+    (isOnePerGroup === true && format >= dataFormats.onePerGroup ? receiveFlag.onePerGroup : 0)
   );
 }
 
@@ -72,6 +77,11 @@ function writeReceiveFlags(writer: Writer, request: ReceiveFlags, format: number
   const flags = encodeReceiveFlags(request, format);
   if (request.epoch === undefined || format < dataFormats.streamEpochs) writer.u8(flags);
   else writer.u8(flags + receiveFlag.epoch).varint(request.epoch);
+}
+
+/** A leader that predates `isOnePerGroup` keeps the same order with a batch of one message. */
+function batchSizeFor({ batchSize, isOnePerGroup }: ReceiveRequest, format: number): number {
+  return isOnePerGroup === true && format < dataFormats.onePerGroup ? 1 : whole(batchSize);
 }
 
 export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
@@ -90,7 +100,7 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
     write(writer, request, format = dataFormats.first) {
       writer.string(request.group).string(request.topic).varint(anyQueue);
       filterCodec.write(writer, request.filter);
-      writer.varint(whole(request.batchSize)).varint(whole(request.invisibleMs));
+      writer.varint(batchSizeFor(request, format)).varint(whole(request.invisibleMs));
       writeReceiveFlags(writer, request, format);
       writer.string(request.clientId).string(request.attemptId).varint(whole(request.pollMs));
       // Omit `runBytes` for a leader that predates packs. Such a leader returns messages individually.

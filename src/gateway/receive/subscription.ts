@@ -54,6 +54,8 @@ export interface PollOptions {
   readonly attemptId?: string | undefined;
   /** How long to wait for the first message. It is capped at `limits.pollMs`. */
   readonly pollMs: number;
+  /** Whether a batch from a FIFO topic may hold only one message of each message group. @default false */
+  readonly isOnePerGroup?: boolean;
 }
 
 interface Keys {
@@ -144,7 +146,9 @@ export class Subscription {
     if (topic.kind !== 'done') return topic;
     if (!isReadable(topic.value)) return notReadable();
     this.watchLeases(options.clientId, request.value.invisibleMs);
-    return longPoll(this.#state, withAttemptId(request.value), call, this);
+    const isOnePerGroup = options.isOnePerGroup === true && isOrdered(topic.value.type);
+    const wanted = isOnePerGroup ? { ...request.value, isOnePerGroup } : request.value;
+    return longPoll(this.#state, withAttemptId(wanted), call, this);
   }
 
   /**

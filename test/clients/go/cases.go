@@ -115,13 +115,13 @@ func (t *tour) filter() {
 }
 
 func (t *tour) fifo() {
-	// If the client caches more than one message, it delivers the next message before it retries a failed one.
-	views := t.listen("fifo", "fifo", rmq.NewFilterExpression("fifo"), rmq.WithPushMaxCacheMessageCount(1))
 	for i := range 60 {
 		message := t.message("fifo", "fifo", strconv.Itoa(i/3))
 		message.SetMessageGroup(fmt.Sprint("group ", i%3))
 		t.send(message)
 	}
+	// The backlog fills the batches. The client continues with a batch before it retries a failed message.
+	views := t.listen("fifo", "fifo", rmq.NewFilterExpression("fifo"))
 	next, done := map[string]int{}, 0
 	for view := range within(time.Minute, views) {
 		group := *view.GetMessageGroup()

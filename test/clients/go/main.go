@@ -198,8 +198,7 @@ func refuses(view *rmq.MessageView) bool {
 }
 
 // listen returns a channel of a push consumer's messages.
-func (t *tour) listen(group, topic string, filter *rmq.FilterExpression,
-	options ...rmq.PushConsumerOption) <-chan rmq.MessageView {
+func (t *tour) listen(group, topic string, filter *rmq.FilterExpression) <-chan rmq.MessageView {
 	views := make(chan rmq.MessageView, 10_000)
 	consume := func(view *rmq.MessageView) rmq.ConsumerResult {
 		// Send a copy, because the client updates the original's attempt count for FIFO messages.
@@ -209,16 +208,16 @@ func (t *tour) listen(group, topic string, filter *rmq.FilterExpression,
 		}
 		return rmq.SUCCESS
 	}
-	t.consume(group, topic, filter, consume, options...)
+	t.consume(group, topic, filter, consume)
 	return views
 }
 
 // consume starts a push consumer. It runs until the program exits, because stopping it takes as long as a poll.
 func (t *tour) consume(group, topic string, filter *rmq.FilterExpression,
-	consume func(*rmq.MessageView) rmq.ConsumerResult, options ...rmq.PushConsumerOption) {
-	consumer, err := rmq.NewPushConsumer(t.config(group), append(options,
+	consume func(*rmq.MessageView) rmq.ConsumerResult) {
+	consumer, err := rmq.NewPushConsumer(t.config(group),
 		rmq.WithPushSubscriptionExpressions(map[string]*rmq.FilterExpression{t.name + "-" + topic: filter}),
-		rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: consume}))...)
+		rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: consume}))
 	check(err)
 	check(consumer.Start())
 }

@@ -1,10 +1,10 @@
 import test from 'ava';
 import { defaultFilterExpiryMs, groupFilterLimits } from '../../../src/model/filter/group-filters.ts';
 import { messageType } from '../../../src/model/message/fields.ts';
-import type { PeekResult } from '../../../src/store/api.ts';
+import type { Delivery, PeekResult } from '../../../src/store/api.ts';
 import { QueueProgress } from '../../../src/store/consumers/progress.ts';
 import { fixedWork } from '../../../src/store/leader/command-work.ts';
-import { sendGroup } from '../support.ts';
+import { bodyOf, sendGroup } from '../support.ts';
 import { ack, keys, open, start, tick } from './support.ts';
 import { withRecipient } from '../../../src/model/message/recipient.ts';
 import { join, lag, pass, problems, receive, request, send, work } from './workers.ts';
@@ -104,6 +104,27 @@ test('a FIFO message group keeps its order across filters', async (t) => {
   t.is(await work(world, 'e'), '');
   await ack(world, held?.handle ?? '');
   t.deepEqual([await work(world, 'e'), await lag(world)], ['eA4', 0]);
+});
+
+test('isOnePerGroup also applies beside other filters', async (t) => {
+  await using world = await open({}, { type: 'FIFO' });
+  await join(world, 'e', 's');
+  await send(world, 'eA1 eA2 eB1 eB2', (id) => ({ messageGroup: id.charAt(1) }));
+  const next = async (): Promise<string[]> => {
+    const wanted = { ...request('e'), isOnePerGroup: true };
+    const batch = await world.value<readonly Delivery[]>((reply) =>
+      world.leader.receives.receive(wanted, reply),
+    );
+    for (const { handle } of batch) await ack(world, handle);
+    return batch.map(({ record }) => bodyOf(record));
+  };
+  t.deepEqual(
+    [await next(), await next()],
+    [
+      ['eA1', 'eB1'],
+      ['eA2', 'eB2'],
+    ],
+  );
 });
 
 test('each filter gets the messages of a PRIORITY topic from the highest priority down', async (t) => {

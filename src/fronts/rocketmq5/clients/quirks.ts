@@ -61,6 +61,11 @@ export interface Quirks {
    * says which kinds of address the client accepts as spares. "Numeric" means IP addresses, as opposed to host names.
    */
   readonly spareAddresses?: 'any' | 'numeric' | 'numeric without TLS' | 'IPv4 without TLS, as a target';
+  /**
+   * Set if the client's push consumer continues with its batch while a failed FIFO message waits for its retry. It then gets only
+   * one message of each message group at a time.
+   */
+  readonly overtakesFailures?: true;
 }
 
 interface Row extends Quirks {
@@ -100,8 +105,13 @@ const rows: readonly Row[] = [
   // does not verify certificates.
   { is: ({ language, userAgent }) => languageOf(language, userAgent) === 'java', spareAddresses: 'numeric' },
   // The Go client needs spare addresses for two reasons. Dialing a dead broker blocks all of the client's calls for 5 s, and the
-  // client retries a failed call at the same broker.
-  { is: ({ language, userAgent }) => languageOf(language, userAgent) === 'go', spareAddresses: 'any' },
+  // client retries a failed call at the same broker. Its releases all report the same version, so one row covers them.
+  {
+    is: ({ language, userAgent }) => languageOf(language, userAgent) === 'go',
+    spareAddresses: 'any',
+    overtakesFailures: true,
+  },
+  { is: ({ language, userAgent }) => languageOf(language, userAgent) === 'dotnet', overtakesFailures: true },
 ];
 
 export function quirksOf(client: ClientKind): Quirks {

@@ -9,6 +9,7 @@ import { spliceResponse } from './splice.ts';
 import { nothingFound, okStatus, type BodyStatus } from '../status.ts';
 import { durationMs } from '../time.ts';
 import { tracked, type ClientCall } from '../client-call.ts';
+import { quirksOfCaller } from '../clients/quirks.ts';
 import type { FastConsumers } from './fast-consumers.ts';
 import type { ReceiveRequest } from './requests.ts';
 
@@ -36,6 +37,7 @@ export async function receiveMessage(
     batchSize: Math.min(request.batchSize, batchMax),
     invisibleMs: request.autoRenew ? undefined : (durationMs(request.invisibleDuration) ?? 0),
     attemptId: request.attemptId,
+    isOnePerGroup: request.autoRenew && quirksOfCaller(context).overtakesFailures === true,
     pollMs: pollTime(request, context.deadlineMs - caller.clock.monotonicMs()),
   };
   const outcome = await subscription.poll(options, context);

@@ -27,6 +27,8 @@ interface Search {
   readonly isSticky?: boolean;
   /** Whether to include the leases behind a held message although their message group is busy. */
   readonly includesBlocked?: boolean;
+  /** Whether the caller takes only one message of each message group. */
+  readonly isOnePerGroup?: boolean | undefined;
 }
 
 /** Where the searches of a table start, and since when they have found the same first lease there. */
@@ -191,7 +193,8 @@ export class DueLeases implements Iterable<[number, Lease]> {
       lease = this.#table.get(offset);
     }
     (this.#omitted ??= new Map()).set(messageGroup, offset);
-    return isDue && this.#isDeliverable(first, head) ? count : 0;
+    if (!isDue || !this.#isDeliverable(first, head)) return 0;
+    return this.#search.isOnePerGroup === true ? 1 : count;
   }
 
   /** Selectors make a whole batch active, so the leases behind a held message wait until the previous batch is finished. */

@@ -10,23 +10,26 @@ interface Search {
   readonly topic: TopicState;
   readonly progress: QueueProgress;
   readonly max: number;
+  readonly isOnePerGroup?: boolean | undefined;
 }
 
 /**
  * Returns the offsets of expired leases, whose messages may be redelivered. Messages that have used all their attempts are
  * reported to `onExhausted` instead, and unreadable messages are omitted.
  */
-export function findExpiredLeases(context: LeaderContext, { topic, progress, max }: Search): number[] {
+export function findExpiredLeases(context: LeaderContext, search: Search): number[] {
+  const { topic, progress, max, isOnePerGroup = false } = search;
   const nowMs = context.clock();
   if (progress.leases.size === 0 || progress.nextExpiryMs > nowMs) return [];
   const { clients, crashes } = context;
   const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
   const exhausted = (offset: number): void => context.onExhausted(topic, progress, offset);
   const isUnreadable = (offset: number): boolean => context.unreadable.has(progress.ref, offset);
-  const due = new DueLeases(context, { topic, progress, max }, nowMs);
+  const due = new DueLeases(context, search, nowMs);
   if (isOrdered(topic.config.type))
     return expiredInOrder(progress, due, {
       max,
+      isOnePerGroup,
       nowMs,
       clients,
       crashes,

@@ -14,6 +14,7 @@ export function expiredInOrder(
   due: DueLeases,
   options: {
     readonly max: number;
+    readonly isOnePerGroup: boolean;
     readonly nowMs: number;
     readonly clients: ClientLiveness;
     readonly crashes: Crashes;
@@ -40,6 +41,7 @@ export function expiredInOrder(
     if (blocked.has(messageGroup)) continue;
     offsets.push(offset);
     if (offsets.length === max) return offsets;
+    if (options.isOnePerGroup) blocked.add(messageGroup);
   }
   if (offsets.length > 0) return offsets;
   for (const messageGroup of blocked) endOfGroup.set(messageGroup, nowMs + recheckMs);
@@ -86,10 +88,12 @@ export class MessageOrder {
    */
   readonly #blocked = new Set<number>();
   #room: number;
+  readonly #isOnePerGroup: boolean;
   #kept: { progress: QueueProgress; delivered: ReadonlySet<number>; resumedGeneration: number } | undefined;
 
   /** @param room how many more messages the queue may hold back behind earlier messages of their message groups */
-  constructor(room: number) {
+  constructor(room: number, isOnePerGroup: boolean) {
+    this.#isOnePerGroup = isOnePerGroup;
     this.#room = room;
   }
 
@@ -127,6 +131,7 @@ export class MessageOrder {
     this.#keepParked(messageGroup);
     if (!this.#blocked.has(messageGroup)) {
       fresh.push(offset, messageGroup, 1);
+      if (this.#isOnePerGroup) this.#blocked.add(messageGroup);
       return 'taken';
     }
     if (this.#room <= 0) return 'noRoom';

@@ -115,7 +115,13 @@ export class Picker {
     const inOrder = groups?.available(allowance.messages);
     if (progress !== undefined && !ahead.hasRedeliveries) {
       const offsets = source.isolate(
-        inOrder ?? findExpiredLeases(this.#context, { topic, progress, max: allowance.messages }),
+        inOrder ??
+          findExpiredLeases(this.#context, {
+            topic,
+            progress,
+            max: allowance.messages,
+            isOnePerGroup: poll.request.isOnePerGroup,
+          }),
       );
       if (offsets.length > 0)
         await this.#redeliveries.pick(source, { offsets, step: 1, inRuns: takesRuns(poll, source) }, picked);
@@ -219,13 +225,18 @@ export class Picker {
    * types and for sticky consumers.
    */
   #orderOf(
+    { isOnePerGroup = false }: ReceiveRequest,
     { topic, groups }: Source,
     progress: QueueProgress | undefined,
     picked: Picked,
   ): MessageOrder | undefined {
     if (!isOrdered(topic.config.type) || groups !== undefined) return undefined;
-    const order = new MessageOrder(this.#context.limits.maxWaitingPerQueue - (progress?.waiting ?? 0));
-    if (progress !== undefined) order.keep(progress, new Set(picked.picks.map(({ offset }) => offset)));
+    const order = new MessageOrder(
+      this.#context.limits.maxWaitingPerQueue - (progress?.waiting ?? 0),
+      isOnePerGroup,
+    );
+    const mayFollow = isOnePerGroup ? [] : picked.picks;
+    if (progress !== undefined) order.keep(progress, new Set(mayFollow.map(({ offset }) => offset)));
     return order;
   }
 
@@ -249,7 +260,7 @@ export class Picker {
       start + allowance.units,
       unreadable.firstFrom({ topic: name, queueId }, start),
     );
-    const order = this.#orderOf(at, topic.progress(request.group, queueId), picked);
+    const order = this.#orderOf(request, at, topic.progress(request.group, queueId), picked);
     const inRuns = request.runBytes !== undefined && filter === undefined && order === undefined;
     const bytes = inRuns ? runBytesOf(topic, request) : Infinity;
     const room = { remaining: at.remaining, end, bytes, allowance, order, groups, inRuns };

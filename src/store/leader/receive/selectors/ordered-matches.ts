@@ -1,3 +1,4 @@
+import type { ReceiveRequest } from '../../../api.ts';
 import type { Search, SelectorIndex } from './selector-index.ts';
 import type { SelectorWindow } from './selector-window.ts';
 import { isHeld } from '../../../consumers/lease.ts';
@@ -17,7 +18,12 @@ export class OrderedMatches {
   }
 
   /** Returns the available matches that overtake no message of their group, provided that the caller takes a prefix of them. */
-  of(search: Search, nowMs: number, isAvailable: (offset: number) => boolean): number[] {
+  of(
+    search: Search,
+    { isOnePerGroup = false }: ReceiveRequest,
+    nowMs: number,
+    isAvailable: (offset: number) => boolean,
+  ): number[] {
     const { progress, end } = this.#window;
     const state = `${progress?.leases.changes} ${search.next} ${end}`;
     const last = this.#fruitless.get(search);
@@ -25,7 +31,7 @@ export class OrderedMatches {
       this.#window.waiter.wakeAt(last.untilMs);
       return [];
     }
-    const found = this.#find(search, nowMs, isAvailable);
+    const found = this.#find(search, isOnePerGroup, nowMs, isAvailable);
     if (found.length === 0) this.#fruitless.set(search, { state, untilMs: nowMs + recheckMs });
     return found;
   }
@@ -50,7 +56,12 @@ export class OrderedMatches {
     return false;
   }
 
-  #find(search: Search, nowMs: number, isAvailable: (offset: number) => boolean): number[] {
+  #find(
+    search: Search,
+    isOnePerGroup: boolean,
+    nowMs: number,
+    isAvailable: (offset: number) => boolean,
+  ): number[] {
     const { progress, end } = this.#window;
     const blocked = new Set<number>();
     progress?.leases.active.each((offset, { messageGroup, clientId }) => {
@@ -61,8 +72,9 @@ export class OrderedMatches {
     for (const offset of this.#window.unfinishedFrom(0, Math.min(end, search.next))) {
       const messageGroup = progress?.leases.get(offset)?.messageGroup ?? this.#index.groupOf(offset);
       if (blocked.has(messageGroup) || this.#index.unwanted.has(offset)) continue;
-      if (matches.has(offset) && isAvailable(offset)) found.push(offset);
-      else blocked.add(messageGroup);
+      const isFound = matches.has(offset) && isAvailable(offset);
+      if (isFound) found.push(offset);
+      if (!isFound || isOnePerGroup) blocked.add(messageGroup);
     }
     return found;
   }

@@ -133,7 +133,7 @@ export class QueueSelector {
     const next = progress?.next ?? 0;
     const room = leaseRoom(this.#context, progress, request.clientId, ahead.of(queueId).messages);
     const groups = this.#groups.startPick(this.#receives, queueId, request);
-    const inOrder = this.#ordered?.of(search, nowMs, (offset) => this.#isAvailable(offset, nowMs));
+    const inOrder = this.#ordered?.of(search, request, nowMs, (offset) => this.#isAvailable(offset, nowMs));
     for (const offset of inOrder ?? search.matches) {
       if (offset >= end || matches.length === messages) break;
       if (!this.#isAvailable(offset, nowMs, groups)) continue;
