@@ -85,6 +85,7 @@ const program = new Command('sim')
         ...retentionSabotageKinds,
         ...archiveSabotageKinds,
         'unchecked-leases',
+        'ignore-limits',
         'redrive-to-all',
         'hide-gaps',
         'charge-bystanders',

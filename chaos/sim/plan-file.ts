@@ -67,6 +67,7 @@ const planFile = z.object({
   mixedFilters: z.boolean().optional(),
   sessions: z.boolean().optional(),
   redrives: z.boolean().optional(),
+  limitedWorkers: z.boolean().optional(),
   crashingWorkers: z.boolean().optional(),
   accounting: z.boolean().optional(),
   recovery: z.boolean().optional(),

@@ -89,6 +89,8 @@ export interface SimPlan {
   readonly redrives?: boolean | undefined;
   /** Whether the session workload includes workers that die on poison jobs. @default false */
   readonly crashingWorkers?: boolean | undefined;
+  /** Whether the session workload includes a consumer group with a delivery rate and an in-flight limit. */
+  readonly limitedWorkers?: boolean | undefined;
   /** Whether the run includes the workload of C60. @default false */
   readonly accounting?: boolean | undefined;
   /** Whether the run ends with a forced recovery of the first broker group. @default false */

@@ -47,6 +47,7 @@ export const sabotageKinds: readonly Sabotage[] = [
   'skip-retain',
   'keep-dead-holders',
   'unchecked-leases',
+  'ignore-limits',
   'charge-bystanders',
   'no-change-ids',
   'discard-stored',

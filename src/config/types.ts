@@ -219,6 +219,8 @@ export type Sabotage =
   | 'keep-dead-holders'
   /** The leader stores a commit's messages even if the leases that the commit acknowledges have ended. */
   | 'unchecked-leases'
+  /** The leader ignores the delivery rate and the in-flight limit of consumer groups. */
+  | 'ignore-limits'
   /** A read does not report the deleted messages that it skips. */
   | 'hide-gaps'
   /** A consumer's crash uses up an attempt of every message that it held. */

@@ -15,7 +15,7 @@
  * that are archived again in a later history. Messages that are redriven to one consumer group. Crash records.
  * Pages of delayed messages. Record checksums in the ConsumeQueues. Fewer writes of an idle archive's head.
  * 9. Ids of admin changes. Expired filters. Retained messages that move with a decommissioned broker group's queues.
- * The end offsets of a retired broker group's queues.
+ * The end offsets of a retired broker group's queues. Delivery limits of consumer groups.
  * The reserve of the dedup window in checkpoints. Comparisons of the replicas' snapshots. Disk counters. Quotas on name prefixes.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
@@ -98,6 +98,7 @@ export const dataFormats = {
   expiredFilters: 9,
   copyRights: 9,
   prefixQuotas: 9,
+  deliveryLimits: 9,
   hostChoices: 9,
   blockedParking: 9,
   sendTimeouts: 9,

@@ -25,6 +25,17 @@ export interface GroupSettings {
   readonly idleExpiryMs?: number;
   /** If true, the consumers stay connected but receive no messages. @default false */
   readonly paused?: boolean;
+  /** The maximum number of deliveries per second to all consumers together, including redeliveries. @default 0, which means no limit */
+  readonly maxDeliveryRate?: number;
+  /** The maximum number of messages that all consumers together may hold. Waiting retries do not count. @default 0, which means no limit */
+  readonly maxInFlight?: number;
+}
+
+/** The flag of a setting that limits a consumer group's deliveries. */
+export type DeliveryLimit = 'max-delivery-rate' | 'max-in-flight';
+
+export function hasDeliveryLimits({ maxDeliveryRate = 0, maxInFlight = 0 }: GroupSettings): boolean {
+  return maxDeliveryRate !== 0 || maxInFlight !== 0;
 }
 
 export const defaultDeadLetterRetentionMs = 30 * 24 * 60 * 60_000;
@@ -117,7 +128,10 @@ export interface QueueStall {
 export interface ReachedLimit {
   readonly topic: string;
   readonly queueId: number;
-  /** The limit's configuration key, such as `limits.leasesPerQueue`. A quota's key also stands for the group's share of it. */
+  /**
+   * The limit's configuration key, such as `limits.leasesPerQueue`. A quota's key also stands for the group's share of it. For the
+   * group's own limits, it is `max-delivery-rate` or `max-in-flight`.
+   */
   readonly key: string;
 }
 
@@ -158,7 +172,7 @@ export interface Subscription {
 /** Returns what an operator must know about a consumer group's classic push consumers, or undefined if none is connected. */
 export function classicNotice(subscriptions: readonly Subscription[]): string | undefined {
   return subscriptions.some(({ topic }) => groupOfRetries(topic) !== undefined)
-    ? "Classic consumers are connected. They ignore the group's settings, and its other consumers wait until they stop."
+    ? "Classic consumers are connected. They ignore the group's attempts, retry delays, start position and max-in-flight, and its other consumers wait until they stop."
     : undefined;
 }
 
@@ -195,6 +209,7 @@ export const groupLimits = {
   retryDelays: 100,
   retryDelayMs: 12 * 60 * 60_000,
   multiplier: 100,
+  deliveries: 1_000_000_000,
 } as const;
 
 /** The flags, resource files, forms, argument checks, validation and audit details of consumer groups are all derived from this table. */
@@ -252,6 +267,28 @@ export const groupSettings: readonly Setting<GroupSettings>[] = rowsOf<GroupSett
     label: 'Idle expiry',
     hint: "A duration such as 7d, never, or default (the broker's setting). After this long without a consumer on a topic, the group loses its offsets and its backlog there.",
   },
+  maxDeliveryRate: {
+    kind: 'limit',
+    noun: 'quota',
+    default: 0,
+    format: dataFormats.deliveryLimits,
+    flag: 'max-delivery-rate',
+    argument: 'messages',
+    help: 'maximum number of deliveries per second to all consumers together; 0 means no limit',
+    label: 'Max deliveries per second',
+    hint: 'For all consumers together, including redeliveries. 0 = unlimited',
+  },
+  maxInFlight: {
+    kind: 'limit',
+    noun: 'in-flight limit',
+    default: 0,
+    format: dataFormats.deliveryLimits,
+    flag: 'max-in-flight',
+    argument: 'messages',
+    help: 'maximum number of messages that all consumers together may hold, not counting waiting retries; does not apply to classic consumers; 0 means no limit',
+    label: 'Max messages in flight',
+    hint: 'For all consumers together, except classic ones. Waiting retries do not count. 0 = unlimited',
+  },
   paused: {
     kind: 'switch',
     default: false,
@@ -270,7 +307,13 @@ export const editableGroupSettings: readonly Setting<GroupSettings>[] = groupSet
 
 /** Returns why the settings are invalid, or undefined if they are valid. */
 export function settingsProblem(settings: GroupSettings): string | undefined {
-  return valuesProblem(groupSettings, settings) ?? retryProblem(settings.retry);
+  return valuesProblem(groupSettings, settings) ?? retryProblem(settings.retry) ?? limitProblem(settings);
+}
+
+function limitProblem({ maxDeliveryRate = 0, maxInFlight = 0 }: GroupSettings): string | undefined {
+  return Math.max(maxDeliveryRate, maxInFlight) > groupLimits.deliveries
+    ? `max-delivery-rate and max-in-flight must be at most ${groupLimits.deliveries}; use 0 for no limit`
+    : undefined;
 }
 
 function retryProblem(retry: RetryPolicy): string | undefined {

@@ -69,6 +69,20 @@ export const pauseGroup = operatorRound(
   },
 );
 
+/** A group with limits must still receive every message, also from several broker groups. */
+export const limitGroup = operatorRound(
+  { name: 'limit-group', family: 'other', commands: ['group set'] },
+  async (operator) => {
+    const { run, name } = operator;
+    await createTopic(operator);
+    await run('group set', name, '--max-in-flight', 8, '--max-delivery-rate', '200/s');
+    const bodies = await sendSome(operator, 'limited');
+    await expectMessages(operator, 'the deliveries to a limited group', bodies);
+    await run('group set', name, '--max-in-flight', 0, '--max-delivery-rate', 0);
+    return `a group with limits received ${bodies.length} messages`;
+  },
+);
+
 export const deadLetters = operatorRound(
   { name: 'dead-letters', commands: ['dlq redrive', 'dlq discard'] },
   async (operator) => {

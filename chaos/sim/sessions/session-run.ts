@@ -9,6 +9,7 @@ import { Calls, sessionTopic as topic } from './calls.ts';
 import { SimCrashingWorkers } from './crashing-workers.ts';
 import { SimFront } from './front.ts';
 import { Ledger } from './ledger.ts';
+import { SimLimitedWorkers } from './limited-workers.ts';
 import { SimSubscriber } from './subscriber.ts';
 import { SimTransfers } from './transfers.ts';
 import { SimMessageGroups } from './message-groups.ts';
@@ -22,6 +23,7 @@ export function withSessions(plan: SimPlan): SimPlan {
     further: [],
     sessions: true,
     mixedFilters: plan.seed % 3 === 2,
+    limitedWorkers: plan.seed % 4 === 3,
     redrives: true,
     crashingWorkers: true,
   };
@@ -41,6 +43,7 @@ export class SessionRun {
   readonly #redrives: SimRedrives | undefined;
   readonly #workers: SimCrashingWorkers | undefined;
   readonly #filters: SimMixedFilters | undefined;
+  readonly #limited: SimLimitedWorkers | undefined;
   #load: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -56,6 +59,7 @@ export class SessionRun {
       plan.mixedFilters === true
         ? new SimMixedFilters(cluster, plan.seed % 4 === 0 ? 'FIFO' : 'NORMAL')
         : undefined;
+    this.#limited = plan.limitedWorkers === true ? new SimLimitedWorkers(cluster) : undefined;
     this.#fronts = ['front0', 'front1'].map((name) => new SimFront(cluster, this.#ledger, name));
   }
 
@@ -73,6 +77,7 @@ export class SessionRun {
         this.#groups.run(),
         this.#workers?.run(),
         this.#filters?.run(),
+        this.#limited?.run(),
         this.#transfers.run(),
         ...this.#fronts.map((front) => front.run()),
         this.#repeat(4000, () => this.#subscriber.visit()),
@@ -86,6 +91,7 @@ export class SessionRun {
     this.#isStopped = true;
     for (const front of this.#fronts) front.stop();
     this.#transfers.stop();
+    this.#limited?.stop();
     this.#groups.stop();
     this.#redrives?.stop();
     this.#workers?.stop();

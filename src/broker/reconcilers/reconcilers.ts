@@ -2,6 +2,7 @@ import { Tasks, type TaskDeps } from '../../runtime/tasks.ts';
 import type { OtherGroups } from '../../store/leader/host.ts';
 import type { Leader } from '../../store/leader/leader.ts';
 import { BarrierPoller } from './barrier-poller.ts';
+import { ClaimPoller } from './claim-poller.ts';
 import type { ReconcilerContext } from './context.ts';
 import { confirmExpiry, fetchConsumers } from './expiry-confirmer.ts';
 import { Migrator } from './migrator.ts';
@@ -31,9 +32,11 @@ export function createReconcilers(
   const placements = new PlacementReconciler(context);
   const migrator = new Migrator(context);
   const quotaUsage = new QuotaUsagePoller(context);
+  const claims = new ClaimPoller(context);
   return {
     start() {
-      for (const reconciler of [settings, barriers, placements, migrator, quotaUsage]) reconciler.start();
+      for (const reconciler of [settings, barriers, placements, migrator, quotaUsage, claims])
+        reconciler.start();
     },
     announcePlacement: (topic) => placements.announce(topic),
     pollQueueEnds: (topic) => barriers.pollQueueEnds(topic),

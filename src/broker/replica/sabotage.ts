@@ -75,6 +75,7 @@ export class ReplicaSabotage {
       leader.relocation.keepsStored = ({ retentionMs }) => retentionMs !== undefined;
     this.#misleadClassicClients(leader);
     this.#misleadMqttClients(leader);
+    if (this.#config.sabotage.includes('ignore-limits')) leader.throttles.of = () => undefined;
     if (this.#config.sabotage.includes('unchecked-leases')) leader.sessions.commits.isHeld = () => true;
     if (this.#config.sabotage.includes('charge-bystanders')) leader.crashes.record = () => undefined;
   }
@@ -133,6 +134,7 @@ type LeaderParts = Pick<
   | 'relocation'
   | 'sends'
   | 'sessions'
+  | 'throttles'
 >;
 
 /** A mark trails the deliveries by a second or two, so a smaller error would have no effect at the rate of a chaos run. */

@@ -15,6 +15,7 @@ import type { Accounts, AccessRule, RuleKey, UserInfo, UserUpdate } from '../../
 import {
   changedSettings,
   defaultGroupSettings,
+  hasDeliveryLimits,
   needsLifecycleFormat,
   type GroupReset,
   type GroupSettings,
@@ -181,7 +182,7 @@ export class AdminClient implements Disposable {
   }
 
   async setGroup(group: string, settings: GroupSettings): Promise<void> {
-    checkPeriods(settings, await this.call('SetGroup', { group, settings: settingsMessage(settings) }));
+    checkKnown(settings, await this.call('SetGroup', { group, settings: settingsMessage(settings) }));
   }
 
   /** Changes the given settings of a consumer group, and returns all settings. A new consumer group starts from the defaults. */
@@ -462,7 +463,7 @@ function ifSet<T extends string | number>(value: T): T | undefined {
   return value === '' || value === 0 ? undefined : value;
 }
 
-/** An older server ignores the fields that it does not know. This check and `checkPeriods` report that as an error. */
+/** An older server ignores the fields that it does not know. This check and `checkKnown` report that as an error. */
 function checkStored(wanted: TopicUpdate, stored: TopicConfig): TopicConfig {
   const expected = changedValues(topicSettings, wanted);
   const lost = topicSettings.find(
@@ -473,9 +474,14 @@ function checkStored(wanted: TopicUpdate, stored: TopicConfig): TopicConfig {
   return stored;
 }
 
-function checkPeriods(wanted: GroupSettings, response: { readonly knowsPeriods: boolean }): void {
+function checkKnown(
+  wanted: GroupSettings,
+  response: { readonly knowsPeriods: boolean; readonly knowsDeliveryLimits: boolean },
+): void {
   if (needsLifecycleFormat(wanted) && !response.knowsPeriods)
     throw ignored('dead-letter retention, idle expiry and pausing');
+  if (hasDeliveryLimits(wanted) && !response.knowsDeliveryLimits)
+    throw ignored('max-delivery-rate and max-in-flight');
 }
 
 function ignored(settings: string): FlotillaError {

@@ -1,10 +1,15 @@
 import { count, several, span } from '../../model/util/figures.ts';
-import { type GroupStatus, type QueueStall, type ReachedLimit } from '../../model/groups.ts';
+import {
+  type GroupSettings,
+  type GroupStatus,
+  type QueueStall,
+  type ReachedLimit,
+} from '../../model/groups.ts';
 import { countsAsLag, groupOfRetries } from '../../model/resource-key.ts';
 
 /** One reason why a consumer group is behind on a topic. */
 export interface LagCause {
-  readonly kind: 'paused' | 'noConsumer' | 'limit' | 'blocked' | 'retries' | 'overdue' | 'slow';
+  readonly kind: 'paused' | 'noConsumer' | 'limit' | 'throttled' | 'blocked' | 'retries' | 'overdue' | 'slow';
   readonly topic: string;
   /** What is wrong, as one or more sentences. */
   readonly what: string;
@@ -63,12 +68,16 @@ export function lagCauses(
       // A consumer that holds leases may not have contacted a new leader yet.
       if (!isConsumed && leased === 0) return [noConsumer(topic, lag)];
       if (groupOfRetries(topic) !== undefined) return [classicRetries(topic, lag)];
-      const causes = [atLimit(topic, limits), blocked(own), retries(own), overdue(own)].filter(
-        (cause) => cause !== undefined,
-      );
+      const causes = [
+        throttled(topic, limits, settings),
+        atLimit(topic, limits),
+        blocked(own),
+        retries(own),
+        overdue(own),
+      ].filter((cause) => cause !== undefined);
       const unexplained = lag - sum(own, 'retrying') - sum(own, 'overdue') - sum(own, 'blocked');
-      // A blocked message group can stop a whole queue, which would look like slow consumers.
-      const isBlocked = causes.some(({ kind }) => kind === 'blocked');
+      // A blocked message group can stop a whole queue, which would look like slow consumers. So would the group's own limits.
+      const isBlocked = causes.some(({ kind }) => kind === 'blocked' || kind === 'throttled');
       const tooSlow = isBlocked ? undefined : slow({ topic, lag: unexplained, leased }, ratesOf(topic));
       if (tooSlow === undefined) return causes;
       return [
@@ -132,8 +141,31 @@ const limitTexts: readonly LimitText[] = [
   ['limits.selectorWindow', behindUnacknowledged, 'fix the slow consumer, or raise limits.selectorWindow'],
 ];
 
+function isGroupLimit({ key }: ReachedLimit): boolean {
+  return key === 'max-in-flight' || key === 'max-delivery-rate';
+}
+
+function throttled(
+  topic: string,
+  limits: readonly ReachedLimit[],
+  { maxInFlight = 0, maxDeliveryRate = 0 }: Partial<GroupSettings> = {},
+): LagCause | undefined {
+  const key = limits.find((limit) => limit.topic === topic && isGroupLimit(limit))?.key;
+  if (key === undefined) return undefined;
+  const limit =
+    key === 'max-in-flight'
+      ? `${several(maxInFlight, 'message')} in flight`
+      : `${several(maxDeliveryRate, 'message')} per second`;
+  return {
+    kind: 'throttled',
+    topic,
+    what: `Messages of ${topic} wait because the consumer group is at its limit of ${limit}. More consumers do not help.`,
+    next: `raise the group's ${key} setting if the service that the consumers call can take more`,
+  };
+}
+
 function atLimit(topic: string, limits: readonly ReachedLimit[]): LagCause | undefined {
-  const own = limits.filter((limit) => limit.topic === topic);
+  const own = limits.filter((limit) => limit.topic === topic && !isGroupLimit(limit));
   if (own.length === 0) return undefined;
   const [, reason, next] = limitTexts.find(([name]) => own.some(({ key }) => key === name)) ?? leaseLimitText;
   return {

@@ -9,6 +9,7 @@ const headings: Readonly<Record<ShownCause['kind'], string>> = {
   paused: 'Paused',
   noConsumer: 'No consumer',
   limit: 'Limit reached',
+  throttled: 'Limited by its settings',
   blocked: 'Blocked message group',
   retries: 'Failing handler',
   overdue: 'Overdue messages',
@@ -76,6 +77,7 @@ function remedyLink({ kind, topic }: ShownCause, { group, mayChange }: Context):
   if (kind === 'slow' || kind === 'overdue' || kind === 'limit')
     return markup`<a href="/clients?group=${name}">Show the consumers</a>`;
   if (!mayChange) return undefined;
+  if (kind === 'throttled') return markup`<a href="/groups/${name}/change">Change the limits</a>`;
   if (kind === 'paused') return markup`<a href="/groups/${name}/resume">Resume</a>`;
   return kind === 'noConsumer'
     ? markup`<a href="#reset">Reset offsets</a> <a href="/groups/${name}/purge?topic=${encodeURIComponent(topic)}">Purge messages</a>`

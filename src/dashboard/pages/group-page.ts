@@ -178,5 +178,11 @@ function settingsOf(group: string, settings: GroupSettings, queues: readonly Que
     ['Start position on a new topic', `the ${consumeFrom} message`],
     ['Dead-letter retention', formatPeriod(deadLetterRetentionMs ?? defaultDeadLetterRetentionMs)],
     ['Idle expiry', formatPeriod(idleExpiryMs, 'never')],
+    ['Max deliveries per second', limitText(settings.maxDeliveryRate)],
+    ['Max messages in flight', limitText(settings.maxInFlight)],
   ]);
+}
+
+function limitText(limit = 0): string {
+  return limit === 0 ? 'unlimited' : count(limit);
 }

@@ -26,7 +26,7 @@ export interface QueueSendResult {
 export interface PullRequest extends QueueName {
   /** The consumer group, or '' for a client whose offsets the cluster does not store. */
   readonly group: string;
-  /** The consumer group of a broadcasting consumer, whose `group` is ''. It only determines whether the consumer is paused. */
+  /** The consumer group of a broadcasting consumer, whose `group` is ''. It only determines whether the consumer is paused or limited. */
   readonly broadcastGroup?: string | undefined;
   readonly offset: number;
   readonly filter: FilterExpression;

@@ -473,6 +473,8 @@ export const adminMessages = {
     { name: 'deadLetterRetentionMs', number: 5, type: 'double', label: 'optional' },
     { name: 'idleExpiryMs', number: 6, type: 'double', label: 'optional' },
     { name: 'paused', number: 7, type: 'bool', label: 'optional' },
+    { name: 'maxDeliveryRate', number: 8, type: 'uint64', label: 'optional' },
+    { name: 'maxInFlight', number: 9, type: 'uint64', label: 'optional' },
   ],
   ExponentialRetry: [
     { name: 'initialMs', number: 1, type: 'uint64', label: 'single' },
@@ -503,6 +505,7 @@ export const adminMessages = {
   ],
   SetGroupResponse: [
     { name: 'knowsPeriods', number: 1, type: 'bool', label: 'single' },
+    { name: 'knowsDeliveryLimits', number: 2, type: 'bool', label: 'single' },
   ],
   DeleteGroupRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },

@@ -48,6 +48,17 @@ export function isHeld({ attemptId, operationId }: Lease): boolean {
   return attemptId !== '' && (operationId === '' || operationId.startsWith(extensionPrefix));
 }
 
+/**
+ * The start of the operation id of a change that may be a nack or an extension, because a polling RocketMQ client uses one request
+ * for both. The leader adds it only in consumer groups with an in-flight limit.
+ */
+export const ambiguousPrefix = '?';
+
+/** Whether the lease takes one of its consumer group's in-flight slots until it ends, because a job may be running. */
+export function takesSlot(lease: Lease): boolean {
+  return isHeld(lease) || lease.operationId.startsWith(ambiguousPrefix);
+}
+
 /** Returns the granted lease with the crash record of the lease that it replaces. Reuses `neighbor` if it is equal, to keep runs. */
 export function inheriting(granted: Lease, { crashes, attempt }: Lease, neighbor: Lease | undefined): Lease {
   if (crashes === undefined) return granted;

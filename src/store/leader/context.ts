@@ -32,6 +32,7 @@ import type { TimerWheel } from './scheduling/timer-wheel.ts';
 import type { Wakeups } from './scheduling/wakeups.ts';
 import type { BlockedParking } from './leases/blocked-parking.ts';
 import type { Parking } from './leases/parking.ts';
+import type { Throttles } from './receive/throttle/throttles.ts';
 import type { Processor } from './processor.ts';
 import type { FilterLoad } from '../../model/filter/filter-load.ts';
 import type { FilterScheduler } from '../../model/filter/filter-scheduler.ts';
@@ -95,6 +96,7 @@ export interface LeaderContext extends StoreParts, Pick<LeaderCallbacks, 'proces
   readonly crashes: Crashes;
   readonly parking: Parking;
   readonly blockedParking: BlockedParking;
+  readonly throttles: Throttles;
   readonly classicClients: ClientTable;
   readonly classicActivity: ClassicActivity;
   readonly reads: ReadProcessor;

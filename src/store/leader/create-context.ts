@@ -10,6 +10,7 @@ import { WorkQueue } from './work-queue.ts';
 import { ReadProcessor } from './reads.ts';
 import { FirstEnds } from './receive/first-ends.ts';
 import { PassedBarriers } from './receive/passed-barriers.ts';
+import { Throttles } from './receive/throttle/throttles.ts';
 import { Avoidance } from './send/avoidance.ts';
 import type { LeaderClocks } from './time/leader-time.ts';
 import { StoreTime } from './time/store-time.ts';
@@ -65,10 +66,12 @@ export function createContext(
     onMissed: (key) => host.onMissedWakeup(key),
   });
   const leaseHolders = new LeaseHolders({ topics: state.topics, wakeups, slicing, elapsedMs });
+  const throttles = new Throttles({ state, clients, clock, elapsedMs, groupName });
   state.touched.clear();
   state.onCommand = (command) => {
     wakeups.onCommand(command);
     leaseHolders.onCommand(command);
+    throttles.onCommand(command);
   };
   const context: LeaderContext = {
     groupName,
@@ -91,6 +94,7 @@ export function createContext(
     leaseHolders,
     clients,
     crashes: new Crashes({ state, clients, leaseHolders, workQueue, clock, format, isPolling }),
+    throttles,
     classicClients: new ClientTable(clock, quotas, onGroupChange),
     classicActivity: new ClassicActivity(elapsedMs),
     reads,

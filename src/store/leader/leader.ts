@@ -287,6 +287,9 @@ export class Leader implements BrokerGroupLeader {
   get crashes(): LeaderContext['crashes'] {
     return this.#context.crashes;
   }
+  get throttles(): LeaderContext['throttles'] {
+    return this.#context.throttles;
+  }
   get changeIds(): LeaderContext['changeIds'] {
     return this.#context.changeIds;
   }

@@ -110,7 +110,8 @@ export function pullFromFollower(
   request: PullRequest,
   filter: ScanFilter | undefined,
 ): Promise<PullResult> | undefined {
-  if (store.state.groups.isPaused(request.broadcastGroup ?? request.group)) return undefined;
+  const { paused, maxDeliveryRate } = store.state.groups.settings(request.broadcastGroup ?? request.group);
+  if (paused === true || maxDeliveryRate !== undefined) return undefined;
   const topic = store.state.topics.get(request.topic);
   if (topic === undefined || isOrdered(topic.config.type) || !topic.config.permission.startsWith('READ'))
     return undefined;

@@ -1,9 +1,11 @@
 import { DecodeError, pick, type Reader, type Writer } from '../../bytes/bytes.ts';
 import { readVersion, writeVersion, type RecordVersion } from './version.ts';
 import { readPeriod, writePeriod } from '../codecs/periods.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import {
   changedSettings,
   consumeStarts,
+  hasDeliveryLimits,
   needsLifecycleFormat,
   type GroupSettings,
   type RetryPolicy,
@@ -26,9 +28,11 @@ export type GroupChange = (
   readonly stamp?: RecordVersion;
 };
 
-/** Whether the change sets a dead-letter retention, an idle expiry or a pause, which require data format 7. */
-export function changeNeedsLifecycleFormat(change: GroupChange): boolean {
-  return change.kind === 'set' && needsLifecycleFormat(change.settings);
+/** Returns the first data format that can store the change. */
+export function formatOfChange(change: GroupChange): number {
+  if (change.kind !== 'set') return dataFormats.first;
+  if (hasDeliveryLimits(change.settings)) return dataFormats.deliveryLimits;
+  return needsLifecycleFormat(change.settings) ? dataFormats.groupLifecycle : dataFormats.first;
 }
 
 const settingsVersion = 1;
@@ -36,6 +40,8 @@ const settingsVersion = 1;
 const periodsVersion = 2;
 /** The encoding version of a paused consumer group's settings. The fields are those of `periodsVersion`. */
 const pausedVersion = 3;
+/** The encoding version of settings with a delivery limit. The pause and the limits precede the fields of `periodsVersion`. */
+const limitsVersion = 4;
 const policyKinds = ['list', 'exponential'] as const;
 
 /**
@@ -44,11 +50,16 @@ const policyKinds = ['list', 'exponential'] as const;
  */
 export function writeSettings(writer: Writer, settings: GroupSettings): void {
   const { maxAttempts, retry, consumeFrom } = settings;
-  if (needsLifecycleFormat(settings)) {
-    writer.u8(settings.paused === true ? pausedVersion : periodsVersion);
+  const version = versionOf(settings);
+  writer.u8(version);
+  if (version === limitsVersion) {
+    const { paused = false, maxDeliveryRate = 0, maxInFlight = 0 } = settings;
+    writer.u8(Number(paused)).varint(maxDeliveryRate).varint(maxInFlight);
+  }
+  if (version >= periodsVersion) {
     writePeriod(writer, settings.deadLetterRetentionMs);
     writePeriod(writer, settings.idleExpiryMs);
-  } else writer.u8(settingsVersion);
+  }
   writer.varint(maxAttempts).u8(consumeStarts.indexOf(consumeFrom));
   writer.u8(policyKinds.indexOf(retry.kind));
   if (retry.kind === 'exponential') {
@@ -62,19 +73,26 @@ export function writeSettings(writer: Writer, settings: GroupSettings): void {
   for (const delay of retry.delaysMs) writer.varint(delay);
 }
 
+function versionOf(settings: GroupSettings): number {
+  if (hasDeliveryLimits(settings)) return limitsVersion;
+  if (settings.paused === true) return pausedVersion;
+  return needsLifecycleFormat(settings) ? periodsVersion : settingsVersion;
+}
+
 export function readSettings(reader: Reader, version: number = reader.u8()): GroupSettings {
-  if (version < settingsVersion || version > pausedVersion)
+  if (version < settingsVersion || version > limitsVersion)
     throw new DecodeError(`unknown consumer group settings version ${version}`);
+  const flow =
+    version === limitsVersion
+      ? { paused: reader.u8() === 1, maxDeliveryRate: reader.varint(), maxInFlight: reader.varint() }
+      : { paused: version === pausedVersion };
   const periods =
     version >= periodsVersion
       ? { deadLetterRetentionMs: readPeriod(reader), idleExpiryMs: readPeriod(reader) }
       : {};
   const maxAttempts = reader.varint();
   const consumeFrom = pick(consumeStarts, reader.u8());
-  return changedSettings(
-    { maxAttempts, retry: readPolicy(reader), consumeFrom },
-    { ...periods, paused: version === pausedVersion },
-  );
+  return changedSettings({ maxAttempts, retry: readPolicy(reader), consumeFrom }, { ...periods, ...flow });
 }
 
 function readPolicy(reader: Reader): RetryPolicy {

@@ -46,6 +46,14 @@ test.serial('the redrive workload detects a leader that redrives to every consum
   t.is((await simulation.run()).failure?.id, 'C55');
 });
 
+test.serial("the limited workers detect a leader that ignores their group's limits", async (t) => {
+  const simulation = new Simulation(withSessions(drawPlan(3)), {
+    keepLines: 0,
+    sabotage: ['ignore-limits'],
+  });
+  t.is((await simulation.run()).failure?.id, 'S177');
+});
+
 test.serial('the crashing workers detect a leader that charges every message for a crash', async (t) => {
   const simulation = new Simulation(withSessions(drawPlan(1)), {
     keepLines: 0,

@@ -80,7 +80,10 @@ export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
     SetGroup: unaryMethod(gateway, ({ change }, { group, settings }: SetGroupRequest__Output, limits) => {
       const details = settings === null ? {} : auditDetails(settings);
       return change.group({ action: 'group.set', name: group, details }, limits, async (groups) =>
-        mapDone(await setGroup(groups, { group, settings }, limits), () => ({ knowsPeriods: true })),
+        mapDone(await setGroup(groups, { group, settings }, limits), () => ({
+          knowsPeriods: true,
+          knowsDeliveryLimits: true,
+        })),
       );
     }),
     DeleteGroup: unaryMethod(gateway, ({ change }, { group }: { group: string }, limits) =>
@@ -157,12 +160,10 @@ async function setGroup(
   return groups.set(request.group, changedSettings(current.value, change), limits);
 }
 
-/** Returns the settings that a request contains, except for periods that have their default value. */
+/** Returns the settings that a request contains, except for periods and limits that have their default value. */
 function auditDetails(message: NonNullable<SetGroupRequest__Output['settings']>): Details {
   const { maxAttempts, retryDelaysMs, exponentialRetry } = message;
-  const recorded = groupSettings.filter(
-    ({ kind, field }) => field !== 'retry' && (kind !== 'period' || message[field] !== 0),
-  );
+  const recorded = groupSettings.filter(({ field }) => field !== 'retry' && message[field] !== 0);
   return { maxAttempts, retryDelaysMs, exponentialRetry, ...valuesForJson(recorded, message) };
 }
 

@@ -14,6 +14,8 @@ import type { OffsetProcessor } from './offsets.ts';
 import { classicRefusal } from './write-commands.ts';
 import type { ByUser } from '../../../model/quotas.ts';
 import { barrierRecheckMs } from '../receive/passed-barriers.ts';
+import type { Throttle } from '../receive/throttle/throttle.ts';
+import type { Waiter } from '../scheduling/wakeups.ts';
 import { PullTable, type Pull } from './pull-table.ts';
 import { sweepAfterClose } from '../../../runtime/sweep.ts';
 
@@ -44,10 +46,14 @@ export class PullProcessor {
     if (refusal !== undefined) return reply(refusal);
     this.#offsets.notePull(request);
     this.#context.state.topics.get(request.topic)?.notePoll(request.pollMs);
-    if (request.pollMs === 0 || !this.#mustWait(request)) return this.#serve({ request, reply });
+    // The pulls of a limited consumer group are served in order of arrival, so that no queue starves.
+    const isLimited = this.#throttleOf(request) !== undefined;
+    if (request.pollMs === 0 || !(isLimited || this.#mustWait(request)))
+      return this.#serve({ request, reply });
     const pull = this.#waiting.add(request, reply);
     if (pull === undefined) return undefined;
-    this.#watchBarriers(pull);
+    if (isLimited) this.#review(pull.group.pulls);
+    else this.#watchBarriers(pull);
     return () => {
       if (this.#waiting.remove(pull)) reply(refused('CLOSED', 'the pull was cancelled'));
     };
@@ -75,7 +81,7 @@ export class PullProcessor {
   #review(pulls: Iterable<Pull>): boolean {
     let hasServed = false;
     for (const pull of pulls) {
-      if (this.#mustWait(pull.request)) this.#watchBarriers(pull);
+      if (this.#mustWait(pull.request, pull.group.waiter)) this.#watchBarriers(pull);
       else {
         this.#end(pull);
         hasServed = true;
@@ -98,12 +104,23 @@ export class PullProcessor {
     if (this.#waiting.remove(pull)) this.#serve(pull);
   }
 
-  #mustWait(request: PullRequest): boolean {
+  #throttleOf({ topic: name, group, broadcastGroup }: PullRequest): Throttle | undefined {
+    const topic = this.#context.state.topics.get(name);
+    return topic && this.#context.throttles.of({ topic, group: broadcastGroup ?? group });
+  }
+
+  /** Whether the pull has no message to read, or its consumer group is at its delivery rate. */
+  #isWithheld(topic: TopicState, request: PullRequest, waiter?: Waiter): boolean {
+    return (
+      request.offset >= this.#openEnd(topic, request) ||
+      this.#throttleOf(request)?.withholdsPull(waiter) === true
+    );
+  }
+
+  #mustWait(request: PullRequest, waiter?: Waiter): boolean {
     const topic = this.#context.state.topics.get(request.topic);
     if (topic === undefined) return groupOfRetries(request.topic) !== undefined;
-    return (
-      request.offset >= this.#openEnd(topic, request) && this.#earlyOutcome(topic, request) === undefined
-    );
+    return this.#isWithheld(topic, request, waiter) && this.#earlyOutcome(topic, request) === undefined;
   }
 
   /** Returns the offset below which the consumer may read. Ordering barriers apply only to consumer groups that store offsets. */
@@ -156,7 +173,7 @@ export class PullProcessor {
         reply,
         () => this.#earlyOutcome(topic, request) ?? done(this.#empty(topic, request)),
       );
-    } else if (request.offset >= this.#openEnd(topic, request)) reply(done(this.#empty(topic, request)));
+    } else if (this.#isWithheld(topic, request)) reply(done(this.#empty(topic, request)));
     else void this.#read(topic, request).then(reply);
   }
 
@@ -166,9 +183,11 @@ export class PullProcessor {
     try {
       const { matcher } = this.#filters.get(request.filter);
       const filter = this.#context.filterScheduler.bind(matcher, request);
-      const result = await new QueueScan(this.#context, topic, request, filter).run(
-        this.#openEnd(topic, request),
-      );
+      const scan = (wanted: PullRequest): Promise<PullResult> =>
+        new QueueScan(this.#context, topic, wanted, filter).run(this.#openEnd(topic, request));
+      const result = await (this.#throttleOf(request)?.pull(request.maxMessages, (maxMessages) =>
+        scan({ ...request, maxMessages }),
+      ) ?? scan(request));
       const { records } = result;
       const bytes = records.reduce((sum, { record }) => sum + record.length, 0);
       if (request.group !== '')

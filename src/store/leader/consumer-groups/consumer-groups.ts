@@ -5,7 +5,7 @@ import type { Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import type { ListPage } from '../../../model/util/list-page.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
-import { changeNeedsLifecycleFormat, type GroupChange } from '../../settings/group-settings.ts';
+import { formatOfChange, type GroupChange } from '../../settings/group-settings.ts';
 import { changeOf, recordOf } from '../../settings/groups.ts';
 import type { Discard } from '../../../model/discards.ts';
 import { commandWork } from '../command-work.ts';
@@ -67,7 +67,12 @@ export class ConsumerGroupProcessor {
         queues: topics.flatMap((topic) => groupQueues(this.#context, topic, group)),
         subscriptions,
         stalls: topics.flatMap((topic) => this.#stalls.of(topic, group)),
-        ...withLimits(topics.flatMap((topic) => this.#stalls.limitsOf(topic, group))),
+        ...withLimits(
+          topics.flatMap((topic) => [
+            ...this.#stalls.limitsOf(topic, group),
+            ...this.#context.throttles.limitsOf(topic, group),
+          ]),
+        ),
       });
     });
   }
@@ -121,8 +126,8 @@ export class ConsumerGroupProcessor {
 
   #log<T>(change: ByUser<GroupChange>, reply: Reply<T>, result: () => T): void {
     const { settingsSync, deleting, state, workQueue } = this.#context;
-    if (changeNeedsLifecycleFormat(change) && this.#context.format() < dataFormats.groupLifecycle)
-      return reply(noFormat(this.#context.groupName, dataFormats.groupLifecycle));
+    const format = formatOfChange(change);
+    if (this.#context.format() < format) return reply(noFormat(this.#context.groupName, format));
     const { groups } = deleting;
     let first = false;
     let backlogs: readonly Discard[] = [];

@@ -5,6 +5,7 @@ import type { AckEntry, AckResult, Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import type { QueueRef } from '../../commands/leases.ts';
 import { formatHandle, parseHandle, type ReceiptHandle } from '../../consumers/handle.ts';
+import { ambiguousPrefix, extensionPrefix } from '../../consumers/lease.ts';
 import { leaseLimits } from '../../consumers/lease-limits.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { addRecord, commandWork } from '../command-work.ts';
@@ -162,7 +163,7 @@ export class AckProcessor {
     }
     const lease = progress.leases.get(handle.offset);
     const isRetry =
-      request.operationId !== '' && lease !== undefined && isSameId(lease.operationId, request.operationId);
+      request.operationId !== '' && lease !== undefined && isChangedBy(lease, request.operationId);
     if (isRetry) reply(done(handleOf(this.#context.groupName, handle, lease)));
     else if (lease === undefined || !isLive(lease, handle, this.#context.clock())) reply(deadHandle);
     else this.#change(progress, handle, request);
@@ -179,8 +180,9 @@ export class AckProcessor {
       reply(overloaded);
       return;
     }
-    const operationId =
+    const id =
       request.operationId === '' ? `~${this.#context.term}.${++this.#operations}` : request.operationId;
+    const operationId = this.#mayExtend(progress, offset, id) ? ambiguousPrefix + id : id;
     const work = commandWork({
       bytes: 256,
       encode: (nowMs) => {
@@ -199,6 +201,20 @@ export class AckProcessor {
     });
     this.#context.workQueue.submit(work);
   }
+
+  /** Whether a change that looks like a nack must keep its in-flight slot. A push consumer never extends, because the leader renews its leases. */
+  #mayExtend({ ref, leases }: QueueProgress, offset: number, operationId: string): boolean {
+    const { maxInFlight } = this.#context.state.groups.settings(ref.group);
+    return (
+      maxInFlight !== undefined &&
+      leases.get(offset)?.autoRenew === false &&
+      !operationId.startsWith(extensionPrefix)
+    );
+  }
+}
+
+function isChangedBy({ operationId: stored }: Lease, operationId: string): boolean {
+  return isSameId(stored, operationId) || stored === ambiguousPrefix + operationId;
 }
 
 /** Redelivers a queue's expired leases now. Otherwise a message that arrives before the next tick would overtake them. */

@@ -2,7 +2,7 @@ import type { Refusal } from '../../../errors/outcome.ts';
 import { mark } from '../../../marks/marks.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { encodeCommand } from '../../commands/commands.ts';
-import { isHeld, noMessageGroup, type Lease } from '../../consumers/lease.ts';
+import { noMessageGroup, takesSlot, type Lease } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { StoreLimits } from '../../limits.ts';
 import { Counts, type Quota } from '../../quota.ts';
@@ -154,7 +154,7 @@ export function findParkable(
   const waits = (offset: number, { deadlineMs, messageGroup }: Lease): boolean =>
     deadlineMs > nowMs || delayed.has(messageGroup) || followsRetry(offset, parked.firstOf(messageGroup));
   active.each((offset, lease) => {
-    if (lease.autoRenew || isHeld(lease) || !waits(offset, lease)) return;
+    if (lease.autoRenew || takesSlot(lease) || !waits(offset, lease)) return;
     if (lease.messageGroup !== noMessageGroup) delayed.add(lease.messageGroup);
     entries.push(offset, lease.generation);
   });

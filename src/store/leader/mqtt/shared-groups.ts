@@ -1,3 +1,4 @@
+import { hasDeliveryLimits } from '../../../model/groups.ts';
 import { done, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { queueGroup, type AddressReport } from '../../../model/jms.ts';
@@ -182,8 +183,9 @@ export class SharedGroupProcessor {
   /** If the deletion fails, the next sweep retries it. */
   async #deleteIfAbandoned(topic: TopicState, group: string): Promise<void> {
     if (this.#consumers.has(group) || !topic.groups.has(group)) return;
-    // A deletion would end the pause as soon as the only subscriber reconnects.
-    if (this.#context.state.groups.isPaused(group)) return;
+    // A deletion would end the pause or the limits as soon as the only subscriber reconnects.
+    const { groups } = this.#context.state;
+    if (groups.isPaused(group) || hasDeliveryLimits(groups.settings(group))) return;
     if (this.#storedFilters(topic, [group]).size > 0) return;
     await new Promise((resolve) => this.#parts.consumerGroups.change({ kind: 'delete', group }, resolve));
   }

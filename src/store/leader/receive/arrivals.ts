@@ -131,6 +131,7 @@ export class ArrivalLeases {
         !receives.isSuspended &&
         !receives.filters.isOutdated &&
         topic.groups.has(receives.group) &&
+        this.#context.throttles.of(receives) === undefined &&
         !isWithheld(this.#context, receives) &&
         growthAhead(topic, receives.group) === undefined &&
         hasIdle(receives),

@@ -19,15 +19,16 @@ const ackWaitMs = 1000;
 
 export const nothing: PeekResult = { has: 'nothing', queueId: 0 };
 
-/** Whether the consumer group's receives must wait, because the group is paused or its classic consumers are running. */
+/** Whether the consumer group's receives must wait, because the group is paused or at one of its limits, or its classic consumers are running. */
 export function isWithheld(
-  { state, classicActivity, clock }: LeaderContext,
-  { topic, group, waiter }: GroupReceives,
+  { state, classicActivity, throttles, clock }: LeaderContext,
+  receives: GroupReceives,
 ): boolean {
+  const { topic, group, waiter } = receives;
   if (state.groups.isPaused(group)) return true;
   const classicMs = classicActivity.remainingMs(topic, group);
   if (classicMs > 0) waiter.wakeAt(clock() + classicMs);
-  return classicMs > 0;
+  return classicMs > 0 || throttles.of(receives)?.withholds(receives) === true;
 }
 
 interface Ready {

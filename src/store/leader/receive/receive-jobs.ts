@@ -17,6 +17,7 @@ import { dataFormats } from '../../../model/data-formats.ts';
 import { isOrdered } from '../../../model/topics.ts';
 import type { MessageGroups } from './message-groups/message-groups.ts';
 import type { PollTable } from './poll-table.ts';
+import type { Permit } from './throttle/throttle.ts';
 
 /** The maximum number of queues that the leader searches for messages to fill one receive response. */
 const visitsMax = 32;
@@ -32,6 +33,8 @@ interface Job {
   found: readonly Picked[];
   /** Whether the picked messages are the original batch of a retried receive. */
   isRetry?: boolean;
+  /** Absent unless the consumer group has a delivery limit. */
+  permit?: Permit;
 }
 
 interface JobParts {
@@ -84,11 +87,14 @@ export class ReceiveJobs {
     hold(job, queueId);
     receives.steps += 1;
     receives.activate(poll);
-    const source = this.#sourceOf(job, queueId, new Allowance(poll.request));
+    const allowance = this.#limited(job, new Allowance(poll.request));
+    const source = this.#sourceOf(job, queueId, allowance);
+    const matches =
+      job.permit === undefined ? selected.matches : selected.matches.slice(0, allowance.messages);
     this.#run(
       job,
       this.#parts.picker
-        .pickSelected(poll, source, selected)
+        .pickSelected(poll, source, { ...selected, matches })
         .then((picked) => (hasEffect(picked) ? [picked] : [])),
     );
   }
@@ -100,6 +106,16 @@ export class ReceiveJobs {
   timeOut(receives: GroupReceives, poll: Poll): void {
     if (!receives.isServing(poll) && poll.retryQueues.length === 0)
       this.#parts.table.finish(receives, poll, withoutMessages(this.#context, receives, poll));
+  }
+
+  /** Reduces the allowance to what the consumer group's limits permit, and reserves that much. */
+  #limited(job: Job, allowance: Allowance): Allowance {
+    const { topic, clientId } = job.poll.request;
+    const permit = this.#context.throttles.of(job.receives)?.permit(topic, clientId, allowance.messages);
+    if (permit === undefined) return allowance;
+    job.permit = permit;
+    allowance.messages = permit.count;
+    return allowance;
   }
 
   #sourceOf({ receives, poll }: Job, queueId: number, allowance: Allowance): Source {
@@ -142,6 +158,7 @@ export class ReceiveJobs {
 
   #serve(job: Job, found: readonly Picked[]): void {
     const { receives, poll } = job;
+    job.permit?.shrink(sumOf(found).messages);
     // The consumer group may have been paused during the pick. A retry still gets the messages that are already leased to it.
     const nothing =
       found.length === 0 || (this.#context.state.groups.isPaused(receives.group) && job.isRetry !== true);
@@ -183,13 +200,13 @@ export class ReceiveJobs {
     job.isRetry = found.length > 0;
     // A selective receive gets here only as a retry. The ordinary pick would consume the messages that it does not match.
     if (job.isRetry || poll.selector !== undefined) return found;
-    const allowance = this.#allowanceOf(job);
+    const allowance = this.#limited(job, this.#allowanceOf(job));
     const take = async (queueId: number): Promise<void> => {
       const picked = await this.#parts.picker.pick(poll, this.#sourceOf(job, queueId, allowance));
       if (hasEffect(picked)) found.push(picked);
       else if (held.delete(queueId)) unlock(receives, queueId);
     };
-    for (const queueId of held) await take(queueId);
+    for (const queueId of held) if (allowance.messages > 0) await take(queueId);
     // Do not fill the batch from lower priorities, because a message with a higher priority may arrive before the next receive.
     if (topic.config.type === 'PRIORITY') return found;
     let visits = 1;
@@ -326,7 +343,8 @@ function unlock(receives: GroupReceives, queueId: number): void {
   receives.waiter.wake();
 }
 
-function release(table: PollTable, { receives, poll, held, found }: Job): void {
+function release(table: PollTable, { receives, poll, held, found, permit }: Job): void {
+  permit?.release();
   for (const picked of found) receives.ahead.dropped(picked);
   for (const queueId of held) receives.unlock(queueId);
   held.clear();

@@ -354,7 +354,19 @@ export class ReceiveProcessor {
     return receives.steps !== steps || receives.isSuspended !== isSuspended;
   }
 
-  #serve(receives: GroupReceives, { polls, peeks }: Candidates): void {
+  /** The topics and consumers of a limited consumer group compete for its room, so a request must not overtake the others. */
+  #serve(receives: GroupReceives, candidates: Candidates): void {
+    const throttle = this.#context.throttles.of(receives);
+    const topics = throttle?.topicsInTurn(receives);
+    if (throttle === undefined || topics === undefined) return this.#serveTopic(receives, candidates);
+    for (const next of topics) {
+      if (throttle.room > 0) throttle.blocked.delete(next);
+      else if (next !== receives) continue;
+      this.#serveTopic(next, { polls: throttle.inTurn(next.polls), peeks: throttle.inTurn(next.peeks) });
+    }
+  }
+
+  #serveTopic(receives: GroupReceives, { polls, peeks }: Candidates): void {
     // During resignation, `resign` refuses the receives, after those with a lease in flight have got an unknown outcome.
     if (this.#context.closed) return;
     if (receives.detectSpread(this.#context.clock))
@@ -371,7 +383,7 @@ export class ReceiveProcessor {
     this.#startJobs(receives, polls, readyFor);
     this.#notifyReceivers(receives, peeks, readyFor);
     if (receives.hasDrains) endDrains(receives, readyFor, this.#table, this.#isolation);
-    if (receives.isSelective) this.#selective.serve(receives);
+    if (receives.isSelective) this.#selective.serve(receives, this.#context.throttles.of(receives));
   }
 
   #startJobs(receives: GroupReceives, polls: Iterable<Poll>, readyFor: ReadyFor): void {
@@ -390,19 +402,21 @@ export class ReceiveProcessor {
     // A retry waits while the original attempt is in progress, so that it gets the same messages.
     if (poll.hasReplied || receives.isServing(poll)) return false;
     if (poll.retryQueues.length > 0) return true;
-    return poll.selector === undefined && !this.#isolation.withholds(receives, poll.request);
+    if (poll.selector !== undefined || this.#isolation.withholds(receives, poll.request)) return false;
+    return this.#context.throttles.of(receives)?.withholds(receives) !== true;
   }
 
   /** Notifies waiting peeks that messages are available. The number of notified peeks is limited to the number of `open` queues. */
   #notifyReceivers(receives: GroupReceives, peeks: Iterable<Peek>, readyFor: ReadyFor): void {
     if (receives.peeks.size === 0) return;
     const nowMs = this.#context.clock();
+    const room = this.#context.throttles.of(receives)?.room ?? Infinity;
     for (const peek of peeks) {
       if (peek.selector !== undefined || this.#isolation.withholds(receives, peek.request)) continue;
       const ready = readyFor(peek.request);
       if (isExhausted(receives, ready)) return;
       const { open } = ready;
-      if (receives.notified.remaining(open.size, nowMs) <= 0) {
+      if (receives.notified.remaining(Math.min(open.size, room), nowMs) <= 0) {
         if (open.size > 0) receives.waiter.wakeAt(receives.notified.untilMs);
         continue;
       }

@@ -12,7 +12,7 @@ import {
 } from '../../settings/user-record.ts';
 import type { RecordVersion } from '../../settings/version.ts';
 import type { Reply } from '../../api.ts';
-import { changeNeedsLifecycleFormat, type GroupChange } from '../../settings/group-settings.ts';
+import { formatOfChange, type GroupChange } from '../../settings/group-settings.ts';
 import { changeOf } from '../../settings/groups.ts';
 import type { ReplicatedState } from '../../state.ts';
 import type { ReadProcessor } from '../reads.ts';
@@ -197,8 +197,7 @@ export class SettingsSync {
         for (const group of groups.records.differing(part, request.groups)) {
           const change = changeOf(group);
           // A copy without these settings would have the same version, and could later replace the complete record.
-          if (request.hasExtendedSettings === true || !changeNeedsLifecycleFormat(change))
-            settings.push(change);
+          if (formatOfChange(change) <= groupFormatOf(request)) settings.push(change);
           bytes += settingsBytes;
         }
         for (const group of brokerGroups.records.differing(part, request.brokerGroups)) {
@@ -242,4 +241,10 @@ function recordFor({ hasMqttRules, hasExtendedSettings }: RecordQuery, record: U
   const older = withoutIdentityParts(record);
   const isExtended = older.rules.some(({ rule, deleted }) => !deleted && isExtendedRule(rule));
   return hasMqttRules === true && !isExtended ? older : withoutMqttRules(older);
+}
+
+/** Returns the newest data format whose consumer group settings the calling leader can store. */
+function groupFormatOf({ hasStoredPolicies, hasExtendedSettings }: RecordQuery): number {
+  if (hasStoredPolicies === true) return dataFormats.deliveryLimits;
+  return hasExtendedSettings === true ? dataFormats.groupLifecycle : dataFormats.first;
 }

@@ -19,7 +19,7 @@ export interface GroupSettings {
   'consumeFrom'?: (string);
   /**
    * How long pending dead letters are kept. 0 selects the default, and infinity keeps them forever.
-   * SetGroup keeps the current value of this field and the next two if they are absent.
+   * SetGroup keeps the current value of this field and the following ones if they are absent.
    */
   'deadLetterRetentionMs'?: (number | string);
   /**
@@ -30,9 +30,19 @@ export interface GroupSettings {
    * If true, the group's consumers receive no messages.
    */
   'paused'?: (boolean);
+  /**
+   * The maximum number of deliveries per second to all consumers together, or 0 for no limit.
+   */
+  'maxDeliveryRate'?: (number | string | Long);
+  /**
+   * The maximum number of messages that all consumers together may hold, or 0 for no limit.
+   */
+  'maxInFlight'?: (number | string | Long);
   '_deadLetterRetentionMs'?: "deadLetterRetentionMs";
   '_idleExpiryMs'?: "idleExpiryMs";
   '_paused'?: "paused";
+  '_maxDeliveryRate'?: "maxDeliveryRate";
+  '_maxInFlight'?: "maxInFlight";
 }
 
 export interface GroupSettings__Output {
@@ -51,7 +61,7 @@ export interface GroupSettings__Output {
   'consumeFrom': (string);
   /**
    * How long pending dead letters are kept. 0 selects the default, and infinity keeps them forever.
-   * SetGroup keeps the current value of this field and the next two if they are absent.
+   * SetGroup keeps the current value of this field and the following ones if they are absent.
    */
   'deadLetterRetentionMs'?: (number);
   /**
@@ -62,7 +72,17 @@ export interface GroupSettings__Output {
    * If true, the group's consumers receive no messages.
    */
   'paused'?: (boolean);
+  /**
+   * The maximum number of deliveries per second to all consumers together, or 0 for no limit.
+   */
+  'maxDeliveryRate'?: (number);
+  /**
+   * The maximum number of messages that all consumers together may hold, or 0 for no limit.
+   */
+  'maxInFlight'?: (number);
   '_deadLetterRetentionMs'?: "deadLetterRetentionMs";
   '_idleExpiryMs'?: "idleExpiryMs";
   '_paused'?: "paused";
+  '_maxDeliveryRate'?: "maxDeliveryRate";
+  '_maxInFlight'?: "maxInFlight";
 }

@@ -8,7 +8,7 @@ export interface ReachedLimit {
   'topic'?: (string);
   'queueId'?: (number);
   /**
-   * The limit's configuration key.
+   * The limit's configuration key, or the consumer group's setting: max-delivery-rate or max-in-flight.
    */
   'key'?: (string);
 }
@@ -20,7 +20,7 @@ export interface ReachedLimit__Output {
   'topic': (string);
   'queueId': (number);
   /**
-   * The limit's configuration key.
+   * The limit's configuration key, or the consumer group's setting: max-delivery-rate or max-in-flight.
    */
   'key': (string);
 }

@@ -12,6 +12,7 @@ import type { SuspectIsolation } from '../suspect-isolation.ts';
 import type { Poll, GroupReceives } from '../group-receives.ts';
 import { none, pending, QueueSelector, type Finding, type Wanted } from './queue-selector.ts';
 import type { MessageGroups } from '../message-groups/message-groups.ts';
+import type { Throttle } from '../throttle/throttle.ts';
 import type { PollTable } from '../poll-table.ts';
 
 /*
@@ -66,10 +67,10 @@ export class SelectiveReceives {
     this.#parts = parts;
   }
 
-  serve(receives: GroupReceives): void {
+  serve(receives: GroupReceives, throttle: Throttle | undefined): void {
     const nowMs = this.#context.clock();
     let discards = true;
-    for (const poll of receives.polls) {
+    for (const poll of throttle?.inTurn(receives.polls) ?? receives.polls) {
       const { request, selector } = poll;
       if (selector === undefined || poll.active || poll.retryQueues.length > 0) continue;
       if (receives.hasAttempt(request.attemptId) || this.#parts.isolation.withholds(receives, request))
