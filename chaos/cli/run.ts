@@ -108,6 +108,7 @@ async function perform(flags: RunFlags, plan: Plan): Promise<number> {
   const prepared = preparationsOf(profile);
   const setUp = { brokers, groups, durability, sabotage, outDir, seed, host, prepared, otherProgram };
   const { application, needs } = applicationOf(flags, outDir);
+  view.showsMessages = application === undefined;
   const { usesRelays = false } = profile;
   const runPlan = {
     application,

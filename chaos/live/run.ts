@@ -13,7 +13,9 @@ import type { RunSettings, ReportContent, SkippedFault } from '../report/report-
 import { pairsOf } from '../report/feature-pairs.ts';
 import { writeReports } from '../report/write.ts';
 import { withApplication, type ApplicationReport } from '../report/application.ts';
+import { recordAimedKill } from './app/app-rounds.ts';
 import { Application, type ApplicationSpec } from './app/application.ts';
+import { watchLag } from './app/lag-watch.ts';
 import { countTopics } from './app/topic-counts.ts';
 import { waitForConvergence, waitForReplication } from './watch/convergence.ts';
 import { awaitReady } from './rounds/inject-and-heal.ts';
@@ -176,6 +178,7 @@ function reportOf(run: RunSettings, result: RunResult): object {
 interface Stage {
   readonly options: RunOptions;
   application?: ApplicationReport;
+  applicationLag?: ApplicationReport['lag'];
   /** Whether every replica has been read through its API. */
   isDrained?: boolean;
   readonly ledger: RunLedger;
@@ -212,7 +215,7 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   for (const topic of internal) await deployment.createTopic(topic, host);
   await findQueues(groups, topics, { timeoutMs: settleMs });
   const names = topics.map(({ name }) => name).join(', ');
-  options.log(`${brokers.length} brokers are running; ${rate} messages/s to ${names}`);
+  logLoad(options, `${brokers.length} brokers are running`, `${rate} messages/s to ${names}`);
 
   await using application =
     options.application && (await Application.start(options.application, deployment, options));
@@ -230,10 +233,11 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   mark(recorder, 'load');
   const loadStartMs = Date.now();
   workload.start();
+  const parts = { deployment, recorder, groups, application };
   await attempt(stage, async () => {
-    const inject = async (signal: AbortSignal): Promise<void> =>
-      faults(stage, { deployment, recorder, groups, workload, loadStartMs, application }, signal);
-    await (application === undefined ? inject(options.signal) : application.test(inject));
+    await withTest(stage, parts, async (signal) =>
+      faults(stage, { ...parts, workload, loadStartMs }, signal),
+    );
     await enoughSends(stage);
   });
 
@@ -243,14 +247,13 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
     await deployment.ready({ timeoutMs: recoveryMs });
   });
   await workload.stopProducers();
-  options.log(
-    `load ended: ${ledger.counts.acknowledged} messages acknowledged; waiting until all are received`,
-  );
+  const load = `${ledger.counts.acknowledged} messages acknowledged; waiting until all are received`;
+  logLoad(options, 'load ended', load);
   await attempt(stage, async () => workload.finishProcessing?.());
   await attempt(stage, async () => received(ledger, options.workload));
   await workload.stopConsumers();
   await attempt(stage, async () => workload.waitUntilQuiet?.());
-  await finishApplication(stage, { deployment, recorder, groups, application });
+  await finishApplication(stage, parts);
 
   mark(recorder, 'drain');
   let drained = 0;
@@ -281,6 +284,11 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   };
 }
 
+/** With an application, omits the harness's own load, which a user could mistake for the application's. */
+function logLoad({ log, application }: RunOptions, text: string, load: string): void {
+  log(application === undefined ? `${text}; ${load}` : text);
+}
+
 /** Runs a step and records its failure, such as a failure to heal or converge, so that the history is still checked. */
 async function attempt(stage: Stage, act: () => Promise<void>): Promise<void> {
   const { timeouts, delays, defects, options } = stage;
@@ -305,6 +313,31 @@ interface Parts {
   readonly application?: Application | undefined;
 }
 
+/** Injects the faults. With an application, also runs its test, and samples the lag of its consumers. */
+async function withTest(
+  stage: Stage,
+  { application, deployment, recorder, groups }: Parts,
+  inject: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  if (application === undefined) return inject(stage.options.signal);
+  const ended = new AbortController();
+  const watch = async ({ probe }: GroupWatch): Promise<void> => {
+    const { group } = await waitForLeader(probe, { timeoutMs: settleMs });
+    stage.applicationLag = await watchLag(deployment, group, recorder, ended.signal);
+  };
+  const onKill = (): void => recordAimedKill({ recorder, log: stage.options.log });
+  const beside = Promise.all([
+    attempt(stage, async () => application.aimKills(onKill, ended.signal)),
+    ...groups.map(async (group) => attempt(stage, async () => watch(group))),
+  ]);
+  try {
+    return await application.test(inject);
+  } finally {
+    ended.abort();
+    await beside;
+  }
+}
+
 /** Stops the user's service, so that the log stops growing, and counts its messages. */
 async function finishApplication(stage: Stage, { application, deployment, groups }: Parts): Promise<void> {
   if (application === undefined) return;
@@ -313,7 +346,7 @@ async function finishApplication(stage: Stage, { application, deployment, groups
   await attempt(stage, async () => {
     topics = await countTopics(deployment, groups, stage.options.outDir);
   });
-  stage.application = application.report(topics);
+  stage.application = application.report(topics, stage.applicationLag ?? []);
 }
 
 /** Updates the queues of all broker groups. Returns the initial groups that are still running. */

@@ -13,6 +13,8 @@ interface Case {
   /** The summary message and detail lines. Absent if the case passed. */
   readonly end?: {
     readonly kind: 'failure' | 'skipped';
+    /** @default violation */
+    readonly type?: 'test';
     readonly message: string;
     readonly lines: readonly string[];
   };
@@ -92,7 +94,9 @@ function applicationCases({ application }: ReportContent): readonly Case[] {
   const name = 'application: the test command passes';
   if (outcome === 'passed') return [{ name }];
   const lines = [...applicationLines(application), '', ...output];
-  return [{ name, end: { kind: outcome === 'failed' ? 'failure' : 'skipped', message, lines } }];
+  return [
+    { name, end: { kind: outcome === 'failed' ? 'failure' : 'skipped', type: 'test', message, lines } },
+  ];
 }
 
 function applicationOutput({ application }: ReportContent): readonly string[] {
@@ -103,7 +107,7 @@ function applicationOutput({ application }: ReportContent): readonly string[] {
 function caseXml(suite: string, { name, seconds = 0, end }: Case): string {
   const open = `<testcase classname="${escapeXml(suite)}" name="${escapeXml(name)}" time="${seconds.toFixed(3)}"`;
   if (end === undefined) return `${open}/>`;
-  const type = end.kind === 'failure' ? ' type="violation"' : '';
+  const type = end.kind === 'failure' ? ` type="${end.type ?? 'violation'}"` : '';
   const text = escapeXml(end.lines.join('\n'));
   return `${open}><${end.kind}${type} message="${escapeXml(end.message)}">${text}</${end.kind}></testcase>`;
 }

@@ -2,7 +2,7 @@ import type { HistoryCheckResult } from '../checks/check.ts';
 import type { Election, Facts } from '../checks/facts.ts';
 import type { Judgement } from '../checks/run-checks.ts';
 import type { HistoryError, HistoryEvent } from '../history/events.ts';
-import type { ApplicationReport } from './application.ts';
+import type { ApplicationReport, ApplicationResults } from './application.ts';
 import { showViolations, type ShownViolation } from './excerpt.ts';
 import { featuresIn } from './feature-pairs.ts';
 import { impactOf, type Impact } from './impact.ts';
@@ -22,7 +22,7 @@ export interface SkippedFault {
 export interface JudgedRun {
   readonly events: readonly HistoryEvent[];
   readonly facts: Facts | HistoryError;
-  readonly report: Judgement & Pick<ReportContent, 'application'>;
+  readonly report: Judgement & ApplicationResults;
   readonly skippedFaults?: readonly SkippedFault[];
   readonly settings: RunSettings;
 }
@@ -46,7 +46,7 @@ export interface HistoryAnalysis {
 }
 
 /** The complete content of a report. */
-export interface ReportContent {
+export interface ReportContent extends ApplicationResults {
   readonly settings: RunSettings;
   readonly verdict: Judgement['verdict'];
   readonly reasons: readonly string[];
@@ -54,8 +54,6 @@ export interface ReportContent {
   readonly results: readonly HistoryCheckResult[];
   /** Undefined if the history is malformed, in which case `reasons` has the error. */
   readonly analysis: HistoryAnalysis | undefined;
-  /** The result of the user's own test, in the profile `ci`. */
-  readonly application?: ApplicationReport;
   /** The features that have run together. Only `everything` has any. */
   readonly features: readonly string[];
   /** Time of the last event, in ns. */

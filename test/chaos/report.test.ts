@@ -221,22 +221,3 @@ test('the report page of a long run with many faults has a bounded size', (t) =>
   t.true(page.length < 2_000_000, `${page.length} characters`);
   t.regex(page, /The first 1,000 of 2,000 faults/u);
 });
-
-test('the faults that a short test did not reach count as skipped', (t) => {
-  const events = start().phase('load').build();
-  const facts = factsOf(events);
-  const application = {
-    command: 'true',
-    outcome: 'passed',
-    exitCode: 0,
-    summary: '',
-    plannedFaults: ['kill'],
-    output: [],
-    service: undefined,
-    topics: [],
-  } as const;
-  const report = { ...judgeFacts(facts, limits), application };
-  t.deepEqual(reportContentOf({ events, facts, report, settings: {} }).skippedFaults, [
-    { name: 'kill', reason: 'the test command ended first' },
-  ]);
-});

@@ -3,8 +3,9 @@ import type { Family } from '../../history/families.ts';
 import type { FaultEffect } from '../../host/fault.ts';
 import type { Flow, RelayedConnection, RelayRule } from '../../host/tcp/relays.ts';
 import { plural } from '../../report/format.ts';
-import { beginFault, type Round } from '../round.ts';
+import { beginFault, type Round, type RoundContext } from '../round.ts';
 import type { Application } from './application.ts';
+import { killAppFault } from './service.ts';
 
 const lastsMs = 1_500;
 const delayMs = 200;
@@ -28,10 +29,18 @@ function appRound(
   };
 }
 
-export const killApp: Round = appRound('kill-app', 'process', async ({ service }) => {
+export const killApp: Round = appRound(killAppFault, 'process', async ({ service }) => {
   const killed = service?.kill() ?? 0;
   return { effective: killed > 0, evidence: `killed ${plural(killed, 'process', 'processes')}` };
 });
+
+/** Records a kill that a broker has requested. It belongs to no round. */
+export function recordAimedKill(context: Pick<RoundContext, 'recorder' | 'log'>): void {
+  const { name, family } = killApp;
+  const evidence = 'killed the application while an acknowledgement was withheld';
+  beginFault(context, { name, family, hits: ['application'] }).ok({ effective: true, evidence });
+  context.log(`${name}: ${evidence}`);
+}
 
 const cutConnections = appRound('cut-connections', 'network', async (application) => {
   const connections = application.connections();

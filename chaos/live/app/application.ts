@@ -5,8 +5,9 @@ import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import type { RelayedConnection, TcpRelays } from '../../host/tcp/relays.ts';
 import type { ApplicationReport } from '../../report/application.ts';
 import type { Deployment } from '../deployment/deployment.ts';
+import { serveKillRequests } from './aimed-kills.ts';
 import { addressVariables } from './environment.ts';
-import { Service } from './service.ts';
+import { killAppFault, Service } from './service.ts';
 import { UserProcess, type UserProcessOptions } from './user-process.ts';
 
 /** An application may connect only when the test calls it, so the test starts after this time in any case. */
@@ -38,7 +39,8 @@ export class Application implements AsyncDisposable {
   readonly #run: ApplicationRun;
   readonly #env: UserProcessOptions['env'];
   #test: UserProcess | undefined;
-  #result: Pick<ApplicationReport, 'outcome' | 'exitCode' | 'summary'> | undefined;
+  #result: Pick<ApplicationReport, 'outcome' | 'exitCode' | 'summary' | 'tookMs'> | undefined;
+  #aimedKills = 0;
 
   private constructor(
     spec: ApplicationSpec,
@@ -85,6 +87,7 @@ export class Application implements AsyncDisposable {
     const { signal, durationMs, log } = this.#run;
     if (signal.aborted) return;
     await using test = (this.#test = new UserProcess(this.#spec.command, this.#optionsOf('test')));
+    const startedAt = performance.now();
     const ended = new AbortController();
     const finish = (
       outcome: ApplicationReport['outcome'],
@@ -93,7 +96,8 @@ export class Application implements AsyncDisposable {
     ): void => {
       if (ended.signal.aborted) return;
       ended.abort();
-      this.#result = { outcome, exitCode, summary: `the test command ${text}` };
+      const tookMs = Math.round(performance.now() - startedAt);
+      this.#result = { outcome, exitCode, summary: `the test command ${text}`, tookMs };
       log(this.#result.summary);
       void test[Symbol.asyncDispose]();
     };
@@ -110,7 +114,20 @@ export class Application implements AsyncDisposable {
     }
   }
 
-  report(topics: ApplicationReport['topics']): ApplicationReport {
+  /** Kills the service whenever a broker withholds an acknowledgement for that purpose, until the signal aborts. */
+  async aimKills(onKill: () => void, signal: AbortSignal): Promise<void> {
+    const { service } = this;
+    if (service === undefined || !this.#plannedFaults.includes(killAppFault)) return;
+    const kill = (): void => {
+      // If another fault has just killed the service, its successor gets the redelivery too.
+      if (service.kill() === 0) return;
+      this.#aimedKills += 1;
+      onKill();
+    };
+    await serveKillRequests(this.#run.outDir, kill, signal);
+  }
+
+  report(topics: ApplicationReport['topics'], lag: ApplicationReport['lag']): ApplicationReport {
     const { service } = this;
     return {
       command: this.#spec.command.join(' '),
@@ -118,16 +135,23 @@ export class Application implements AsyncDisposable {
         outcome: 'stopped',
         exitCode: null,
         summary: 'the run was interrupted before the test command started',
+        tookMs: 0,
       }),
-      plannedFaults: this.#run.profile.rounds.flatMap(({ needs }) => needs),
+      limitMs: this.#run.durationMs,
+      plannedFaults: this.#plannedFaults,
       output: this.#test?.tail ?? [],
-      service: service && { kills: service.kills, exits: service.exits },
+      service: service && { kills: service.kills, aimedKills: this.#aimedKills, exits: service.exits },
       topics,
+      lag,
     };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.service?.[Symbol.asyncDispose]();
+  }
+
+  get #plannedFaults(): readonly string[] {
+    return this.#run.profile.rounds.flatMap(({ needs }) => needs);
   }
 
   #optionsOf(name: string): UserProcessOptions {

@@ -23,6 +23,8 @@ export const ci: Profile = {
   workload: 'plain',
   hasFixedSetup: true,
   rate: 30,
+  // A message that a fault interrupts may wait for a lease of a minute, and that can happen several times.
+  duration: 300,
   rounds: [...appRounds, atLeader('kill'), atLeader('isolate'), atLeader('latency', 3)],
   // `chaos prove` has no test command to run.
   proofs: [],

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UserProcess, type UserProcessOptions } from './user-process.ts';
 
+export const killAppFault = 'kill-app';
 const restartDelayMs = 500;
 
 /** Runs the `--app` command in a shell, and restarts it whenever it ends, as a service manager would. */

@@ -2,13 +2,15 @@ import type { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { mqttThrough } from '../../../src/client/admin/mqtt.ts';
 import { recordKind, recordPrefix } from '../../../src/commitlog/format/layout.ts';
 import { MessageFields } from '../../../src/model/message/decode-message.ts';
-import { messageRecord } from '../../../src/model/message/message-record.ts';
+import { messageView } from '../../../src/model/message/message-record.ts';
 import { defaultMqttTopic } from '../../../src/model/mqtt/inspection.ts';
 import { groupOfDeadLetters } from '../../../src/model/resource-key.ts';
 import { listedRowsMax } from '../../../src/model/sessions/listing.ts';
 import type { TopicTotal } from '../../../src/model/topics.ts';
 import { decodeCommand } from '../../../src/store/commands/commands.ts';
 import { forEachRedelivery } from '../../../src/store/commands/leases.ts';
+import { PackedRecords } from '../../../src/store/messages/packed-records.ts';
+import { getOrInsert } from '../../history/get-or-insert.ts';
 import type { TopicCounts } from '../../report/application.ts';
 import type { Deployment } from '../deployment/deployment.ts';
 import { readBatches } from '../drain/disk-log.ts';
@@ -27,27 +29,43 @@ export async function countTopics(
   using admin = adminOf({ deployment });
   const rows: TopicCounts[] = [];
   const counts = new LogCounts();
-  for (const { topic, count } of readJournal(outDir)) add(counts.redelivered, topic, count);
+  for (const { topic, id } of readJournal(outDir)) counts.addRedelivery(topic, id);
   for (const { probe } of groups) {
     const leader = await waitForLeader(probe, { timeoutMs: settleMs });
     const dataDir = deployment.brokers.find(({ name }) => name === leader.name)?.dataDir;
     if (dataDir === undefined) throw new Error(`the log of ${leader.name} is not accessible`);
     await counts.read(dataDir);
-    const totals = await admin.topicTotals(leader.group);
-    for (const { name: topic, sent, groups: consumers } of totals.filter(isOfApplication)) {
+    for (const { topic, sent, unconsumed } of await backlogsOf(admin, leader.group)) {
+      const ids = [...(counts.redelivered.get(topic) ?? [])].map(([id, times]) => ({ id, times }));
       rows.push({
         topic,
         sent,
-        redelivered: counts.redelivered.get(topic) ?? 0,
+        redelivered: ids.reduce((sum, { times }) => sum + times, 0),
+        redeliveredIds: ids,
         deadLettered: counts.deadLettered.get(topic) ?? 0,
-        unconsumed: [
-          ...consumers.map(({ group, lag }) => ({ kind: 'group', name: group, messages: lag }) as const),
-          ...(topic === defaultMqttTopic ? await sessionBacklogs(admin) : []),
-        ],
+        unconsumed,
       });
     }
   }
   return rows.sort((a, b) => a.topic.localeCompare(b.topic));
+}
+
+/** Returns the current backlogs of the application's topics in one broker group. */
+export async function backlogsOf(
+  admin: AdminClient,
+  brokerGroup: string,
+): Promise<readonly Pick<TopicCounts, 'topic' | 'sent' | 'unconsumed'>[]> {
+  const totals = (await admin.topicTotals(brokerGroup)).filter(isOfApplication);
+  return Promise.all(
+    totals.map(async ({ name: topic, sent, groups }) => ({
+      topic,
+      sent,
+      unconsumed: [
+        ...groups.map(({ group, lag }) => ({ kind: 'group', name: group, messages: lag }) as const),
+        ...(topic === defaultMqttTopic ? await sessionBacklogs(admin) : []),
+      ],
+    })),
+  );
 }
 
 function isOfApplication({ name, sent, groups }: TopicTotal): boolean {
@@ -63,8 +81,18 @@ async function sessionBacklogs(admin: AdminClient): Promise<TopicCounts['unconsu
 }
 
 class LogCounts {
-  readonly redelivered = new Map<string, number>();
+  /** The number of redeliveries, by topic and message id. */
+  readonly redelivered = new Map<string, Map<string, number>>();
   readonly deadLettered = new Map<string, number>();
+  /** The message ids, by `placeOf`. */
+  readonly #ids = new Map<string, string>();
+
+  addRedelivery(topic: string, id: string): void {
+    add(
+      getOrInsert(this.redelivered, topic, () => new Map<string, number>()),
+      id,
+    );
+  }
 
   async read(dataDir: string): Promise<void> {
     for (const batch of await readBatches(dataDir, 0))
@@ -74,11 +102,17 @@ class LogCounts {
   #see(record: Buffer): void {
     const kind = record.readUInt8(recordPrefix.kind);
     if (kind === recordKind.command) this.#seeCommand(record);
+    if (kind === recordKind.pack) {
+      const pack = new PackedRecords(record);
+      for (let index = 0; index < pack.count; index++) this.#see(pack.record(index));
+    }
     if (kind !== recordKind.message) return;
-    const topicEnd = messageRecord.fixedBytes + record.readUInt16LE(messageRecord.topicBytes);
-    if (groupOfDeadLetters(record.toString('utf8', messageRecord.fixedBytes, topicEnd)) === undefined) return;
-    const { deadLetterTopic } = new MessageFields(record.subarray(topicEnd));
-    if (deadLetterTopic !== undefined) add(this.deadLettered, deadLetterTopic, 1);
+    const topic = messageView.topic(record, 0);
+    const place = placeOf(topic, messageView.queueId(record, 0), messageView.queueOffset(record, 0));
+    this.#ids.set(place, messageView.messageId(record, 0));
+    if (groupOfDeadLetters(topic) === undefined) return;
+    const { deadLetterTopic } = new MessageFields(messageView.message(record, 0));
+    if (deadLetterTopic !== undefined) add(this.deadLettered, deadLetterTopic);
   }
 
   #seeCommand(record: Buffer): void {
@@ -86,14 +120,18 @@ class LogCounts {
     if (command.kind !== 'lease' && command.kind !== 'leaseFifo') return;
     // The log also records give-backs and dead-lettering as leases, which no client receives.
     if (command.attemptId === '' || command.clientId === '') return;
-    let count = 0;
-    forEachRedelivery(command.redeliveries, (_offset, _generation, attempt) => {
-      if (attempt > 1) count += 1;
+    const { topic, queueId } = command;
+    forEachRedelivery(command.redeliveries, (offset, _generation, attempt) => {
+      const place = placeOf(topic, queueId, offset);
+      if (attempt > 1) this.addRedelivery(topic, this.#ids.get(place) ?? place);
     });
-    add(this.redelivered, command.topic, count);
   }
 }
 
-function add(counts: Map<string, number>, topic: string, count: number): void {
-  counts.set(topic, (counts.get(topic) ?? 0) + count);
+function placeOf(topic: string, queueId: number, offset: number): string {
+  return `${topic} queue ${queueId} offset ${offset}`;
+}
+
+function add(counts: Map<string, number>, key: string): void {
+  counts.set(key, (counts.get(key) ?? 0) + 1);
 }

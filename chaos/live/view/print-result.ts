@@ -2,7 +2,7 @@ import { count } from '../../../src/cli/shared/table.ts';
 import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
 import { families } from '../../history/families.ts';
 import { groupBy } from '../../history/get-or-insert.ts';
-import { applicationLines } from '../../report/application.ts';
+import { applicationLines, clusterTexts, headlineOf } from '../../report/application.ts';
 import { plural, seconds } from '../../report/format.ts';
 import { quantile, type FaultSummary } from '../../report/impact.ts';
 import { describeKeys } from '../../report/key-figures.ts';
@@ -19,8 +19,8 @@ type Log = (line: string) => void;
 /** Prints a one-screen summary of the sends, faults, violations and verdict. */
 export function printResult(result: RunResult, { run, log }: { run: string; log: Log }): void {
   const { report, content, pageFile } = result;
-  log('');
-  logSends(log, result);
+  const { application, clusterVerdict = report.verdict } = content;
+  if (application === undefined) logSends(log, result);
   if (content.analysis !== undefined) logFaults(log, content.analysis);
   for (const [reason, faults] of groupBy(content.skippedFaults, (fault) => fault.reason))
     log(`  skipped ${faults.map(({ name }) => name).join(', ')}: ${reason}`);
@@ -30,14 +30,16 @@ export function printResult(result: RunResult, { run, log }: { run: string; log:
   logChecks(log, report.results);
   for (const reason of report.reasons) log(`  ${reason}`);
   log('');
-  const { application } = content;
   if (application !== undefined) for (const line of [...applicationLines(application), '']) log(line);
   log(run);
   log(`report   ${pageFile}`);
-  log(`verdict  ${report.verdict}${application === undefined ? '' : ` (${application.summary})`}`);
+  const details =
+    application === undefined ? '' : ` (${application.summary}; ${clusterTexts[clusterVerdict]})`;
+  log(`verdict  ${headlineOf(content)}${details}`);
 }
 
 function logSends(log: Log, { content, reasons }: RunResult): void {
+  log('');
   if (content.analysis !== undefined) {
     const { acknowledged, refused, unknown, received } = content.analysis.totals;
     log(

@@ -26,6 +26,8 @@ interface Screen {
  * progress line is logged every 15 s.
  */
 export class RunView implements Disposable {
+  /** Whether the status includes the harness's own messages, which a user could mistake for an application's. */
+  showsMessages = true;
   readonly #screen: Screen;
   readonly #durationMs: number;
   readonly #isLive: boolean;
@@ -93,10 +95,11 @@ export class RunView implements Disposable {
     const { phase, leadership } = this.#progress;
     if (phase === undefined) return [['starting', 'the cluster']];
     const { term, leader = 'none' } = leadership ?? {};
+    const messages: [string, string][] = this.showsMessages ? [['messages', this.#sends()]] : [];
     return [
       ['run', phaseTexts[phase] ?? this.#timeLeft()],
       ['leader', term === undefined ? 'no replica has responded yet' : `${leader}, term ${term}`],
-      ['messages', this.#sends()],
+      ...messages,
       ...this.#faults(),
     ];
   }

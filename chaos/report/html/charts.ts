@@ -7,6 +7,8 @@ const height = 130;
 const top = 6;
 const floor = height - 6;
 
+export const seriesColours = ['--one', '--two', '--three', '--four', '--five', '--soft', '--good', '--bad'];
+
 /** One line, or one layer of a stack. A step without a value is a gap. */
 interface Series {
   readonly name: string;

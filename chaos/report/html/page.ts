@@ -1,13 +1,14 @@
 import { count } from '../../../src/cli/shared/table.ts';
 import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
-import { applicationHtml } from '../application.ts';
+import { caveatOf, clusterTexts, headlineOf, type ApplicationReport } from '../application.ts';
 import { escapeXml } from '../escape.ts';
 import { pairsOf } from '../feature-pairs.ts';
 import { plural, seconds } from '../format.ts';
 import { electionsIn, type ReportContent, type HistoryAnalysis } from '../report-content.ts';
 import { describeKeys } from '../key-figures.ts';
 import { describeSites } from '../site-figures.ts';
-import { lineChart, stackedChart } from './charts.ts';
+import { applicationFigures, applicationHtml, lagChart } from './application.ts';
+import { lineChart, seriesColours, stackedChart } from './charts.ts';
 import { faultTables } from './faults.ts';
 import { brokerColours, brokersOf, lanesOf } from './lanes.ts';
 import { style } from './style.ts';
@@ -15,17 +16,19 @@ import { violationsOf } from './violations.ts';
 
 /** Renders a run's report as a self-contained HTML file. */
 export function htmlOf(content: ReportContent): string {
-  const { analysis, verdict, results } = content;
+  const { analysis, application, results } = content;
   return [
     '<!doctype html><html lang="en"><head><meta charset="utf-8">',
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
-    `<title>${escapeXml(`${verdict}: chaos run`)}</title><style>${style}</style></head><body>`,
+    `<title>${escapeXml(`${headlineOf(content)}: chaos run`)}</title><style>${style}</style></head><body>`,
     verdictOf(content),
-    ...(content.application === undefined ? [] : [applicationHtml(content.application)]),
-    ...(analysis === undefined ? [] : [timeLineOf(analysis), '<h2>Faults</h2>', faultTables(analysis)]),
+    ...(application === undefined ? [] : [applicationHtml(application)]),
+    ...(analysis === undefined
+      ? []
+      : [timeLineOf(analysis, content), '<h2>Faults</h2>', faultTables(analysis)]),
     skippedOf(content),
     violationsOf(content),
-    ...(results.length === 0 ? [] : ['<h2>Checks</h2>', checksOf(results), vacuousChecksOf(results)]),
+    ...(results.length === 0 ? [] : [checksHeadOf(content), checksOf(results), vacuousChecksOf(results)]),
     featuresOf(content),
     '<h2>Run settings</h2>',
     settingsOf(content),
@@ -34,11 +37,13 @@ export function htmlOf(content: ReportContent): string {
 }
 
 function verdictOf(content: ReportContent): string {
-  const { verdict, reasons, analysis, results, skippedFaults } = content;
+  const { verdict, reasons, analysis, application, results, skippedFaults } = content;
   const kind = verdict === 'invalid run' ? 'invalid' : verdict;
   return [
-    `<header class="${kind}"><h1>${escapeXml(verdict.toUpperCase())}</h1>`,
-    `<p class="lead">${escapeXml(failedTestOf(content) ?? meaningOf(content))}</p>`,
+    `<header class="${kind}"><h1>${escapeXml(headlineOf(content).toUpperCase())}</h1>`,
+    application === undefined
+      ? `<p class="lead">${escapeXml(meaningOf(content))}</p>`
+      : leadOf(application, content),
     skippedFaults.length === 0
       ? ''
       : `<p><a href="#skipped">The run skipped ${plural(skippedFaults.length, 'fault')}.</a></p>`,
@@ -47,10 +52,13 @@ function verdictOf(content: ReportContent): string {
       ? []
       : [
           brokenOf(analysis),
-          content.application === undefined
-            ? ''
-            : `<p class="soft">These figures, the timeline and the checks cover the harness's own messages.</p>`,
-          `<ul class="facts">${factsOf(analysis, results)}</ul>`,
+          `<ul class="facts">${
+            application === undefined
+              ? factsOf(analysis, results)
+              : applicationFigures(application)
+                  .map(([value, text]) => fact(value, text))
+                  .join('')
+          }</ul>`,
         ]),
     '</header>',
   ].join('');
@@ -70,10 +78,26 @@ function skippedOf({ skippedFaults }: ReportContent): string {
   return `<h2 id="skipped">Skipped faults</h2><table class="narrow">${rows.join('')}</table>`;
 }
 
-function failedTestOf({ application }: ReportContent): string | undefined {
-  return application?.outcome === 'failed'
-    ? `The application failed its test: ${application.summary}.`
-    : undefined;
+const testTexts = {
+  passed: 'The application passed its test',
+  failed: 'The application failed its test',
+  stopped: "The application's test did not finish",
+} as const;
+
+function leadOf(
+  application: ApplicationReport,
+  { verdict, clusterVerdict = verdict }: ReportContent,
+): string {
+  const lead = `${testTexts[application.outcome]}, and ${clusterTexts[clusterVerdict]}.`;
+  const caveat = caveatOf(application);
+  return `<p class="lead">${escapeXml(lead)}</p>${caveat === undefined ? '' : `<p><b>${escapeXml(caveat)}</b></p>`}`;
+}
+
+function checksHeadOf(content: ReportContent): string {
+  const { clusterVerdict } = content;
+  if (clusterVerdict === undefined) return '<h2>Checks</h2>';
+  const meaning = meaningOf({ ...content, verdict: clusterVerdict });
+  return `<h2>Checks of the cluster</h2><p>The harness checks Flotilla's guarantees with messages of its own. ${escapeXml(meaning)}</p>`;
 }
 
 const brokenShown = 5;
@@ -135,20 +159,27 @@ function fact(value: string, text: string, isBad = false): string {
   return `<li${isBad ? ' class="bad"' : ''}><b>${escapeXml(value)}</b> <span>${escapeXml(text)}</span></li>`;
 }
 
-const groupColours = ['--one', '--two', '--three', '--four', '--five', '--soft', '--good', '--bad'];
-
-function timeLineOf(analysis: HistoryAnalysis): string {
-  const { steps, stepMs, lag } = analysis.timeline;
-  const rate = (pick: 'acknowledged' | 'unknown' | 'refused'): number[] =>
-    steps.map((step) => (step[pick] * 1000) / stepMs);
-  const groups = [...lag].map(([name, values], i) => {
-    return { name, values, colour: groupColours[i % groupColours.length] ?? '--one' };
-  });
+/** With an application, the harness's own messages matter only if the cluster has failed. */
+function timeLineOf(analysis: HistoryAnalysis, { application, clusterVerdict }: ReportContent): string {
   return [
     '<h2 id="time-line">Timeline</h2>',
     `<p class="key">${keyOf(analysis)}</p>`,
     '<div class="scroll"><div class="wide">',
     lanesOf(analysis),
+    ...(application === undefined ? [] : [lagChart(application, analysis)]),
+    ...(clusterVerdict === 'valid' ? [] : workloadCharts(analysis)),
+    '</div></div>',
+  ].join('\n');
+}
+
+function workloadCharts(analysis: HistoryAnalysis): readonly string[] {
+  const { steps, stepMs, lag } = analysis.timeline;
+  const rate = (pick: 'acknowledged' | 'unknown' | 'refused'): number[] =>
+    steps.map((step) => (step[pick] * 1000) / stepMs);
+  const groups = [...lag].map(([name, values], i) => {
+    return { name, values, colour: seriesColours[i % seriesColours.length] ?? '--one' };
+  });
+  return [
     stackedChart(analysis, {
       title: 'Sends by outcome',
       unit: 'messages per second',
@@ -171,8 +202,7 @@ function timeLineOf(analysis: HistoryAnalysis): string {
       'log',
     ),
     lineChart(analysis, { title: 'Backlog', unit: 'messages per consumer group', series: groups }, 'linear'),
-    '</div></div>',
-  ].join('\n');
+  ];
 }
 
 function keyOf({ impact, elections, phases }: HistoryAnalysis): string {

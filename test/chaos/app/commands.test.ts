@@ -67,7 +67,7 @@ for (const { title, command, options, outcome, summary } of [
   test(`a test command that ${title} leaves no process behind`, async (t) => {
     await using application = await start(t, { command }, options);
     await application.test(async (signal) => void (await once(signal, 'abort')));
-    const report = application.report([]);
+    const report = application.report([], []);
     t.like(report, { outcome });
     t.regex(report.summary, summary);
     t.deepEqual(pidsIn(report.output[0]).map(hasEnded), [true, true, true]);

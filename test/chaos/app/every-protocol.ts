@@ -9,8 +9,8 @@ import { classicClient, grpcClient } from '../../../chaos/live/workloads/clients
 import { connect } from '../../../src/client/index.ts';
 
 const variable = (name: string): string => process.env[`FLOTILLA_${name}`] ?? assert.fail(name);
-const twice = ['sdk', 'grpc', 'classic', 'jms', 'stomp'];
-const once = ['atomic', 'last-attempt', 'rejected'];
+const twice = ['sdk', 'grpc', 'classic', 'jms', 'stomp', 'atomic'];
+const once = ['last-attempt', 'rejected'];
 const expected = {
   ...Object.fromEntries([...twice, 'qos1', 'shared1'].map((name) => [name, 2])),
   ...Object.fromEntries([...once, 'qos0', 'qos2', 'shared0'].map((name) => [name, 1])),
@@ -21,7 +21,7 @@ const see = (name: string): void => void (seen[name] = (seen[name] ?? 0) + 1);
 const flotilla = await connect();
 for (const name of [...twice, ...once, 'results']) await flotilla.admin.createTopic({ name, queues: 1 });
 await flotilla.admin.updateGroup({ name: 'last-attempt', maxAttempts: 1 });
-for (const name of ['sdk', ...once])
+for (const name of ['sdk', 'atomic', ...once])
   void flotilla.consumer(name, { group: name }).run(async (message) => {
     see(name);
     if (name === 'atomic') await message.ackAndSend([{ topic: 'results', value: 'done' }]);

@@ -55,13 +55,19 @@ test.serial('the example passes under faults', async (t) => {
   t.regex(output, /^[1-9]\d* of \d+ faults? took effect/mu);
 });
 
-test.serial('without its idempotency check, the example fails with a single order', async (t) => {
+test.serial('if it remembers orders only in memory, the example fails with a single order', async (t) => {
   const dir = await copyExample(t);
   const worker = join(dir, 'worker.js');
-  await writeFile(worker, (await readFile(worker, 'utf8')).replace('if (isCharged(order.id)) return;', ''));
+  const inMemory = 'if (seen.has(order.id)) return; seen.add(order.id);';
+  const source = (await readFile(worker, 'utf8')).replace('if (isCharged(order.id)) return;', inMemory);
+  await writeFile(worker, `const seen = new Set();\n${source}`);
   const { code, output } = await runCi(t, dir, ['--brokers', '1', '--without', 'kill,isolate', ...example]);
   t.is(code, 4);
-  t.regex(output, /^verdict +violated \(the test command exited with code 1\)$/mu);
+  t.regex(
+    output,
+    /^verdict +test failed \(the test command exited with code 1; Flotilla kept its guarantees\)$/mu,
+  );
+  t.regex(output, /^Redelivered in orders: order-0\b/mu);
   t.regex(output, /check that every handler is idempotent/u);
   for (const name of ['report.json', 'report.html', 'junit.xml']) {
     const report = await readFile(join(dir, 'out', name), 'utf8');
@@ -79,8 +85,7 @@ test.serial('consumers of every protocol get duplicates, unless a guarantee forb
   t.regex(output, /^ +mqtt +5 +2 +0 +(0|at most \d \(session \S+\))$/mu);
   const rows = output.split('\n').map((line) => line.trim().replaceAll(/ +/gu, ' '));
   for (const row of [
-    ...['sdk', 'grpc', 'classic', 'jms', 'stomp'].map((topic) => `${topic} 1 1 0 0`),
-    'atomic 1 0 0 0',
+    ...['sdk', 'grpc', 'classic', 'jms', 'stomp', 'atomic'].map((topic) => `${topic} 1 1 0 0`),
     'rejected 1 0 1 0',
     'results 1 0 0 1 (group absent)',
   ])

@@ -1,31 +1,66 @@
 import { mapDone } from '../../../../src/errors/outcome.ts';
-import { pull } from '../../../../src/gateway/operations/classic-queues.ts';
+import { commitOffsets, pull } from '../../../../src/gateway/operations/classic-queues.ts';
+import type { GroupQueue, OffsetCommit } from '../../../../src/model/classic/queues.ts';
 import { messageView } from '../../../../src/model/message/message-record.ts';
-import type { Redeliveries } from './journal.ts';
+import type { Redelivery } from './journal.ts';
+import type { KillRequests } from './kill-requests.ts';
 import { isExempt } from './scope.ts';
 
+/** The offsets below which a consumer group has pulled a queue, and has tried to commit it. */
+interface Position {
+  pulled: number;
+  processed: number;
+}
+
+const keyOf = ({ group, topic, queue }: GroupQueue): string => `${group} ${topic} ${queue}`;
+
 /** Makes a classic consumer group pull every message twice, as it does after a rebalance with an uncommitted offset. */
-export function repeatPulls(record: (redeliveries: Redeliveries) => void): void {
+export function repeatPulls(record: (redelivery: Redelivery) => void, kills: KillRequests): void {
   const original = { ...pull };
-  /** The offset below which each consumer group has pulled each queue. */
-  const pulled = new Map<string, number>();
+  const positions = new Map<string, Position>();
   const run: typeof pull.run = (leader, request, reply) =>
     original.run(leader, request, (outcome) =>
       reply(
         mapDone(outcome, (result) => {
-          const { group, topic, queue, offset } = request;
+          const { group, topic, offset } = request;
           if (group === '' || isExempt(group) || result.status !== 'found') return result;
-          const key = `${group} ${topic} ${queue}`;
-          const firstNew = Math.max(offset, pulled.get(key) ?? 0);
-          const count = result.records.filter(
-            (each) => messageView.queueOffset(each.record, 0) < firstNew,
-          ).length;
-          if (count > 0) record({ topic, count });
+          const position = positions.get(keyOf(request)) ?? { pulled: 0, processed: offset };
+          positions.set(keyOf(request), position);
+          const firstNew = Math.max(offset, position.pulled);
+          for (const each of result.records)
+            if (messageView.queueOffset(each.record, 0) < firstNew)
+              record({ topic, id: messageView.messageId(each.record, 0) });
           if (result.next <= firstNew) return result;
-          pulled.set(key, result.next);
+          position.pulled = result.next;
           return { ...result, next: firstNew };
         }),
       ),
     );
   Object.assign(pull, { run });
+  loseCommits(positions, kills);
+}
+
+/** Discards a consumer group's commits while the application is being killed, as if it had died just before it sent them. */
+function loseCommits(positions: ReadonlyMap<string, Position>, kills: KillRequests): void {
+  const original = { ...commitOffsets };
+  const isLost = (commit: OffsetCommit): boolean => {
+    const position = positions.get(keyOf(commit));
+    if (position === undefined) return false;
+    const messages = Math.max(0, commit.offset - position.processed);
+    position.processed += messages;
+    return kills.withhold(`${commit.group} ${commit.topic}`, messages) !== undefined;
+  };
+  const run: typeof commitOffsets.run = (leader, request, reply) => {
+    const commits = request.commits.filter((commit) => !isLost(commit));
+    return original.run(leader, { ...request, commits }, (outcome) =>
+      reply(
+        mapDone(outcome, (problems) =>
+          request.commits.map(
+            (commit) => problems[commits.indexOf(commit)] ?? 'the chaos harness has discarded the commit',
+          ),
+        ),
+      ),
+    );
+  };
+  Object.assign(commitOffsets, { run });
 }

@@ -1,20 +1,21 @@
-// Brokers record here the forced redeliveries that leave no trace in the log: those to MQTT and classic consumers.
+// Brokers record here the redeliveries that leave no trace in the log: those to MQTT and classic consumers.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const fileName = 'redeliveries.txt';
 
-export interface Redeliveries {
+export interface Redelivery {
   readonly topic: string;
-  readonly count: number;
+  /** The message id or, for MQTT, the topic name and the offset. */
+  readonly id: string;
 }
 
-export function appendToJournal(outDir: string, { topic, count }: Redeliveries): void {
-  appendFileSync(join(outDir, fileName), `${count} ${topic}\n`);
+export function appendToJournal(outDir: string, { topic, id }: Redelivery): void {
+  appendFileSync(join(outDir, fileName), `${topic} ${Buffer.from(id).toString('base64')}\n`);
 }
 
-export function readJournal(outDir: string): readonly Redeliveries[] {
+export function readJournal(outDir: string): readonly Redelivery[] {
   const file = join(outDir, fileName);
-  const lines = existsSync(file) ? [...readFileSync(file, 'utf8').matchAll(/^(\d+) (.+)$/gmu)] : [];
-  return lines.map(([, count, topic = '']) => ({ topic, count: Number(count) }));
+  const lines = existsSync(file) ? [...readFileSync(file, 'utf8').matchAll(/^(.+) (\S*)$/gmu)] : [];
+  return lines.map(([, topic = '', id = '']) => ({ topic, id: Buffer.from(id, 'base64').toString() }));
 }
