@@ -89,6 +89,7 @@ const program = new Command('sim')
         'redrive-to-all',
         'hide-gaps',
         'charge-bystanders',
+        'retry-running-jobs',
         'no-change-ids',
         'discard-stored',
         'forget-filters',

@@ -69,6 +69,7 @@ const planFile = z.object({
   redrives: z.boolean().optional(),
   limitedWorkers: z.boolean().optional(),
   crashingWorkers: z.boolean().optional(),
+  waitingRetries: z.boolean().optional(),
   accounting: z.boolean().optional(),
   recovery: z.boolean().optional(),
   failover: z.boolean().optional(),

@@ -91,6 +91,8 @@ export interface SimPlan {
   readonly crashingWorkers?: boolean | undefined;
   /** Whether the session workload includes a consumer group with a delivery rate and an in-flight limit. */
   readonly limitedWorkers?: boolean | undefined;
+  /** Whether the session workload includes an operator who ends the waits of retries. @default false */
+  readonly waitingRetries?: boolean | undefined;
   /** Whether the run includes the workload of C60. @default false */
   readonly accounting?: boolean | undefined;
   /** Whether the run ends with a forced recovery of the first broker group. @default false */

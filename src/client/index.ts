@@ -35,7 +35,9 @@ export type {
   PurgeGroup,
   RemoveExpiredFilters,
   ResetGroup,
+  RetryGroup,
   TopicBacklog,
+  TopicRetries,
   RetryList,
 } from './admin/types/consumer-groups.ts';
 export type {

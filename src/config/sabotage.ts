@@ -49,6 +49,7 @@ export const sabotageKinds: readonly Sabotage[] = [
   'unchecked-leases',
   'ignore-limits',
   'charge-bystanders',
+  'retry-running-jobs',
   'no-change-ids',
   'discard-stored',
   'ignore-token-expiry',

@@ -225,6 +225,7 @@ export type Sabotage =
   | 'hide-gaps'
   /** A consumer's crash uses up an attempt of every message that it held. */
   /** A decommission moves only the topics that have their own retention, and counts no discards. */
+  | 'retry-running-jobs'
   | 'discard-stored'
   | 'charge-bystanders';
 

@@ -1,8 +1,16 @@
 import { discardDeadLetters, pendingQueues, purgeGroup, type CountedQueue } from '../client/admin/purge.ts';
+import { retryGroup } from '../client/admin/retry-group.ts';
+import type { RetryGroup } from '../client/admin/types/consumer-groups.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { parsePosition } from '../model/dead-letters.ts';
 import { deadLettersPath } from './pages/dead-letters-page.ts';
-import { deleteGroupPage, discardPage, pausePage, purgePage } from './pages/group-confirmations.ts';
+import {
+  deleteGroupPage,
+  discardPage,
+  pausePage,
+  purgePage,
+  retryPage,
+} from './pages/group-confirmations.ts';
 import type { Page } from './pages/layout.ts';
 import { groupPath } from './pages/names.ts';
 import { textOf, type Visit } from './visit.ts';
@@ -37,6 +45,29 @@ const purge: GroupAction = {
   },
 };
 
+const retry: GroupAction = {
+  async preview({ link, query }, group) {
+    const request = retryOf(group, query);
+    return retryPage(request, await retryGroup(link.cluster, { ...request, dryRun: true }));
+  },
+  async apply({ link, query }, group, form) {
+    const request = { ...retryOf(group, query), includeExtended: form.has('includeExtended') };
+    if (request.deadLetter === true) requireName(group, form);
+    const rows = await retryGroup(link.cluster.within(limits), request);
+    if (rows.some(({ unreadable }) => unreadable > 0))
+      throw new FlotillaError(
+        'OUTCOME_UNKNOWN',
+        "some messages could not be read for dead-lettering; check the cluster's health, and try again",
+      );
+    return groupPath(group);
+  },
+};
+
+function retryOf(group: string, query: URLSearchParams): RetryGroup {
+  const [topic, id] = ['topic', 'id'].map((key) => textOf(query, key) || undefined);
+  return { group, topic, id, deadLetter: query.get('deadLetter') === 'true' };
+}
+
 const discard: GroupAction = {
   preview: async ({ link }, group) => discardPage(group, await pendingQueues(link.cluster, group)),
   async apply({ link }, group, form) {
@@ -61,7 +92,14 @@ function setPaused(paused: boolean): GroupAction {
 
 /** The actions under `/groups/NAME`, keyed by the last segment of the URL path. */
 export const groupActions: ReadonlyMap<string, GroupAction> = new Map(
-  Object.entries({ delete: deletion, purge, discard, pause: setPaused(true), resume: setPaused(false) }),
+  Object.entries({
+    delete: deletion,
+    purge,
+    retry,
+    discard,
+    pause: setPaused(true),
+    resume: setPaused(false),
+  }),
 );
 
 function requireName(group: string, form: URLSearchParams): void {

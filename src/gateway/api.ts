@@ -10,7 +10,13 @@ export type { Authenticated } from './access/subjects/subject-authenticator.ts';
 export type { ClusterChange } from './admin/changes.ts';
 export type { ClusterQueries } from './admin/cluster-admin.ts';
 export type { GroupAdmin } from './admin/group-admin.ts';
-export { offsetDetails, redriveChange, redriveOneChange, resetChange } from './admin/group-changes.ts';
+export {
+  offsetDetails,
+  redriveChange,
+  redriveOneChange,
+  resetChange,
+  retryChange,
+} from './admin/group-changes.ts';
 export type { MemberService } from './admin/members.ts';
 export type { Parts } from './admin/parts.ts';
 export type { TopicAdmin } from './admin/topic-admin.ts';

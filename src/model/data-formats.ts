@@ -15,7 +15,7 @@
  * that are archived again in a later history. Messages that are redriven to one consumer group. Crash records.
  * Pages of delayed messages. Record checksums in the ConsumeQueues. Fewer writes of an idle archive's head.
  * 9. Ids of admin changes. Expired filters. Retained messages that move with a decommissioned broker group's queues.
- * The end offsets of a retired broker group's queues. Delivery limits of consumer groups.
+ * The end offsets of a retired broker group's queues. Delivery limits of consumer groups. Earlier deadlines for waiting retries.
  * The reserve of the dedup window in checkpoints. Comparisons of the replicas' snapshots. Disk counters. Quotas on name prefixes.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
@@ -88,6 +88,7 @@ export const dataFormats = {
   idleHeads: 8,
   readGaps: 9,
   changeIds: 9,
+  hastenedRetries: 9,
   storedReserve: 9,
   stateComparison: 9,
   storedFetches: 9,

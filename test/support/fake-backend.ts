@@ -1,3 +1,4 @@
+import { noRetries, type RetryStep } from '../../src/model/retries.ts';
 import { done, refused, type Outcome } from '../../src/errors/outcome.ts';
 import type { ClusterBackend } from '../../src/gateway/backend.ts';
 import type { CallLimits } from '../../src/gateway/call-limits.ts';
@@ -148,6 +149,10 @@ export class FakeBackend implements ClusterBackend {
 
   finishChange(): Promise<Outcome<never>> {
     return this.describeChange();
+  }
+
+  retryGroup(): Promise<Outcome<RetryStep>> {
+    return Promise.resolve(done({ ...noRetries, remaining: [] }));
   }
 
   removeExpiredFilters(): Promise<Outcome<readonly never[]>> {

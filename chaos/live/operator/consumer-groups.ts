@@ -108,6 +108,24 @@ export const deadLetters = operatorRound(
   },
 );
 
+export const waitingRetries = operatorRound(
+  { name: 'waiting-retries', commands: ['group retry'] },
+  async (operator) => {
+    const { run, admin, name } = operator;
+    const failing = { settle: async (message: Delivery) => message.nack({ delayMs: 3_600_000 }) };
+    await createTopic(operator);
+    const bodies = await sendSome(operator, 'failed');
+    await expectMessages(operator, 'the first deliveries', bodies, failing);
+    await run('group retry', name);
+    await expectMessages(operator, 'the retries', bodies, failing);
+    await run('group retry', name, '--topic', name, '--dead-letter', '--yes');
+    const pending = (await admin.deadLetters(name)).reduce((sum, { left }) => sum + left, 0);
+    expect('the number of dead letters', pending, bodies.length);
+    await run('dlq discard', name, '--yes');
+    return `${bodies.length} waiting messages were retried early, and then dead-lettered`;
+  },
+);
+
 async function ownGroups({ admin, name }: Operator): Promise<readonly string[]> {
   return (await admin.groups()).map(({ group }) => group).filter((group) => group.startsWith(name));
 }

@@ -6,7 +6,7 @@ import { spreadTopic } from '../rounds/spread-topic.ts';
 import { changeRules, importDevices, rotateSecret } from './access.ts';
 import { backUp } from './backups.ts';
 import { deleteRetained, deleteSessions, disconnectClients } from './clients.ts';
-import { deadLetters, extraGroup, limitGroup, pauseGroup, replayAndPrune } from './consumer-groups.ts';
+import { deadLetters, extraGroup, limitGroup, pauseGroup, replayAndPrune, waitingRetries } from './consumer-groups.ts';
 import { drainBroker, finalizeUpgrade, readmitStandby, readmitVoter, replaceDisk } from './members.ts';
 import { setQuota } from './quotas.ts';
 import { applyAndExport } from './resource-files.ts';
@@ -23,6 +23,7 @@ export const operatorRounds: readonly Round[] = [
   pauseGroup,
   limitGroup,
   deadLetters,
+  waitingRetries,
   deleteSessions,
   deleteRetained,
   disconnectClients,

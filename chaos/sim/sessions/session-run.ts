@@ -13,6 +13,7 @@ import { SimLimitedWorkers } from './limited-workers.ts';
 import { SimSubscriber } from './subscriber.ts';
 import { SimTransfers } from './transfers.ts';
 import { SimMessageGroups } from './message-groups.ts';
+import { SimWaitingRetries } from './waiting-retries.ts';
 import { SimRedrives } from './redrives.ts';
 import { SimMixedFilters } from './mixed-filters.ts';
 
@@ -25,6 +26,7 @@ export function withSessions(plan: SimPlan): SimPlan {
     mixedFilters: plan.seed % 3 === 2,
     limitedWorkers: plan.seed % 4 === 3,
     redrives: true,
+    waitingRetries: plan.seed % 3 === 0,
     crashingWorkers: true,
   };
 }
@@ -41,6 +43,7 @@ export class SessionRun {
   readonly #transfers: SimTransfers;
   readonly #groups: SimMessageGroups;
   readonly #redrives: SimRedrives | undefined;
+  readonly #retries: SimWaitingRetries | undefined;
   readonly #workers: SimCrashingWorkers | undefined;
   readonly #filters: SimMixedFilters | undefined;
   readonly #limited: SimLimitedWorkers | undefined;
@@ -54,6 +57,7 @@ export class SessionRun {
     this.#transfers = new SimTransfers(cluster);
     this.#groups = new SimMessageGroups(cluster);
     this.#redrives = plan.redrives === true ? new SimRedrives(cluster) : undefined;
+    this.#retries = plan.waitingRetries === true ? new SimWaitingRetries(cluster) : undefined;
     this.#workers = plan.crashingWorkers === true ? new SimCrashingWorkers(cluster) : undefined;
     this.#filters =
       plan.mixedFilters === true
@@ -74,6 +78,7 @@ export class SessionRun {
       await this.#redrives?.prepare();
       this.#load = Promise.all([
         this.#redrives?.run(),
+        this.#retries?.run(),
         this.#groups.run(),
         this.#workers?.run(),
         this.#filters?.run(),
@@ -94,6 +99,7 @@ export class SessionRun {
     this.#limited?.stop();
     this.#groups.stop();
     this.#redrives?.stop();
+    this.#retries?.stop();
     this.#workers?.stop();
     this.#filters?.stop();
     this.#start(async () => {

@@ -69,6 +69,7 @@ export class ReplicaSabotage {
     this.#miscount(leader);
     this.#leak(leader);
     if (this.#config.sabotage.includes('redrive-to-all')) redriveToAll(leader);
+    if (this.#config.sabotage.includes('retry-running-jobs')) retryRunningJobs(leader);
     if (this.#config.sabotage.includes('no-change-ids')) ignoreChangeIds(leader);
     if (this.#config.sabotage.includes('hide-gaps')) hideGaps(leader);
     if (this.#config.sabotage.includes('discard-stored'))
@@ -132,6 +133,7 @@ type LeaderParts = Pick<
   | 'moveFloor'
   | 'redrives'
   | 'relocation'
+  | 'retries'
   | 'sends'
   | 'sessions'
   | 'throttles'
@@ -173,6 +175,11 @@ function redriveToAll({ redrives }: LeaderParts): void {
   const redrive = redrives.redrive.bind(redrives);
   redrives.redrive = ({ isGroupOnly, ...request }, reply) =>
     redrive(request, (outcome) => reply(mapDone(outcome, (result) => ({ ...result, isGroupOnly }))));
+}
+
+function retryRunningJobs({ retries }: LeaderParts): void {
+  const retry = retries.retry.bind(retries);
+  retries.retry = (request, reply) => retry({ ...request, includeExtended: true }, reply);
 }
 
 function resumeAtEnd({ classic: { offsets }, sends }: LeaderParts): void {

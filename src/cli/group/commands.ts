@@ -10,6 +10,7 @@ export function addGroupCommands(program: CliCommand): void {
   addReadCommands(group);
   addSettingsCommands(group);
   addOffsetCommands(group);
+  addRetryCommand(group);
   addDeleteCommands(group);
 }
 
@@ -86,6 +87,29 @@ function addOffsetCommands(group: CliCommand): void {
     .option('--dry-run', 'only count the messages', false)
     .examples('flotilla group purge billing --dry-run', 'flotilla group purge billing --topic orders --yes')
     .runs(async () => (await import('./purge.ts')).purgeBacklog);
+}
+
+function addRetryCommand(group: CliCommand): void {
+  withOutput(withCluster(group.command('retry <name>')))
+    .description(
+      "make a consumer group's waiting retries due now, or dead-letter them; classic consumers are not affected (modifies state)",
+    )
+    .option('--topic <topic>', 'select only this topic (default: all topics of the group)')
+    .option('--id <id>', 'select only the message with this id, even if its lease may have been extended')
+    .option('--dead-letter', 'move the messages to the dead-letter topic instead of retrying them', false)
+    .option(
+      '--include-extended',
+      'include the messages that RocketMQ gRPC clients have nacked or extended, although some may still be running',
+      false,
+    )
+    .option('--yes', 'do not ask for confirmation of --dead-letter or --include-extended', false)
+    .option('--dry-run', 'only count the messages', false)
+    .examples(
+      'flotilla group retry billing --dry-run',
+      'flotilla group retry billing --topic orders',
+      'flotilla group retry billing --dead-letter --yes',
+    )
+    .runs(async () => (await import('./retry.ts')).retryMessages);
 }
 
 function addDeleteCommands(group: CliCommand): void {

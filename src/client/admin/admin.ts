@@ -16,6 +16,8 @@ import type {
   GroupUpdate,
   PurgeGroup,
   RemoveExpiredFilters,
+  RetryGroup,
+  TopicRetries,
   ResetGroup,
   TopicBacklog,
 } from './types/consumer-groups.ts';
@@ -86,6 +88,11 @@ export interface Admin extends Inventory {
    * @throws FlotillaError GROUP_NOT_FOUND if the consumer group does not exist or does not consume the topic
    */
   purgeGroup(purge: PurgeGroup, options?: CallOptions): Promise<readonly TopicBacklog[]>;
+  /**
+   * Makes a consumer group's waiting retries due now, or dead-letters them. Returns a row for each topic that has any.
+   * @throws FlotillaError GROUP_NOT_FOUND if the consumer group does not exist or does not consume the topic
+   */
+  retryGroup(retry: RetryGroup, options?: CallOptions): Promise<readonly TopicRetries[]>;
   /**
    * Removes a consumer group's filters that have lost their last consumer, and returns them. The group then skips the messages that
    * only these filters match, instead of dead-lettering them.

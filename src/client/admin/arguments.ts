@@ -35,7 +35,7 @@ import { searchLimits, searchOrders } from '../../model/message/message-search.t
 import { topicSettings, type TopicUpdate, type TopicValues } from '../../model/topics.ts';
 import type { DecommissionOptions, DryRunOptions, HealthOptions, MemberOptions } from './types/cluster.ts';
 import { filter } from '../messages/rules.ts';
-import type { PurgeGroup, RemoveExpiredFilters, ResetGroup } from './types/consumer-groups.ts';
+import type { PurgeGroup, RemoveExpiredFilters, ResetGroup, RetryGroup } from './types/consumer-groups.ts';
 import type { Redrive, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
 import type { InTopic, FindMessages, ListDelayed } from './types/messages.ts';
 import type { NewTopic, SpreadTopic, WithRates } from './types/topics.ts';
@@ -160,6 +160,16 @@ export const groupPurge = options<PurgeGroup>('purgeGroup', {
   group: named('a consumer group'),
   topic: optional(named('a topic')),
   dryRun: optional(flag),
+});
+
+export const groupRetry = options<RetryGroup>('retryGroup', {
+  group: named('a consumer group'),
+  topic: optional(named('a topic')),
+  id: optional(named('a message')),
+  deadLetter: optional(flag),
+  includeExtended: optional(flag),
+  dryRun: optional(flag),
+  onProgress: optional(callback),
 });
 
 export const filterRemoval = options<RemoveExpiredFilters>('removeExpiredFilters', {

@@ -1,3 +1,4 @@
+import { inlineCommand } from '../../errors/command.ts';
 import { count, several, span } from '../../model/util/figures.ts';
 import {
   type GroupSettings,
@@ -71,8 +72,8 @@ export function lagCauses(
       const causes = [
         throttled(topic, limits, settings),
         atLimit(topic, limits),
-        blocked(own),
-        retries(own),
+        blocked(group, own),
+        retries(group, own),
         overdue(own),
       ].filter((cause) => cause !== undefined);
       const unexplained = lag - sum(own, 'retrying') - sum(own, 'overdue') - sum(own, 'blocked');
@@ -176,7 +177,12 @@ function atLimit(topic: string, limits: readonly ReachedLimit[]): LagCause | und
   };
 }
 
-function blocked(stalls: readonly QueueStall[]): LagCause | undefined {
+function retryAdvice(group: string, topic: string): string {
+  const retry = inlineCommand`flotilla group retry ${group} --topic ${topic}`;
+  return `run ${retry} to retry the waiting messages now, or add --dead-letter to move them to the dead-letter topic`;
+}
+
+function blocked(group: string, stalls: readonly QueueStall[]): LagCause | undefined {
   const [stall] = stalls.toSorted((a, b) => b.blocked - a.blocked);
   if (stall === undefined || stall.blocked === 0) return undefined;
   const { topic, queueId, offset } = stall;
@@ -186,14 +192,14 @@ function blocked(stalls: readonly QueueStall[]): LagCause | undefined {
     topic,
     what: `FIFO order blocks at least ${several(sum(stalls, 'blocked'), 'message')} of ${topic}. The message at queue ${queueId}, offset ${offset} ${stateOf(stall)}.`,
     next: isFailing
-      ? 'fix the handler, or lower the delivery attempts so that the message becomes a dead letter and its message group continues'
+      ? `fix the handler, and ${retryAdvice(group, topic)} so that their message groups continue`
       : 'check whether the handler hangs, and restart that client if it does',
     stall,
   };
 }
 
 /** Reports the failing messages of the queues that `blocked` does not already explain. */
-function retries(stalls: readonly QueueStall[]): LagCause | undefined {
+function retries(group: string, stalls: readonly QueueStall[]): LagCause | undefined {
   const failing = stalls.filter((stall) => stall.retrying > 0 && stall.blocked === 0);
   const [stall] = failing.toSorted((a, b) => b.attempt - a.attempt);
   if (stall === undefined) return undefined;
@@ -205,7 +211,7 @@ function retries(stalls: readonly QueueStall[]): LagCause | undefined {
     kind: 'retries',
     topic,
     what: `Consumers failed to process ${several(sum(failing, 'retrying'), 'message')} of ${topic}.${waiting} The message at queue ${queueId}, offset ${offset} ${stateOf(stall)}.`,
-    next: 'fix the handler or the service that it calls; the messages are retried until they run out of delivery attempts',
+    next: `fix the handler or the service that it calls, and ${retryAdvice(group, topic)}`,
     stall,
   };
 }

@@ -26,6 +26,7 @@ const retryKinds: Readonly<Record<AdminMethodName, RetryKind>> = {
   DeleteGroupOffsets: 'change',
   ResetGroup: 'change',
   PurgeGroup: 'change',
+  RetryGroup: 'change',
   RemoveExpiredFilters: 'change',
   ListDeadLetters: 'read',
   ReadDeadLetters: 'read',

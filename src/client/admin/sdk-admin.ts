@@ -47,6 +47,7 @@ import { findMessages, firstWithId, listDelayed, type MessageSource } from './me
 import { membersOf } from './members.ts';
 import { mqttOf } from './mqtt.ts';
 import { discardDeadLetters, pendingQueues, purgeGroup } from './purge.ts';
+import { retryGroup } from './retry-group.ts';
 import { emitAudienceWarning, redriveAll, redriveResult, type RedriveCounts } from './redrive.ts';
 import { inventoryOf } from './inventory.ts';
 import { quotasOf } from './quotas.ts';
@@ -162,6 +163,14 @@ export class SdkAdmin implements Admin, Disposable {
     const topic = purge.topic === undefined ? undefined : this.key(purge.topic);
     return this.#call(options, (client) =>
       purgeGroup(client, { ...purge, group: this.key(purge.group), topic }),
+    );
+  };
+
+  readonly retryGroup: Admin['retryGroup'] = async (retry, options) => {
+    expect('retry', retry, rules.groupRetry);
+    const topic = retry.topic === undefined ? undefined : this.key(retry.topic);
+    return this.#call(options, (client) =>
+      retryGroup(client, { ...retry, group: this.key(retry.group), topic }),
     );
   };
 

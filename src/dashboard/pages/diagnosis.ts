@@ -72,16 +72,26 @@ function causeItem(cause: ShownCause, context: Context): Markup {
   return markup`<li><p><strong>${headings[kind]}.</strong> ${what}</p>${facts}<p class="next">Next: ${next}. ${links}</p></li>`;
 }
 
-function remedyLink({ kind, topic }: ShownCause, { group, mayChange }: Context): Content {
+function remedyLink({ kind, topic, stall, message }: ShownCause, { group, mayChange }: Context): Content {
   const name = encodeURIComponent(group);
   if (kind === 'slow' || kind === 'overdue' || kind === 'limit')
     return markup`<a href="/clients?group=${name}">Show the consumers</a>`;
   if (!mayChange) return undefined;
   if (kind === 'throttled') return markup`<a href="/groups/${name}/change">Change the limits</a>`;
   if (kind === 'paused') return markup`<a href="/groups/${name}/resume">Resume</a>`;
+  const retry = (query: Readonly<Record<string, string>>, text: string): Markup =>
+    markup`<a href="/groups/${name}/retry?${new URLSearchParams({ topic, ...query }).toString()}">${text}</a> `;
+  const retries = stall !== undefined &&
+    stall.retrying > 0 && [
+      retry({}, 'Retry now'),
+      retry({ deadLetter: 'true' }, 'Dead-letter the retries'),
+      message !== undefined &&
+        stall.retryInMs !== undefined &&
+        retry({ id: message.id, deadLetter: 'true' }, 'Dead-letter this message'),
+    ];
   return kind === 'noConsumer'
     ? markup`<a href="#reset">Reset offsets</a> <a href="/groups/${name}/purge?topic=${encodeURIComponent(topic)}">Purge messages</a>`
-    : markup`<a href="/groups/${name}/change">Change the retry settings</a>`;
+    : markup`${retries}<a href="/groups/${name}/change">Change the retry settings</a>`;
 }
 
 function deadLetterItem({ deadLetters = 0, isCountComplete, newest }: Diagnosis, context: Context): Markup {

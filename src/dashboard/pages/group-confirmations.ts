@@ -1,6 +1,11 @@
 import { command } from '../../errors/command.ts';
 import { backlogsOf, countPending, type CountedQueue } from '../../client/admin/purge.ts';
-import type { PurgeGroup, TopicBacklog } from '../../client/admin/types/consumer-groups.ts';
+import type {
+  PurgeGroup,
+  RetryGroup,
+  TopicBacklog,
+  TopicRetries,
+} from '../../client/admin/types/consumer-groups.ts';
 import { positionOf } from '../../model/dead-letters.ts';
 import { several } from '../../model/util/figures.ts';
 import type { GroupStatus } from '../../model/groups.ts';
@@ -62,6 +67,40 @@ export function purgePage({ group, topic: only = '' }: PurgeGroup, backlogs: rea
 <p class="next">Other consumer groups, dead letters and delayed messages that are not due yet are unaffected.</p>
 ${topics}${nameForm(group, 'Purge the backlog')}`;
   return confirmation(group, title, line, content);
+}
+
+export function retryPage(request: RetryGroup, rows: readonly TopicRetries[]): Page {
+  const { group, topic: only, id, deadLetter = false } = request;
+  const title = `${deadLetter ? 'Dead-letter' : 'Retry'} the waiting messages of ${group}`;
+  const line = command`flotilla group retry ${group} ${{ topic: only, id, 'dead-letter': deadLetter }}`;
+  if (rows.length === 0)
+    return confirmation(group, title, line, markup`<p class="effect">No message is waiting for a retry.</p>`);
+  const effect = deadLetter
+    ? `This moves ${messagesIn(rows)} to the dead-letter topic, from which you can redrive them.`
+    : `This makes ${messagesIn(rows)} due now. Each redelivery uses a delivery attempt.`;
+  const scope =
+    id === undefined
+      ? 'Messages that consumers hold, and the retries of classic consumers, are unaffected.'
+      : markup`Only the message <code>${id}</code> is affected, even if a RocketMQ client has extended its lease and is still processing it.`;
+  const topics = table(rows, {
+    id: ({ topic }) => topic,
+    columns: [
+      { header: 'Topic', value: ({ topic }) => topic, cell: ({ topic }) => topicLink(topic) },
+      { header: 'Waiting', value: ({ messages }) => messages },
+      { header: 'Possibly running', value: ({ extended }) => extended },
+    ],
+  });
+  const extended = rows.reduce((sum, row) => sum + row.extended, 0);
+  const choice = markup`${extended > 0 && markup`<label><input type="checkbox" name="includeExtended"> Include ${several(extended, 'message')} that may still be running, because a RocketMQ client’s nack looks like a lease extension</label>`}`;
+  const form = deadLetter
+    ? nameForm(group, 'Dead-letter', choice)
+    : markup`<form method="post" class="line">${choice}<button>Retry now</button> <a href="${groupPath(group)}">Cancel</a></form>`;
+  return confirmation(
+    group,
+    title,
+    line,
+    markup`<p class="effect">${effect}</p><p class="next">${scope}</p>${topics}${form}`,
+  );
 }
 
 export function discardPage(group: string, queues: readonly CountedQueue[]): Page {

@@ -17,6 +17,7 @@ import type {
   GroupTopic,
   ResetQueue,
 } from '../../model/groups.ts';
+import { noRetries, type GroupRetry, type RetryStep } from '../../model/retries.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { groupOfDeadLetters, groupOfRetries, isPerBrokerGroup } from '../../model/resource-key.ts';
 import { everyGroupHas, readyForGroupSettings } from '../../model/setting-checks.ts';
@@ -29,6 +30,7 @@ import {
   groupSettings,
   listGroups,
   resetGroup,
+  retryGroup,
 } from '../operations/consumer-groups.ts';
 import { listDeadLetters, readDeadLetters, redrive, redriveOne } from '../operations/dead-letters.ts';
 import { deleteOffsets, removeExpiredFilters } from '../operations/offsets.ts';
@@ -211,6 +213,15 @@ export class GroupAdmin {
     if (reaches.kind !== 'done') return reaches;
     const denial = reaches.value ? undefined : authorize(this.#rights, 'sub', 'topic', request.topic);
     return denial ?? this.#backend.call(sentTo(resetGroup, brokerGroup), request, limits);
+  }
+
+  async retry(request: GroupRetry, limits: CallLimits): Promise<Outcome<RetryStep>> {
+    const numbers = request.positions.flatMap(({ from, to, generation }) => [from, to, generation]);
+    const refusal = this.#authorize(request.group) ?? checkOffsets(numbers);
+    const reaches = refusal ?? (await this.#reaches(request, limits));
+    if (reaches.kind !== 'done' || !reaches.value)
+      return mapDone(reaches, () => ({ ...noRetries, remaining: [] }));
+    return this.#backend.call(retryGroup, request, limits);
   }
 
   /**

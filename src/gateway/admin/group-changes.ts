@@ -7,6 +7,7 @@ import type {
 } from '../../model/dead-letters.ts';
 import type { GroupReset, ResetQueue } from '../../model/groups.ts';
 import { groupOfDeadLetters } from '../../model/resource-key.ts';
+import type { GroupRetry, RetryStep } from '../../model/retries.ts';
 import type { Placed } from '../operations/operation.ts';
 import type { Change } from './changes.ts';
 import type { Details } from '../audit/records.ts';
@@ -26,6 +27,18 @@ export function offsetDetails(queues: readonly ResetQueue[]): Details {
   return {
     from: queues.map(({ queueId, before }) => `${queueId}:${before}`),
     to: queues.map(({ queueId, after }) => `${queueId}:${after}`),
+  };
+}
+
+export function retryChange(request: GroupRetry): Change<RetryStep> {
+  const { group, topic, positions, deadLetter, includeExtended, dryRun } = request;
+  const ranges = positions.map(({ queueId, from, to }) => `${queueId}:${from}-${to}`);
+  return {
+    action: 'group.retry',
+    name: group,
+    details: { topic, deadLetter, includeExtended, ranges },
+    result: ({ messages }) => ({ messages }),
+    isExempt: dryRun,
   };
 }
 

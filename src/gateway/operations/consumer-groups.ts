@@ -40,6 +40,14 @@ import {
   type ReachedLimit,
   withLimits,
 } from '../../model/groups.ts';
+import {
+  addCounts,
+  noRetries,
+  type ExtendedLease,
+  type GroupRetry,
+  type RetryRange,
+  type RetryStep,
+} from '../../model/retries.ts';
 import type { ByUser } from '../../model/quotas.ts';
 import type { ListPage } from '../../model/util/list-page.ts';
 
@@ -226,6 +234,51 @@ export const resetGroup: Operation<GroupReset, readonly ResetQueue[]> = {
   request: struct({ group: text, topic: text, dryRun: flag, positions: queuePositions }),
   result: listOf(struct({ queueId: varint, before: varint, after: varint })),
   run: ({ resets }, request, reply) => resets.reset(request, reply),
+};
+
+const retryRanges = listOf(
+  struct<RetryRange>({ queueId: varint, from: varint, to: varint, generation: varint }),
+);
+
+export const retryGroup: Operation<GroupRetry, RetryStep> = {
+  name: 'retryGroup',
+  code: 158,
+  since: dataFormats.hastenedRetries,
+  route: {
+    to: 'topic',
+    topic: ({ topic }) => topic,
+    multiGroup: {
+      to: 'parts',
+      part(retry, part, parts) {
+        const positions = positionsOfPart(retry.positions, part, parts);
+        return positions && { ...retry, positions };
+      },
+      mayExceed: exceedsParts,
+      join: (steps) => ({
+        ...steps.reduce(addCounts, noRetries),
+        remaining: steps.flatMap(({ remaining }) => remaining),
+      }),
+    },
+  },
+  changes: true,
+  request: struct({
+    group: text,
+    topic: text,
+    positions: retryRanges,
+    deadLetter: flag,
+    includeExtended: flag,
+    dryRun: flag,
+  }),
+  result: struct({
+    messages: varint,
+    extended: varint,
+    extendedLeases: listOf(
+      struct<ExtendedLease>({ queueId: varint, offset: varint, attempt: varint, remainingMs: varint }),
+    ),
+    unreadable: varint,
+    remaining: retryRanges,
+  }),
+  run: ({ retries }, request, reply) => retries.retry(request, reply),
 };
 
 /** Adds one broker group's figures for a consumer group to the running total. */

@@ -36,7 +36,8 @@ export async function giveBackRun(
   run: GiveBackRequest,
   limits: CallLimits,
 ): Promise<Outcome<readonly number[]>> {
-  if (run.count > 1 || hasCause(run)) {
+  // A delay that is set with `changeInvisible` would look like a lease extension.
+  if (run.count > 1 || run.invisibleMs > 0 || hasCause(run)) {
     const outcome = await backend.call(giveBackLeases, run, limits);
     if (outcome.kind !== 'refused' || outcome.code !== 'UNSUPPORTED') return outcome;
   }

@@ -9,6 +9,7 @@ export const auditActions = [
   'group.delete',
   'group.reset',
   'group.purge',
+  'group.retry',
   'group.remove-filters',
   'group.redrive',
   'group.consume-directly',

@@ -132,6 +132,7 @@ export const commandKinds: KindTable = {
   recordCrash: { code: 150, subject: 'leases' },
   parkLeases: { code: 151, subject: 'leases' },
   clearParked: { code: 152, subject: 'leases' },
+  hastenRetries: { code: 158, subject: 'leases' },
   pageOut: { code: 170, subject: 'delayPages' },
   pageIn: { code: 171, subject: 'delayPages' },
   recallPaged: { code: 172, subject: 'delayPages' },

@@ -32,6 +32,8 @@ export interface LeaseCommand extends QueueRef {
   readonly skipped?: readonly number[] | undefined;
   /** If this is set, the client becomes the owner of the message groups of the leased messages. */
   readonly grouping?: Grouping | undefined;
+  /** Set if the command gives messages back with a delay from the retry policy. It requires data format 9. */
+  readonly isByPolicy?: true;
 }
 
 /**
@@ -165,6 +167,13 @@ export interface ClearParkedCommand extends QueueRef {
   readonly kind: 'clearParked';
 }
 
+/** Gives waiting retries earlier deadlines. Their leases keep their generations. It requires data format 9. */
+export interface HastenRetriesCommand extends QueueRef {
+  readonly kind: 'hastenRetries';
+  /** A flat array of (queue offset, lease generation, deadline) triples. */
+  readonly entries: readonly number[];
+}
+
 export interface ChangeInvisibleCommand extends QueueRef {
   readonly kind: 'changeInvisible';
   readonly offset: number;
@@ -183,13 +192,16 @@ export type LeasingCommand =
   | RecordCrashCommand
   | ParkLeasesCommand
   | ClearParkedCommand
+  | HastenRetriesCommand
   | ChangeInvisibleCommand;
+
+const bookkeepingKinds = new Set(['recordCrash', 'parkLeases', 'clearParked', 'hastenRetries']);
 
 /** Whether a command only keeps the leader's records, so that searches and traces ignore it. */
 export function isBookkeeping(command: {
   readonly kind: string;
-}): command is RecordCrashCommand | ParkLeasesCommand | ClearParkedCommand {
-  return command.kind === 'recordCrash' || command.kind === 'parkLeases' || command.kind === 'clearParked';
+}): command is RecordCrashCommand | ParkLeasesCommand | ClearParkedCommand | HastenRetriesCommand {
+  return bookkeepingKinds.has(command.kind);
 }
 
 /** Visits the leases that a command lists. A single offset counts as a range of one. */
@@ -212,6 +224,7 @@ export function writeLeasingCommand(writer: Writer, command: LeasingCommand): vo
     case 'ackRanges':
     case 'recordCrash':
     case 'parkLeases':
+    case 'hastenRetries':
     case 'doubtLeases':
       writeRef(writer, command);
       writeNumbers(writer, command.entries);
@@ -238,6 +251,7 @@ export function readLeasingCommand(kind: LeasingCommand['kind'], reader: Reader)
     case 'ack':
     case 'ackRanges':
     case 'recordCrash':
+    case 'hastenRetries':
     case 'doubtLeases':
       return { kind, ...readRef(reader), entries: readNumbers(reader) };
     case 'parkLeases':
@@ -266,10 +280,13 @@ export function readRef(reader: Reader): QueueRef {
   return { group: reader.string(), topic: reader.string(), queueId: reader.varint() };
 }
 
+/** The values of the byte that follows a lease command's deadline, other than 0. */
+const terms = { autoRenew: 1, byPolicy: 2 } as const;
+
 function writeLease(writer: Writer, command: AnyLeaseCommand): void {
   writeRef(writer, command);
   writer.varint(command.fromNext).varint(command.next).varint(command.deadlineMs);
-  writer.u8(command.autoRenew ? 1 : 0);
+  writer.u8(command.isByPolicy === true ? terms.byPolicy : command.autoRenew ? terms.autoRenew : 0);
   writer.string(command.clientId).string(command.attemptId);
   writeNumbers(writer, command.fresh);
   writeNumbers(writer, command.redeliveries);
@@ -300,18 +317,24 @@ function readGrouping(reader: Reader): Grouping {
 }
 
 function readLease(kind: 'lease' | 'leaseFifo', reader: Reader): AnyLeaseCommand {
+  const ref = readRef(reader);
+  const fromNext = reader.varint();
+  const next = reader.varint();
+  const deadlineMs = reader.varint();
+  const term = reader.u8();
   return {
     kind,
-    ...readRef(reader),
-    fromNext: reader.varint(),
-    next: reader.varint(),
-    deadlineMs: reader.varint(),
-    autoRenew: reader.u8() === 1,
+    ...ref,
+    fromNext,
+    next,
+    deadlineMs,
+    autoRenew: term === terms.autoRenew,
     clientId: reader.string(),
     attemptId: reader.string(),
     fresh: readNumbers(reader),
     redeliveries: readNumbers(reader),
     ...(reader.remaining > 0 && { skipped: readNumbers(reader) }),
     ...(reader.remaining > 0 && { grouping: readGrouping(reader) }),
+    ...(term === terms.byPolicy && { isByPolicy: true as const }),
   };
 }

@@ -29,6 +29,8 @@ export interface Lease {
   readonly messageGroup: number;
   /** Absent unless a consumer has died while it held the message. Each new lease of the message inherits it. */
   readonly crashes?: CrashRecord;
+  /** Set if the message was given back with a delay from the consumer group's retry policy (data format 9). */
+  readonly isByPolicy?: true;
 }
 
 export interface CrashRecord {
@@ -57,6 +59,17 @@ export const ambiguousPrefix = '?';
 /** Whether the lease takes one of its consumer group's in-flight slots until it ends, because a job may be running. */
 export function takesSlot(lease: Lease): boolean {
   return isHeld(lease) || lease.operationId.startsWith(ambiguousPrefix);
+}
+
+/**
+ * Tells whether a lease delays a retry, even if the delay has ended. An `extended` lease may instead belong to a running job, because
+ * RocketMQ's gRPC clients use one request for nacks and extensions. A message that only waits for its message group has no delay.
+ */
+export function retryKindOf(lease: Lease): 'nacked' | 'extended' | undefined {
+  const { attempt, attemptId, operationId, deadlineMs, leasedAtMs } = lease;
+  if (attempt === 0 || deadlineMs <= leasedAtMs || operationId.startsWith(extensionPrefix)) return undefined;
+  if (operationId !== '') return 'extended';
+  return attemptId === '' && !lease.autoRenew ? 'nacked' : undefined;
 }
 
 /** Returns the granted lease with the crash record of the lease that it replaces. Reuses `neighbor` if it is equal, to keep runs. */
@@ -122,7 +135,7 @@ export function sharing(grant: Grant): Grant {
 }
 
 /** The flag bits of an encoded lease. */
-const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4, run: 8, crashes: 16 } as const;
+const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4, run: 8, crashes: 16, byPolicy: 128 } as const;
 
 /** Consecutive offsets with equal leases. */
 export interface LeaseRun {
@@ -169,11 +182,12 @@ function isEqual(a: Lease, b: Lease): boolean {
       a.clientId === b.clientId &&
       a.attemptId === b.attemptId &&
       a.operationId === b.operationId &&
-      isSameRecord(a.crashes, b.crashes))
+      isSameRetry(a, b))
   );
 }
 
-function isSameRecord(a: CrashRecord | undefined, b: CrashRecord | undefined): boolean {
+function isSameRetry({ crashes: a, isByPolicy }: Lease, { crashes: b, isByPolicy: other }: Lease): boolean {
+  if (isByPolicy !== other) return false;
   if (a === undefined || b === undefined) return a === b;
   return a.level === b.level && a.excused === b.excused && a.isCurrent === b.isCurrent;
 }
@@ -189,6 +203,7 @@ function encodeLease(lease: Lease, count: number): Buffer {
       (inGroup ? leaseFlag.messageGroup : 0) +
       (lease.doubtful ? leaseFlag.doubtful : 0) +
       (crashes === undefined ? 0 : leaseFlag.crashes) +
+      (lease.isByPolicy === true ? leaseFlag.byPolicy : 0) +
       (count > 1 ? leaseFlag.run : 0),
   );
   writer.string(lease.clientId).string(lease.attemptId).string(lease.operationId);
@@ -223,6 +238,7 @@ export function readLeaseRun(reader: Reader): Readonly<LeaseRun> {
     attemptId: reader.string(),
     operationId: reader.string(),
     messageGroup: (flags & leaseFlag.messageGroup) === 0 ? noMessageGroup : reader.varint(),
+    ...((flags & leaseFlag.byPolicy) !== 0 && { isByPolicy: true as const }),
     ...((flags & leaseFlag.crashes) !== 0 && {
       crashes: { level: reader.varint(), excused: reader.varint(), isCurrent: reader.u8() === 1 },
     }),

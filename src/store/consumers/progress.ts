@@ -17,7 +17,6 @@ import {
   type ParkLeasesCommand,
   type QueueRef,
   type RecordCrashCommand,
-  type Redeliveries,
 } from '../commands/leases.ts';
 import { AttemptIndex } from './attempt-index.ts';
 import { earliestEndMs } from './lease-limits.ts';
@@ -55,8 +54,8 @@ export type { Lease };
  * - A finished message is never leased again, unless an operator resets the consumer group, a classic consumer has asked for a
  *   retry, or a new filter recovers it before its first delivery.
  * - Only a reset or a classic consumer's commit can decrease `next`, and both first remove all leases.
- * - A message has at most one lease. Granting a lease or changing its deadline gives it a new generation, and a command that
- *   names an older generation has no effect on it. A late ack therefore cannot end another consumer's lease.
+ * - A message has at most one lease. A new lease or a consumer's change of its deadline has a new generation, and a command
+ *   that names an older generation has no effect on it. A late ack therefore cannot end another consumer's lease.
  * - A command leases new messages only if its `fromNext` equals `next`, so no message gets two first deliveries.
  * - If a command for message groups cannot grant the lease of one message, it grants no later message of the same message group.
  */
@@ -228,7 +227,7 @@ export class QueueProgress extends ProgressFields {
     // later message of that message group.
     const { grouping } = command;
     const held = command.kind === 'leaseFifo' || grouping !== undefined ? new Set<number>() : undefined;
-    this.#redeliver(command.redeliveries, { grant, granted, held });
+    this.#redeliver(command, { grant, granted, held });
     const { waiting } = this;
     if (grouping === undefined || held?.size === 0) this.#advance(command, { grant, granted, held });
     if (held !== undefined) this.parkable += this.waiting - waiting;
@@ -285,8 +284,11 @@ export class QueueProgress extends ProgressFields {
     this.owners = hasGroups ? owners : undefined;
   }
 
-  #redeliver(redeliveries: Redeliveries, { grant, granted, held }: Granting): void {
-    const sharedGrant = sharing(grant);
+  #redeliver(
+    { redeliveries, isByPolicy }: LeaseCommand | FifoLeaseCommand,
+    { grant, granted, held }: Granting,
+  ): void {
+    const sharedGrant = sharing(isByPolicy === true ? (...of) => ({ isByPolicy, ...grant(...of) }) : grant);
     let last: Lease | undefined;
     forEachRedelivery(redeliveries, (offset, replaced, attempt) => {
       const lease = this.leases.get(offset);
@@ -312,6 +314,7 @@ export class QueueProgress extends ProgressFields {
     else if (command.kind === 'recordCrash') this.applyCrash(command);
     else if (command.kind === 'parkLeases') this.#park(command);
     else if (command.kind === 'clearParked') this.#clearParked();
+    else if (command.kind === 'hastenRetries') this.#hasten(command.entries);
     else this.applyAck(command);
   }
 
@@ -338,6 +341,11 @@ export class QueueProgress extends ProgressFields {
       if (lease?.generation === generation) this.leases.park(offset, lease, command.isBehindHeld);
     });
     this.#afterRelease();
+  }
+
+  #hasten(entries: readonly number[]): void {
+    this.leases.hasten(entries);
+    this.nextExpiryMs = 0;
   }
 
   #clearParked(): void {

@@ -72,6 +72,21 @@ export class QueueLeases implements Iterable<[number, Lease]> {
     else this.active.delete(offset, count);
   }
 
+  /**
+   * Moves deadlines forward, and leaves each lease in its table. A lease that has been replaced meanwhile is unaffected.
+   * @param entries the entries of a `hastenRetries` command
+   */
+  hasten(entries: readonly number[]): void {
+    for (let at = 0; at + 2 < entries.length; at += 3) {
+      const [offset = 0, generation, deadlineMs = 0] = entries.slice(at, at + 3);
+      const lease = this.get(offset);
+      if (lease === undefined || lease.generation !== generation || lease.deadlineMs <= deadlineMs) continue;
+      if (this.active.has(offset)) this.active.set(offset, { ...lease, deadlineMs });
+      else this.#parked.setDeadline(offset, deadlineMs);
+      this.active.touch();
+    }
+  }
+
   park(offset: number, lease: Lease, isBehindHeld = false): void {
     this.active.delete(offset);
     this.#writable.add(offset, lease, isBehindHeld);

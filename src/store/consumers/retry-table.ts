@@ -26,6 +26,7 @@ const flag = {
   crashes: 8,
   currentCrash: 16,
   behindHeld: 32,
+  byPolicy: 128,
 } as const;
 
 /** Lets searches and counts skip a block. */
@@ -193,6 +194,13 @@ export class RetryTable {
     this.#changed();
   }
 
+  setDeadline(offset: number, deadlineMs: number): void {
+    const row = this.#find(offset);
+    if (row === undefined) return;
+    this.#rows.writable(row.block).setFloat64(row.at + field.deadlineMs, deadlineMs, true);
+    this.#changed();
+  }
+
   /** Returns whether the offset had a row. */
   delete(offset: number): boolean {
     const row = this.#find(offset);
@@ -354,6 +362,7 @@ function writeLease(view: DataView, at: number, lease: Lease): void {
     (messageGroup === noMessageGroup ? 0 : flag.messageGroup) +
       (operationId === '' ? 0 : flag.operation) +
       (crashes === undefined ? 0 : flag.crashes) +
+      (lease.isByPolicy === true ? flag.byPolicy : 0) +
       (isCurrent ? flag.currentCrash : 0),
   );
 }
@@ -373,6 +382,7 @@ function readLease(view: DataView, at: number): Lease {
     messageGroup: has(view, at, flag.messageGroup)
       ? view.getUint32(at + field.messageGroup, true)
       : noMessageGroup,
+    ...(has(view, at, flag.byPolicy) && { isByPolicy: true as const }),
   };
   if (!has(view, at, flag.crashes)) return lease;
   const [level, excused] = [view.getUint8(at + field.level), view.getUint16(at + field.excused, true)];

@@ -72,6 +72,8 @@ export function createContext(
     wakeups.onCommand(command);
     leaseHolders.onCommand(command);
     throttles.onCommand(command);
+    if (command.kind === 'changeGroup')
+      for (const processor of processors()) processor.groupChanged?.(command.change.group);
   };
   const context: LeaderContext = {
     groupName,

@@ -21,6 +21,7 @@ import { maxAttemptsOf } from './leases/attempt-limit.ts';
 import { releaseAll, type LeaseOwner } from './leases/release-all.ts';
 import { isAsSeen } from './leases/seen-progress.ts';
 import type { Stalls } from './leases/stalls.ts';
+import type { RetrySettings } from './retries/retry-settings.ts';
 import { groupBy } from '../../model/util/group-by.ts';
 
 /** Consecutive messages that were leased together. */
@@ -35,6 +36,8 @@ interface Run {
 /** A give-back that has passed its checks. */
 interface Planned extends Run {
   readonly invisibleMs: number;
+  /** Whether the log records that the delay came from the retry policy. */
+  readonly isByPolicy: boolean;
   /** How much to subtract from each message's attempt number: 1 if the delivery does not count as an attempt, otherwise 0. */
   readonly refund: number;
   /** Set after the last attempt. Waiting for the lease to expire would lose the consumer's error text. */
@@ -52,11 +55,18 @@ export class GiveBackProcessor {
   readonly #context: LeaderContext;
   readonly #deadLetters: DeadLetterProcessor;
   readonly #stalls: Stalls;
+  readonly #retrySettings: RetrySettings;
 
-  constructor(context: LeaderContext, deadLetters: DeadLetterProcessor, stalls: Stalls) {
+  constructor(
+    context: LeaderContext,
+    deadLetters: DeadLetterProcessor,
+    stalls: Stalls,
+    retrySettings: RetrySettings,
+  ) {
     this.#context = context;
     this.#deadLetters = deadLetters;
     this.#stalls = stalls;
+    this.#retrySettings = retrySettings;
   }
 
   /**
@@ -134,6 +144,7 @@ export class GiveBackProcessor {
     const reason = hasDied ? 'crashed' : 'exhausted';
     return {
       invisibleMs,
+      isByPolicy: isByPolicy === true && format() >= dataFormats.hastenedRetries,
       refund,
       deadLetter: isLast ? { attempts, reason, error } : undefined,
       lost: [],
@@ -152,7 +163,8 @@ export class GiveBackProcessor {
 
   #log({ topic, progress }: Run, runs: readonly Planned[], reply: Reply<null>): void {
     const context = this.#context;
-    const byDelay = groupBy(runs, ({ invisibleMs }) => invisibleMs);
+    const byDelay = groupBy(runs, ({ invisibleMs, isByPolicy }) => `${invisibleMs} ${isByPolicy}`);
+    const settings = context.state.groups.settings(progress.ref.group);
     context.workQueue.submit({
       bytes: runs.reduce((sum, { count }) => sum + count * 16, 256 * byDelay.size),
       emit: (draft) => {
@@ -162,12 +174,13 @@ export class GiveBackProcessor {
         }
         for (const { handle, count } of runs)
           context.crashes.retryRefused(draft, progress, handle.offset, count);
-        for (const [invisibleMs, equal] of byDelay)
-          addRecord(draft, encodeGiveBack(progress, equal, draft.nowMs, invisibleMs));
+        for (const equal of byDelay.values()) addRecord(draft, encodeGiveBack(progress, equal, draft.nowMs));
         return true;
       },
       applied: () => {
-        if (byDelay.has(0)) wakeReceives(context, progress);
+        if (runs.some(({ invisibleMs }) => invisibleMs === 0)) wakeReceives(context, progress);
+        if (context.state.groups.settings(progress.ref.group) !== settings)
+          this.#retrySettings.review(progress);
         context.parking.review(progress);
         reply(done(null));
       },
@@ -192,12 +205,9 @@ function policyDelayMs(
     : 0;
 }
 
-function encodeGiveBack(
-  progress: QueueProgress,
-  runs: readonly Planned[],
-  nowMs: number,
-  invisibleMs: number,
-): Buffer {
+/** The runs must have the same delay. */
+function encodeGiveBack(progress: QueueProgress, runs: readonly Planned[], nowMs: number): Buffer {
+  const { invisibleMs = 0, isByPolicy = false } = runs[0] ?? {};
   const redeliveries: number[] = [];
   let clientId = '';
   for (const { handle, count, refund, lost } of runs.toSorted((a, b) => a.handle.offset - b.handle.offset))
@@ -213,5 +223,6 @@ function encodeGiveBack(
     }
   const { ref, next } = progress;
   const deadlineMs = nowMs + invisibleMs;
-  return encodeCommand(replaceLeases('lease', ref, { next, redeliveries, deadlineMs, clientId }));
+  const command = replaceLeases('lease', ref, { next, redeliveries, deadlineMs, clientId });
+  return encodeCommand(isByPolicy && invisibleMs > 0 ? { isByPolicy, ...command } : command);
 }

@@ -65,6 +65,9 @@ import type { Processor } from './processor.ts';
 import { createContext } from './create-context.ts';
 import { RestoreProcessor } from './restore/restores.ts';
 import { FilterProblems } from './consumer-groups/filter-problems.ts';
+import { RetryPages } from './retries/retry-pages.ts';
+import { RetryRequests } from './retries/retry-requests.ts';
+import { RetrySettings } from './retries/retry-settings.ts';
 import { LagTimes } from './backlogs/lag-times.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
@@ -103,6 +106,7 @@ export class Leader implements BrokerGroupLeader {
   readonly messageReads: MessageReads;
   readonly acks: AckProcessor;
   readonly giveBacks: GiveBackProcessor;
+  readonly retries: RetryRequests;
   readonly leaseChecks: LeaseCheckProcessor;
   readonly topics: TopicProcessor;
   readonly topicUpdates: TopicUpdateProcessor;
@@ -147,6 +151,7 @@ export class Leader implements BrokerGroupLeader {
   readonly #context: LeaderContext;
   readonly #delays: DelayProcessor;
   readonly #doubtfulLeases: DoubtfulLeases;
+  readonly #retrySettings: RetrySettings;
 
   constructor(store: StoreParts, options: LeaderOptions) {
     this.#clocks = new LeaderClocks(options.now, store.state.lastTimestampMs);
@@ -195,7 +200,10 @@ export class Leader implements BrokerGroupLeader {
     this.deadLetters = new DeadLetterProcessor(context, processors);
     const unclaimed = new UnclaimedMessages(context, { sends: this.sends, deadLetters: this.deadLetters });
     const stalls = new Stalls(context);
-    this.giveBacks = new GiveBackProcessor(context, this.deadLetters, stalls);
+    const retryPages = new RetryPages(context, this.deadLetters);
+    this.retries = new RetryRequests(context, retryPages);
+    this.#retrySettings = new RetrySettings(context, retryPages);
+    this.giveBacks = new GiveBackProcessor(context, this.deadLetters, stalls, this.#retrySettings);
     const exhausted = new ExhaustedLeases(context, this.deadLetters);
     this.lagTimes = new LagTimes(context);
     this.consumerGroups = new ConsumerGroupProcessor(context, {
@@ -271,6 +279,7 @@ export class Leader implements BrokerGroupLeader {
       this.sharedGroups,
       this.barriers,
       this.resets,
+      this.#retrySettings,
       deletedLeases,
       new OrphanedTopics(context, { sends, receives, topics }),
       new AutoDelete(context, { sends, receives, topics }),

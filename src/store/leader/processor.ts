@@ -10,6 +10,8 @@ export interface Processor {
   adopt?(topic: TopicState): void;
   /** Called when the deletion of a topic has been applied, or when the topic has been relocated to another broker group. */
   topicDeleted?(topic: string): void;
+  /** Called when a change of a consumer group's settings has been applied. */
+  groupChanged?(group: string): void;
   /** Called when the deletion of a consumer group, or of its offsets in its retry topic, has been applied. */
   groupDeleted?(group: string): void;
   /** Called once when leadership ends, after the leader has closed. The processor must end its waiting requests. */

@@ -32,6 +32,7 @@ export const deadLetterReason = {
   crashed: 'consumer died',
   givenUp: 'given up by consumer',
   filterExpired: 'filter expired',
+  operator: 'moved by operator',
 } as const;
 
 /** The information that a dead letter carries in addition to the original message. */

@@ -159,6 +159,7 @@ type QueueCommand = Exclude<
       | 'recoverSkipped'
       | 'finishOffsets'
       | 'forgetFinished'
+      | 'hastenRetries'
       | 'recordCrash'
       | 'parkLeases'
       | 'clearParked';

@@ -23,6 +23,7 @@ test.serial(
       'holder died',
       'floor advanced',
       'commit retried',
+      'waiting retries remedied',
       'redriven message failed again',
       'commit lost its lease',
     ])
@@ -52,6 +53,14 @@ test.serial("the limited workers detect a leader that ignores their group's limi
     sabotage: ['ignore-limits'],
   });
   t.is((await simulation.run()).failure?.id, 'S177');
+});
+
+test.serial('the waiting retries detect a leader that retries running jobs', async (t) => {
+  const simulation = new Simulation(withSessions(drawPlan(3)), {
+    keepLines: 0,
+    sabotage: ['retry-running-jobs'],
+  });
+  t.is((await simulation.run()).failure?.id, 'S178');
 });
 
 test.serial('the crashing workers detect a leader that charges every message for a crash', async (t) => {

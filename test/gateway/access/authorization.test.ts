@@ -355,6 +355,7 @@ test('changing a consumer group or redriving its dead letters requires admin per
   for (const name of ['seen', 'other']) {
     t.is(await code(admin.setGroup(name, settings)), 'FORBIDDEN');
     t.is(await code(admin.deleteGroup(name)), 'FORBIDDEN');
+    t.is(await code(admin.call('RetryGroup', { group: name, topic: 'orders' })), 'FORBIDDEN');
     t.is(await code(admin.removeExpiredFilters({ group: name, topic: 'orders' })), 'FORBIDDEN');
     gateway.backend.groups.apply({ kind: 'set', group: name, settings });
   }

@@ -30,6 +30,7 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['DeleteGroupOffsets', 'group.delete'],
   ['ResetGroup', 'group.reset'],
   ['PurgeGroup', 'group.purge'],
+  ['RetryGroup', 'group.retry'],
   ['RemoveExpiredFilters', 'group.remove-filters'],
   ['Redrive', 'group.redrive'],
   ['RedriveOne', 'group.redrive'],

@@ -85,6 +85,7 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
   },
   ListDelayedMessages: { topic: 'orders', max: 3, after: '1:g0:9' },
   ReadDeadLetters: { topic: '%DLQ%billing', brokerGroup: 'g0', until: 9, max: 3 },
+  RetryGroup: { group: 'billing', topic: 'orders', positions: [{ queueId: 0, to: 1 }] },
   RemoveExpiredFilters: { group: 'billing', topic: 'orders', tags: 'paid' },
   PurgeGroup: { group: 'billing', topic: 'orders', positions: [{ queueId: 0, queueOffset: 1 }] },
   RedriveOne: { topic: '%DLQ%billing', brokerGroup: 'g0', offset: 1, to: 'orders' },

@@ -1,5 +1,6 @@
 import type { Filter } from '../../messages/message.ts';
 import type { GroupSettingsChange } from '../../../model/groups.ts';
+import type { RetryCounts } from '../../../model/retries.ts';
 import type { Start } from '../../reader/reader.ts';
 
 /** A change to a consumer group's settings. Pass the consumer group's name in either the `name` or the `group` property. */
@@ -27,6 +28,30 @@ export interface PurgeGroup {
   readonly topic?: string | undefined;
   /** Counts the backlog without purging it. @default false */
   readonly dryRun?: boolean | undefined;
+}
+
+export interface RetryGroup {
+  readonly group: string;
+  /** Selects only this topic's retries. @default all topics that the consumer group consumes */
+  readonly topic?: string | undefined;
+  /** Selects only the message with this id, even if its lease is extended. It requires the right to read the topic. */
+  readonly id?: string | undefined;
+  /** Moves the messages to the dead-letter topic instead of retrying them. @default false */
+  readonly deadLetter?: boolean | undefined;
+  /**
+   * Includes the messages that a RocketMQ gRPC client has either nacked or extended. The broker cannot tell the two apart, so a job
+   * that is still running may be delivered again. @default false
+   */
+  readonly includeExtended?: boolean | undefined;
+  /** Counts the messages without changing them. @default false */
+  readonly dryRun?: boolean | undefined;
+  /** Called about once a second with the number of messages so far. */
+  readonly onProgress?: ((messages: number) => void) | undefined;
+}
+
+/** What `retryGroup` has done on one topic. */
+export interface TopicRetries extends RetryCounts {
+  readonly topic: string;
 }
 
 export interface RemoveExpiredFilters {

@@ -4,6 +4,7 @@ import {
   redriveChange,
   redriveOneChange,
   resetChange,
+  retryChange,
   type Caller,
   type CallLimits,
   type Gateway,
@@ -25,6 +26,7 @@ import type { RedriveOneRequest__Output } from '../../../proto/gen/flotilla/v1/R
 import type { RedriveRequest__Output } from '../../../proto/gen/flotilla/v1/RedriveRequest.ts';
 import type { RedriveResponse } from '../../../proto/gen/flotilla/v1/RedriveResponse.ts';
 import type { ResetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/ResetGroupRequest.ts';
+import type { RetryGroupRequest__Output } from '../../../proto/gen/flotilla/v1/RetryGroupRequest.ts';
 import type { SetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/SetGroupRequest.ts';
 import type { AdminHandlers } from './handlers.ts';
 import { isForOwnGroup } from '../../../model/dead-letters.ts';
@@ -38,6 +40,7 @@ type GroupMethod =
   | 'DeleteGroupOffsets'
   | 'ResetGroup'
   | 'PurgeGroup'
+  | 'RetryGroup'
   | 'RemoveExpiredFilters'
   | 'ListDeadLetters'
   | 'ReadDeadLetters'
@@ -117,6 +120,9 @@ export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
         ),
       );
     }),
+    RetryGroup: unaryMethod(gateway, ({ change }, request: RetryGroupRequest__Output, limits) =>
+      change.group(retryChange(request), limits, (groups) => groups.retry(request, limits)),
+    ),
     RemoveExpiredFilters: unaryMethod(gateway, removeExpiredFilters),
     ListDeadLetters: unaryMethod(gateway, async ({ groups }, { partial }: { partial: boolean }, limits) =>
       mapDone(await groups.listDeadLetters(partial, limits), ({ value, missing }) => ({

@@ -77,6 +77,7 @@ export const adminRows: Rows<object> = {
       positions: [{ queueOffset: 1 }],
     }),
   ],
+  RetryGroup: [ignoring((one, other) => ({ group: one.group, topic: other.topic, positions: [{ to: 1 }] }))],
   RemoveExpiredFilters: [ignoring((one, other) => ({ group: one.group, topic: other.topic }))],
   ListDeadLetters: nothing,
   ReadDeadLetters: (team) => ({ topic: team.deadLetters, brokerGroup, until: 1, max: 1 }),

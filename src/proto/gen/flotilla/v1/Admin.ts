@@ -107,6 +107,8 @@ import type { ResetGroupRequest as _flotilla_v1_ResetGroupRequest, ResetGroupReq
 import type { ResetGroupResponse as _flotilla_v1_ResetGroupResponse, ResetGroupResponse__Output as _flotilla_v1_ResetGroupResponse__Output } from '../../flotilla/v1/ResetGroupResponse.ts';
 import type { RestoreTopicRequest as _flotilla_v1_RestoreTopicRequest, RestoreTopicRequest__Output as _flotilla_v1_RestoreTopicRequest__Output } from '../../flotilla/v1/RestoreTopicRequest.ts';
 import type { RestoreTopicResponse as _flotilla_v1_RestoreTopicResponse, RestoreTopicResponse__Output as _flotilla_v1_RestoreTopicResponse__Output } from '../../flotilla/v1/RestoreTopicResponse.ts';
+import type { RetryGroupRequest as _flotilla_v1_RetryGroupRequest, RetryGroupRequest__Output as _flotilla_v1_RetryGroupRequest__Output } from '../../flotilla/v1/RetryGroupRequest.ts';
+import type { RetryGroupResponse as _flotilla_v1_RetryGroupResponse, RetryGroupResponse__Output as _flotilla_v1_RetryGroupResponse__Output } from '../../flotilla/v1/RetryGroupResponse.ts';
 import type { ScanMessagesRequest as _flotilla_v1_ScanMessagesRequest, ScanMessagesRequest__Output as _flotilla_v1_ScanMessagesRequest__Output } from '../../flotilla/v1/ScanMessagesRequest.ts';
 import type { ScanMessagesResponse as _flotilla_v1_ScanMessagesResponse, ScanMessagesResponse__Output as _flotilla_v1_ScanMessagesResponse__Output } from '../../flotilla/v1/ScanMessagesResponse.ts';
 import type { SearchMessagesRequest as _flotilla_v1_SearchMessagesRequest, SearchMessagesRequest__Output as _flotilla_v1_SearchMessagesRequest__Output } from '../../flotilla/v1/SearchMessagesRequest.ts';
@@ -957,6 +959,23 @@ export interface AdminClient extends grpc.Client {
   restoreTopic(argument: _flotilla_v1_RestoreTopicRequest, callback: grpc.requestCallback<_flotilla_v1_RestoreTopicResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * Makes a consumer group's waiting retries on one topic due, or dead-letters them. A call works for about a second. Repeat it
+   * with the response's `remaining` until that list is empty.
+   */
+  RetryGroup(argument: _flotilla_v1_RetryGroupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RetryGroupResponse__Output>): grpc.ClientUnaryCall;
+  RetryGroup(argument: _flotilla_v1_RetryGroupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RetryGroupResponse__Output>): grpc.ClientUnaryCall;
+  RetryGroup(argument: _flotilla_v1_RetryGroupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RetryGroupResponse__Output>): grpc.ClientUnaryCall;
+  RetryGroup(argument: _flotilla_v1_RetryGroupRequest, callback: grpc.requestCallback<_flotilla_v1_RetryGroupResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Makes a consumer group's waiting retries on one topic due, or dead-letters them. A call works for about a second. Repeat it
+   * with the response's `remaining` until that list is empty.
+   */
+  retryGroup(argument: _flotilla_v1_RetryGroupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RetryGroupResponse__Output>): grpc.ClientUnaryCall;
+  retryGroup(argument: _flotilla_v1_RetryGroupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RetryGroupResponse__Output>): grpc.ClientUnaryCall;
+  retryGroup(argument: _flotilla_v1_RetryGroupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RetryGroupResponse__Output>): grpc.ClientUnaryCall;
+  retryGroup(argument: _flotilla_v1_RetryGroupRequest, callback: grpc.requestCallback<_flotilla_v1_RetryGroupResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body. It is a separate
    * method so that an older server refuses it, instead of ignoring the additional fields.
    */
@@ -1510,6 +1529,12 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   RestoreTopic: grpc.handleUnaryCall<_flotilla_v1_RestoreTopicRequest__Output, _flotilla_v1_RestoreTopicResponse>;
   
   /**
+   * Makes a consumer group's waiting retries on one topic due, or dead-letters them. A call works for about a second. Repeat it
+   * with the response's `remaining` until that list is empty.
+   */
+  RetryGroup: grpc.handleUnaryCall<_flotilla_v1_RetryGroupRequest__Output, _flotilla_v1_RetryGroupResponse>;
+  
+  /**
    * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body. It is a separate
    * method so that an older server refuses it, instead of ignoring the additional fields.
    */
@@ -1662,6 +1687,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   RemoveMember: MethodDefinition<_flotilla_v1_RemoveMemberRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_RemoveMemberRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   ResetGroup: MethodDefinition<_flotilla_v1_ResetGroupRequest, _flotilla_v1_ResetGroupResponse, _flotilla_v1_ResetGroupRequest__Output, _flotilla_v1_ResetGroupResponse__Output>
   RestoreTopic: MethodDefinition<_flotilla_v1_RestoreTopicRequest, _flotilla_v1_RestoreTopicResponse, _flotilla_v1_RestoreTopicRequest__Output, _flotilla_v1_RestoreTopicResponse__Output>
+  RetryGroup: MethodDefinition<_flotilla_v1_RetryGroupRequest, _flotilla_v1_RetryGroupResponse, _flotilla_v1_RetryGroupRequest__Output, _flotilla_v1_RetryGroupResponse__Output>
   ScanMessages: MethodDefinition<_flotilla_v1_ScanMessagesRequest, _flotilla_v1_ScanMessagesResponse, _flotilla_v1_ScanMessagesRequest__Output, _flotilla_v1_ScanMessagesResponse__Output>
   SearchMessages: MethodDefinition<_flotilla_v1_SearchMessagesRequest, _flotilla_v1_SearchMessagesResponse, _flotilla_v1_SearchMessagesRequest__Output, _flotilla_v1_SearchMessagesResponse__Output>
   SetBrokerGroupMode: MethodDefinition<_flotilla_v1_SetBrokerGroupModeRequest, _flotilla_v1_SetBrokerGroupModeResponse, _flotilla_v1_SetBrokerGroupModeRequest__Output, _flotilla_v1_SetBrokerGroupModeResponse__Output>
