@@ -1,10 +1,10 @@
 import test, { type ExecutionContext } from 'ava';
 import { awayAfterMs } from '../../../src/gateway/forward/outages.ts';
-import { changeGroup, resetGroup } from '../../../src/gateway/operations/consumer-groups.ts';
+import { changeGroup, resetGroup, retryGroup } from '../../../src/gateway/operations/consumer-groups.ts';
 import { deleteOffsets } from '../../../src/gateway/operations/offsets.ts';
 import { readMessages } from '../../../src/gateway/operations/read.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
-import { receive } from '../../../src/gateway/operations/receive.ts';
+import { giveBackLeases, receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import {
   createTopic,
@@ -15,6 +15,7 @@ import {
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
 import { moveCooldownMs, placed, versionOf, type Placement } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
+import type { Delivery } from '../../../src/store/api.ts';
 import type { SpreadRequest } from '../../../src/store/leader/placements/spreading.ts';
 import { bodyOf, plain, receiveRequest, sendGroup } from '../../store/support.ts';
 import { names, partsOf, sendAll, specs, TopicGroups } from './topic-groups.ts';
@@ -76,6 +77,32 @@ test('after a spread, a gateway with a stale view reads, resets and deletes offs
   t.true(hasOffsets());
   await groups.value(groups.gateway(), deleteOffsets, request);
   t.false(hasOffsets());
+});
+
+test('a retry reaches the waiting messages of every broker group', async (t) => {
+  await using groups = await TopicGroups.with(plain);
+  using _reconciler = groups.reconciler('g0');
+  await spread(groups);
+  await sendAll(groups, groups.gateway(), specs(20));
+  const { group, topic } = receiveRequest();
+  for (const world of names.map((name) => groups.world(name)))
+    for (const _queue of world.store.state.topics.get(topic)?.queueIds ?? []) {
+      const batch = await world.value<readonly Delivery[]>((reply) =>
+        world.leader.receives.receive(receiveRequest(), reply),
+      );
+      for (const { handle } of batch)
+        await groups.value(groups.gateway(), giveBackLeases, {
+          group,
+          topic,
+          handle,
+          count: 1,
+          invisibleMs: 3_600_000,
+        });
+    }
+  const { queues } = await groups.value(groups.gateway(), describeTopic, topic);
+  const positions = queues.map(({ queueId }) => ({ queueId, from: 0, to: 20, generation: 0 }));
+  const request = { group, topic, positions, deadLetter: false, includeExtended: false, dryRun: false };
+  t.like(await groups.value(groups.gateway(), retryGroup, request), { messages: 20, remaining: [] });
 });
 
 test('a message waits until its new broker group knows the topic', async (t) => {

@@ -8,7 +8,7 @@ export interface DeadLetter extends FoundMessage {
   readonly originalTopic: string | undefined;
   /** The number of deliveries. Undefined if the dead letter does not record it. */
   readonly attempts: number | undefined;
-  /** `attempts exhausted`, `consumer died` or `given up by consumer`. Undefined if the dead letter does not record it. */
+  /** The `DLQ_REASON`, such as `attempts exhausted` or `moved by operator`. Undefined if the dead letter does not record it. */
   readonly reason: string | undefined;
   /** The last error of the consumer's handler. Only Flotilla's SDK reports errors. */
   readonly error: string | undefined;
