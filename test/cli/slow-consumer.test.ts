@@ -1,3 +1,4 @@
+// Needs real processes, because the command writes to its own stdout and stderr.
 import { setTimeout } from 'node:timers/promises';
 import test from 'ava';
 import { connect } from '../../src/client/index.ts';

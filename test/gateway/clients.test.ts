@@ -6,7 +6,7 @@ import type {
   TelemetryCommand,
   TelemetryCommand__Output,
 } from '../../src/proto/gen/apache/rocketmq/v2/TelemetryCommand.ts';
-import { languageOf, type ClientLanguage } from '../../src/fronts/rocketmq5/clients/quirks.ts';
+import { languageOf, type ClientLanguage } from '../../src/fronts/rocketmq5/quirks.ts';
 import { SessionTable, type ClientStream } from '../../src/gateway/clients/sessions.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import { message } from '../support/messages.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { quirksOf, retryFor } from '../../src/fronts/rocketmq5/clients/quirks.ts';
+import { quirksOf, retryFor } from '../../src/fronts/rocketmq5/quirks.ts';
 import { Reader, Writer } from '../../src/bytes/bytes.ts';
 import { receive as receiveOperation } from '../../src/gateway/operations/receive.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { splitAddress } from '../../../net/address.ts';
 import type { Address } from '../../../proto/gen/apache/rocketmq/v2/Address.ts';
 import type { Broker } from '../../../proto/gen/apache/rocketmq/v2/Broker.ts';
-import type { Quirks } from './quirks.ts';
+import type { Quirks } from '../quirks.ts';
 import type { BrokerInfo } from '../../../model/cluster.ts';
 
 type Scheme = 'IPv4' | 'IPv6' | 'DOMAIN_NAME';

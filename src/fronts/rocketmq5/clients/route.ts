@@ -16,7 +16,7 @@ import { throwIfRefused, unwrap } from '../outcomes.ts';
 import type { Broker } from '../../../proto/gen/apache/rocketmq/v2/Broker.ts';
 import type { AccessPoints } from './access-points.ts';
 import { pseudoBrokers } from './pseudo-brokers.ts';
-import { quirksOfCaller } from './quirks.ts';
+import { quirksOfCaller } from '../quirks.ts';
 import { okStatus, statusCode, StatusError } from '../status.ts';
 import type { BrokerInfo, ClusterView } from '../../../model/cluster.ts';
 import type { ClientCall } from '../client-call.ts';

@@ -2,7 +2,7 @@ import type { RetryPolicy } from '../../../proto/gen/apache/rocketmq/v2/RetryPol
 import type { Settings, Settings__Output } from '../../../proto/gen/apache/rocketmq/v2/Settings.ts';
 import type { Subscription } from '../../../proto/gen/apache/rocketmq/v2/Subscription.ts';
 import { groupKey, limits, Rejected, topicKey } from '../../../gateway/api.ts';
-import { retryFor, type Quirks } from './quirks.ts';
+import { retryFor, type Quirks } from '../quirks.ts';
 import { durationMs, toDuration } from '../time.ts';
 import type { GroupSettings } from '../../../model/groups.ts';
 import type { ClientCall } from '../client-call.ts';

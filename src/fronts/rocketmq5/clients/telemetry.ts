@@ -12,7 +12,7 @@ import {
   type ClientStream,
   type Gateway,
 } from '../../../gateway/api.ts';
-import { quirksOfCaller } from './quirks.ts';
+import { quirksOfCaller } from '../quirks.ts';
 import { settingsResponse, checkSettings } from './settings.ts';
 import { okStatus, StatusError, thrownStatus } from '../status.ts';
 import { defaultGroupSettings, type GroupSettings } from '../../../model/groups.ts';

@@ -9,7 +9,7 @@ import { spliceResponse } from './splice.ts';
 import { nothingFound, okStatus, type BodyStatus } from '../status.ts';
 import { durationMs } from '../time.ts';
 import { tracked, type ClientCall } from '../client-call.ts';
-import { quirksOfCaller } from '../clients/quirks.ts';
+import { quirksOfCaller } from '../quirks.ts';
 import type { FastConsumers } from './fast-consumers.ts';
 import type { ReceiveRequest } from './requests.ts';
 

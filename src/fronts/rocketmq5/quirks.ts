@@ -1,12 +1,12 @@
-import type { RetryPolicy as RetryPolicyMessage } from '../../../proto/gen/apache/rocketmq/v2/RetryPolicy.ts';
+import type { RetryPolicy as RetryPolicyMessage } from '../../proto/gen/apache/rocketmq/v2/RetryPolicy.ts';
 import {
   retryDelayMs,
   defaultGroupSettings,
   type GroupSettings,
   type RetryPolicy,
-} from '../../../model/groups.ts';
-import type { CallContext } from '../context.ts';
-import { toDuration } from '../time.ts';
+} from '../../model/groups.ts';
+import type { CallContext } from './context.ts';
+import { toDuration } from './time.ts';
 
 /** The languages of the official RocketMQ 5 clients. This file handles all differences between these clients. */
 export type ClientLanguage = 'java' | 'go' | 'node' | 'python' | 'rust' | 'cpp' | 'dotnet' | 'other';
