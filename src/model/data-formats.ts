@@ -93,6 +93,7 @@ export const dataFormats = {
   stateComparison: 9,
   storedFetches: 9,
   storedMoves: 9,
+  shortFreezes: 9,
   departedQueues: 9,
   diskCounters: 9,
   floorTerms: 9,

@@ -48,6 +48,8 @@ export interface RelocationStep {
   readonly state: Buffer;
   /** Whether the target activates the topics. */
   readonly isLast: boolean;
+  /** The id hashes of copied delayed messages that are no longer pending. The target removes them first (data format 9). */
+  readonly dropped?: readonly Buffer[] | undefined;
 }
 
 const servedByPrefix = 'the topic is served by broker group ';

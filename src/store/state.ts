@@ -168,7 +168,9 @@ export class ReplicatedState {
     // The records of pages have no ids, so they must not fill the reserve.
     if (!topic.isInternal) this.ids.tagMessage(topic.config.name);
     const type = messageView.messageType(data, at);
-    if (type === messageType.DELAY) endWait(this.delays, data, at + messageRecord.idHash);
+    // In a hidden copy, a pending message with this id is a later one, because the source has already removed the earlier one.
+    if (type === messageType.DELAY && !this.relocations.isHidden(topic.config.name))
+      endWait(this.delays, data, at + messageRecord.idHash);
     else if (type === messageType.TRANSACTION)
       endWait(this.transactions.messages, data, at + messageRecord.idHash);
   }

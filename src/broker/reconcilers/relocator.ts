@@ -3,6 +3,7 @@ import type { Outcome } from '../../errors/outcome.ts';
 import type { Operation } from '../../gateway/operations/operation.ts';
 import { offerTopics, transferTopics } from '../../gateway/operations/relocations.ts';
 import type { RelocationPlan, RelocationStep } from '../../model/relocation.ts';
+import type { DelayCopy } from '../../store/leader/relocation/delay-copy.ts';
 import type { RelocationSource } from '../../store/leader/relocation/source.ts';
 import { everyGroupHas } from '../../model/setting-checks.ts';
 import { isMissing } from '../../gateway/forward/topic-places.ts';
@@ -20,6 +21,8 @@ import { isFatal } from '../../runtime/tasks.ts';
 const responseMs = 10_000;
 /** The topics are frozen once a pass over their messages has copied no more than this. */
 const caughtUpBytes = 8 * 1024 * 1024;
+/** A pass may also have copied this many changes of delayed messages, unless that many passes have not caught up with them. */
+const caughtUp = { changes: 2048, passes: 16 } as const;
 /** State is sent in smaller steps than messages, because applying it takes longer. */
 const stateStepBytes = 512 * 1024;
 
@@ -43,12 +46,15 @@ export async function relocate(context: ReconcilerContext): Promise<boolean> {
   return source.frozen.length > 0;
 }
 
-/** One attempt to relocate topics. It throws at the first failure, and the next attempt keeps the messages that it has copied. */
+/** One attempt to relocate topics. It throws at the first failure, and the next attempt keeps the stored messages that it has copied. */
 class Attempt {
   readonly #context: ReconcilerContext;
   readonly #source: RelocationSource;
   readonly #target: string;
   #steps = 0;
+  /** The delayed messages that are copied before the freeze, and how many of their changes have been sent. */
+  #delays: DelayCopy | undefined;
+  #changes = 0;
 
   constructor(context: ReconcilerContext, source: RelocationSource, target: string) {
     this.#context = context;
@@ -59,16 +65,53 @@ class Attempt {
   async run(): Promise<void> {
     const source = this.#source;
     if (source.frozen.length > 0) return this.#resolve();
-    const plan = await this.#offer(false);
+    const { movesInBatches } = source;
+    let plan = await this.#offer();
     if (plan.topics.length === 0) return;
-    for (let bytes = Infinity; bytes > caughtUpBytes;) {
-      await this.#checkSpace(source.uncopied().bytes);
-      bytes = await this.#sendRecords(plan, source.messages());
-    }
+    await this.#catchUp(plan);
+    using delays = movesInBatches ? source.beginBatch() : undefined;
+    this.#delays = delays;
+    if (delays !== undefined) plan = await this.#copyDelays(plan, delays);
     // An empty step finds a target that cannot store anything, before clients have to wait.
     await this.#step(plan, {});
-    valueOf(await source.freeze(this.#target, plan.attempt));
-    if (source.frozen.length > 0) await this.#handOver(await this.#offer(true));
+    valueOf(await source.freeze(this.#target, plan.attempt, delays?.topics));
+    if (source.frozen.length > 0) await this.#handOver(await this.#offer(plan));
+  }
+
+  /** Returns a new plan if it has copied any messages, because retention may have overtaken the copies of the queues meanwhile. */
+  async #copyDelays(plan: RelocationPlan, delays: DelayCopy): Promise<RelocationPlan> {
+    await this.#checkSpace(delays.bytes);
+    if ((await this.#sendRecords(plan, delays.start())) === 0) return plan;
+    const next = await this.#offer(plan);
+    await this.#catchUp(next);
+    return next;
+  }
+
+  async #catchUp(plan: RelocationPlan): Promise<void> {
+    for (let pass = 1, isBehind = true; isBehind; pass++) {
+      const changes = this.#changes;
+      await this.#checkSpace(this.#source.uncopied().bytes);
+      const bytes = await this.#sendMessages(plan);
+      isBehind = bytes > caughtUpBytes || (this.#changes - changes > caughtUp.changes && pass < caughtUp.passes);
+    }
+  }
+
+  /**
+   * Returns the size of the stored messages. A delivered message follows the removal of its delayed copy, so that the target's
+   * deduplication window ends with its place in the queue.
+   */
+  async #sendMessages(plan: RelocationPlan): Promise<number> {
+    const bytes = await this.#sendRecords(plan, this.#source.messages(), () => this.#sendChanges(plan));
+    await this.#sendChanges(plan);
+    return bytes;
+  }
+
+  async #sendChanges(plan: RelocationPlan): Promise<void> {
+    for (const { count, dropped, added } of this.#delays?.changes() ?? []) {
+      if (dropped.length > 0) await this.#step(plan, { dropped });
+      await this.#sendRecords(plan, added);
+      this.#changes += count;
+    }
   }
 
   /** Ends a freeze whose target has left the cluster. That target may have activated the topics and relocated them again. */
@@ -94,12 +137,13 @@ class Attempt {
 
   async #handOver(plan: RelocationPlan): Promise<void> {
     const source = this.#source;
-    if (plan.topics.length !== source.frozen.length) throw interrupted('it has declined a new topic');
-    await this.#sendRecords(plan, source.messages());
-    await this.#sendRecords(plan, source.pendingMessages());
+    const planned = new Set(plan.topics.map(({ name }) => name));
+    if (!source.frozen.every(({ name }) => planned.has(name))) throw interrupted('it has declined a new topic');
+    await this.#sendMessages(plan);
+    await this.#sendRecords(plan, source.pendingMessages(this.#delays));
     // The source's upgrade may have been finalized since the offer.
     this.#checkFormat();
-    const snapshot = source.seal(plan);
+    const snapshot = source.seal(plan, this.#delays !== undefined);
     for (const state of chunks(snapshot.items, Math.min(plan.stepBytes, stateStepBytes)))
       await this.#step(plan, { state });
     if (!snapshot.isCurrent()) throw interrupted('a consumer group was deleted during the transfer');
@@ -143,12 +187,14 @@ class Attempt {
     if (bytes > spareBytes) throw interrupted(noSpaceText(bytes, spareBytes));
   }
 
-  async #offer(continues: boolean): Promise<RelocationPlan> {
+  /** Starts an attempt, or continues that of an earlier plan. */
+  async #offer(earlier?: RelocationPlan): Promise<RelocationPlan> {
     this.#checkFormat();
-    const offer = this.#source.offer(this.#target, continues);
+    const offer = this.#source.offer(this.#target, earlier !== undefined, this.#delays && earlier?.attempt);
     if (!this.#source.isPlain(offer))
       valueOf(everyGroupHas(dataFormats.inheritedQueues, this.#context.backend.view));
     const plan = await this.#call(offerTopics, { brokerGroup: this.#target, ...offer });
+    this.#delays?.follow(plan);
     const [stuck] = this.#source.follow(this.#target, offer, plan);
     if (stuck === undefined) return plan;
     throw interrupted(
@@ -157,21 +203,25 @@ class Attempt {
   }
 
   /** Returns the size of the records. */
-  async #sendRecords(plan: RelocationPlan, batches: AsyncIterable<readonly Buffer[]>): Promise<number> {
+  async #sendRecords(plan: RelocationPlan, batches: AsyncIterable<readonly Buffer[]>, beforeStep?: () => Promise<void>): Promise<number> {
     const waiting: Buffer[] = [];
+    const flush = async (): Promise<void> => {
+      await beforeStep?.();
+      await this.#step(plan, { records: waiting.splice(0) });
+    };
     let [read, sent] = [0, 0];
     for await (const batch of batches)
       for (const record of batch) {
         if (read > sent && read - sent + record.length > plan.stepBytes) {
           await this.#checkSpace(read - sent + record.length);
-          await this.#step(plan, { records: waiting.splice(0) });
+          await flush();
           sent = read;
           this.#source.problem = '';
         }
         waiting.push(record);
         read += record.length;
       }
-    if (read > sent) await this.#step(plan, { records: waiting });
+    if (read > sent) await flush();
     return read;
   }
 

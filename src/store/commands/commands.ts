@@ -136,6 +136,7 @@ export const commandKinds: KindTable = {
   pageOut: { code: 170, subject: 'delayPages' },
   pageIn: { code: 171, subject: 'delayPages' },
   recallPaged: { code: 172, subject: 'delayPages' },
+  dropPaged: { code: 173, subject: 'delayPages' },
   recordChange: { code: 180, subject: 'changeIds' },
   leavePart: { code: 185, subject: 'relocations' },
   beginCopies: { code: 186, subject: 'relocations' },

@@ -27,7 +27,8 @@ export interface PageInCommand {
 
 /** Cancels a delayed message in a page. It has no effect if the page has been deleted. */
 export interface RecallPagedCommand {
-  readonly kind: 'recallPaged';
+  /** `dropPaged` removes a relocation's copy, and does not record its id as recalled (data format 9). */
+  readonly kind: 'recallPaged' | 'dropPaged';
   readonly page: PageRef;
   readonly index: number;
   readonly topic: string;
@@ -41,12 +42,10 @@ export function writePageCommand(writer: Writer, command: PageCommand): void {
   writer.varint(command.page.queueId).varint(command.page.offset);
   if (command.kind === 'pageOut')
     writer.varint(command.runOffset).varint(command.indexBlocks).u8(Number(command.isDedicated));
-  else if (command.kind === 'recallPaged')
-    writer.varint(command.index).string(command.topic).bytes(command.idHash).varint(command.bytes);
-  else {
+  else if (command.kind === 'pageIn') {
     writer.varint(command.entries.length);
     for (const { index, number } of command.entries) writer.varint(index).varint(number);
-  }
+  } else writer.varint(command.index).string(command.topic).bytes(command.idHash).varint(command.bytes);
 }
 
 export function readPageCommand(kind: PageCommand['kind'], reader: Reader): PageCommand {
@@ -59,7 +58,7 @@ export function readPageCommand(kind: PageCommand['kind'], reader: Reader): Page
       indexBlocks: reader.varint(),
       isDedicated: reader.u8() === 1,
     };
-  if (kind === 'recallPaged')
+  if (kind !== 'pageIn')
     return {
       kind,
       page,

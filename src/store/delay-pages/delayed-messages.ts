@@ -19,6 +19,15 @@ import { PagedTopics } from './paged-topics.ts';
 const inPage = notInQueue - 1;
 const listedTopicsMax = 8;
 
+/** Learns which messages become pending or stop being pending. Moves between the table and pages are not reported. */
+export interface DelayWatcher {
+  /** `position` and `bytes` locate the message's record in the CommitLog. */
+  added(topic: string, idHash: Buffer, position: number, bytes: number): void;
+  ended(topic: string, idHash: Buffer): void;
+  /** Replaces the calls of `ended` for the topic's messages. */
+  topicRemoved(topic: string): void;
+}
+
 /**
  * All pending delayed messages. Each is either in the table in memory or in one page on disk (S101). The commands that move
  * messages decide from the replicated state which of them are still pending, so a move may race with recalls and deletions.
@@ -32,6 +41,9 @@ export class DelayedMessages {
   readonly #ids: SharedWindow;
   /** The CommitLog position at which the records of the latest `pageIn` end. It matters only within that log entry. */
   #pagedInTo = 0;
+  readonly #watchers = new Set<DelayWatcher>();
+  /** Whether changes to the table are hidden from the watchers. */
+  #isMuted = false;
 
   constructor(table: PendingMessages, ids: SharedWindow) {
     this.#table = table;
@@ -49,6 +61,27 @@ export class DelayedMessages {
   }
   topics(): Iterable<string> {
     return new Set([...this.#table.topics(), ...this.paged.names()]);
+  }
+
+  /** Reports changes to the watcher until the result is disposed. */
+  watch(watcher: DelayWatcher): Disposable {
+    this.#watchers.add(watcher);
+    this.#table.onChange = (slot, isAdded) => this.#report(slot, isAdded);
+    return {
+      [Symbol.dispose]: () => {
+        this.#watchers.delete(watcher);
+        if (this.#watchers.size === 0) this.#table.onChange = undefined;
+      },
+    };
+  }
+
+  #report(slot: number, isAdded: boolean): void {
+    if (this.#isMuted) return;
+    const table = this.#table;
+    const [topic, idHash] = [table.topicAt(slot), table.idAt(slot)];
+    for (const watcher of this.#watchers)
+      if (isAdded) watcher.added(topic, idHash, table.positionAt(slot), table.bytesAt(slot));
+      else watcher.ended(topic, idHash);
   }
 
   isPending(page: Page, { topic, index }: Pick<PageEntry, 'topic' | 'index'>): boolean {
@@ -105,7 +138,10 @@ export class DelayedMessages {
 
   /** The topic's pages remain until the leader deletes them. */
   removeTopic(topic: string): void {
+    for (const watcher of this.#watchers) watcher.topicRemoved(topic);
+    this.#isMuted = true;
     this.#table.removeTopic(topic);
+    this.#isMuted = false;
     if (this.paged.rowOf(topic) !== undefined) this.deletions += 1;
     this.paged.delete(topic);
   }
@@ -113,9 +149,11 @@ export class DelayedMessages {
   /** Applies the command whose record starts at the byte `at` of the log entry. */
   apply(command: PageCommand, batch: BatchInfo, at: number): void {
     const next = at + messageView.bytes(batch.data, at);
+    this.#isMuted = true;
     if (command.kind === 'pageOut') this.#pageOut(command, batch, next);
     else if (command.kind === 'pageIn') this.#pageIn(command, batch, next);
     else this.#recall(command);
+    this.#isMuted = false;
   }
 
   #pageOut(
@@ -184,8 +222,12 @@ export class DelayedMessages {
     const page = this.pages.at(command.page);
     if (page === undefined || !this.isPending(page, command)) return;
     this.paged.subtract(command.topic, command.bytes);
-    this.#ids.push(command.idHash, 0, notInQueue, 0);
-    this.#ids.tagMessage(command.topic);
+    for (const watcher of this.#watchers) watcher.ended(command.topic, command.idHash);
+    if (command.kind === 'dropPaged') this.forgetPaged(command.idHash);
+    else {
+      this.#ids.push(command.idHash, 0, notInQueue, 0);
+      this.#ids.tagMessage(command.topic);
+    }
     if (page.count === 1) this.pages.delete(page.topic, page.name);
     else
       this.pages.set({

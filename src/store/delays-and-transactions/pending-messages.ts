@@ -58,6 +58,8 @@ export class PendingMessages {
    */
   readonly dirtyBlocks = new Set<number>();
   readonly blocks = new CopyOnWrite<number>();
+  /** Called after a message has been added, and before one is removed. It must not change the table. */
+  onChange: ((slot: number, isAdded: boolean) => void) | undefined;
 
   get size(): number {
     return this.#size;
@@ -139,6 +141,7 @@ export class PendingMessages {
     this.#beforeChange(slot);
     for (let i = 0; i < 4; i++) this.#reserve(slot)[slot * 4 + i] = data.readUInt32LE(at + i * 4);
     this.#fill(slot, message, number);
+    this.onChange?.(slot, true);
     return slot;
   }
 
@@ -182,6 +185,7 @@ export class PendingMessages {
 
   remove(slot: number): void {
     assert(this.#slots.has(slot), 'a pending message was removed twice');
+    this.onChange?.(slot, false);
     this.#beforeChange(slot);
     this.#ids.unlink(slot);
     this.takeAt(slot);

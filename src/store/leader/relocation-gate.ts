@@ -32,8 +32,10 @@ export class RelocationGate {
   readonly declined = new Set<string>();
   /** The broker groups that have declined a pinned topic. */
   readonly avoided = new Set<string>();
-  /** Whether the leader is about to freeze topics, and already holds back their requests. */
-  isClosing = false;
+  /** Selects the topics that the leader is about to freeze, and whose requests it already holds back. */
+  closing: ((topic: string) => boolean) | undefined;
+  /** Whether the leader is removing delayed messages from hidden copies, whose messages must then not move to pages. */
+  isDropping = false;
   /** Whether the state of the frozen topics has been captured, so that the target would miss a later change. */
   isSealed = false;
   /** The topics whose inherited queues become visible with an entry that is in flight. */
@@ -142,17 +144,17 @@ export class RelocationGate {
 
   /** Refuses a new topic that would be left behind. The retry of an AMQP or STOMP front then creates it at the target. */
   creationRefusal(config: TopicConfig): Refusal | undefined {
-    const hasClosed = this.isLeaving && (this.isClosing || this.#state.relocations.active.size > 0);
+    const hasClosed = this.isLeaving && (this.closing !== undefined || this.#state.relocations.active.size > 0);
     return hasClosed && isInOneGroup(config) ? leaving : undefined;
   }
 
   /** Returns a refusal that makes the gateway wait or go to another broker group, or undefined if the request may run. */
   refusal<Req>({ route }: Routed<Req>, request: Req): Refusal | undefined {
     const { relocations, topics } = this.#state;
-    if (route?.topic === undefined || (relocations.active.size === 0 && !this.isClosing)) return undefined;
+    if (route?.topic === undefined || (relocations.active.size === 0 && this.closing === undefined)) return undefined;
     const topic = route.topic(request);
     const row = relocations.active.get(topic);
-    if (row === undefined) return this.isClosing && this.relocates(topic) ? frozen : undefined;
+    if (row === undefined) return this.closing?.(topic) === true ? frozen : undefined;
     if (row.phase === 'moved') return topics.live.has(topic) ? undefined : servedBy(row.target);
     return row.phase === 'frozen' ? frozen : servedBy(row.source);
   }

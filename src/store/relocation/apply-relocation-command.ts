@@ -39,7 +39,8 @@ export function applyRelocationCommand(
     for (const { config } of inheritingFrom(topics, command.source)) stagePart(state, config.name);
     relocations.transfers.set({ ...transfer, partial: Buffer.alloc(0) });
   } else {
-    for (const name of relocations.arrivingFrom(command.source)) {
+    for (const name of relocations.dueFrom(command.source)) {
+      relocations.deselect(name);
       relocations.update(name, { phase: 'bound' });
       topics.onChanged(name);
     }
@@ -113,6 +114,7 @@ function clearStaged(state: State, topic: string): void {
   for (const group of state.topics.get(topic)?.groups.keys() ?? [])
     applyOffsetsCommand(state, { kind: 'deleteOffsets', topic, group });
   for (const [, table] of topicTables(state)) table.removeTopic(topic);
+  state.relocations.deselect(topic);
   state.delayed.removeTopic(topic);
   state.transactions.messages.removeTopic(topic);
 }

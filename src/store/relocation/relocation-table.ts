@@ -11,6 +11,9 @@ const unboundFlag = 0x80;
 /** Marks a row that ends with `movedEnds` (data format 9). */
 const movedEndsFlag = 0x40;
 
+/** The `attempt` of a hidden copy that the source has selected for the next activation (data format 9). */
+const selected = 'selected';
+
 /** A topic that is or would be relocated. The row's name is the topic, and its `topic` is '', so that it outlives the topic. */
 export interface Relocation extends RowKey {
   /**
@@ -133,6 +136,21 @@ export class RelocationTable extends RowTable<Relocation> {
 
   arrivingFrom(source: string): string[] {
     return this.inPhase('arriving').flatMap((row) => (row.source === source ? row.name : []));
+  }
+
+  select(topic: string): void {
+    if (this.isHidden(topic)) this.update(topic, { attempt: selected });
+  }
+
+  deselect(topic: string): void {
+    if (this.rowOf(topic)?.attempt === selected) this.update(topic, { attempt: '' });
+  }
+
+  /** Returns the copies that an activation makes visible. Before data format 9, a source selects none, and moves all at once. */
+  dueFrom(source: string): string[] {
+    const all = this.arrivingFrom(source);
+    const chosen = all.filter((name) => this.rowOf(name)?.attempt === selected);
+    return chosen.length > 0 ? chosen : all;
   }
 
   /** Returns the topics without the hidden copies. */

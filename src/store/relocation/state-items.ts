@@ -96,6 +96,11 @@ export function encodeItems(
   };
 }
 
+/** Encodes the items that limit the activation to these topics (data format 9). */
+export function encodeSelection(topics: readonly TopicState[]): readonly Buffer[] {
+  return topics.map(({ nameBytes }) => item('selected', nameBytes));
+}
+
 /** Omits the keys that mark deletions, because they would hide the target's keys for a topic of the same name. */
 function recentKeys({ ids, topics }: TransferredState): Buffer {
   const deletions = [...topics.all()].map(({ config }) => ids.find(deletionKey(config.name), 0));
@@ -116,18 +121,23 @@ export function applyItems(state: TransferredState, data: Buffer, position: numb
     else if (kind === 'parked') applyParked(state, new Reader(value));
     else if (kind === 'part') applyPart(state, new Reader(value));
     else if (kind === 'unbound') state.relocations.update(value.toString(), { isBound: false });
+    else if (kind === 'selected') state.relocations.select(value.toString());
     else if (kind === 'counters') applyCounters(state, new Reader(value));
     else {
       assert(kind === 'keys', `relocated state has an item of the unknown kind ${kind}`);
-      for (let at = 0; at < value.length; at += keyBytes) {
-        state.ids.push(value, at, notInQueue, 0);
-        // The keys enter the reserve as a quiet topic's ids would.
-        state.ids.tagMessage('');
-      }
+      applyKeys(state, value);
     }
     rest = rest.subarray(rest.readUInt32LE(0));
   }
   return rest;
+}
+
+function applyKeys({ ids }: TransferredState, keys: Buffer): void {
+  for (let at = 0; at < keys.length; at += keyBytes) {
+    ids.push(keys, at, notInQueue, 0);
+    // The keys enter the reserve as a quiet topic's ids would.
+    ids.tagMessage('');
+  }
 }
 
 /** Receipt handles and epochs stay valid, so the target must not issue them again. */

@@ -64,7 +64,8 @@ export class CommitProcessor {
         : undefined;
       // Binding the topic makes its backlog follow the new messages to their broker group.
       if (stranded !== undefined) this.#bind(stranded.topic);
-      respond(stranded === undefined ? outcome : moving(stranded.topic));
+      const moved = stranded ?? (spansGroups(outcome) ? this.#relocated(request) : undefined);
+      respond(moved === undefined ? outcome : moving(moved.topic));
     });
   }
 
@@ -107,6 +108,12 @@ export class CommitProcessor {
     transaction.remember(key);
     for (const send of sends) charge(send);
     return done(null);
+  }
+
+  /** Topics that no commit has used move separately, so their first commit may find them in different broker groups. */
+  #relocated({ acks, sends }: CommitRequest): { readonly topic: string } | undefined {
+    const { active } = this.#deps.context.state.relocations;
+    return [...acks, ...sends].find(({ topic }) => active.has(topic));
   }
 
   /** Records that a commit has used the topic, so that it stays in one broker group. If the write fails, the next commit retries. */

@@ -4,7 +4,7 @@ import { moveCooldownMs } from '../../../model/placement.ts';
 import type { OfferedTopic, RelocationOffer, RelocationPlan } from '../../../model/relocation.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
 import type { Relocation } from '../../relocation/relocation-table.ts';
-import { encodeItems } from '../../relocation/state-items.ts';
+import { encodeItems, encodeSelection } from '../../relocation/state-items.ts';
 import { holdersOf } from '../../retention/holders.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
@@ -16,6 +16,8 @@ import { isPart } from '../../relocation/parts.ts';
 import { DueParts } from './due-parts.ts';
 import type { ReceiveProcessor } from '../receive/receive-processor.ts';
 import type { Command } from '../../commands/commands.ts';
+import { DelayCopy } from './delay-copy.ts';
+import { nextBatch } from './batches.ts';
 import { pendingCopies, unreadable } from './pending-copies.ts';
 import type { DelayProcessor } from '../delays-and-transactions/delays.ts';
 import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
@@ -73,6 +75,11 @@ export class RelocationSource {
     return this.#topics(this.frozen.map(({ name }) => name)).filter(isPart);
   }
 
+  /** Whether whole topics move in batches, and their delayed messages are copied before the freeze. */
+  get movesInBatches(): boolean {
+    return this.format >= dataFormats.shortFreezes && this.#whole().length > 0;
+  }
+
   /** Whether the offer moves only bound topics, which data format 7 can already relocate. */
   isPlain({ topics }: RelocationOffer): boolean {
     const { state, relocation } = this.#context;
@@ -82,16 +89,18 @@ export class RelocationSource {
     );
   }
 
-  offer(target: string, continues: boolean): RelocationOffer {
+  /** @param batchAttempt the attempt that continues, if it moves a batch. The offer then also lists the topics of later batches. */
+  offer(target: string, continues: boolean, batchAttempt?: string): RelocationOffer {
     const { groupName, state } = this.#context;
     const { frozen } = this;
     // The copies of parts outlast an offer that omits them, so the offer that ends a freeze needs only whole topics.
     const due = frozen.length > 0 ? this.#whole() : this.#due(target);
-    const names = continues ? frozen.map(({ name }) => name) : due;
+    const kept = new Set([...frozen.map(({ name }) => name), ...(batchAttempt === undefined ? [] : due)]);
+    const names = continues ? [...kept] : due;
     return {
       source: groupName,
       history: state.topics.history?.id ?? 0,
-      attempt: frozen[0]?.attempt ?? '',
+      attempt: batchAttempt ?? frozen[0]?.attempt ?? '',
       continues,
       topics: this.#topics(names).map((topic) => this.#describe(topic)),
     };
@@ -143,12 +152,13 @@ export class RelocationSource {
     );
   }
 
-  /** Yields the records that the target lacks, at least up to the present end of each queue. Throws if they are unreadable. */
+  /** Yields the records that the target lacks, at least up to the present end of each queue. During a freeze, it omits other topics. */
   async *messages(): AsyncIterable<readonly Buffer[]> {
     const sources = { queues: this.#context.queues, reader: new QueueReader(this.#context) };
+    const frozen = new Set(this.frozen.map(({ name }) => name));
     for (const [name, next] of this.#copied) {
       const topic = this.#context.state.topics.get(name);
-      if (topic === undefined) continue;
+      if (topic === undefined || (frozen.size > 0 && !frozen.has(name))) continue;
       const ends = [...topic.ends];
       while ([...next].some(([queueId, offset]) => offset < (ends[queueId - topic.firstQueue] ?? 0))) {
         const read = new ReadScan(sources, {
@@ -165,40 +175,60 @@ export class RelocationSource {
     }
   }
 
-  /** Yields the records of the frozen topics' delayed messages and open transactions. Those of parts are migrated instead. */
-  async *pendingMessages(): AsyncIterable<readonly Buffer[]> {
-    if (this.frozenParts.length === 0)
-      yield* pendingCopies(this.#delays, this.#kinds, new Set(this.#copied.keys()));
+  /** Chooses the next batch among the topics of the current plan, and returns the copy of its delayed messages. */
+  beginBatch(): DelayCopy {
+    const planned = this.#topics(this.#whole().filter((name) => this.#copied.has(name)));
+    return new DelayCopy(this.#delays, nextBatch(this.#context, planned));
   }
 
-  /** Stops serving the topics. Once it has succeeded, no message or row of theirs is in flight. */
-  async freeze(target: string, attempt: string): Promise<Outcome<null>> {
+  /** Yields the frozen topics' open transactions, and the delayed messages that `copy` omits. Those of parts are migrated instead. */
+  async *pendingMessages(copy: DelayCopy | undefined): AsyncIterable<readonly Buffer[]> {
+    if (this.frozenParts.length > 0) return;
+    const names = this.frozen.map(({ name }) => name);
+    for (const pending of this.#kinds) {
+      const copied = pending === this.#delays.pending ? copy?.topics : undefined;
+      yield* pendingCopies(this.#delays, pending, new Set(names.filter((name) => copied?.has(name) !== true)));
+    }
+  }
+
+  /** Stops serving the topics of the batch, or all if there is none. Once it has succeeded, no message or row of theirs is in flight. */
+  async freeze(target: string, attempt: string, batch?: ReadonlySet<string>): Promise<Outcome<null>> {
     const { relocation } = this.#context;
     relocation.isSealed = false;
     const copied = this.#topics([...this.#copied.keys()]);
     const movesParts = copied.some(isPart);
-    relocation.isClosing = !movesParts;
+    // A topic may have become bound since the batch was chosen.
+    const isBound = [...(batch ?? [])].some((name) => relocation.isBound(name));
+    const isChosen = (name: string): boolean =>
+      relocation.relocates(name) && (batch?.has(name) !== false || (isBound && relocation.isBound(name)));
+    relocation.closing = movesParts ? undefined : isChosen;
     // Topics whose creation is in flight must be frozen too.
     let outcome = await writeCommands(this.#context, []);
     // A part that has only just become due waits for the next attempt, so that its messages are not copied during the freeze.
-    const names = movesParts ? this.#due(target).filter((name) => this.#copied.has(name)) : this.#whole();
+    const names = movesParts ? this.#due(target).filter((name) => this.#copied.has(name)) : this.#whole().filter(isChosen);
     const commands = [
       ...this.#unbindings(names),
       ...names.map((topic) => ({ kind: 'freezeTopic', topic, target, attempt }) as const),
     ];
     if (outcome.kind === 'done') outcome = await writeCommands(this.#context, commands);
-    relocation.isClosing = false;
+    relocation.closing = undefined;
     return outcome.kind === 'done' ? writeCommands(this.#context, []) : outcome;
   }
 
   /** Captures the state of the frozen topics. `isCurrent` returns false once one of their consumer groups has been deleted. */
-  seal({ clockOffsetMs }: RelocationPlan): { readonly items: Iterable<Buffer>; isCurrent(): boolean } {
+  seal({ clockOffsetMs }: RelocationPlan, isBatch: boolean): { readonly items: Iterable<Buffer>; isCurrent(): boolean } {
     const { state, relocation } = this.#context;
-    const topics = this.#topics([...this.#copied.keys()]);
+    const topics = this.#topics(this.frozen.map(({ name }) => name));
     const groups = topics.flatMap((topic) => [...topic.groups.keys()].map((group) => ({ topic, group })));
     relocation.isSealed = true;
+    const items = encodeItems(state, topics, clockOffsetMs - state.timeline.offsetMs);
     return {
-      items: encodeItems(state, topics, clockOffsetMs - state.timeline.offsetMs),
+      items: {
+        *[Symbol.iterator]() {
+          if (isBatch) yield* encodeSelection(topics);
+          yield* items;
+        },
+      },
       isCurrent: () => groups.every(({ topic, group }) => topic.groups.has(group)),
     };
   }
@@ -219,7 +249,7 @@ export class RelocationSource {
       frozen.map(({ name }) => ({ kind: parts.has(name) ? 'leavePart' : 'leaveTopic', topic: name })),
     );
     for (const { name } of frozen) if (!this.#context.state.topics.live.has(name)) this.#sends.forget(name);
-    this.#copied.clear();
+    for (const { name } of frozen) this.#copied.delete(name);
     return outcome;
   }
 

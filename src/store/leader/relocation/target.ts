@@ -20,6 +20,7 @@ import { addRecord } from '../command-work.ts';
 import type { LeaderContext } from '../context.ts';
 import { diskFull, overloaded } from '../refusals.ts';
 import { tooLarge } from '../send/send-checks.ts';
+import { dropCopies } from './drop-copies.ts';
 import { writeCommands } from './write-commands.ts';
 import { copiedEnds, CopyFence, extendParts, preparePart, type CopyWrite } from './part-copies.ts';
 import type { SendProcessor } from '../send/sends.ts';
@@ -125,9 +126,9 @@ export class RelocationTarget {
     if (!continues)
       this.#attempts.set(source, { id: `${term}/${(this.#started += 1)}`, steps: 0, parts: [] });
     else if (this.#attempts.get(source)?.id !== attempt) return superseded;
-    // The write also proves that no newer leader has activated the attempt.
+    // The write also proves that no newer leader has activated an earlier attempt. A continuing one keeps its delayed messages.
     const cleared = await writeCommands(this.#context, [
-      { kind: 'clearStaged', source },
+      ...(continues ? [] : [{ kind: 'clearStaged', source } as const]),
       ...this.#discards({ ...offer, topics: whole }),
     ]);
     if (cleared.kind !== 'done') return cleared;
@@ -188,9 +189,8 @@ export class RelocationTarget {
     return row?.phase === 'arriving' && row.source === source ? topics.get(name) : undefined;
   }
 
-  #copies(source: string): readonly TopicState[] {
-    const { relocations, topics } = this.#context.state;
-    return relocations.arrivingFrom(source).flatMap((name) => topics.get(name) ?? []);
+  #topics(names: readonly string[]): readonly TopicState[] {
+    return names.flatMap((name) => this.#context.state.topics.get(name) ?? []);
   }
 
   #plan(source: string): RelocationPlan {
@@ -205,7 +205,7 @@ export class RelocationTarget {
           name: topic.config.name,
           ends: copiedEnds(topic),
         })),
-        ...this.#copies(source).map(({ config, ends }) => ({
+        ...this.#topics(state.relocations.arrivingFrom(source)).map(({ config, ends }) => ({
           name: config.name,
           ends: ends.slice(0, config.queues),
         })),
@@ -214,9 +214,14 @@ export class RelocationTarget {
   }
 
   async #step(step: RelocationStep): Promise<Outcome<null>> {
-    const { source, state, isLast } = step;
-    const attempt = this.#attempts.get(source);
+    const attempt = this.#attempts.get(step.source);
     if (attempt?.id !== step.attempt || attempt.steps !== step.number) return superseded;
+    const dropped = await dropCopies(this.#context, this.#deps.sends.paged.runs, step.dropped ?? []);
+    return dropped.kind === 'done' ? this.#store(step, attempt) : dropped;
+  }
+
+  async #store(step: RelocationStep, attempt: Attempt): Promise<Outcome<null>> {
+    const { source, state, isLast } = step;
     const write = this.#writeOf(step, attempt);
     if (write === undefined) return superseded;
     if (this.#context.host.disk.isFull) return diskFull;
@@ -229,7 +234,7 @@ export class RelocationTarget {
       records.push(encodeCommand({ kind: 'activateTopics', source, attempt: attempt.id, mergesFilters }));
     const outcome = await this.#write(
       { ...write, records },
-      isLast ? [...this.#copies(source), ...attempt.parts] : [],
+      isLast ? [...this.#topics(this.#context.state.relocations.dueFrom(source)), ...attempt.parts] : [],
     );
     if (outcome.kind === 'done') attempt.steps += 1;
     return outcome;

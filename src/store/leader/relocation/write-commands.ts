@@ -12,9 +12,10 @@ export async function writeCommands(
   { workQueue }: LeaderContext,
   commands: readonly Command[],
   since: number = dataFormats.relocation,
+  atOnce = commandsAtOnce,
 ): Promise<Outcome<null>> {
-  for (let at = 0; at === 0 || at < commands.length; at += commandsAtOnce) {
-    const part = commands.slice(at, at + commandsAtOnce);
+  for (let at = 0; at === 0 || at < commands.length; at += atOnce) {
+    const part = commands.slice(at, at + atOnce);
     const outcome = await new Promise<Outcome<null>>((resolve) => {
       workQueue.submit({ since, ...fixedWork(part, resolve) });
     });

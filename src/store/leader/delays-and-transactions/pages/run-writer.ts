@@ -122,11 +122,12 @@ export class RunWriter {
   }
 }
 
-/** The messages of a frozen topic stay in the table, because its relocation is copying them from there. */
+/** The messages of a frozen topic stay in the table, because its relocation is copying them from there. So do those that a target may be removing. */
 export function mayPageOut(pending: PendingRecords, waiting: Waiting): boolean {
   const { messages, ending, context } = pending;
   const { slot, number } = waiting;
   if (!pending.waits(waiting) || ending.has(number) || messages.isTaken(slot) || messages.migrating.has(slot))
     return false;
-  return context.state.relocations.rowOf(messages.topicAt(slot))?.phase !== 'frozen';
+  const phase = context.state.relocations.rowOf(messages.topicAt(slot))?.phase;
+  return phase !== 'frozen' && !(phase === 'arriving' && context.relocation.isDropping);
 }
