@@ -230,4 +230,22 @@ export const placementMutants: readonly Mutant[] = [
     old: 'relocation.activating = activated;',
     new: 'relocation.activating = [];',
   },
+  {
+    bug: '-',
+    name: 'a relocation resurrects a message that was recalled from a page',
+    test: 'test/gateway/forward/short-freezes.test.ts',
+    rule: 'S184',
+    file: 'src/store/delay-pages/delayed-messages.ts',
+    old: 'watcher.ended(command.topic, command.idHash)',
+    new: "watcher.ended('', command.idHash)",
+  },
+  {
+    bug: '-',
+    name: 'a copied message removes a later delayed message with its id',
+    test: 'test/gateway/forward/short-freezes.test.ts',
+    rule: 'S184',
+    file: 'src/store/state.ts',
+    old: 'messageType.DELAY && !this.relocations.isHidden(topic.config.name)',
+    new: 'messageType.DELAY',
+  },
 ];

@@ -92,7 +92,8 @@ class Attempt {
       const changes = this.#changes;
       await this.#checkSpace(this.#source.uncopied().bytes);
       const bytes = await this.#sendMessages(plan);
-      isBehind = bytes > caughtUpBytes || (this.#changes - changes > caughtUp.changes && pass < caughtUp.passes);
+      isBehind =
+        bytes > caughtUpBytes || (this.#changes - changes > caughtUp.changes && pass < caughtUp.passes);
     }
   }
 
@@ -138,7 +139,8 @@ class Attempt {
   async #handOver(plan: RelocationPlan): Promise<void> {
     const source = this.#source;
     const planned = new Set(plan.topics.map(({ name }) => name));
-    if (!source.frozen.every(({ name }) => planned.has(name))) throw interrupted('it has declined a new topic');
+    if (!source.frozen.every(({ name }) => planned.has(name)))
+      throw interrupted('it has declined a new topic');
     await this.#sendMessages(plan);
     await this.#sendRecords(plan, source.pendingMessages(this.#delays));
     // The source's upgrade may have been finalized since the offer.
@@ -203,7 +205,11 @@ class Attempt {
   }
 
   /** Returns the size of the records. */
-  async #sendRecords(plan: RelocationPlan, batches: AsyncIterable<readonly Buffer[]>, beforeStep?: () => Promise<void>): Promise<number> {
+  async #sendRecords(
+    plan: RelocationPlan,
+    batches: AsyncIterable<readonly Buffer[]>,
+    beforeStep?: () => Promise<void>,
+  ): Promise<number> {
     const waiting: Buffer[] = [];
     const flush = async (): Promise<void> => {
       await beforeStep?.();

@@ -82,7 +82,8 @@ export const transferTopics: Operation<Placed<RelocationStep>, null> = {
   name: 'transferTopics',
   code: 233,
   ...atTarget,
-  formatOf: ({ records, dropped }) => (dropped === undefined ? formatOfRecipients(records) : dataFormats.shortFreezes),
+  formatOf: ({ records, dropped }) =>
+    dropped === undefined ? formatOfRecipients(records) : dataFormats.shortFreezes,
   request: struct({
     brokerGroup: leaderGroup,
     source: text,

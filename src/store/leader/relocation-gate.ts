@@ -144,14 +144,16 @@ export class RelocationGate {
 
   /** Refuses a new topic that would be left behind. The retry of an AMQP or STOMP front then creates it at the target. */
   creationRefusal(config: TopicConfig): Refusal | undefined {
-    const hasClosed = this.isLeaving && (this.closing !== undefined || this.#state.relocations.active.size > 0);
+    const hasClosed =
+      this.isLeaving && (this.closing !== undefined || this.#state.relocations.active.size > 0);
     return hasClosed && isInOneGroup(config) ? leaving : undefined;
   }
 
   /** Returns a refusal that makes the gateway wait or go to another broker group, or undefined if the request may run. */
   refusal<Req>({ route }: Routed<Req>, request: Req): Refusal | undefined {
     const { relocations, topics } = this.#state;
-    if (route?.topic === undefined || (relocations.active.size === 0 && this.closing === undefined)) return undefined;
+    if (route?.topic === undefined || (relocations.active.size === 0 && this.closing === undefined))
+      return undefined;
     const topic = route.topic(request);
     const row = relocations.active.get(topic);
     if (row === undefined) return this.closing?.(topic) === true ? frozen : undefined;

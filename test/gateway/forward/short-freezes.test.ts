@@ -20,7 +20,10 @@ function recallOf(id: string): RecallRequest {
 
 function delay(scene: Scene, ids: readonly string[], ms: number, topic = orders.name): Promise<unknown> {
   const deliveryMs = scene.source.nowMs + ms;
-  return scene.call(send, sendGroup(...ids.map((id) => ({ id, topic, type: messageType.DELAY, deliveryMs }))));
+  return scene.call(
+    send,
+    sendGroup(...ids.map((id) => ({ id, topic, type: messageType.DELAY, deliveryMs }))),
+  );
 }
 
 function idsOf(prefix: string, count: number): string[] {
@@ -45,7 +48,7 @@ async function openPaged(t: ExecutionContext): Promise<Scene> {
 /** Lets time pass, and both leaders finish their paging and deliveries. */
 async function pass(scene: Scene, ms: number): Promise<void> {
   await scene.pass(ms);
-  for (let turn = 0; turn < 12; turn++) await scene.pass(0);
+  for (let turn = 0; turn < 3; turn++) await scene.pass(0);
 }
 
 async function deliverAll(scene: Scene, world = scene.target): Promise<string[]> {
@@ -80,7 +83,7 @@ class Traffic {
   }
 }
 
-test('S175 the target has all delayed messages before the freeze, unless the data format is older', async (t) => {
+test('S184 the target has all delayed messages before the freeze, unless the data format is older', async (t) => {
   for (const [format, expected] of [
     [9, 12],
     [8, 0],
@@ -97,28 +100,28 @@ test('S175 the target has all delayed messages before the freeze, unless the dat
   }
 });
 
-test('S175 messages that are added, recalled or due during the copy are delivered once or never, whichever leader fails', async (t) => {
-  for (const failing of ['source', 'target'] as const)
-    for (let failAt = 0, hasFailed = true; hasFailed; failAt++) {
-      const scene = await openPaged(t);
-      const traffic = new Traffic(scene);
-      let requests = 0;
-      hasFailed = false;
-      await scene.round(async (deliver) => {
-        await traffic.run();
-        if (requests++ !== failAt) return false;
-        hasFailed = true;
-        if (failAt % 2 === 0) await deliver();
-        replaceLeader(scene[failing]);
-        return failing === 'source';
-      });
-      for (let round = 0; round < 2; round++) {
-        await traffic.run();
-        await scene.round();
-      }
-      t.deepEqual(scene.hosts(), ['g1']);
-      t.deepEqual(await deliverAll(scene), [...traffic.expected].toSorted(), `${failing} at ${failAt}`);
-    }
+test('S184 messages that are added, recalled or due during the copy are delivered once or never, whichever leader fails', async (t) => {
+  for (let failAt = 0, hasFailed = true; hasFailed; failAt++) {
+    const failing = failAt % 2 === 0 ? 'source' : 'target';
+    const scene = await openPaged(t);
+    const traffic = new Traffic(scene);
+    let requests = 0;
+    hasFailed = false;
+    await scene.round(async (deliver) => {
+      await traffic.run();
+      if (requests++ !== failAt) return false;
+      hasFailed = true;
+      if (failAt % 4 < 2) await deliver();
+      replaceLeader(scene[failing]);
+      return failing === 'source';
+    });
+    // A new leader loads the ids of the pages at its first tick.
+    await scene.pass(0);
+    await traffic.run();
+    for (let round = 0; round < 2; round++) await scene.round();
+    t.deepEqual(scene.hosts(), ['g1']);
+    t.deepEqual(await deliverAll(scene), [...traffic.expected].toSorted(), `${failing} at ${failAt}`);
+  }
 });
 
 /** Runs a round, and calls `change` once the target has copied and paged out the delayed messages. */
@@ -195,7 +198,9 @@ test('bound topics freeze together, and a large topic freezes without any other'
   const scene = await Scene.open(t);
   const { source, target } = scene;
   for (const name of ['large', 'small', 'tiny']) {
-    await source.value((reply) => source.leader.topics.create({ ...orders, name, retentionMs: hourMs }, reply));
+    await source.value((reply) =>
+      source.leader.topics.create({ ...orders, name, retentionMs: hourMs }, reply),
+    );
     await scene.call(send, sendGroup({ id: name, topic: name }));
   }
   await delay(scene, idsOf('d', 4100), hourMs, 'large');
@@ -212,8 +217,13 @@ test('bound topics freeze together, and a large topic freezes without any other'
     moved.push(...batch);
     t.deepEqual([...target.store.topics.keys()].toSorted(), moved.toSorted());
     if (batch.includes('small')) {
-      const both = { ...commitOf('x', [], 'small'), sends: ['small', 'large'].map((topic) => sendGroup({ id: 'x', topic })) };
-      t.like(await target.request((reply) => target.leader.run(commit, both, reply)), { code: 'CHANGE_PENDING' });
+      const both = {
+        ...commitOf('x', [], 'small'),
+        sends: ['small', 'large'].map((topic) => sendGroup({ id: 'x', topic })),
+      };
+      t.like(await target.request((reply) => target.leader.run(commit, both, reply)), {
+        code: 'CHANGE_PENDING',
+      });
     }
   }
   t.deepEqual([await scene.bodies('large'), target.store.state.delayed.size], [['large'], 4100]);

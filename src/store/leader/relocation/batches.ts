@@ -23,7 +23,8 @@ export function nextBatch(context: LeaderContext, topics: readonly TopicState[])
 }
 
 function weightOf({ state }: LeaderContext, { config, groups }: TopicState): number {
-  let weight = config.queues + state.delayed.countOf(config.name) + state.transactions.messages.countOf(config.name);
+  let weight =
+    config.queues + state.delayed.countOf(config.name) + state.transactions.messages.countOf(config.name);
   for (const progress of [...groups.values()].flat())
     if (progress !== undefined) weight += 1 + progress.leases.size;
   return weight;

@@ -19,7 +19,7 @@ interface DelayChanges {
 }
 
 /**
- * Copies the delayed messages of topics that are still in service (S175). It lists the pending messages once, and from that moment
+ * Copies the delayed messages of topics that are still in service (S184). It lists the pending messages once, and from that moment
  * records each one that is added, delivered or recalled. These changes are kept in memory, so every attempt starts a new copy.
  */
 export class DelayCopy implements Disposable {
@@ -100,6 +100,7 @@ export class DelayCopy implements Disposable {
       this.#blocks.push((block = { writer: new Writer(), count: 0 }));
     block.writer.raw(idHash).varint(position).varint(bytes);
     block.count += 1;
-    if (this.#blocks.length > blocksMax) this.#problem = 'delayed messages change faster than they can be copied';
+    if (this.#blocks.length > blocksMax)
+      this.#problem = 'delayed messages change faster than they can be copied';
   }
 }

@@ -72,13 +72,19 @@ function listTable(
   const listed = [];
   for (let slot = 0; slot < messages.end; slot++)
     if (messages.has(slot) && topics.has(messages.topicAt(slot)))
-      listed.push({ slot, number: messages.numberAt(slot), position: messages.positionAt(slot), bytes: messages.bytesAt(slot) });
+      listed.push({
+        slot,
+        number: messages.numberAt(slot),
+        position: messages.positionAt(slot),
+        bytes: messages.bytesAt(slot),
+      });
   return listed.sort((a, b) => a.number - b.number);
 }
 
 /** Returns a copy of the record, because the log may reuse its buffer before the step is sent. */
 export async function readCopy({ log }: LeaderContext, { position, bytes }: RecordPlace): Promise<Buffer> {
-  const record = log.readRecord(position, bytes) ?? (await log.loadRecord(position, bytes).catch(ignoreUnreadable));
+  const record =
+    log.readRecord(position, bytes) ?? (await log.loadRecord(position, bytes).catch(ignoreUnreadable));
   if (record === undefined || !pendingKinds.has(record.readUInt8(recordPrefix.kind)))
     throw new FlotillaError('CHANGE_PENDING', 'a delayed or transactional message could not be read');
   return Buffer.from(record);

@@ -187,7 +187,11 @@ export class RelocationSource {
     const names = this.frozen.map(({ name }) => name);
     for (const pending of this.#kinds) {
       const copied = pending === this.#delays.pending ? copy?.topics : undefined;
-      yield* pendingCopies(this.#delays, pending, new Set(names.filter((name) => copied?.has(name) !== true)));
+      yield* pendingCopies(
+        this.#delays,
+        pending,
+        new Set(names.filter((name) => copied?.has(name) !== true)),
+      );
     }
   }
 
@@ -205,7 +209,9 @@ export class RelocationSource {
     // Topics whose creation is in flight must be frozen too.
     let outcome = await writeCommands(this.#context, []);
     // A part that has only just become due waits for the next attempt, so that its messages are not copied during the freeze.
-    const names = movesParts ? this.#due(target).filter((name) => this.#copied.has(name)) : this.#whole().filter(isChosen);
+    const names = movesParts
+      ? this.#due(target).filter((name) => this.#copied.has(name))
+      : this.#whole().filter(isChosen);
     const commands = [
       ...this.#unbindings(names),
       ...names.map((topic) => ({ kind: 'freezeTopic', topic, target, attempt }) as const),
@@ -216,7 +222,10 @@ export class RelocationSource {
   }
 
   /** Captures the state of the frozen topics. `isCurrent` returns false once one of their consumer groups has been deleted. */
-  seal({ clockOffsetMs }: RelocationPlan, isBatch: boolean): { readonly items: Iterable<Buffer>; isCurrent(): boolean } {
+  seal(
+    { clockOffsetMs }: RelocationPlan,
+    isBatch: boolean,
+  ): { readonly items: Iterable<Buffer>; isCurrent(): boolean } {
     const { state, relocation } = this.#context;
     const topics = this.#topics(this.frozen.map(({ name }) => name));
     const groups = topics.flatMap((topic) => [...topic.groups.keys()].map((group) => ({ topic, group })));
