@@ -22,6 +22,8 @@ export interface RelocationOffer {
   /** Whether that attempt continues. Otherwise the target starts a new attempt, and can no longer complete an earlier one. */
   readonly continues: boolean;
   readonly topics: readonly OfferedTopic[];
+  /** How many steps a continuing attempt has sent, so that the target can refuse a late offer (data format 9). */
+  readonly steps?: number | undefined;
 }
 
 export interface RelocationPlan {

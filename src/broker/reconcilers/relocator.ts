@@ -195,7 +195,8 @@ class Attempt {
     const offer = this.#source.offer(this.#target, earlier !== undefined, this.#delays && earlier?.attempt);
     if (!this.#source.isPlain(offer))
       valueOf(everyGroupHas(dataFormats.inheritedQueues, this.#context.backend.view));
-    const plan = await this.#call(offerTopics, { brokerGroup: this.#target, ...offer });
+    const steps = this.#delays === undefined ? undefined : this.#steps;
+    const plan = await this.#call(offerTopics, { brokerGroup: this.#target, ...offer, steps });
     this.#delays?.follow(plan);
     const [stuck] = this.#source.follow(this.#target, offer, plan);
     if (stuck === undefined) return plan;

@@ -66,6 +66,7 @@ export const offerTopics: Operation<Placed<RelocationOffer>, RelocationPlan> = {
     attempt: text,
     continues: flag,
     topics: listOf(offeredTopic),
+    steps: optionalTail(varint, undefined, dataFormats.shortFreezes),
   }),
   result: struct({
     isActivated: flag,

@@ -186,6 +186,22 @@ test('retention may overtake the copy of a queue while the delayed messages are 
   t.deepEqual([scene.hosts(), await scene.bodies()], [['g1'], ['c']]);
 });
 
+test('late copies of the requests of an attempt do not discard a topic that was created since', async (t) => {
+  const scene = await openPaged(t);
+  const { source } = scene;
+  const earlier: (() => Promise<unknown>)[] = [];
+  await scene.round(async (deliver, isLast) => {
+    if (isLast) for (const repeat of earlier) await repeat();
+    else if (scene.target.store.state.delayed.size > 0 && earlier.push(deliver) === 1) {
+      await source.value((reply) => source.leader.topics.create({ ...orders, name: 'new' }, reply));
+      await scene.call(commit, commitOf('kept', [], 'new'));
+    }
+    return false;
+  });
+  t.deepEqual([scene.hosts('new'), await scene.bodies('new')], [['g1'], ['kept']]);
+  t.deepEqual(await deliverAll(scene), ['a', ...idsOf('p', 12)].toSorted());
+});
+
 test('a decommission that is cancelled during the copy leaves the delayed messages only at the source', async (t) => {
   const scene = await openPaged(t);
   await roundWith(scene, () => setMode(scene.groups, 'g0', 'open'));

@@ -94,7 +94,7 @@ export class RelocationSource {
     const { groupName, state } = this.#context;
     const { frozen } = this;
     // The copies of parts outlast an offer that omits them, so the offer that ends a freeze needs only whole topics.
-    const due = frozen.length > 0 ? this.#whole() : this.#due(target);
+    const due = frozen.length > 0 || continues ? this.#whole() : this.#due(target);
     const kept = new Set([...frozen.map(({ name }) => name), ...(batchAttempt === undefined ? [] : due)]);
     const names = continues ? [...kept] : due;
     return {

@@ -125,7 +125,7 @@ export class RelocationTarget {
     if (whole.length > 0 && !this.#isLeaving(source)) return superseded;
     if (!continues)
       this.#attempts.set(source, { id: `${term}/${(this.#started += 1)}`, steps: 0, parts: [] });
-    else if (this.#attempts.get(source)?.id !== attempt) return superseded;
+    else if (!this.#isCurrent(offer)) return superseded;
     // The write also proves that no newer leader has activated an earlier attempt. A continuing one keeps its delayed messages.
     const cleared = await writeCommands(this.#context, [
       ...(continues ? [] : [{ kind: 'clearStaged', source } as const]),
@@ -135,6 +135,11 @@ export class RelocationTarget {
     await this.#prepareParts(offer);
     const commands = whole.flatMap((topic) => this.#prepare(offer, topic));
     return mapDone(await writeCommands(this.#context, commands), () => this.#plan(source));
+  }
+
+  #isCurrent({ source, attempt, steps }: RelocationOffer): boolean {
+    const current = this.#attempts.get(source);
+    return current?.id === attempt && (steps === undefined || steps === current.steps);
   }
 
   async #prepareParts(offer: RelocationOffer): Promise<void> {
