@@ -131,6 +131,7 @@ function statusOf(
       ...replica.time.problems,
       ...frontProblems(config, directory.view),
       ...replica.archiver.problems,
+      ...(replica.leader?.consumerGroups.archiveProblems() ?? []),
       ...(replica.leader?.quotas.problems() ?? []),
       ...(replica.leader?.filterProblems.all() ?? []).slice(0, filterProblemsMax).map(filterProblemText),
     ],

@@ -16,6 +16,7 @@
  * Pages of delayed messages. Record checksums in the ConsumeQueues. Fewer writes of an idle archive's head.
  * 9. Ids of admin changes. Expired filters. Retained messages that move with a decommissioned broker group's queues.
  * The end offsets of a retired broker group's queues. Delivery limits of consumer groups. Earlier deadlines for waiting retries.
+ * Deferred ranges of unreadable messages.
  * The reserve of the dedup window in checkpoints. Comparisons of the replicas' snapshots. Disk counters. Quotas on name prefixes.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
@@ -107,5 +108,6 @@ export const dataFormats = {
   streamEpochs: 9,
   onePerGroup: 9,
   restoredTopics: 9,
+  deferredRanges: 9,
   newest: 9,
 } as const;

@@ -94,6 +94,8 @@ export interface GroupStatus {
   readonly stalls?: readonly QueueStall[];
   /** Absent unless a limit pauses the delivery of new messages. */
   readonly limits?: readonly ReachedLimit[];
+  /** Absent unless the consumer group needs messages that the archive cannot provide. */
+  readonly archiveWaits?: readonly ArchiveWait[];
 }
 
 /** A delivered message counts as overdue if its consumer has not acknowledged it within this time. */
@@ -137,6 +139,26 @@ export interface ReachedLimit {
 
 export function withLimits(limits: readonly ReachedLimit[]): Pick<GroupStatus, 'limits'> {
   return limits.length > 0 ? { limits } : {};
+}
+
+/** Messages of one queue that a consumer group needs, but that the archive cannot provide. */
+export interface ArchiveWait {
+  readonly topic: string;
+  readonly queueId: number;
+  /** The offset of the first such message. */
+  readonly offset: number;
+  readonly messages: number;
+  /** The offset to which a reset must move the queue to give these messages up. */
+  readonly resetOffset: number;
+  /**
+   * `deferred` if the consumers have continued with later messages, `waits` if they will do so unless the archive recovers soon, and
+   * `blocks` if the rest of the queue waits until it does.
+   */
+  readonly state: string;
+}
+
+export function withArchiveWaits(archiveWaits: readonly ArchiveWait[]): Pick<GroupStatus, 'archiveWaits'> {
+  return archiveWaits.length > 0 ? { archiveWaits } : {};
 }
 
 /** Identifies a consumer group's offsets on one topic. */

@@ -96,7 +96,8 @@ for (const fault of faults) {
     const world = await filled(t, { type: 'PRIORITY', queues: 2 }, ...specs);
     const repair = breakArchive(world, fault, 1);
     t.is(await receive(world), 'p0:1');
-    t.is(await receive(world), code);
+    // A missing object is deferred before the receive ends.
+    t.is(await receive(world), fault === 'missing' ? '' : code);
     const request = { ...receiveRequest(), maxMessages: 10, maxBytes: 1 << 20 };
     const read = (...offsets: number[]): Promise<unknown> => {
       const positions = offsets.map((queueOffset, queueId) => ({ queueId, queueOffset }));

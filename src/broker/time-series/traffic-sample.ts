@@ -139,7 +139,7 @@ export class TrafficSample {
       const progress = byQueue[queueId - topic.firstQueue];
       // Skip queues without a backlog, because `unacknowledged` may have to open the ConsumeQueue.
       const next = progress?.next ?? topic.baseOffset(queueId);
-      if (next < topic.maxOffset(queueId) || (progress !== undefined && progress.leases.size > 0))
+      if (next < topic.maxOffset(queueId) || progress?.isSettled === false)
         lag += unacknowledged(this.#queues, topic, { group, queueId });
       if (progress === undefined) continue;
       consumed += progress.recentlyConsumed;

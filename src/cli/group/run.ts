@@ -14,6 +14,7 @@ import {
   editableGroupSettings,
   type GroupSettings,
   type GroupSummary,
+  withArchiveWaits,
   withLimits,
 } from '../../model/groups.ts';
 import { retriesImmediately } from '../../model/jms.ts';
@@ -155,6 +156,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
       subscriptions,
       stalls: stalls ?? null,
       ...withLimits(limits),
+      ...withArchiveWaits(described.archiveWaits ?? []),
       deadLetters,
     };
     printObject(options, { ...status, ...missing.shown }, group);

@@ -23,6 +23,7 @@ import {
   type GroupStatus,
   type GroupSummary,
   type ResetQueue,
+  withArchiveWaits,
   withLimits,
 } from '../../model/groups.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
@@ -161,7 +162,14 @@ export class AdminClient implements Disposable {
 
   async describeGroup(group: string, onMissing?: OnMissing): Promise<GroupStatus> {
     const pendingCall = this.#callParts('DescribeGroup', { group }, onMissing);
-    const { missing: _missing, knowsStalls, stalls: reported, limits, ...response } = await pendingCall;
+    const {
+      missing: _missing,
+      knowsStalls,
+      stalls: reported,
+      limits,
+      archiveWaits,
+      ...response
+    } = await pendingCall;
     const queues = response.queues.map(queueFrom).toSorted(byPlace);
     const stalls = reported.map(({ _retryInMs, ...stall }) => stall);
     return {
@@ -170,6 +178,7 @@ export class AdminClient implements Disposable {
       queues,
       ...(knowsStalls && { stalls }),
       ...withLimits(limits),
+      ...withArchiveWaits(archiveWaits),
     };
   }
 

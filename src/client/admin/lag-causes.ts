@@ -1,6 +1,7 @@
 import { inlineCommand } from '../../errors/command.ts';
 import { count, several, span } from '../../model/util/figures.ts';
 import {
+  type ArchiveWait,
   type GroupSettings,
   type GroupStatus,
   type QueueStall,
@@ -10,7 +11,8 @@ import { countsAsLag, groupOfRetries } from '../../model/resource-key.ts';
 
 /** One reason why a consumer group is behind on a topic. */
 export interface LagCause {
-  readonly kind: 'paused' | 'noConsumer' | 'limit' | 'throttled' | 'blocked' | 'retries' | 'overdue' | 'slow';
+  readonly kind:
+    'paused' | 'noConsumer' | 'limit' | 'throttled' | 'blocked' | 'retries' | 'overdue' | 'slow' | 'archive';
   readonly topic: string;
   /** What is wrong, as one or more sentences. */
   readonly what: string;
@@ -51,6 +53,7 @@ export function lagCauses(
     stalls,
     settings,
     limits = [],
+    archiveWaits = [],
   }: Omit<GroupStatus, 'settings'> & Partial<GroupStatus>,
   ratesOf: (topic: string) => TopicRates | undefined = () => undefined,
 ): readonly LagCause[] {
@@ -69,16 +72,21 @@ export function lagCauses(
       // A consumer that holds leases may not have contacted a new leader yet.
       if (!isConsumed && leased === 0) return [noConsumer(topic, lag)];
       if (groupOfRetries(topic) !== undefined) return [classicRetries(topic, lag)];
+      const waits = archiveWaits.filter((wait) => wait.topic === topic);
       const causes = [
+        unreadable(group, waits),
         throttled(topic, limits, settings),
         atLimit(topic, limits),
         blocked(group, own),
         retries(group, own),
         overdue(own),
       ].filter((cause) => cause !== undefined);
-      const unexplained = lag - sum(own, 'retrying') - sum(own, 'overdue') - sum(own, 'blocked');
+      const unexplained =
+        lag - sum(own, 'retrying') - sum(own, 'overdue') - sum(own, 'blocked') - sum(waits, 'messages');
       // A blocked message group can stop a whole queue, which would look like slow consumers. So would the group's own limits.
-      const isBlocked = causes.some(({ kind }) => kind === 'blocked' || kind === 'throttled');
+      const isBlocked =
+        causes.some(({ kind }) => kind === 'blocked' || kind === 'throttled') ||
+        waits.some(({ state }) => state !== 'deferred');
       const tooSlow = isBlocked ? undefined : slow({ topic, lag: unexplained, leased }, ratesOf(topic));
       if (tooSlow === undefined) return causes;
       return [
@@ -162,6 +170,26 @@ function throttled(
     topic,
     what: `Messages of ${topic} wait because the consumer group is at its limit of ${limit}. More consumers do not help.`,
     next: `raise the group's ${key} setting if the service that the consumers call can take more`,
+  };
+}
+
+const archiveEffects: Readonly<Record<string, string>> = {
+  deferred: 'Consumers continue with later messages, and receive these when they return.',
+  waits: 'Consumers will continue with later messages unless the archive recovers within 30 seconds.',
+  blocks:
+    'The rest of that queue waits, because of message groups, classic consumers, dead letters or an upgrade that is not finalized.',
+};
+
+function unreadable(group: string, waits: readonly ArchiveWait[]): LagCause | undefined {
+  const wait = waits.find(({ state }) => state !== 'deferred') ?? waits[0];
+  if (wait === undefined) return undefined;
+  const { topic, queueId, offset, resetOffset, state } = wait;
+  const reset = inlineCommand`flotilla group reset ${group} --topic ${topic} --queue ${queueId} --to ${resetOffset}`;
+  return {
+    kind: 'archive',
+    topic,
+    what: `The archive cannot provide ${several(sum(waits, 'messages'), 'message')} of ${topic}, starting at queue ${queueId}, offset ${offset}. ${archiveEffects[state] ?? ''}`,
+    next: `repair the store or restore the object that \`flotilla cluster health\` names; if the messages are lost for good, give them up with ${reset}`,
   };
 }
 

@@ -13,6 +13,7 @@ const headings: Readonly<Record<ShownCause['kind'], string>> = {
   blocked: 'Blocked message group',
   retries: 'Failing handler',
   overdue: 'Overdue messages',
+  archive: 'Unreadable messages',
   slow: 'Slow consumers',
 };
 
@@ -76,7 +77,7 @@ function remedyLink({ kind, topic, stall, message }: ShownCause, { group, mayCha
   const name = encodeURIComponent(group);
   if (kind === 'slow' || kind === 'overdue' || kind === 'limit')
     return markup`<a href="/clients?group=${name}">Show the consumers</a>`;
-  if (!mayChange) return undefined;
+  if (!mayChange || kind === 'archive') return undefined;
   if (kind === 'throttled') return markup`<a href="/groups/${name}/change">Change the limits</a>`;
   if (kind === 'paused') return markup`<a href="/groups/${name}/resume">Resume</a>`;
   const retry = (query: Readonly<Record<string, string>>, text: string): Markup =>

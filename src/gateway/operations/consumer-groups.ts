@@ -38,7 +38,9 @@ import {
   type QueueStall,
   type Subscription,
   type ReachedLimit,
+  withArchiveWaits,
   withLimits,
+  type ArchiveWait,
 } from '../../model/groups.ts';
 import {
   addCounts,
@@ -99,6 +101,19 @@ const reachedLimits = optionalTail(
   listOf(struct<ReachedLimit>({ topic: text, queueId: varint, key: text })),
   undefined,
 );
+const archiveWaitList = optionalTail(
+  listOf(
+    struct<ArchiveWait>({
+      topic: text,
+      queueId: varint,
+      offset: varint,
+      messages: varint,
+      resetOffset: varint,
+      state: text,
+    }),
+  ),
+  undefined,
+);
 
 export const describeGroup: Operation<string, GroupStatus> = {
   name: 'describeGroup',
@@ -113,6 +128,7 @@ export const describeGroup: Operation<string, GroupStatus> = {
         settings: first.settings,
         queues: parts.flatMap(({ queues }) => queues),
         subscriptions: parts.flatMap(({ subscriptions }) => subscriptions),
+        ...withArchiveWaits(parts.flatMap(({ archiveWaits = [] }) => archiveWaits)),
         ...withLimits(parts.flatMap(({ limits = [] }) => limits)),
         ...(parts.every(({ stalls }) => stalls !== undefined) && {
           stalls: parts.flatMap(({ stalls = [] }) => stalls),
@@ -123,13 +139,14 @@ export const describeGroup: Operation<string, GroupStatus> = {
   changes: false,
   request: text,
   result: {
-    write(writer, { group, queues, subscriptions, settings, stalls = null, limits }) {
+    write(writer, { group, queues, subscriptions, settings, stalls = null, limits, archiveWaits }) {
       groupQueues.write(writer.string(group), queues);
       groupSubscriptions.write(writer, subscriptions);
       settingsCodec.write(writer, settings);
       for (const { lag } of queues) writer.varint(lag);
       queueStalls.write(writer, stalls);
-      reachedLimits.write(writer, limits);
+      reachedLimits.write(writer, limits ?? (archiveWaits && []));
+      archiveWaitList.write(writer, archiveWaits);
     },
     read(reader, brokerGroup) {
       const group = reader.string();
@@ -143,7 +160,8 @@ export const describeGroup: Operation<string, GroupStatus> = {
       }));
       const stalls = queueStalls.read(reader, brokerGroup);
       const limits = withLimits(reachedLimits.read(reader, brokerGroup) ?? []);
-      return { group, queues, subscriptions, settings, ...(stalls && { stalls }), ...limits };
+      const waits = withArchiveWaits(archiveWaitList.read(reader, brokerGroup) ?? []);
+      return { group, queues, subscriptions, settings, ...(stalls && { stalls }), ...limits, ...waits };
     },
   },
   run: ({ consumerGroups }, group, reply) => consumerGroups.describe(group, reply),

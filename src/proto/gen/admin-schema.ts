@@ -447,6 +447,7 @@ export const adminMessages = {
     { name: 'stalls', number: 6, type: 'QueueStall', label: 'repeated' },
     { name: 'knowsStalls', number: 7, type: 'bool', label: 'single' },
     { name: 'limits', number: 8, type: 'ReachedLimit', label: 'repeated' },
+    { name: 'archiveWaits', number: 12, type: 'ArchiveWait', label: 'repeated' },
   ],
   QueueStall: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },
@@ -465,6 +466,14 @@ export const adminMessages = {
     { name: 'topic', number: 1, type: 'string', label: 'single' },
     { name: 'queueId', number: 2, type: 'uint32', label: 'single' },
     { name: 'key', number: 3, type: 'string', label: 'single' },
+  ],
+  ArchiveWait: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'queueId', number: 2, type: 'uint32', label: 'single' },
+    { name: 'offset', number: 3, type: 'uint64', label: 'single' },
+    { name: 'messages', number: 4, type: 'uint64', label: 'single' },
+    { name: 'resetOffset', number: 5, type: 'uint64', label: 'single' },
+    { name: 'state', number: 6, type: 'string', label: 'single' },
   ],
   GroupSettings: [
     { name: 'maxAttempts', number: 1, type: 'uint32', label: 'single' },

@@ -143,6 +143,8 @@ export const commandKinds: KindTable = {
   recordDeparted: { code: 187, subject: 'relocations' },
   countExpiredFilter: { code: 200, subject: 'offsets' },
   removeExpiredFilter: { code: 201, subject: 'offsets' },
+  deferRange: { code: 203, subject: 'offsets' },
+  resumeRange: { code: 204, subject: 'offsets' },
   changePrefixQuota: { code: 210, subject: 'settings' },
 };
 const kindsByCode = new Map(

@@ -162,7 +162,7 @@ export interface ParkLeasesCommand extends QueueRef {
   readonly entries: readonly number[];
 }
 
-/** Ends all parked leases of a queue, for a reset. It requires data format 8. */
+/** Ends all parked leases of a queue and forgets its deferred ranges, for a reset. It requires data format 8. */
 export interface ClearParkedCommand extends QueueRef {
   readonly kind: 'clearParked';
 }

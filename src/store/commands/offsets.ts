@@ -23,7 +23,21 @@ export type OffsetsCommand =
   /** Adds to the counts of an expired filter (data format 9). */
   | (GroupTopic & { readonly kind: 'countExpiredFilter'; readonly added: ExpiredFilterRow })
   | (GroupTopic & { readonly kind: 'removeExpiredFilter'; readonly source: FilterExpression })
-  | RecoverSkippedCommand;
+  | RecoverSkippedCommand
+  | DeferralCommand;
+
+interface QueueSpan extends GroupTopic {
+  readonly queueId: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The commands for unreadable messages (S170, data format 9). */
+export type DeferralCommand =
+  /** Moves the consumer group's next offset from `from` to `to`, and keeps the messages between them unfinished. */
+  | (QueueSpan & { readonly kind: 'deferRange' })
+  /** Makes deferred messages wait for their first delivery. `members` has the format of `Grouping.members`. */
+  | (QueueSpan & { readonly kind: 'resumeRange'; readonly members: readonly number[] });
 
 /** Makes messages that a filter has skipped wait for their first delivery (data format 8). */
 export interface RecoverSkippedCommand extends GroupTopic {
@@ -43,6 +57,9 @@ export function writeOffsetsCommand(writer: Writer, command: OffsetsCommand): vo
   else if (command.kind === 'recoverSkipped') {
     writeNumbers(writer.varint(command.queueId), command.offsets);
     writeNumbers(writer, command.messageGroups);
+  } else if (command.kind === 'deferRange' || command.kind === 'resumeRange') {
+    writer.varint(command.queueId).varint(command.from).varint(command.to);
+    if (command.kind === 'resumeRange') writeNumbers(writer, command.members);
   }
 }
 
@@ -60,5 +77,9 @@ export function readOffsetsCommand(kind: OffsetsCommand['kind'], reader: Reader)
       offsets: readNumbers(reader),
       messageGroups: readNumbers(reader),
     };
+  if (kind === 'deferRange' || kind === 'resumeRange') {
+    const span = { group, topic, queueId: reader.varint(), from: reader.varint(), to: reader.varint() };
+    return kind === 'deferRange' ? { kind, ...span } : { kind, ...span, members: readNumbers(reader) };
+  }
   return kind === 'deleteOffsets' ? { kind, group, topic } : { kind, group, topic, idleMs: reader.varint() };
 }

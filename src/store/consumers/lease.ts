@@ -96,6 +96,13 @@ export const neverDelivered = {
   attemptId: '',
 } as const satisfies Partial<Lease>;
 
+/** The lease fields of a message from a deferred range. No filter has tested such a message yet. */
+export const resumedLease = { ...neverDelivered, operationId: 'resumed' } as const;
+
+export function isResumed(lease: Lease | undefined): boolean {
+  return lease?.attempt === 0 && lease.operationId === resumedLease.operationId;
+}
+
 /** Lists the fields instead of spreading them, so that the copy has the same object shape as a granted lease. */
 export function withGroup(lease: Lease, messageGroup: number): Lease {
   const {

@@ -1,5 +1,6 @@
 import type { GroupFilters } from '../codecs/group-filters.ts';
 import type { QueueRef } from '../commands/leases.ts';
+import type { DeferredRanges } from './deferred-ranges.ts';
 import type { FinishedRanges } from './finished-ranges.ts';
 import type { GroupOwners } from './group-owners.ts';
 
@@ -11,6 +12,7 @@ interface RareFields {
   readonly recentlyRedelivered: number;
   readonly owners: GroupOwners | undefined;
   readonly finishedAhead: FinishedRanges | undefined;
+  readonly deferred: DeferredRanges | undefined;
   readonly filters: GroupFilters | undefined;
 }
 
@@ -19,14 +21,15 @@ const initial: RareFields = {
   recentlyRedelivered: 0,
   owners: undefined,
   finishedAhead: undefined,
+  deferred: undefined,
   filters: undefined,
 };
 const plainByMode = new Map(modes.map((mode) => [mode, { ...initial, mode }]));
 
 /** Returns one shared object for all fields that have nothing but a mode. */
 function shared(fields: RareFields): RareFields {
-  const { mode, recentlyRedelivered, owners, finishedAhead, filters } = fields;
-  const isPlain = recentlyRedelivered === 0 && (owners ?? finishedAhead ?? filters) === undefined;
+  const { mode, recentlyRedelivered, owners, finishedAhead, deferred, filters } = fields;
+  const isPlain = recentlyRedelivered === 0 && (owners ?? finishedAhead ?? deferred ?? filters) === undefined;
   return isPlain ? (plainByMode.get(mode) ?? fields) : fields;
 }
 
@@ -83,6 +86,14 @@ export class ProgressFields {
   }
   set finishedAhead(finishedAhead: FinishedRanges | undefined) {
     if (finishedAhead !== this.finishedAhead) this.#rare = shared({ ...this.#rare, finishedAhead });
+  }
+
+  /** The unfinished offsets below `next` that have no lease, if any. */
+  get deferred(): DeferredRanges | undefined {
+    return this.#rare.deferred;
+  }
+  set deferred(deferred: DeferredRanges | undefined) {
+    if (deferred !== this.deferred) this.#rare = shared({ ...this.#rare, deferred });
   }
 
   /** The consumer group's filters on the whole topic. Only the progress of the topic's first queue has them. */

@@ -35,6 +35,7 @@ import {
   type Grant,
   type Lease,
 } from './lease.ts';
+import { DeferredRanges } from './deferred-ranges.ts';
 import { FinishedRanges } from './finished-ranges.ts';
 import { readGroupFilters, writeGroupFilters } from '../codecs/group-filters.ts';
 import type { RecoverSkippedCommand } from '../commands/offsets.ts';
@@ -49,8 +50,8 @@ export type { Lease };
  * `QueueProgress` maintains these invariants. The rule ids refer to docs/internals/rules.md.
  * - Only committed commands change the stored progress (I13), and applying them reads no clock. All replicas therefore hold the
  *   same leases. `nextExpiryMs` is only a cache for the leader and is not stored.
- * - Every offset below `next` either has a lease or is finished, which means acknowledged or filtered out. No offset at or above
- *   `next` has a lease.
+ * - Every offset below `next` has a lease, is deferred, or is finished, which means acknowledged or filtered out. No offset at or
+ *   above `next` has a lease.
  * - A finished message is never leased again, unless an operator resets the consumer group, a classic consumer has asked for a
  *   retry, or a new filter recovers it before its first delivery.
  * - Only a reset or a classic consumer's commit can decrease `next`, and both first remove all leases.
@@ -75,6 +76,8 @@ const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode
 const finishedFlag = 0x80;
 /** Likewise for `filters`. */
 const filtersFlag = 0x40;
+/** Likewise for `deferred` (data format 9). */
+const deferredFlag = 0x20;
 /** Sizes the buffer of a checkpoint, so that encoding thousands of leases does not grow it repeatedly. */
 const typicalLeaseBytes = 128;
 
@@ -178,7 +181,17 @@ export class QueueProgress extends ProgressFields {
 
   /** The committed offset. Every message below it is acknowledged. */
   get committed(): number {
-    return Math.min(this.leases.first, this.next);
+    return Math.min(this.leases.first, this.deferred?.start ?? this.next);
+  }
+
+  /** Whether every message below `next` is finished. */
+  get isSettled(): boolean {
+    return this.leases.size === 0 && this.deferred === undefined;
+  }
+
+  /** Counts the leased and the deferred messages in [from, to). */
+  countUnfinished(from: number, to: number): number {
+    return this.leases.count(from, to) + (this.deferred?.count(from, to) ?? 0);
   }
 
   /** The number of messages that are delivered and unacknowledged. */
@@ -196,7 +209,8 @@ export class QueueProgress extends ProgressFields {
   }
 
   isFinished(offset: number): boolean {
-    return offset < this.next ? !this.leases.has(offset) : this.finishedAhead?.has(offset) === true;
+    if (offset >= this.next) return this.finishedAhead?.has(offset) === true;
+    return !this.leases.has(offset) && this.deferred?.has(offset) !== true;
   }
 
   /** A running classic consumer holds its own offset, so a fence makes it follow. */
@@ -351,6 +365,7 @@ export class QueueProgress extends ProgressFields {
   #clearParked(): void {
     this.#writable.waiting = this.waiting;
     this.leases.clearParked();
+    this.deferred = undefined;
     this.#afterRelease();
   }
 
@@ -360,8 +375,9 @@ export class QueueProgress extends ProgressFields {
     else this.nextExpiryMs = Math.min(this.nextExpiryMs, this.leases.parked.nextDueMs);
   }
 
-  /** Ends all leases. */
+  /** Ends all leases, and forgets the deferred ranges. */
   clearLeases(): void {
+    this.deferred = undefined;
     this.#state = undefined;
   }
 
@@ -421,7 +437,7 @@ export class QueueProgress extends ProgressFields {
   }
 
   applyReopen({ offset, attempt, messageGroup }: ReopenCommand, generation: number): void {
-    if (offset >= this.next || this.leases.has(offset)) return;
+    if (offset >= this.next || !this.isFinished(offset)) return;
     const lease = {
       ...neverDelivered,
       attempt: Math.max(1, attempt),
@@ -443,7 +459,7 @@ export class QueueProgress extends ProgressFields {
       messageGroup,
     }));
     for (const [i, offset] of offsets.entries()) {
-      if (offset < first || offset >= this.next || this.leases.has(offset)) continue;
+      if (offset < first || offset >= this.next || !this.isFinished(offset)) continue;
       const lease = grant(0, messageGroups[i] ?? noMessageGroup);
       this.#writable.leases.set(offset, lease);
       this.#countWaiting(lease, 1);
@@ -519,10 +535,12 @@ export class QueueProgress extends ProgressFields {
     const mode =
       modes.indexOf(this.mode) +
       (this.finishedAhead === undefined ? 0 : finishedFlag) +
+      (this.deferred === undefined ? 0 : deferredFlag) +
       (this.filters === undefined ? 0 : filtersFlag);
     if (mode > 0 || hasIdleTime) writer.u8(mode);
     this.finishedAhead?.write(writer);
     if (this.filters !== undefined) writeGroupFilters(writer, this.filters);
+    this.deferred?.write(writer);
     if (hasIdleTime) writer.varint(this.idleMs);
     this.owners?.write(writer);
   }
@@ -541,9 +559,10 @@ export class QueueProgress extends ProgressFields {
       progress.restoreLease(offset, lease, count);
     }
     const mode = reader.remaining > 0 ? reader.u8() : 0;
-    progress.mode = pick(modes, mode % filtersFlag);
+    progress.mode = pick(modes, mode % deferredFlag);
     if (mode >= finishedFlag) progress.finishedAhead = FinishedRanges.read(reader);
     if ((mode & filtersFlag) !== 0) progress.filters = readGroupFilters(reader);
+    if ((mode & deferredFlag) !== 0) progress.deferred = DeferredRanges.read(reader);
     if (reader.remaining > 0) progress.idleMs = reader.varint();
     if (reader.remaining > 0) progress.owners = GroupOwners.read(reader);
     progress.#state?.attempts.restore(progress.leases);

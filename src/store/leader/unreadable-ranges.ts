@@ -21,6 +21,7 @@ interface QueueRange extends Queue {
 
 export interface UnreadableRange extends QueueRange {
   error: UnreadableError;
+  readonly sinceMs: number;
   neededMs: number;
   /** When to read the range again. It is Infinity while a read is in flight. */
   probeMs: number;
@@ -55,6 +56,10 @@ export class UnreadableRanges {
     return this.#ranges.size === 0;
   }
 
+  get topics(): ReadonlySet<string> {
+    return new Set([...this.#ranges.values()].flat().map(({ topic }) => topic));
+  }
+
   of(queue: Queue): readonly UnreadableRange[] {
     return this.isEmpty ? none : (this.#ranges.get(keyOf(queue)) ?? none);
   }
@@ -86,6 +91,12 @@ export class UnreadableRanges {
     if (!(units instanceof Promise)) return units;
     const to = this.#queues.evictedTo(topic, queueId, from);
     return to > from ? this.#watch({ topic, queueId, from, to }, units) : units;
+  }
+
+  /** Records the range if another kind of read has failed because of the archive, so that diagnoses can report it. */
+  check(topic: string, queueId: number, offset: number): void {
+    if (this.#queues.evictedTo(topic, queueId, offset) === offset) return;
+    void new Promise((resolve) => resolve(this.read(topic, queueId, offset, 1))).catch(() => undefined);
   }
 
   tick(): void {
@@ -139,6 +150,7 @@ export class UnreadableRanges {
       ...evicted,
       to,
       error: errorOf(cause),
+      sinceMs: nowMs,
       neededMs: nowMs,
       probeMs: nowMs + probeIntervalMs,
     };

@@ -15,19 +15,19 @@ export function unacknowledged(
   { group, queueId }: { readonly group: string; readonly queueId: number },
 ): number {
   const progress = topic.progress(group, queueId);
-  if (progress?.next === topic.maxOffset(queueId) && progress.leases.size === 0) return 0;
+  if (progress?.next === topic.maxOffset(queueId) && progress.isSettled) return 0;
   const kept = minOffset(topic, queues, queueId);
   const fresh = topic.maxOffset(queueId) - Math.max(progress?.next ?? kept, kept);
   return fresh + leasedFrom(progress, kept) - (progress?.finishedAhead?.countFrom(kept) ?? 0);
 }
 
 /**
- * Counts a consumer group's leases at or above the queue offset `from`. The count includes undelivered FIFO messages that wait
- * for an earlier message of their message group.
+ * Counts a consumer group's leased and deferred messages from the queue offset `from` on. The count includes undelivered FIFO
+ * messages that wait for an earlier message of their message group.
  */
 function leasedFrom(progress: QueueProgress | undefined, from: number): number {
   if (progress === undefined) return 0;
-  return progress.leases.size - progress.leases.count(0, from);
+  return progress.leases.size - progress.leases.count(0, from) + (progress.deferred?.count(from) ?? 0);
 }
 
 /** Counts the retained messages of a topic that the consumer group has not acknowledged. */

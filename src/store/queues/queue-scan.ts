@@ -124,5 +124,5 @@ export function pullFromFollower(
 
 /** Whether the leader must see the queue's pulls to decide which commits count: after a reset, or while leases remain. */
 function isUnsettled(progress: QueueProgress | undefined): boolean {
-  return progress !== undefined && (progress.isFenced || progress.leases.size > 0);
+  return progress !== undefined && (progress.isFenced || !progress.isSettled);
 }

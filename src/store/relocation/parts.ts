@@ -137,12 +137,13 @@ function inheritOrder(
 
 /** Receipt handles name the original queue, so their leases can no longer be settled, and expire. */
 function movedProgress(
-  { ref, next, leases, mode, idleMs, finishedAhead }: QueueProgress,
+  { ref, next, leases, mode, idleMs, finishedAhead, deferred }: QueueProgress,
   { to, shift }: QueueAlias,
   base: number,
 ): QueueProgress {
   const moved = new QueueProgress({ ...ref, queueId: to }, Math.max(next + shift, base));
   Object.assign(moved, { mode, idleMs, finishedAhead: finishedAhead?.shifted(shift, base) });
+  moved.deferred = deferred?.shifted(shift, base);
   moved.skipFinished();
   for (const [offset, lease] of leases.active) {
     // A deadline that a consumer has changed may be a retry delay.

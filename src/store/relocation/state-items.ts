@@ -170,6 +170,7 @@ function applyProgress(state: TransferredState, progress: QueueProgress): void {
   if (topic === undefined) return;
   // Progress may be below a trim, but never below the start of the queue.
   progress.next = Math.max(progress.next, topic.baseOffset(progress.ref.queueId));
+  progress.deferred = progress.deferred?.shifted(0, topic.baseOffset(progress.ref.queueId));
   progress.skipFinished();
   state.topics.restoreProgress(progress);
   state.dirtyProgress.add(progress);

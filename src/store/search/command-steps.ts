@@ -34,7 +34,7 @@ function isAbout(ref: QueueRef, { topic, queueId }: QueuedMessage): boolean {
 
 type TracedCommand = Exclude<
   Extract<Command, { queueId: number }>,
-  RestoreCommand | { kind: 'recoverSkipped' }
+  RestoreCommand | { kind: 'recoverSkipped' | 'deferRange' | 'resumeRange' }
 >;
 
 function concerns(command: Command, message: QueuedMessage): command is TracedCommand {

@@ -143,6 +143,8 @@ function hashesOfCommand(command: Command): readonly number[] {
       return command.entries.map(({ idHash: key }) => waitingHash(viewOf(key)));
     case 'reopen':
     case 'recoverSkipped':
+    case 'deferRange':
+    case 'resumeRange':
     case 'finishOffsets':
     case 'forgetFinished':
       return [];
@@ -157,6 +159,8 @@ type QueueCommand = Exclude<
     kind:
       | 'reopen'
       | 'recoverSkipped'
+      | 'deferRange'
+      | 'resumeRange'
       | 'finishOffsets'
       | 'forgetFinished'
       | 'hastenRetries'

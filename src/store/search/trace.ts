@@ -259,7 +259,10 @@ export class Trace {
       const progress = topic.progress(group, queueId);
       this.#noteClassic(progress);
       const lease = progress?.leases.get(queueOffset);
-      const isNew = queueOffset >= (progress?.next ?? 0);
+      const isNew =
+        progress === undefined ||
+        queueOffset >= progress.next ||
+        progress.deferred?.has(queueOffset) === true;
       const isHeld = lease !== undefined && lease.attempt > 0 && lease.deadlineMs > this.#store.nowMs();
       const state = isNew ? 'notDelivered' : lease === undefined ? 'done' : isHeld ? 'inHand' : 'waits';
       return { ...message, group, state, attempts: lease?.attempt ?? 0 };

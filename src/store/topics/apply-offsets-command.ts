@@ -1,5 +1,6 @@
-import type { OffsetsCommand, RecoverSkippedCommand } from '../commands/offsets.ts';
+import type { DeferralCommand, OffsetsCommand, RecoverSkippedCommand } from '../commands/offsets.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
+import { applyDeferral } from '../consumers/apply-deferral.ts';
 import type { TopicTable } from './topic-table.ts';
 import type { TopicState } from './topics.ts';
 import type { GroupFilters } from '../codecs/group-filters.ts';
@@ -17,6 +18,7 @@ export function applyOffsetsCommand(state: State, command: OffsetsCommand): void
   if (topic === undefined) return;
   if (command.kind === 'setFilters') return setFilters(state, topic, command.group, command.value);
   if (command.kind === 'recoverSkipped') return recoverSkipped(state, topic, command);
+  if ('to' in command) return changeDeferred(state, topic, command);
   if (command.kind === 'countExpiredFilter' || command.kind === 'removeExpiredFilter')
     return changeExpiredFilter(state, topic, command);
   for (const progress of topic.groups.get(command.group) ?? []) {
@@ -84,6 +86,16 @@ export function excludeFromRecovery(
   );
   first.filters = { ...filters, from };
   dirtyProgress.add(first);
+}
+
+function changeDeferred(state: State, topic: TopicState, command: DeferralCommand): void {
+  const progress =
+    command.kind === 'deferRange'
+      ? state.topics.progressFor(command, command.from)
+      : topic.progress(command.group, command.queueId);
+  if (progress === undefined) return;
+  applyDeferral(progress, command, (state.generation += 1), topic.firstOffset(command.queueId));
+  state.dirtyProgress.add(progress);
 }
 
 function recoverSkipped(state: State, topic: TopicState, command: RecoverSkippedCommand): void {

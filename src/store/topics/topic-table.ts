@@ -138,7 +138,7 @@ export class TopicTable {
     return topic?.deleted === true ? topic.config : undefined;
   }
 
-  /** The progress of the queues that have leases. */
+  /** The progress of the queues that have leases or deferred ranges. */
   get leased(): ReadonlySet<QueueProgress> {
     return this.#leased;
   }
@@ -147,7 +147,7 @@ export class TopicTable {
   updateLeased({ topic, group, queueId }: QueueRef): void {
     const progress = this.get(topic)?.progress(group, queueId);
     if (progress === undefined) return;
-    if (progress.leases.size > 0) this.#leased.add(progress);
+    if (!progress.isSettled) this.#leased.add(progress);
     else this.#leased.delete(progress);
   }
 
@@ -370,7 +370,7 @@ export class TopicTable {
     assert(topic !== undefined, `progress of the unknown topic ${progress.ref.topic}`);
     const replaced = topic.progress(progress.ref.group, progress.ref.queueId);
     if (replaced !== undefined) this.#forgetLeases(replaced);
-    if (progress.leases.size > 0) this.#leased.add(progress);
+    if (!progress.isSettled) this.#leased.add(progress);
     this.retries.update(progress);
     this.#addProgress(topic, progress);
   }

@@ -68,6 +68,7 @@ export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
           })),
           knowsStalls: status.stalls !== undefined,
           limits: [...(status.limits ?? [])],
+          archiveWaits: [...(status.archiveWaits ?? [])],
           missing,
         }));
       },

@@ -141,5 +141,5 @@ function isWaiting(
   { queueId, offset }: QueueOffset,
 ): boolean {
   const progress = kind === 'session' ? undefined : topic.progress(name, queueId);
-  return progress === undefined || offset >= progress.next || progress.leases.has(offset);
+  return progress === undefined || offset >= progress.next || !progress.isFinished(offset);
 }

@@ -140,7 +140,7 @@ export class OffsetProcessor {
    * consumer returns after gRPC consumers have taken over its retries. The consumer must then go back, as after a reset.
    */
   #firstMissed(progress: QueueProgress | undefined, offset: number): number | undefined {
-    if (progress === undefined || progress.leases.size === 0) return undefined;
+    if (progress === undefined || progress.isSettled) return undefined;
     const { committed } = progress;
     return offset <= committed || committed >= (this.#replayedFrom.get(progress) ?? Infinity)
       ? undefined
@@ -158,7 +158,7 @@ export class OffsetProcessor {
     return (
       progress?.mode === 'offsets' &&
       progress.next === offset &&
-      progress.leases.size === 0 &&
+      progress.isSettled &&
       !this.#writing.has(refKey(progress.ref))
     );
   }
@@ -174,7 +174,7 @@ export class OffsetProcessor {
     this.unfenceIfFollowed(topic, pull);
     this.lost.noteStart(topic, pull, pull.offset);
     const progress = topic.progress(pull.group, topic.firstQueue + pull.queue);
-    if (progress === undefined || progress.leases.size === 0) return;
+    if (progress === undefined || progress.isSettled) return;
     this.#replayedFrom.set(progress, Math.min(pull.offset, this.#replayedFrom.get(progress) ?? Infinity));
   }
 

@@ -198,6 +198,7 @@ export class PullProcessor {
         });
       return done(result);
     } catch (error) {
+      this.#context.unreadable.check(request.topic, topic.firstQueue + request.queue, request.offset);
       const code = error instanceof FlotillaError ? error.code : 'INTERNAL';
       return refused(code, `cannot read topic ${request.topic}: ${toError(error).message}`);
     }

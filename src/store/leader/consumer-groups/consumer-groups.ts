@@ -9,6 +9,7 @@ import { formatOfChange, type GroupChange } from '../../settings/group-settings.
 import { changeOf, recordOf } from '../../settings/groups.ts';
 import type { Discard } from '../../../model/discards.ts';
 import { commandWork } from '../command-work.ts';
+import { archiveWaitProblems, archiveWaitsOf } from './archive-waits.ts';
 import type { LeaderContext } from '../context.ts';
 import { offsetsKey } from '../topics/deletions.ts';
 import { groupLag, groupQueues, subscriptionsOf } from '../group-queues.ts';
@@ -21,6 +22,7 @@ import {
   type GroupStatus,
   type GroupPart,
   settingsProblem,
+  withArchiveWaits,
   withLimits,
 } from '../../../model/groups.ts';
 import type { ByUser } from '../../../model/quotas.ts';
@@ -67,6 +69,7 @@ export class ConsumerGroupProcessor {
         queues: topics.flatMap((topic) => groupQueues(this.#context, topic, group)),
         subscriptions,
         stalls: topics.flatMap((topic) => this.#stalls.of(topic, group)),
+        ...withArchiveWaits(topics.flatMap((topic) => archiveWaitsOf(this.#context, topic, group))),
         ...withLimits(
           topics.flatMap((topic) => [
             ...this.#stalls.limitsOf(topic, group),
@@ -75,6 +78,10 @@ export class ConsumerGroupProcessor {
         ),
       });
     });
+  }
+
+  archiveProblems(): string[] {
+    return archiveWaitProblems(this.#context);
   }
 
   /** Replies with the consumer group's settings, or with the defaults if it has not been configured. */

@@ -193,7 +193,7 @@ export class ResetProcessor {
     for (const { queueId, queueOffset, progress } of targets) {
       const first = minOffset(topic, this.#context.queues, queueId);
       count += Math.max(0, queueOffset - Math.max(first, progress?.next ?? first));
-      count += progress?.leases.count(first, queueOffset) ?? 0;
+      count += progress?.countUnfinished(first, queueOffset) ?? 0;
     }
     return count;
   }
@@ -287,7 +287,7 @@ function addMove(
     generation,
   ]);
   if (entries.length > 0) addRecord(draft, encodeCommand({ kind: 'ack', ...ref, entries }));
-  if ((progress?.leases.parked.size ?? 0) > 0)
+  if (progress !== undefined && (progress.leases.parked.size > 0 || progress.deferred !== undefined))
     addRecord(draft, encodeCommand({ kind: 'clearParked', ...ref }));
   const kind = isOrdered(topic.config.type) ? 'leaseFifo' : 'lease';
   const span = { next: queueOffset, deadlineMs: draft.nowMs, ...from(target) };

@@ -2,7 +2,7 @@ import { encodeCommand } from '../../commands/commands.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import { commandWork } from '../command-work.ts';
+import { commandWork, fixedWork } from '../command-work.ts';
 import type { LeaderContext } from '../context.ts';
 import { Sweep } from '../../../runtime/sweep.ts';
 
@@ -13,7 +13,7 @@ const entriesMax = 1000;
  * Acknowledges leased messages that retention has deleted. These messages cannot be redelivered, so their leases would otherwise
  * block the consumer group's committed offset permanently. Retention can delete leased messages even in a topic that keeps
  * unconsumed messages. The topic's `unconsumed` setting may have been `drop` earlier, or a consumer group may have started while
- * the floor was being advanced.
+ * the floor was being advanced. Deleted messages also leave the deferred ranges.
  *
  * New messages wait behind the ones that selectors have skipped, so a new floor, a trim or a full command starts the next scan early.
  */
@@ -47,9 +47,13 @@ export class LeasesBelowFloor {
       for (const progress of byQueue) if (progress !== undefined) this.#end(topic, progress);
   }
 
-  #end(topic: TopicState, { ref, leases }: QueueProgress): void {
-    if (leases.size === 0) return;
+  #end(topic: TopicState, { ref, leases, deferred, isSettled }: QueueProgress): void {
+    if (isSettled) return;
     const kept = minOffset(topic, this.#context.queues, ref.queueId);
+    if (deferred !== undefined && deferred.start < kept) {
+      const span = { from: deferred.start, to: kept, members: [] };
+      this.#context.workQueue.submit(fixedWork([{ kind: 'resumeRange', ...ref, ...span }], () => undefined));
+    }
     const entries: number[] = [];
     for (const [offset, { generation }] of leases) {
       if (offset >= kept || entries.length === 2 * entriesMax) break;

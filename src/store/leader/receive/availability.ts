@@ -7,6 +7,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { unreadable } from '../refusals.ts';
 import type { UnreadableRange } from '../unreadable-ranges.ts';
+import { Deferrals } from './deferrals.ts';
 import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picker } from './picker.ts';
@@ -51,16 +52,19 @@ export class Availability {
   readonly #context: LeaderContext;
   readonly #picker: Picker;
   readonly #groups: MessageGroups;
+  readonly #deferrals: Deferrals;
 
   constructor(context: LeaderContext, picker: Picker, groups: MessageGroups) {
     this.#context = context;
     this.#picker = picker;
     this.#groups = groups;
+    this.#deferrals = new Deferrals(context, (receives) => isWithheld(context, receives));
   }
 
   /** Returns a function that finds the queues for a request. Without owned message groups, all requests share one result. */
   of(receives: GroupReceives): ReadyFor {
     const { topic, group } = receives;
+    this.#deferrals.review(receives);
     if (
       receives.hasStickyConsumers &&
       topic.groups.get(group)?.some((progress) => hasGroups(topic, progress)) === true

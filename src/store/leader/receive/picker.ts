@@ -123,8 +123,10 @@ export class Picker {
             isOnePerGroup: poll.request.isOnePerGroup,
           }),
       );
-      if (offsets.length > 0)
-        await this.#redeliveries.pick(source, { offsets, step: 1, inRuns: takesRuns(poll, source) }, picked);
+      if (offsets.length > 0) {
+        const wanted = { offsets, step: 1, inRuns: takesRuns(poll, source), filter: this.#filterOf(poll) };
+        await this.#redeliveries.pick(source, wanted, picked);
+      }
     }
     // A new message must not overtake an earlier message of its group that did not fit in the response.
     const remaining =
@@ -240,11 +242,12 @@ export class Picker {
     return order;
   }
 
-  async #pickFresh(
-    { filter: matcher, request }: Poll,
-    at: Source & { readonly remaining: number },
-    picked: Picked,
-  ): Promise<void> {
+  #filterOf({ filter, request: { clientId, topic, group } }: Poll): ScanFilter | undefined {
+    return filter && this.#context.filterScheduler.bind(filter, { user: userOf(clientId), topic, group });
+  }
+
+  async #pickFresh(poll: Poll, at: Source & { readonly remaining: number }, picked: Picked): Promise<void> {
+    const { request } = poll;
     const { topic, queueId, allowance, groups } = at;
     const name = topic.config.name;
     const start = Math.max(picked.next, minOffset(topic, this.#context.queues, queueId));
@@ -252,9 +255,8 @@ export class Picker {
     picked.next = start;
     const { group } = request;
     const open = this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));
-    const { unreadable, filterScheduler } = this.#context;
-    const filter =
-      matcher && filterScheduler.bind(matcher, { user: userOf(request.clientId), topic: name, group });
+    const { unreadable } = this.#context;
+    const filter = this.#filterOf(poll);
     const end = Math.min(
       open,
       start + allowance.units,

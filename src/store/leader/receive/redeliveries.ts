@@ -1,4 +1,5 @@
-import type { Lease } from '../../consumers/lease.ts';
+import type { ScanFilter } from '../../../model/filter/filter-scheduler.ts';
+import { isResumed, type Lease } from '../../consumers/lease.ts';
 import { addRedelivery } from '../../commands/leases.ts';
 import type { Allowance } from '../../queues/allowance.ts';
 import type { QueueReader, StoredRun } from '../../queues/queue-reader.ts';
@@ -20,12 +21,15 @@ interface Wanted {
   readonly step: number;
   /** Whether consecutive messages of a pack are delivered together. */
   readonly inRuns: boolean;
+  /** Applies only to the messages of a deferred range, which no receive has tested yet. */
+  readonly filter?: ScanFilter | undefined;
 }
 
 /** Consecutive messages whose leases have the same generation and attempt number. */
 interface LeasedRange extends Pick<Lease, 'generation' | 'attempt'> {
   readonly first: number;
   end: number;
+  readonly isUntested: boolean;
 }
 
 /** The maximum number of ConsumeQueue entries fetched at once. */
@@ -42,12 +46,13 @@ export class Redeliveries {
   }
 
   /** Adds the wanted messages to `picked` in order, until one does not fit. Omits the messages that retention has deleted. */
-  async pick(queue: Queue, { offsets, step, inRuns }: Wanted, picked: Picked): Promise<void> {
+  async pick(queue: Queue, { offsets, step, inRuns, filter }: Wanted, picked: Picked): Promise<void> {
     const { topic, queueId, allowance } = queue;
     let units: QueueUnits | undefined;
     // The ranges capture the leases before any await, so that the lease command cannot replace a newer lease.
     const ranges = rangesOf(offsets, picked);
-    for (const [index, { first, end, generation, attempt }] of ranges.entries())
+    for (const [index, { first, end, generation, attempt, isUntested }] of ranges.entries()) {
+      const test = isUntested ? filter : undefined;
       for (let offset = first; offset < end;) {
         if (!covers(units, offset)) {
           const read = this.#queues.read(
@@ -58,17 +63,21 @@ export class Redeliveries {
           );
           units = read instanceof Promise ? await read : read;
         }
-        const stored = this.#read(queue, units, offset, inRuns ? end - offset : 1);
+        const stored = this.#read(queue, units, offset, inRuns && test === undefined ? end - offset : 1);
         const run = stored instanceof Promise ? await stored : stored;
         if (run === undefined) offset += 1;
-        else if (!isVisibleTo(run.record, picked.progress?.ref.group)) {
-          // A selective receive has skipped this message, which was redriven to another consumer group.
+        else if (
+          !isVisibleTo(run.record, picked.progress?.ref.group) ||
+          (test && !(await test.matches(run.record)))
+        ) {
+          // The message was skipped or deferred, and was redriven to another consumer group or does not match.
           (picked.discarded ??= []).push(offset, generation);
           offset += 1;
         } else if (take(picked, allowance, { offset, attempt: attempt + step, replaced: generation, ...run }))
           offset += run.count;
         else return;
       }
+    }
   }
 
   #read(
@@ -94,10 +103,11 @@ function rangesOf(offsets: readonly number[], { progress }: Picked): LeasedRange
   const ranges: LeasedRange[] = [];
   if (progress === undefined) return ranges;
   for (const offset of offsets) {
-    const { generation = 0, attempt = 0 } = progress.leases.get(offset) ?? {};
+    const lease = progress.leases.get(offset);
+    const { generation = 0, attempt = 0 } = lease ?? {};
     const last = ranges.at(-1);
     if (last?.end === offset && last.generation === generation && last.attempt === attempt) last.end += 1;
-    else ranges.push({ first: offset, end: offset + 1, generation, attempt });
+    else ranges.push({ first: offset, end: offset + 1, generation, attempt, isUntested: isResumed(lease) });
   }
   return ranges;
 }

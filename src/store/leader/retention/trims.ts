@@ -135,5 +135,5 @@ export class TrimProcessor {
 }
 
 function unacknowledgedIn({ progress, from, to }: Overtaken): number {
-  return Math.max(0, to - Math.max(from, progress?.next ?? 0)) + (progress?.leases.count(from, to) ?? 0);
+  return Math.max(0, to - Math.max(from, progress?.next ?? 0)) + (progress?.countUnfinished(from, to) ?? 0);
 }

@@ -5,6 +5,7 @@ import type { GroupSubscription as _flotilla_v1_GroupSubscription, GroupSubscrip
 import type { GroupSettings as _flotilla_v1_GroupSettings, GroupSettings__Output as _flotilla_v1_GroupSettings__Output } from '../../flotilla/v1/GroupSettings.ts';
 import type { QueueStall as _flotilla_v1_QueueStall, QueueStall__Output as _flotilla_v1_QueueStall__Output } from '../../flotilla/v1/QueueStall.ts';
 import type { ReachedLimit as _flotilla_v1_ReachedLimit, ReachedLimit__Output as _flotilla_v1_ReachedLimit__Output } from '../../flotilla/v1/ReachedLimit.ts';
+import type { ArchiveWait as _flotilla_v1_ArchiveWait, ArchiveWait__Output as _flotilla_v1_ArchiveWait__Output } from '../../flotilla/v1/ArchiveWait.ts';
 
 export interface DescribeGroupResponse {
   'group'?: (string);
@@ -24,6 +25,7 @@ export interface DescribeGroupResponse {
    */
   'knowsStalls'?: (boolean);
   'limits'?: (_flotilla_v1_ReachedLimit)[];
+  'archiveWaits'?: (_flotilla_v1_ArchiveWait)[];
 }
 
 export interface DescribeGroupResponse__Output {
@@ -44,4 +46,5 @@ export interface DescribeGroupResponse__Output {
    */
   'knowsStalls': (boolean);
   'limits': (_flotilla_v1_ReachedLimit__Output)[];
+  'archiveWaits': (_flotilla_v1_ArchiveWait__Output)[];
 }

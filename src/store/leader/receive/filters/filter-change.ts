@@ -218,7 +218,7 @@ export class FilterChange {
     { from, startupEndMs }: GroupFilters,
     { stored, added }: Record<'stored' | 'added', readonly MemberFilter[]>,
   ): Promise<void> {
-    const [topic, { ref, next, leases }] = [this.#topic, progress];
+    const [topic, { ref, next }] = [this.#topic, progress];
     if (progress.mode !== 'leases') return;
     const recovers = this.#nowMs < startupEndMs;
     const limits = recovers ? scanLimits.toRecover : scanLimits.toReport;
@@ -229,7 +229,7 @@ export class FilterChange {
     const start = Math.max(first, next - Math.ceil(limits.messages / this.#queues.length));
     const passed: number[] = [];
     for await (const slice of this.#slices(turnLookups, range(start, next)))
-      passed.push(...slice.filter((offset) => !leases.has(offset)));
+      passed.push(...slice.filter((offset) => progress.isFinished(offset)));
     const room = recovers
       ? Math.min(this.#room, this.#context.limits[memberWindowOf(topic)] - progress.waiting)
       : 0;

@@ -56,10 +56,15 @@ export class GroupPick {
 
   admits(messageGroup: number, offset: number): boolean {
     if (messageGroup === noMessageGroup) return true;
-    if (this.#plan?.isBlocked(messageGroup, offset) === true) return false;
+    if (this.#followsDeferred(offset) || this.#plan?.isBlocked(messageGroup, offset) === true) return false;
     if (this.skipsAvailable && this.#plan?.hasAvailable(messageGroup) === true) return false;
     const consumer = this.#plan?.consumerOf(messageGroup);
     return consumer === undefined ? this.#claim(messageGroup) : consumer === this.#receiver.request.clientId;
+  }
+
+  /** A deferred range may hold earlier messages of any message group. */
+  #followsDeferred(offset: number): boolean {
+    return offset > (this.#receiver.progress?.deferred?.start ?? Infinity);
   }
 
   /** Returns the offsets of the waiting and redeliverable messages to take, or undefined if the queue has no message groups. */

@@ -105,7 +105,7 @@ export class GroupPlan {
     const isOwned = owner !== undefined && this.#context.clients.mayBeAlive(owner, this.#nowMs);
     const group = {
       consumer: isOwned ? owner : undefined,
-      blockedFrom: this.#due.blockedFrom(messageGroup),
+      blockedFrom: Math.min(this.#due.blockedFrom(messageGroup), this.#progress.deferred?.start ?? Infinity),
       isHeld: false,
       hasAvailable: false,
       hasReturned: false,

@@ -9,7 +9,7 @@ import type { LeaderContext } from '../../context.ts';
 import { unreadable } from '../../refusals.ts';
 import { UnreadableError, type UnreadableRange } from '../../unreadable-ranges.ts';
 import type { SelectorWindow } from './selector-window.ts';
-import { noMessageGroup } from '../../../consumers/lease.ts';
+import { isResumed, noMessageGroup } from '../../../consumers/lease.ts';
 import { groupOfRecord } from '../message-groups/group-pick.ts';
 import { isVisibleTo } from '../../../../model/message/recipient.ts';
 import { messageGroupHash } from '../../../../model/message/record-fields.ts';
@@ -183,8 +183,9 @@ export class SelectorIndex {
   /** Returns the window's unwanted messages that the consumer group has yet to pass. */
   findUnwanted(): number[] {
     if (this.unwanted.size === 0) return [];
-    const { firstNew, end } = this.#window;
-    for (const offset of this.unwanted) if (offset < firstNew) this.unwanted.delete(offset);
+    const { firstNew, end, progress } = this.#window;
+    for (const offset of this.unwanted)
+      if (offset < firstNew && !isResumed(progress?.leases.get(offset))) this.unwanted.delete(offset);
     return [...this.unwanted].filter((offset) => offset < end);
   }
 
@@ -337,7 +338,8 @@ export class SelectorIndex {
     }
     if (first >= 0) return first === 0;
     // A lease from before the filters were recorded goes to any consumer, so that its message is not lost.
-    if (progress?.leases.has(offset) === true) return true;
+    const lease = progress?.leases.get(offset);
+    if (lease !== undefined && !isResumed(lease)) return true;
     this.unwanted.add(offset);
     return false;
   }
