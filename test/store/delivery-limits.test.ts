@@ -1,10 +1,11 @@
 import test from 'ava';
 import { lagCauses } from '../../src/client/admin/lag-causes.ts';
+import { dataFormats } from '../../src/model/data-formats.ts';
 import { defaultGroupSettings, type GroupSettings, type GroupStatus } from '../../src/model/groups.ts';
+import { sharedGroupName } from '../../src/model/mqtt/shared-groups.ts';
 import type { Delivery, ReceiveRequest } from '../../src/store/api.ts';
 import { Share } from '../../src/store/leader/receive/throttle/share.ts';
 import { pullFromFollower } from '../../src/store/queues/queue-scan.ts';
-import { decodeGroup, encodeGroup, recordOf } from '../../src/store/settings/groups.ts';
 import {
   acknowledge,
   classicWorld,
@@ -17,7 +18,7 @@ import {
   pulling,
   pullRequest,
   received,
-  recordOf as messageOf,
+  recordOf,
   valueOf,
 } from './classic/support.ts';
 import { receiveRequest, type World } from './support.ts';
@@ -98,7 +99,7 @@ test('waiting workers share the slots, whoever asked first and however often', a
 test('the limit covers all topics, and a free slot goes to the topic that holds the fewest', async (t) => {
   await using world = await limitedWorld({ maxInFlight: 2 });
   await world.value((reply) => world.leader.topics.create({ ...orders, name: 'other' }, reply));
-  const send = { topic: 'other', queue: 0, records: messageOf('z', { topic: 'other' }), count: 1 };
+  const send = { topic: 'other', queue: 0, records: recordOf('z', { topic: 'other' }), count: 1 };
   await world.value((reply) => world.leader.classic.sends.send(send, reply));
   const held = await receive(world);
   const [same, other] = [poll(world), poll(world, { topic: 'other', clientId: 'c2' })];
@@ -167,15 +168,33 @@ test('the delivery rate spreads a backlog over time, for receives and classic pu
   t.is(pulled(valueOf(outcomes[0])), 'l');
 });
 
-test('the limits are stored with the other settings', (t) => {
-  const settings = {
-    ...defaultGroupSettings,
-    idleExpiryMs: 60_000,
-    paused: true,
-    maxDeliveryRate: 7,
-    maxInFlight: 9,
-  };
-  t.deepEqual(decodeGroup(encodeGroup(recordOf({ kind: 'set', group, settings }))).settings, settings);
+test('the limits require data format 9 and survive a restart', async (t) => {
+  await using world = await classicWorld();
+  const limits = { maxDeliveryRate: 7, maxInFlight: 9 };
+  const settings = { ...defaultGroupSettings, idleExpiryMs: 60_000, paused: true, ...limits };
+  world.format = dataFormats.deliveryLimits - 1;
+  const change = { kind: 'set', group, settings } as const;
+  t.like(await world.request((reply) => world.leader.consumerGroups.change(change, reply)), {
+    kind: 'refused',
+  });
+  world.format = dataFormats.deliveryLimits;
+  await limit(world, settings);
+  await world.store.checkpoint(world.store.appliedIndex);
+  await using store = await world.reopened();
+  t.deepEqual(store.state.groups.settings(group), settings);
+});
+
+test('a shared MQTT subscription keeps its limits when its last subscriber leaves', async (t) => {
+  await using world = await classicWorld();
+  const share = { topic, filter: '$share/workers/#', consumer: 'a' };
+  const name = sharedGroupName(topic, share.filter);
+  const settings = { ...defaultGroupSettings, maxInFlight: 2 };
+  await world.value((reply) => world.leader.sharedGroups.change({ ...share, action: 'join' }, reply));
+  await world.value((reply) =>
+    world.leader.consumerGroups.change({ kind: 'set', group: name, settings }, reply),
+  );
+  await world.value((reply) => world.leader.sharedGroups.change({ ...share, action: 'leave' }, reply));
+  t.is(world.store.state.groups.settings(name).maxInFlight, 2);
 });
 
 /** Runs interleaved rounds of three leaders, and returns what each may use after every step. */

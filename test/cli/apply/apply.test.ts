@@ -36,7 +36,7 @@ topics:
   orders: { type: FIFO, queues: 2, retention: 1w, maxBacklog: 40GB, groups: all }
 consumerGroups:
   audit:
-  billing: { retry: 1.5s..1h30m*1.333, idleExpiry: never }
+  billing: { retry: 1.5s..1h30m*1.333, idleExpiry: never, maxDeliveryRate: 100/s, maxInFlight: 10 }
 users:
   alice: { secretFile: alice, allow: { 'topic:orders': [sub, pub], 'mqtt:a/*': sub } }`;
   const first = await apply(file, '--json');
@@ -54,6 +54,7 @@ users:
   const { stdout: exported } = await run(['export']);
   t.false((first.stdout + exported).includes(secretKey));
   t.regex(exported, /maxBacklog: 40GB/);
+  t.regex(exported, /maxDeliveryRate: 100\s+maxInFlight: 10\b/);
   const users = await admin.users.list();
   await admin.updateTopic({ name: 'orders', maxSendRate: 5 });
   await admin.users.setRule('alice', {
