@@ -53,6 +53,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
   #omitted: Map<number, number> | undefined;
   /** The number of leases in `parked` that `#addOwned` has added, by owner. */
   #owned: Counts | undefined;
+  #lastFirst: { readonly messageGroup: number; readonly offset: number } | undefined;
 
   constructor(context: LeaderContext, search: Search, nowMs: number) {
     this.#context = context;
@@ -82,8 +83,18 @@ export class DueLeases implements Iterable<[number, Lease]> {
   }
 
   each(visit: (offset: number, lease: Lease) => void): void {
-    if (this.parked.length === 0) this.#search.progress.leases.active.each(visit);
-    else for (const [offset, lease] of this) visit(offset, lease);
+    const { active } = this.#search.progress.leases;
+    if (this.parked.length === 0) return active.each(visit);
+    let index = 0;
+    const visitParked = (end: number): void => {
+      for (let next = this.parked[index]; next !== undefined && next[0] < end; next = this.parked[++index])
+        visit(next[0], next[1]);
+    };
+    active.each((offset, lease) => {
+      visitParked(offset);
+      visit(offset, lease);
+    });
+    return visitParked(Infinity);
   }
 
   #collect(): void {
@@ -103,7 +114,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
         stop = offset;
         break;
       }
-      const added = this.#addGroup(offset, lease, this.#membersMax(wanted));
+      const added = this.#addGroup(offset, lease, this.#membersMax(wanted, isBehindHeld));
       if (added > 0 && lease.deadlineMs <= roundMs && !isBehindHeld) isRoundOver = false;
       wanted -= added;
     }
@@ -120,8 +131,10 @@ export class DueLeases implements Iterable<[number, Lease]> {
     return this.parked.length - (this.#owned?.total() ?? 0) >= dueBatch;
   }
 
-  #membersMax(wanted: number): number {
-    return this.#search.isSticky === true ? membersMin : Math.max(membersMin, wanted);
+  /** The leases beyond the wanted ones matter only if a consumer may have extended one, which blocks its message group. */
+  #membersMax(wanted: number, isBehindHeld: boolean): number {
+    if (this.#search.isSticky === true) return membersMin;
+    return isBehindHeld && this.#table.extendedUntilMs <= this.#nowMs ? wanted : Math.max(membersMin, wanted);
   }
 
   /**
@@ -202,8 +215,15 @@ export class DueLeases implements Iterable<[number, Lease]> {
     if (this.#search.isSticky === true) return isLive && !lease.autoRenew;
     if (isLive) return true;
     if (this.#table.behindHeld === 0 && this.#isDeliverable(offset, lease)) return false;
-    const first = this.#table.firstOf(lease.messageGroup);
+    const first = this.#firstOf(lease.messageGroup);
     return offset < first && (this.#table.isBehindHeld(first) || !this.#isDeliverable(offset, lease));
+  }
+
+  /** Remembers its last result, because a busy message group has many active leases. */
+  #firstOf(messageGroup: number): number {
+    if (this.#lastFirst?.messageGroup !== messageGroup)
+      this.#lastFirst = { messageGroup, offset: this.#table.firstOf(messageGroup) };
+    return this.#lastFirst.offset;
   }
 
   #isDeliverable(offset: number, lease: Lease): boolean {
