@@ -3,7 +3,7 @@ import { mark } from '../../../marks/marks.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import type { QueueRef } from '../../commands/leases.ts';
-import { isHeld, noMessageGroup } from '../../consumers/lease.ts';
+import { noMessageGroup, takesSlot } from '../../consumers/lease.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { Quota } from '../../quota.ts';
 import { commandWork } from '../command-work.ts';
@@ -149,7 +149,7 @@ function findBlocked(progress: QueueProgress, nowMs: number): number[] {
   leases.active.each((offset, lease) => {
     const { messageGroup } = lease;
     if (messageGroup === noMessageGroup || retries.has(offset)) return;
-    if (lease.autoRenew || isHeld(lease)) held.add(messageGroup);
+    if (lease.autoRenew || takesSlot(lease)) held.add(messageGroup);
     else if (lease.attempt === 0 && waits(offset, messageGroup)) entries.push(offset, lease.generation);
   });
   return entries;
