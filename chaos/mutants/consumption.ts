@@ -305,6 +305,15 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
+    name: 'held message stops the other message groups of its queue',
+    test: 'test/store/blocked-parking.test.ts',
+    rule: 'S120',
+    file: 'src/store/leader/leases/blocked-parking.ts',
+    old: 'if (entries.length > 0) this.#park',
+    new: 'if (entries.length < 0) this.#park',
+  },
+  {
+    bug: '-',
     name: 'change of a parked lease alters a captured snapshot',
     rule: 'S120',
     file: 'src/store/consumers/sorted-rows.ts',

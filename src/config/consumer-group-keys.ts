@@ -61,7 +61,7 @@ export const consumerGroupKeys = {
     type: 'integer',
     scope: 'group',
     about:
-      'How many FIFO messages of one queue may wait behind the unacknowledged messages of a consumer group, from 100 to 50,000.',
+      'How many FIFO messages of one queue may wait behind the unacknowledged messages of a consumer group before the leader parks them, from 100 to 50,000.',
     fallback: String(defaultBlockedPerQueue),
   }),
   'limits.selectorWindow': key(undelivered(50_000), {

@@ -36,7 +36,7 @@ export interface StoreLimits {
   readonly parkingThreshold: number;
   /**
    * The maximum number of FIFO messages that may wait behind an earlier message of their message group. The limit applies to each
-   * consumer group on each queue, and excludes the messages that are parked behind a retry.
+   * consumer group on each queue, and excludes the parked messages.
    * @default 1,024
    */
   readonly maxWaitingPerQueue: number;
