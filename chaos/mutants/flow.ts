@@ -76,9 +76,9 @@ export const flowMutants: readonly Mutant[] = [
     bug,
     name: 'delivered counts as acknowledged when queues are added',
     rule: 'C11',
-    file: 'src/store/leader/receive/growth-ahead.ts',
-    old: 'byQueue?.[at]?.committed',
-    new: 'byQueue?.[at]?.next',
+    file: 'src/store/leader/receive/unfinished-groups.ts',
+    old: 'if (progress.committed < end)',
+    new: 'if (progress.next < end)',
   },
   {
     bug,

@@ -66,6 +66,7 @@ const planFile = z.object({
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),
   mixedFilters: z.boolean().optional(),
   sessions: z.boolean().optional(),
+  growingTopic: z.boolean().optional(),
   redrives: z.boolean().optional(),
   limitedWorkers: z.boolean().optional(),
   crashingWorkers: z.boolean().optional(),

@@ -87,6 +87,8 @@ export interface SimPlan {
   readonly mixedFilters?: boolean | undefined;
   /** Whether the session workload includes redrives. @default false */
   readonly redrives?: boolean | undefined;
+  /** Whether the session workload includes a FIFO topic that gains queues. @default false */
+  readonly growingTopic?: boolean | undefined;
   /** Whether the session workload includes workers that die on poison jobs. @default false */
   readonly crashingWorkers?: boolean | undefined;
   /** Whether the session workload includes a consumer group with a delivery rate and an in-flight limit. */

@@ -137,9 +137,12 @@ function statusOf(
     ],
     notices: [
       ...(status.rollback === 'resolved' ? [`the disk of "${name}" ${caughtUpNotice}`] : []),
-      ...[replica.leader?.quotas, replica.leader?.prefixQuotas, replica.leader?.throttles].flatMap(
-        (each) => each?.notices() ?? [],
-      ),
+      ...[
+        replica.leader?.quotas,
+        replica.leader?.prefixQuotas,
+        replica.leader?.throttles,
+        replica.leader?.barriers,
+      ].flatMap((each) => each?.notices() ?? []),
       ...memoryNotices(replica.memory?.use()),
       ...overload.notices,
       ...frontNotices.flatMap((read) => read()),

@@ -430,7 +430,7 @@ export const messageMetrics = {
   },
   flotilla_gated_messages: {
     kind: 'gauge',
-    help: 'FIFO messages held back until the consumer group has consumed the earlier messages in the broker groups that previously owned the queue. Reported by the leader.',
+    help: 'FIFO messages that wait until the consumer group has reached the earlier messages in the broker groups that previously owned their queue. Reported by the leader.',
   },
   flotilla_clients: { kind: 'gauge', help: 'Clients that recently contacted this broker.' },
   flotilla_parked_polls: {

@@ -109,5 +109,6 @@ export const dataFormats = {
   onePerGroup: 9,
   restoredTopics: 9,
   deferredRanges: 9,
+  groupBarriers: 9,
   newest: 9,
 } as const;

@@ -133,6 +133,7 @@ export interface ReachedLimit {
   /**
    * The limit's configuration key, such as `limits.leasesPerQueue`. A quota's key also stands for the group's share of it. For the
    * group's own limits, it is `max-delivery-rate` or `max-in-flight`.
+   * `order.queue` and `order.messageGroups` mean that the messages wait because FIFO queues were added or moved.
    */
   readonly key: string;
 }

@@ -3,7 +3,7 @@ import type { TopicConfig } from '../../src/model/topics.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import type { Delivery, SendResult } from '../../src/store/api.ts';
 import type { QueueEnd } from '../../src/store/codecs/queue-ends.ts';
-import type { BarrierResponse } from '../../src/store/leader/receive/passed-barriers.ts';
+import type { BarrierResponse, UnfinishedGroups } from '../../src/store/leader/receive/passed-barriers.ts';
 import { messageGroupHash } from '../../src/model/message/record-fields.ts';
 import { bodyOf, message, plain, receiveRequest, sendGroup, World } from './support.ts';
 
@@ -128,7 +128,10 @@ export class FifoGroups implements AsyncDisposable {
       const responses = await former.value<readonly BarrierResponse[]>((reply) =>
         former.leader.barriers.passed(query, reply),
       );
-      leader.barriers.recordResponses(query, responses);
+      const unfinished = await former.value<UnfinishedGroups>((reply) =>
+        former.leader.barriers.unfinished(query, reply),
+      );
+      leader.barriers.recordResponses(query, responses, unfinished);
     }
     await this.at(groupName).settle();
   }

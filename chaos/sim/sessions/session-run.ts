@@ -8,6 +8,7 @@ import type { SimCluster } from '../world/cluster.ts';
 import { Calls, sessionTopic as topic } from './calls.ts';
 import { SimCrashingWorkers } from './crashing-workers.ts';
 import { SimFront } from './front.ts';
+import { SimGrowingTopic } from './growing-topic.ts';
 import { Ledger } from './ledger.ts';
 import { SimLimitedWorkers } from './limited-workers.ts';
 import { SimSubscriber } from './subscriber.ts';
@@ -25,6 +26,7 @@ export function withSessions(plan: SimPlan): SimPlan {
     sessions: true,
     mixedFilters: plan.seed % 3 === 2,
     limitedWorkers: plan.seed % 4 === 3,
+    growingTopic: true,
     redrives: true,
     waitingRetries: plan.seed % 3 === 0,
     crashingWorkers: true,
@@ -42,6 +44,7 @@ export class SessionRun {
   readonly #fronts: readonly SimFront[];
   readonly #transfers: SimTransfers;
   readonly #groups: SimMessageGroups;
+  readonly #growing: SimGrowingTopic | undefined;
   readonly #redrives: SimRedrives | undefined;
   readonly #retries: SimWaitingRetries | undefined;
   readonly #workers: SimCrashingWorkers | undefined;
@@ -56,6 +59,7 @@ export class SessionRun {
     this.#subscriber = new SimSubscriber(cluster, this.#ledger);
     this.#transfers = new SimTransfers(cluster);
     this.#groups = new SimMessageGroups(cluster);
+    this.#growing = plan.growingTopic === true ? new SimGrowingTopic(cluster) : undefined;
     this.#redrives = plan.redrives === true ? new SimRedrives(cluster) : undefined;
     this.#retries = plan.waitingRetries === true ? new SimWaitingRetries(cluster) : undefined;
     this.#workers = plan.crashingWorkers === true ? new SimCrashingWorkers(cluster) : undefined;
@@ -80,6 +84,7 @@ export class SessionRun {
         this.#redrives?.run(),
         this.#retries?.run(),
         this.#groups.run(),
+        this.#growing?.run(),
         this.#workers?.run(),
         this.#filters?.run(),
         this.#limited?.run(),
@@ -98,6 +103,7 @@ export class SessionRun {
     this.#transfers.stop();
     this.#limited?.stop();
     this.#groups.stop();
+    this.#growing?.stop();
     this.#redrives?.stop();
     this.#retries?.stop();
     this.#workers?.stop();

@@ -1,5 +1,5 @@
 import { done, type Outcome } from '../../errors/outcome.ts';
-import { passedBarriers, queueEnds } from '../../gateway/operations/barriers.ts';
+import { passedBarriers, queueEnds, unfinishedGroups } from '../../gateway/operations/barriers.ts';
 import { firstQueueOf, topicQueuesMax } from '../../model/placement.ts';
 import type { QueueEnd } from '../../store/codecs/queue-ends.ts';
 import { highestEnds } from '../../store/topics/ordering-barriers.ts';
@@ -122,12 +122,14 @@ export class BarrierPoller {
     const queries = barriers.queries(topic, group);
     await Promise.all(
       queries.map(async (query) => {
-        const response = await this.#context.backend.call(
-          passedBarriers,
-          query,
-          callLimits(this.#context, passedMs),
-        );
-        if (response.kind === 'done') barriers.recordResponses(query, response.value);
+        const { backend } = this.#context;
+        const response = await backend.call(passedBarriers, query, callLimits(this.#context, passedMs));
+        if (response.kind !== 'done') return;
+        // If the former owner runs an older release, it refuses this query, and every message group waits.
+        const groups = response.value.includes('waits')
+          ? await backend.call(unfinishedGroups, query, callLimits(this.#context, passedMs))
+          : undefined;
+        barriers.recordResponses(query, response.value, groups?.kind === 'done' ? groups.value : []);
       }),
     );
     return queries.length > 0;

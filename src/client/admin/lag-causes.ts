@@ -7,6 +7,7 @@ import {
   type QueueStall,
   type ReachedLimit,
 } from '../../model/groups.ts';
+import { isOrderWait, orderWaits, worstOrderWait } from '../../model/order-waits.ts';
 import { countsAsLag, groupOfRetries } from '../../model/resource-key.ts';
 
 /** One reason why a consumer group is behind on a topic. */
@@ -80,6 +81,7 @@ export function lagCauses(
         blocked(group, own),
         retries(group, own),
         overdue(own),
+        inOrder(topic, limits),
       ].filter((cause) => cause !== undefined);
       const unexplained =
         lag - sum(own, 'retrying') - sum(own, 'overdue') - sum(own, 'blocked') - sum(waits, 'messages');
@@ -194,7 +196,9 @@ function unreadable(group: string, waits: readonly ArchiveWait[]): LagCause | un
 }
 
 function atLimit(topic: string, limits: readonly ReachedLimit[]): LagCause | undefined {
-  const own = limits.filter((limit) => limit.topic === topic && !isGroupLimit(limit));
+  const own = limits.filter(
+    (limit) => limit.topic === topic && !isGroupLimit(limit) && !isOrderWait(limit.key),
+  );
   if (own.length === 0) return undefined;
   const [, reason, next] = limitTexts.find(([name]) => own.some(({ key }) => key === name)) ?? leaseLimitText;
   return {
@@ -202,6 +206,20 @@ function atLimit(topic: string, limits: readonly ReachedLimit[]): LagCause | und
     topic,
     what: `New messages wait in ${several(own.length, 'queue')} of ${topic}, because ${reason}.`,
     next,
+  };
+}
+
+function inOrder(topic: string, limits: readonly ReachedLimit[]): LagCause | undefined {
+  const own = limits.filter((limit) => limit.topic === topic);
+  const wait = worstOrderWait(own);
+  if (wait === undefined) return undefined;
+  const { reason, advice } = orderWaits[wait];
+  const queues = several(own.filter(({ key }) => key === wait).length, 'queue');
+  return {
+    kind: 'blocked',
+    topic,
+    what: `New messages wait in ${queues} of ${topic}, because ${reason}.`,
+    next: advice,
   };
 }
 

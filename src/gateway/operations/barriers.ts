@@ -6,9 +6,13 @@ import {
   writeQueueEnds,
   type QueueEnd,
 } from '../../store/codecs/queue-ends.ts';
-import type { BarrierResponse, BarrierQuery } from '../../store/leader/receive/passed-barriers.ts';
+import type {
+  BarrierResponse,
+  BarrierQuery,
+  UnfinishedGroups,
+} from '../../store/leader/receive/passed-barriers.ts';
 import type { BarrierRedirect, MovedQueues } from '../../store/leader/placements/barriers.ts';
-import { enumOf, leaderGroup, listOf, nothing, numbers, struct, text, varint } from './codecs.ts';
+import { enumOf, leaderGroup, listOf, nothing, numbers, optional, struct, text, varint } from './codecs.ts';
 import type { Codec, Operation, Placed } from './operation.ts';
 
 const ends: Codec<readonly QueueEnd[]> = { write: writeQueueEnds, read: readQueueEnds };
@@ -41,6 +45,18 @@ export const passedBarriers: Operation<BarrierQuery, readonly BarrierResponse[]>
   request: struct({ brokerGroup: leaderGroup, topic: text, group: text, ends }),
   result: listOf(enumOf(['waits', 'passed', 'gone'])),
   run: ({ barriers }, query, reply) => barriers.passed(query, reply),
+};
+
+/** Asks the former owner of moved FIFO queues which message groups still have an unfinished message from before the move. */
+export const unfinishedGroups: Operation<BarrierQuery, UnfinishedGroups> = {
+  name: 'unfinishedGroups',
+  code: 64,
+  since: dataFormats.groupBarriers,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
+  changes: false,
+  request: passedBarriers.request,
+  result: listOf(optional(numbers)),
+  run: ({ barriers }, query, reply) => barriers.unfinished(query, reply),
 };
 
 /** Makes a broker group's ordering barriers wait for the queues that have inherited their messages. */

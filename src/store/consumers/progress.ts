@@ -375,6 +375,12 @@ export class QueueProgress extends ProgressFields {
     else this.nextExpiryMs = Math.min(this.nextExpiryMs, this.leases.parked.nextDueMs);
   }
 
+  /** Invalidates what the leader has derived from the leases, because a message group that waits for another queue may be free. */
+  recheck(): void {
+    this.#state?.leases.active.touch();
+    this.nextExpiryMs = 0;
+  }
+
   /** Ends all leases, and forgets the deferred ranges. */
   clearLeases(): void {
     this.deferred = undefined;

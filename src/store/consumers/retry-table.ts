@@ -101,6 +101,15 @@ export class RetryTable {
     return member.block.view.getFloat64(member.at + 8, true);
   }
 
+  /** Yields each message group that has a row. The table must not change meanwhile. */
+  *messageGroups(): Generator<number> {
+    for (let member = this.#members.seek(0); member !== undefined;) {
+      const messageGroup = member.block.view.getFloat64(member.at, true);
+      yield messageGroup;
+      member = this.#members.seek(messageGroup + 1);
+    }
+  }
+
   count(from: number, to: number): number {
     return this.#rows.count(from, to);
   }

@@ -67,10 +67,12 @@ export function createContext(
   });
   const leaseHolders = new LeaseHolders({ topics: state.topics, wakeups, slicing, elapsedMs });
   const throttles = new Throttles({ state, clients, clock, elapsedMs, groupName });
+  const barriers = new PassedBarriers(state, clock, host, format);
   state.touched.clear();
   state.onCommand = (command) => {
     wakeups.onCommand(command);
     leaseHolders.onCommand(command);
+    barriers.onCommand(command);
     throttles.onCommand(command);
     if (command.kind === 'changeGroup')
       for (const processor of processors()) processor.groupChanged?.(command.change.group);
@@ -102,12 +104,12 @@ export function createContext(
     reads,
     settingsSync,
     quotas,
-    parking: new Parking({ state, limits, quotas, workQueue, wakeups, clock, format }),
+    parking: new Parking({ state, limits, quotas, workQueue, wakeups, clock, format }, barriers),
     blockedParking: new BlockedParking({ state, limits, quotas, workQueue, wakeups, clock, format }),
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, elapsedMs),
     unreadable: new UnreadableRanges(queues, elapsedMs, (topic) => wakeups.wakeTopic(topic)),
-    barriers: new PassedBarriers(state, clock, host),
+    barriers,
     format,
     clock,
     elapsedMs,

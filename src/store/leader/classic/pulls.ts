@@ -9,7 +9,6 @@ import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
-import { growthAhead } from '../receive/growth-ahead.ts';
 import type { OffsetProcessor } from './offsets.ts';
 import { classicRefusal } from './write-commands.ts';
 import type { ByUser } from '../../../model/quotas.ts';
@@ -128,7 +127,7 @@ export class PullProcessor {
     if (this.#context.state.groups.isPaused(broadcastGroup ?? group)) return 0;
     const queueId = topic.firstQueue + queue;
     if (!topic.groups.has(group)) return topic.maxOffset(queueId);
-    return this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));
+    return this.#context.barriers.classicEnd({ topic, group }, queueId);
   }
 
   /** Returns the response for a pull that cannot start at its offset, or undefined if it can. */

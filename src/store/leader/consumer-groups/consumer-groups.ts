@@ -14,6 +14,7 @@ import type { LeaderContext } from '../context.ts';
 import { offsetsKey } from '../topics/deletions.ts';
 import { groupLag, groupQueues, subscriptionsOf } from '../group-queues.ts';
 import type { ReceiveProcessor } from '../receive/receive-processor.ts';
+import { orderWaitsOf } from '../receive/order-waits.ts';
 import type { Stalls } from '../leases/stalls.ts';
 import { listGroups } from './group-listing.ts';
 import { noFormat, noVersions, notLeader } from '../refusals.ts';
@@ -74,6 +75,7 @@ export class ConsumerGroupProcessor {
           topics.flatMap((topic) => [
             ...this.#stalls.limitsOf(topic, group),
             ...this.#context.throttles.limitsOf(topic, group),
+            ...orderWaitsOf(this.#context, topic, group),
           ]),
         ),
       });

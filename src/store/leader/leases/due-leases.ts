@@ -6,6 +6,7 @@ import { Counts } from '../../quota.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
+import type { Holdback } from '../receive/holdback.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
 import { usedAttempts } from './suspicion.ts';
 
@@ -49,6 +50,9 @@ export class DueLeases implements Iterable<[number, Lease]> {
   readonly #table: RetryTable;
   readonly #nowMs: number;
   readonly #resumedGeneration: number;
+  readonly #holdback: Holdback | undefined;
+  /** How many due leases the batch omits because of `#holdback`. They count towards its size. */
+  #heldBack = 0;
   /** The first omitted offset of each message group in `parked`. */
   #omitted: Map<number, number> | undefined;
   /** The number of leases in `parked` that `#addOwned` has added, by owner. */
@@ -62,11 +66,20 @@ export class DueLeases implements Iterable<[number, Lease]> {
     this.#nowMs = nowMs;
     this.#resumedGeneration = search.progress.leases.resumedGeneration;
     this.nextDueMs = this.#table.nextDueMs;
+    const { group, queueId } = search.progress.ref;
+    this.#holdback = context.barriers.holdback({ topic: search.topic, group }, queueId);
     if (this.nextDueMs <= nowMs) this.#collect();
+    // Retention and resets can release a message group without an ack.
+    if (this.#holdback !== undefined) this.nextDueMs = Math.min(this.nextDueMs, nowMs + recheckMs);
+  }
+
+  /** Returns the offset from which a message group must wait for a message that is not among these leases. */
+  blockedFrom(messageGroup: number): number {
+    return Math.min(this.#omittedFrom(messageGroup), this.#holdback?.from(messageGroup) ?? Infinity);
   }
 
   /** Returns the offset from which a message group must wait for a parked lease that this batch omits. */
-  blockedFrom(messageGroup: number): number {
+  #omittedFrom(messageGroup: number): number {
     // A lease that has become active since the search is in neither table of the caller, and may belong to this group.
     if (this.#search.progress.leases.resumedGeneration > this.#resumedGeneration) return 0;
     if (this.#table.size === 0) return Infinity;
@@ -128,7 +141,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
   }
 
   get #isFull(): boolean {
-    return this.parked.length - (this.#owned?.total() ?? 0) >= dueBatch;
+    return this.parked.length + this.#heldBack - (this.#owned?.total() ?? 0) >= dueBatch;
   }
 
   /** The leases beyond the wanted ones matter only if a consumer may have extended one, which blocks its message group. */
@@ -143,7 +156,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
    */
   #addOwned(offset: number, head: Lease): boolean {
     const { isSticky, progress } = this.#search;
-    if (isSticky !== true || !this.#isDeliverable(offset, head)) return false;
+    if (isSticky !== true || !this.#isDeliverable(offset, head) || this.#isHeldBack(offset, head)) return false;
     const owner = progress.owners?.ownerOf(head.messageGroup) ?? '';
     const owned = (this.#owned ??= new Counts());
     if (owned.of(owner) < ownedMax)
@@ -198,6 +211,10 @@ export class DueLeases implements Iterable<[number, Lease]> {
   /** Adds a due lease and the next ones of its message group. Returns how many of them are deliverable. */
   #addGroup(first: number, head: Lease, membersMax: number): number {
     const { messageGroup } = head;
+    if (this.#isHeldBack(first, head)) {
+      this.#heldBack += 1;
+      return 0;
+    }
     let [offset, count, isDue] = [first, 0, true];
     for (let lease: Lease | undefined = head; lease !== undefined && isDue && count < membersMax; count++) {
       this.parked.push([offset, lease]);
@@ -224,6 +241,10 @@ export class DueLeases implements Iterable<[number, Lease]> {
     if (this.#lastFirst?.messageGroup !== messageGroup)
       this.#lastFirst = { messageGroup, offset: this.#table.firstOf(messageGroup) };
     return this.#lastFirst.offset;
+  }
+
+  #isHeldBack(offset: number, { messageGroup }: Lease): boolean {
+    return this.#holdback?.covers(messageGroup, offset) === true;
   }
 
   #isDeliverable(offset: number, lease: Lease): boolean {

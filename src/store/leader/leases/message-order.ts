@@ -1,4 +1,5 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
+import type { Holdback } from '../receive/holdback.ts';
 import type { Crashes } from './crashes.ts';
 import type { ClientLiveness } from './clients.ts';
 import { recheckMs, type DueLeases } from './due-leases.ts';
@@ -127,9 +128,14 @@ export class MessageOrder {
    * ('waits'). Appends the decision to `fresh`, in the format of the `leaseFifo` command. Returns 'noRoom' if the message must
    * wait but the queue cannot hold back any more messages. The caller must then stop at this offset.
    */
-  place(messageGroup: number, offset: number, fresh: number[]): 'taken' | 'waits' | 'noRoom' {
+  place(
+    messageGroup: number,
+    offset: number,
+    fresh: number[],
+    holdback?: Holdback,
+  ): 'taken' | 'waits' | 'noRoom' {
     this.#keepParked(messageGroup);
-    if (!this.#blocked.has(messageGroup)) {
+    if (!this.#blocked.has(messageGroup) && holdback?.covers(messageGroup, offset) !== true) {
       fresh.push(offset, messageGroup, 1);
       if (this.#isOnePerGroup) this.#blocked.add(messageGroup);
       return 'taken';

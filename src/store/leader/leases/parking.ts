@@ -10,6 +10,8 @@ import type { ReplicatedState } from '../../state.ts';
 import { commandWork } from '../command-work.ts';
 import type { Quotas } from '../quotas.ts';
 import type { WorkQueue } from '../work-queue.ts';
+import type { Holdback } from '../receive/holdback.ts';
+import type { PassedBarriers } from '../receive/passed-barriers.ts';
 import type { Wakeups } from '../scheduling/wakeups.ts';
 
 /*
@@ -39,13 +41,15 @@ export const inFlightMax = 2 * leasesPerCommand;
 
 export class Parking {
   readonly #parts: ParkingParts;
+  readonly #barriers: PassedBarriers;
   readonly #quota: Quota;
   readonly #inFlight = new Counts();
   readonly #busy = new Set<QueueProgress>();
   /** The queues that wait for fewer commands in flight. */
   readonly #deferred = new Set<QueueProgress>();
 
-  constructor(parts: ParkingParts) {
+  constructor(parts: ParkingParts, barriers: PassedBarriers) {
+    this.#barriers = barriers;
     this.#parts = parts;
     const { counts } = parts.state.topics.retries;
     this.#quota = parts.quotas.track('retries', {
@@ -80,10 +84,16 @@ export class Parking {
       this.#quota.room(progress.ref.group),
     );
     if (room <= 0) return;
-    const entries = findParkable(progress, clock(), format() >= dataFormats.blockedParking);
+    const isExact = format() >= dataFormats.blockedParking;
+    const entries = findParkable(progress, clock(), isExact, this.#holdbackOf(progress));
     progress.parkable = Math.max(0, entries.length / 2 - room);
     // Half of the threshold suffices, so that a few acknowledged leases do not waste the scan.
     if (entries.length / 2 >= this.#threshold / 2) this.#park(progress, entries.slice(0, 2 * room));
+  }
+
+  #holdbackOf({ ref }: QueueProgress): Holdback | undefined {
+    const topic = this.#parts.state.topics.get(ref.topic);
+    return topic && this.#barriers.holdback({ topic, group: ref.group }, ref.queueId);
   }
 
   #reviewDeferred(): void {
@@ -137,13 +147,14 @@ export class Parking {
 }
 
 /**
- * Returns the (offset, generation) pairs of the active leases that wait for their deadline, or behind a lease that does.
+ * Returns the (offset, generation) pairs of the active leases that wait for their deadline or for `holdback`, or behind a lease that does.
  * @param isExact whether to omit the leases behind a parked message that is no retry, because `BlockedParking` handles them
  */
 export function findParkable(
   { leases: { active, parked } }: QueueProgress,
   nowMs: number,
   isExact: boolean,
+  holdback?: Holdback,
 ): number[] {
   const entries: number[] = [];
   const delayed = new Set<number>();
@@ -152,7 +163,7 @@ export function findParkable(
     return head !== undefined && (!isExact || head.attempt > 0 || head.deadlineMs > nowMs);
   };
   const waits = (offset: number, { deadlineMs, messageGroup }: Lease): boolean =>
-    deadlineMs > nowMs || delayed.has(messageGroup) || followsRetry(offset, parked.firstOf(messageGroup));
+    deadlineMs > nowMs || delayed.has(messageGroup) || followsRetry(offset, parked.firstOf(messageGroup)) || holdback?.covers(messageGroup, offset) === true;
   active.each((offset, lease) => {
     if (lease.autoRenew || takesSlot(lease) || !waits(offset, lease)) return;
     if (lease.messageGroup !== noMessageGroup) delayed.add(lease.messageGroup);

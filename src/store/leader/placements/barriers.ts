@@ -7,8 +7,10 @@ import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { growthAhead } from '../receive/growth-ahead.ts';
-import type { BarrierResponse, BarrierQuery } from '../receive/passed-barriers.ts';
+import type { BarrierResponse, BarrierQuery, UnfinishedGroups } from '../receive/passed-barriers.ts';
 import type { ReceiveProcessor } from '../receive/receive-processor.ts';
+import { orderNotice } from '../receive/order-waits.ts';
+import { listUnfinishedGroups } from '../receive/unfinished-groups.ts';
 import { noTopic, sliceMoved } from '../refusals.ts';
 import { fixedWork } from '../command-work.ts';
 import type { QueueAlias } from '../../../model/queue-aliases.ts';
@@ -30,6 +32,10 @@ export interface MovedQueues {
   readonly queueIds: readonly number[];
 }
 
+/** A consumer group counts as running for this long after a receive, which exceeds the longest poll. */
+const runningMs = 60_000;
+const noticesMax = 16;
+
 /** Announces that other queues have inherited the messages for which a topic's barriers may wait. */
 export interface BarrierRedirect {
   readonly topic: string;
@@ -45,7 +51,7 @@ export interface Survivors {
 /**
  * Keeps FIFO topics in order when their queues move to another broker group. The new owner requests the queues' end offsets from
  * the former owner, and accepts messages only after the response. The new owner then sets an ordering barrier: a consumer group
- * receives no new messages until it has consumed the former owner's queues up to the end offsets. The new owner polls the former
+ * receives no new message of a message group until it has consumed that group's messages below the end offsets. The new owner polls the former
  * owner for each consumer group's progress (`src/broker/reconcilers/barrier-poller.ts`).
  */
 export class BarrierProcessor {
@@ -66,6 +72,22 @@ export class BarrierProcessor {
     for (const topic of this.#context.state.topics.all())
       if (!topic.deleted && !topic.barriers.isEmpty) held += this.#context.barriers.heldIn(topic);
     return held;
+  }
+
+  /** Describes the running consumer groups that wait because queues were added or moved. */
+  notices(): string[] {
+    const { state, clock, classicActivity } = this.#context;
+    const notices: string[] = [];
+    for (const topic of state.topics.all()) {
+      if (topic.deleted || (topic.growths.length === 0 && topic.barriers.isEmpty)) continue;
+      for (const group of topic.groups.keys()) {
+        const usedMs = this.#receives.groupReceives(topic, group)?.lastUsedMs ?? -Infinity;
+        const isRunning = clock() - usedMs < runningMs || classicActivity.isActive(topic, group);
+        const notice = isRunning ? orderNotice(this.#context, topic, group) : undefined;
+        if (notice !== undefined && notices.push(notice) === noticesMax) return notices;
+      }
+    }
+    return notices;
   }
 
   /** Requests end offsets if the topic has queues that are still moving to this broker group. Called whenever the topic changes. */
@@ -181,6 +203,14 @@ export class BarrierProcessor {
     });
   }
 
+  /** Reports which message groups a consumer group has not finished in the queues that have moved to another broker group. */
+  unfinished({ topic: name, group, ends }: BarrierQuery, reply: Reply<UnfinishedGroups>): void {
+    this.#context.reads.read(reply, () => {
+      const topic = this.#context.state.topics.get(name);
+      return topic === undefined ? noTopic(name) : done(listUnfinishedGroups(topic, group, ends));
+    });
+  }
+
   /**
    * Removes the ordering barriers that depend on broker groups that have left the cluster. Such a barrier must not remain,
    * because a new broker group with the same name would number its offsets from the beginning.
@@ -209,11 +239,15 @@ export class BarrierProcessor {
    * Records a former owner's response about a consumer group's progress. If the consumer group has consumed all earlier messages
    * there, the messages behind the ordering barrier become deliverable.
    */
-  recordResponses(query: BarrierQuery, responses: readonly BarrierResponse[]): void {
+  recordResponses(
+    query: BarrierQuery,
+    responses: readonly BarrierResponse[],
+    unfinished: UnfinishedGroups = [],
+  ): void {
     const { closed, barriers, state } = this.#context;
     const topic = state.topics.get(query.topic);
     if (closed || topic === undefined) return;
-    barriers.recordResponses(query, responses);
+    barriers.recordResponses(query, responses, unfinished);
     const ends = query.ends.filter((_end, at) => responses[at] === 'gone');
     // Remove the barriers whose earlier messages are gone. If the command fails, the next response triggers it again.
     if (ends.length > 0)

@@ -8,7 +8,6 @@ import type { LeaderContext } from '../context.ts';
 import { unreadable } from '../refusals.ts';
 import type { UnreadableRange } from '../unreadable-ranges.ts';
 import { Deferrals } from './deferrals.ts';
-import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picker } from './picker.ts';
 import type { Poll, GroupReceives } from './group-receives.ts';
@@ -110,7 +109,7 @@ export class Availability {
     };
     const { topic, group } = receives;
     if (isWithheld(this.#context, receives)) return ready;
-    const growth = growthAhead(topic, group);
+    const growth = this.#context.barriers.closedGrowth(receives);
     for (let i = 0; i < topic.queueIds.length; i++) {
       const queueId = queueInTurn(receives, i);
       const progress = topic.progress(group, queueId);

@@ -10,7 +10,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { Allowance } from '../../queues/allowance.ts';
 import type { LeaderContext } from '../context.ts';
 import { findExpiredLeases } from '../leases/expired-leases.ts';
-import { growthAhead } from './growth-ahead.ts';
+import type { Holdback } from './holdback.ts';
 import { MessageOrder, withoutOvertaking } from '../leases/message-order.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picked, Selected } from './picked.ts';
@@ -254,8 +254,9 @@ export class Picker {
     // Advance the consumer group past the messages below the floor, even if this receive finds no message to deliver.
     picked.next = start;
     const { group } = request;
-    const open = this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));
-    const { unreadable } = this.#context;
+    const { barriers, unreadable } = this.#context;
+    const open = barriers.openEnd({ topic, group }, queueId, barriers.closedGrowth({ topic, group }));
+    const holdback = barriers.holdback({ topic, group }, queueId);
     const filter = this.#filterOf(poll);
     const end = Math.min(
       open,
@@ -265,7 +266,7 @@ export class Picker {
     const order = this.#orderOf(request, at, topic.progress(request.group, queueId), picked);
     const inRuns = request.runBytes !== undefined && filter === undefined && order === undefined;
     const bytes = inRuns ? runBytesOf(topic, request) : Infinity;
-    const room = { remaining: at.remaining, end, bytes, allowance, order, groups, inRuns };
+    const room = { remaining: at.remaining, end, bytes, allowance, order, groups, holdback, inRuns };
     for (let cursor = start; room.remaining > 0 && room.bytes > 0 && cursor < end; cursor = picked.next) {
       const step = Math.min(stepOf(topic, room, filter), end - cursor);
       const read = unreadable.read(name, queueId, cursor, step);
@@ -406,6 +407,7 @@ interface Room {
   /** Decides which messages must wait to preserve FIFO order. Undefined for other topic types. */
   readonly order: MessageOrder | undefined;
   readonly groups: GroupPick | undefined;
+  readonly holdback: Holdback | undefined;
   /** Whether consecutive messages of a pack are delivered together. */
   readonly inRuns: boolean;
 }
@@ -423,8 +425,8 @@ function nothingOf({ request }: Poll, { topic, queueId, ahead }: Source): Picked
 function takeFresh(picked: Picked, room: Room, offset: number, { record, count }: StoredRun): boolean {
   if (!room.allowance.admits(record.length)) return false;
   const fate =
-    room.order?.place(messageGroupHash(record, 0) ?? 0, offset, picked.fresh) ??
-    room.groups?.place(record, offset) ??
+    room.order?.place(messageGroupHash(record, 0) ?? 0, offset, picked.fresh, room.holdback) ??
+    room.groups?.place(record, offset, room.holdback) ??
     'taken';
   if (fate !== 'taken') return fate === 'waits';
   if (room.order === undefined) addNumber(picked.fresh, offset, count);

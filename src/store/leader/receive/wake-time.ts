@@ -22,8 +22,10 @@ export function wakeTimeOf(context: LeaderContext, receives: GroupReceives, nowM
 
 /** The leader keeps querying former owners and the archive only while a consumer group keeps asking for their messages. */
 function probeMs({ unreadable }: LeaderContext, { topic, group }: GroupReceives): number {
-  const isHeldBack = (queueId: number): boolean =>
-    (topic.progress(group, queueId)?.next ?? 0) < topic.maxOffset(queueId) &&
-    topic.barriers.of(queueId).length + unreadable.of({ topic: topic.config.name, queueId }).length > 0;
+  const isHeldBack = (queueId: number): boolean => {
+    const [progress, end] = [topic.progress(group, queueId), topic.maxOffset(queueId)];
+    if (topic.barriers.of(queueId).length > 0) return (progress?.committed ?? 0) < end;
+    return (progress?.next ?? 0) < end && unreadable.of({ topic: topic.config.name, queueId }).length > 0;
+  };
   return topic.queueIds.some(isHeldBack) ? barrierRecheckMs : Infinity;
 }

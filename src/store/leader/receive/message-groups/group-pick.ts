@@ -9,6 +9,7 @@ import { noMessageGroup } from '../../../consumers/lease.ts';
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { LeaderContext } from '../../context.ts';
+import type { Holdback } from '../holdback.ts';
 import type { Picked } from '../picked.ts';
 import type { GroupReceives } from '../group-receives.ts';
 import type { GroupPlan } from './group-plan.ts';
@@ -81,9 +82,10 @@ export class GroupPick {
   }
 
   /** Decides whether a new message is delivered now or left for later. After 'noRoom', the scan must stop at this offset. */
-  place(record: Buffer, offset: number): 'taken' | 'waits' | 'noRoom' {
+  place(record: Buffer, offset: number, holdback?: Holdback): 'taken' | 'waits' | 'noRoom' {
     const messageGroup = groupOfRecord(this.#receiver.receives.topic, record);
-    const isTaken = this.admits(messageGroup, offset);
+    const isHeldBack = messageGroup !== noMessageGroup && holdback?.covers(messageGroup, offset) === true;
+    const isTaken = !isHeldBack && this.admits(messageGroup, offset);
     if (!isTaken && this.#room <= 0) return 'noRoom';
     this.addMember(messageGroup, offset);
     if (isTaken) return 'taken';

@@ -37,11 +37,12 @@ export class OrderedMatches {
   }
 
   /**
-   * Whether a new message of the window follows a retry of its group, so that the leader can park it once it is skipped.
+   * Whether a new message of the window follows a retry of its group or is held back, so that the leader can park it once it is skipped.
    * @param isStalled whether the messages behind held ones count too
    */
   hasParkable(nowMs: number, isStalled: boolean): boolean {
     const { progress, firstNew, end } = this.#window;
+    if (this.#hasHeldBack()) return true;
     if (progress === undefined) return false;
     const { active, parked } = progress.leases;
     const delayed = new Set<number>();
@@ -56,13 +57,23 @@ export class OrderedMatches {
     return false;
   }
 
+  #hasHeldBack(): boolean {
+    const { firstNew, end, holdback } = this.#window;
+    if (holdback === undefined) return false;
+    for (let offset = firstNew; offset < end; offset++)
+      if (holdback.covers(this.#index.groupOf(offset), offset)) return true;
+    return false;
+  }
+
   #find(
     search: Search,
     isOnePerGroup: boolean,
     nowMs: number,
     isAvailable: (offset: number) => boolean,
   ): number[] {
-    const { progress, end } = this.#window;
+    const { progress, end, holdback } = this.#window;
+    const isFree = (offset: number, messageGroup: number): boolean =>
+      holdback?.covers(messageGroup, offset) !== true && isAvailable(offset);
     const blocked = new Set<number>();
     progress?.leases.active.each((offset, { messageGroup, clientId }) => {
       if (clientId !== '' && this.#window.isLeased(offset, nowMs)) blocked.add(messageGroup);
@@ -72,7 +83,7 @@ export class OrderedMatches {
     for (const offset of this.#window.unfinishedFrom(0, Math.min(end, search.next))) {
       const messageGroup = progress?.leases.get(offset)?.messageGroup ?? this.#index.groupOf(offset);
       if (blocked.has(messageGroup) || this.#index.unwanted.has(offset)) continue;
-      const isFound = matches.has(offset) && isAvailable(offset);
+      const isFound = matches.has(offset) && isFree(offset, messageGroup);
       if (isFound) found.push(offset);
       if (!isFound || isOnePerGroup) blocked.add(messageGroup);
     }

@@ -6,7 +6,7 @@ import type { UnreadableRange } from '../../unreadable-ranges.ts';
 import type { GroupReceives } from '../group-receives.ts';
 import type { MixedFilters } from '../mixed-filters.ts';
 import { isOrdered } from '../../../../model/topics.ts';
-import { growthAhead } from '../growth-ahead.ts';
+import type { Holdback } from '../holdback.ts';
 
 /** Names the limit on a queue's messages that wait for other filters. Each FIFO receive scans them all, so it allows fewer. */
 export function memberWindowOf({ config }: TopicState): 'selectorWindow' | 'filterWindow' {
@@ -68,6 +68,10 @@ export class SelectorWindow {
     return end < this.#openEnd && this.isReadable(end);
   }
 
+  get holdback(): Holdback | undefined {
+    return this.#context.barriers.holdback(this, this.queueId);
+  }
+
   get unreadable(): readonly UnreadableRange[] {
     return this.#context.unreadable.of(this.#name);
   }
@@ -127,9 +131,9 @@ export class SelectorWindow {
 
   /** The end of the messages that may be delivered, which in a FIFO topic can depend on other queues. */
   get #openEnd(): number {
-    const { topic, group } = this;
+    const [{ topic }, { barriers }] = [this, this.#context];
     return isOrdered(topic.config.type)
-      ? this.#context.barriers.openEnd({ topic, group }, this.queueId, growthAhead(topic, group))
+      ? barriers.openEnd(this, this.queueId, barriers.closedGrowth(this))
       : topic.maxOffset(this.queueId);
   }
 
