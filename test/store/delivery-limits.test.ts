@@ -168,6 +168,17 @@ test('the delivery rate spreads a backlog over time, for receives and classic pu
   t.is(pulled(valueOf(outcomes[0])), 'l');
 });
 
+test('a broadcasting consumer gets a part of a shared rate, although it stores no progress', async (t) => {
+  await using world = await limitedWorld({ maxDeliveryRate: 5 });
+  const { throttles } = world.leader;
+  throttles.isShared = true;
+  const broadcast = { group: '', broadcastGroup: group };
+  t.is(pulled(await pull(world, broadcast)), '');
+  for (let round = 0; round < 3; round++) throttles.propose()?.([]);
+  await pass(world, 1000);
+  t.is(pulled(await pull(world, broadcast)), 'a');
+});
+
 test('the limits require data format 9 and survive a restart', async (t) => {
   await using world = await classicWorld();
   const limits = { maxDeliveryRate: 7, maxInFlight: 9 };

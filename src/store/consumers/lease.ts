@@ -1,4 +1,5 @@
 import { Writer, type Reader } from '../../bytes/bytes.ts';
+import { isSameId } from './hashed-ids.ts';
 import type { LeaseTable } from './lease-table.ts';
 
 /**
@@ -100,7 +101,7 @@ export const neverDelivered = {
 export const resumedLease = { ...neverDelivered, operationId: 'resumed' } as const;
 
 export function isResumed(lease: Lease | undefined): boolean {
-  return lease?.attempt === 0 && lease.operationId === resumedLease.operationId;
+  return lease?.attempt === 0 && isSameId(lease.operationId, resumedLease.operationId);
 }
 
 /** Lists the fields instead of spreading them, so that the copy has the same object shape as a granted lease. */

@@ -3,6 +3,7 @@
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { mergeDeparted, type QueueAlias } from '../../model/queue-aliases.ts';
 import type { InheritCommand } from '../commands/relocations.ts';
+import { retryKindOf } from '../consumers/lease.ts';
 import { QueueProgress } from '../consumers/progress.ts';
 import { excludeFromRecovery } from '../topics/apply-offsets-command.ts';
 import { applyCopied, copyTopicState } from '../topics/copy-topic-state.ts';
@@ -146,8 +147,8 @@ function movedProgress(
   moved.deferred = deferred?.shifted(shift, base);
   moved.skipFinished();
   for (const [offset, lease] of leases.active) {
-    // A deadline that a consumer has changed may be a retry delay.
-    const deadlineMs = lease.operationId === '' ? 0 : lease.deadlineMs;
+    // A retry keeps its delay, and so does a deadline that a consumer has changed, which may be one.
+    const deadlineMs = lease.operationId === '' && retryKindOf(lease) === undefined ? 0 : lease.deadlineMs;
     if (offset + shift >= base)
       moved.restoreLease(offset + shift, { ...lease, deadlineMs, autoRenew: false, attemptId: '' });
   }

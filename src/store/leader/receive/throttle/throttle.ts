@@ -11,6 +11,8 @@ const recheckMs = 50;
 const burstMs = 100;
 /** For this long, a consumer counts as one of the workers after its last request, and a limit counts as reached. */
 const recentMs = 2000;
+/** A broadcasting consumer group keeps its part of a shared rate for this long after its last pull. */
+const pulledMs = 60_000;
 /** Broker groups divide a rate in thousandths, so that each can get a part of one message per second. */
 export const rateUnits = 1000;
 
@@ -46,6 +48,7 @@ export class Throttle {
   readonly #workers = new Map<string, number>();
   #held: HeldCounts | undefined;
   #countedMs = 0;
+  #pulledMs = -Infinity;
   #tokens = 0;
   #filledMs: number;
   #reached: { readonly limit: DeliveryLimit; readonly atMs: number } | undefined;
@@ -65,6 +68,12 @@ export class Throttle {
     if (reached === undefined || this.#parts.elapsedMs() - reached.atMs >= recentMs) return undefined;
     const { inFlight, rate } = this.#limits;
     return (reached.limit === 'max-in-flight' ? inFlight : rate) === 0 ? undefined : reached.limit;
+  }
+
+  /** Whether the consumer group uses this broker group. Broadcasting consumers store no progress, so recent pulls count too. */
+  get isConsuming(): boolean {
+    const { state, elapsedMs } = this.#parts;
+    return elapsedMs() - this.#pulledMs < pulledMs || state.topics.topicsOf(this.#group).length > 0;
   }
 
   get held(): HeldCounts {
@@ -100,6 +109,7 @@ export class Throttle {
 
   /** Like `withholds`, for a classic pull that has messages. Only the rate applies, because a pull leases nothing. */
   withholdsPull(waiter?: Waiter): boolean {
+    this.#pulledMs = this.#parts.elapsedMs();
     if (this.#freeTokens() > 0) return false;
     this.#recordWait('max-delivery-rate');
     waiter?.wakeAt(this.#parts.clock() + recheckMs);

@@ -114,7 +114,7 @@ export class Throttles {
   }
 
   #consuming(): [string, Throttle][] {
-    return [...this.#byGroup].filter(([group]) => this.#parts.state.topics.topicsOf(group).length > 0);
+    return [...this.#byGroup].filter(([, { isConsuming }]) => isConsuming);
   }
 
   #update(group: string): void {
