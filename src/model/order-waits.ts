@@ -6,7 +6,8 @@ export const orderWaits = {
   },
   'order.messageGroups': {
     reason: 'their message groups have unacknowledged messages from before queues were added or moved',
-    advice: 'fix the handler that fails or holds those messages, and retry or dead-letter them; all other message groups are delivered',
+    advice:
+      'fix the handler that fails or holds those messages, and retry or dead-letter them; all other message groups are delivered',
   },
 } as const;
 

@@ -6,7 +6,14 @@ import { spreadTopic } from '../rounds/spread-topic.ts';
 import { changeRules, importDevices, rotateSecret } from './access.ts';
 import { backUp } from './backups.ts';
 import { deleteRetained, deleteSessions, disconnectClients } from './clients.ts';
-import { deadLetters, extraGroup, limitGroup, pauseGroup, replayAndPrune, waitingRetries } from './consumer-groups.ts';
+import {
+  deadLetters,
+  extraGroup,
+  limitGroup,
+  pauseGroup,
+  replayAndPrune,
+  waitingRetries,
+} from './consumer-groups.ts';
 import { drainBroker, finalizeUpgrade, readmitStandby, readmitVoter, replaceDisk } from './members.ts';
 import { setQuota } from './quotas.ts';
 import { applyAndExport } from './resource-files.ts';

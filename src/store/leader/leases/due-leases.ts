@@ -156,7 +156,8 @@ export class DueLeases implements Iterable<[number, Lease]> {
    */
   #addOwned(offset: number, head: Lease): boolean {
     const { isSticky, progress } = this.#search;
-    if (isSticky !== true || !this.#isDeliverable(offset, head) || this.#isHeldBack(offset, head)) return false;
+    if (isSticky !== true || !this.#isDeliverable(offset, head) || this.#isHeldBack(offset, head))
+      return false;
     const owner = progress.owners?.ownerOf(head.messageGroup) ?? '';
     const owned = (this.#owned ??= new Counts());
     if (owned.of(owner) < ownedMax)

@@ -163,7 +163,10 @@ export function findParkable(
     return head !== undefined && (!isExact || head.attempt > 0 || head.deadlineMs > nowMs);
   };
   const waits = (offset: number, { deadlineMs, messageGroup }: Lease): boolean =>
-    deadlineMs > nowMs || delayed.has(messageGroup) || followsRetry(offset, parked.firstOf(messageGroup)) || holdback?.covers(messageGroup, offset) === true;
+    deadlineMs > nowMs ||
+    delayed.has(messageGroup) ||
+    followsRetry(offset, parked.firstOf(messageGroup)) ||
+    holdback?.covers(messageGroup, offset) === true;
   active.each((offset, lease) => {
     if (lease.autoRenew || takesSlot(lease) || !waits(offset, lease)) return;
     if (lease.messageGroup !== noMessageGroup) delayed.add(lease.messageGroup);
