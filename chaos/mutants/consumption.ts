@@ -80,8 +80,8 @@ export const consumptionMutants: readonly Mutant[] = [
     test: 'test/store/selectors/mixed-filters.test.ts',
     rule: 'S97',
     file: 'src/store/leader/receive/selectors/ordered-matches.ts',
-    old: '      else blocked.add(messageGroup);\n',
-    new: '',
+    old: 'if (!isFound || isOnePerGroup) blocked',
+    new: 'if (isFound && isOnePerGroup) blocked',
   },
   {
     bug: '-',
@@ -123,8 +123,8 @@ export const consumptionMutants: readonly Mutant[] = [
     test: 'test/store/redrive-recipient.test.ts',
     rule: 'S92',
     file: 'src/store/leader/receive/redeliveries.ts',
-    old: 'if (!isVisibleTo(',
-    new: 'if (attempt > 0 && !isVisibleTo(',
+    old: 'if (isForOtherGroup(',
+    new: 'if (attempt > 0 && isForOtherGroup(',
   },
   {
     bug: '-',

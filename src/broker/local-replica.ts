@@ -91,6 +91,22 @@ export async function readLog(replica: Replica, part: LogPart): Promise<Buffer> 
   );
 }
 
+function leaderProblems({ leader }: Replica): string[] {
+  if (leader === undefined) return [];
+  return [
+    ...leader.consumerGroups.archiveProblems(),
+    ...leader.quotas.problems(),
+    ...leader.filterProblems.all().slice(0, filterProblemsMax).map(filterProblemText),
+  ];
+}
+
+function leaderNotices({ leader }: Replica): string[] {
+  if (leader === undefined) return [];
+  return [leader.quotas, leader.prefixQuotas, leader.throttles, leader.barriers].flatMap((each) =>
+    each.notices(),
+  );
+}
+
 function statusOf(
   config: BrokerConfig,
   replica: Replica,
@@ -131,18 +147,11 @@ function statusOf(
       ...replica.time.problems,
       ...frontProblems(config, directory.view),
       ...replica.archiver.problems,
-      ...(replica.leader?.consumerGroups.archiveProblems() ?? []),
-      ...(replica.leader?.quotas.problems() ?? []),
-      ...(replica.leader?.filterProblems.all() ?? []).slice(0, filterProblemsMax).map(filterProblemText),
+      ...leaderProblems(replica),
     ],
     notices: [
       ...(status.rollback === 'resolved' ? [`the disk of "${name}" ${caughtUpNotice}`] : []),
-      ...[
-        replica.leader?.quotas,
-        replica.leader?.prefixQuotas,
-        replica.leader?.throttles,
-        replica.leader?.barriers,
-      ].flatMap((each) => each?.notices() ?? []),
+      ...leaderNotices(replica),
       ...memoryNotices(replica.memory?.use()),
       ...overload.notices,
       ...frontNotices.flatMap((read) => read()),

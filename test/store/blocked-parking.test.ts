@@ -8,6 +8,7 @@ import { hostedPrefix } from '../../src/store/consumers/lease-limits.ts';
 import { exportProgress, importProgress } from '../../src/store/consumers/progress-transfer.ts';
 import type { QueueProgress } from '../../src/store/consumers/progress.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
+import { configuredQuotas } from '../support/configured-quotas.ts';
 import * as jms from './message-groups/support.ts';
 import { keys, start, tick } from './selectors/support.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
@@ -180,4 +181,12 @@ test('a consumer group at its share of limits.blockedMessages learns why, and le
   t.deepEqual([behindHeld.of('workers'), behindHeld.of('others'), counts.total()], [400, 200, 0]);
   await ack(world, held);
   t.is((await drain(world)).length, 900);
+});
+
+test('a consumer group parks no more than its configured share', async (t) => {
+  await using world = await open({ quotas: configuredQuotas('limits.blockedMessagesPerGroup=150') });
+  await send(world, [...names('a.', 900), 'b.0']);
+  await receive(world, { batchSize: 1 });
+  t.deepEqual(await poll(world), []);
+  t.is(world.store.state.topics.retries.behindHeld.of('workers'), 150);
 });

@@ -41,6 +41,10 @@ export class SimWaitingRetries {
     const config = { name: keys.topic, type: 'NORMAL', queues: 1, permission: 'READ_WRITE' } as const;
     await this.#calls.done(createTopic, () => config);
     await this.#work();
+    await this.#runRounds();
+  }
+
+  async #runRounds(): Promise<void> {
     const random = this.#cluster.choices.stream('remedies');
     while (!this.#isStopped) await this.#round(random.pick(remedies));
   }

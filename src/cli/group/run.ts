@@ -14,6 +14,7 @@ import {
   editableGroupSettings,
   type GroupSettings,
   type GroupSummary,
+  type Subscription,
   withArchiveWaits,
   withLimits,
 } from '../../model/groups.ts';
@@ -170,10 +171,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     printDeadLetters(deadLetters);
     printDeliverySettings(settings, retriesImmediately(group, settings.retry, queues));
     printOptionalSettings(group, settings);
-    const notice = classicNotice(subscriptions);
-    if (notice !== undefined) print(notice);
-    for (const { topic, filter, clientId } of subscriptions)
-      print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
+    printSubscriptions(subscriptions);
     if (stalls === undefined && lag > 0) note(stallsUnknown);
     noteCauses({ ...described, stalls: stalls ?? [] }, rates);
   }
@@ -294,4 +292,11 @@ export async function pruneGroups(prefix: string, options: ClusterOptions & Prun
       },
     );
   });
+}
+
+function printSubscriptions(subscriptions: readonly Subscription[]): void {
+  const notice = classicNotice(subscriptions);
+  if (notice !== undefined) print(notice);
+  for (const { topic, filter, clientId } of subscriptions)
+    print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
 }

@@ -73,26 +73,32 @@ function causeItem(cause: ShownCause, context: Context): Markup {
   return markup`<li><p><strong>${headings[kind]}.</strong> ${what}</p>${facts}<p class="next">Next: ${next}. ${links}</p></li>`;
 }
 
-function remedyLink({ kind, topic, stall, message }: ShownCause, { group, mayChange }: Context): Content {
-  const name = encodeURIComponent(group);
-  if (kind === 'slow' || kind === 'overdue' || kind === 'limit')
-    return markup`<a href="/clients?group=${name}">Show the consumers</a>`;
-  if (!mayChange || kind === 'archive') return undefined;
-  if (kind === 'throttled') return markup`<a href="/groups/${name}/change">Change the limits</a>`;
-  if (kind === 'paused') return markup`<a href="/groups/${name}/resume">Resume</a>`;
+function retryLinks({ topic, stall, message }: ShownCause, name: string): Content {
   const retry = (query: Readonly<Record<string, string>>, text: string): Markup =>
     markup`<a href="/groups/${name}/retry?${new URLSearchParams({ topic, ...query }).toString()}">${text}</a> `;
-  const retries = stall !== undefined &&
+  return (
+    stall !== undefined &&
     stall.retrying > 0 && [
       retry({}, 'Retry now'),
       retry({ deadLetter: 'true' }, 'Dead-letter the retries'),
       message !== undefined &&
         stall.retryInMs !== undefined &&
         retry({ id: message.id, deadLetter: 'true' }, 'Dead-letter this message'),
-    ];
+    ]
+  );
+}
+
+function remedyLink(cause: ShownCause, { group, mayChange }: Context): Content {
+  const { kind, topic } = cause;
+  const name = encodeURIComponent(group);
+  if (kind === 'slow' || kind === 'overdue' || kind === 'limit')
+    return markup`<a href="/clients?group=${name}">Show the consumers</a>`;
+  if (!mayChange || kind === 'archive') return undefined;
+  if (kind === 'throttled') return markup`<a href="/groups/${name}/change">Change the limits</a>`;
+  if (kind === 'paused') return markup`<a href="/groups/${name}/resume">Resume</a>`;
   return kind === 'noConsumer'
     ? markup`<a href="#reset">Reset offsets</a> <a href="/groups/${name}/purge?topic=${encodeURIComponent(topic)}">Purge messages</a>`
-    : markup`${retries}<a href="/groups/${name}/change">Change the retry settings</a>`;
+    : markup`${retryLinks(cause, name)}<a href="/groups/${name}/change">Change the retry settings</a>`;
 }
 
 function deadLetterItem({ deadLetters = 0, isCountComplete, newest }: Diagnosis, context: Context): Markup {

@@ -223,12 +223,15 @@ export function writeLeasingCommand(writer: Writer, command: LeasingCommand): vo
     case 'ack':
     case 'ackRanges':
     case 'recordCrash':
-    case 'parkLeases':
     case 'hastenRetries':
     case 'doubtLeases':
       writeRef(writer, command);
       writeNumbers(writer, command.entries);
-      if (command.kind === 'parkLeases' && command.isBehindHeld === true) writer.u8(1);
+      break;
+    case 'parkLeases':
+      writeRef(writer, command);
+      writeNumbers(writer, command.entries);
+      if (command.isBehindHeld === true) writer.u8(1);
       break;
     case 'clearParked':
       writeRef(writer, command);

@@ -49,30 +49,7 @@ type GroupMethod =
 
 export function groupMethods(gateway: Gateway): AdminHandlers<GroupMethod> {
   return {
-    DescribeGroup: unaryMethod<DescribeGroupRequest__Output, DescribeGroupResponse>(
-      gateway,
-      async ({ groups }, { group, partial, settingsOnly }, limits) => {
-        if (settingsOnly)
-          return mapDone(await groups.settings(group, limits), (settings) => ({
-            group,
-            settings: settingsMessage(settings),
-          }));
-        return mapDone(await groups.describe(group, partial, limits), ({ value: status, missing }) => ({
-          group: status.group,
-          settings: settingsMessage(status.settings),
-          queues: [...status.queues],
-          subscriptions: [...status.subscriptions],
-          stalls: (status.stalls ?? []).map(({ retryInMs, ...stall }) => ({
-            ...stall,
-            ...(retryInMs !== undefined && { retryInMs }),
-          })),
-          knowsStalls: status.stalls !== undefined,
-          limits: [...(status.limits ?? [])],
-          archiveWaits: [...(status.archiveWaits ?? [])],
-          missing,
-        }));
-      },
-    ),
+    DescribeGroup: unaryMethod(gateway, describeGroup),
     ListGroups: unaryMethod(
       gateway,
       async ({ groups }, { partial, page }: ListGroupsRequest__Output, limits) =>
@@ -188,4 +165,30 @@ async function removeExpiredFilters(
     (groups) => groups.removeExpiredFilters({ group, topic, filter: only.value, dryRun }, limits),
   );
   return mapDone(removed, (filters) => ({ filters: [...filters] }));
+}
+
+async function describeGroup(
+  { groups }: Caller,
+  { group, partial, settingsOnly }: DescribeGroupRequest__Output,
+  limits: CallLimits,
+): Promise<Outcome<DescribeGroupResponse>> {
+  if (settingsOnly)
+    return mapDone(await groups.settings(group, limits), (settings) => ({
+      group,
+      settings: settingsMessage(settings),
+    }));
+  return mapDone(await groups.describe(group, partial, limits), ({ value: status, missing }) => ({
+    group: status.group,
+    settings: settingsMessage(status.settings),
+    queues: [...status.queues],
+    subscriptions: [...status.subscriptions],
+    stalls: (status.stalls ?? []).map(({ retryInMs, ...stall }) => ({
+      ...stall,
+      ...(retryInMs !== undefined && { retryInMs }),
+    })),
+    knowsStalls: status.stalls !== undefined,
+    limits: [...(status.limits ?? [])],
+    archiveWaits: [...(status.archiveWaits ?? [])],
+    missing,
+  }));
 }

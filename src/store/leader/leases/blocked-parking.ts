@@ -8,7 +8,6 @@ import type { QueueProgress } from '../../consumers/progress.ts';
 import type { Quota } from '../../quota.ts';
 import { commandWork } from '../command-work.ts';
 import type { Waiter } from '../scheduling/wakeups.ts';
-import { recheckMs } from './due-leases.ts';
 import { findParkable, inFlightMax, leasesPerCommand, type ParkingParts } from './parking.ts';
 
 /**
@@ -16,6 +15,8 @@ import { findParkable, inFlightMax, leasesPerCommand, type ParkingParts } from '
  * normal operation, and parking would only add to their work.
  */
 const stallMs = 200;
+/** How long to wait before trying again to park in a queue where nothing could be parked. */
+const recheckMs = 1000;
 
 interface Watch {
   /** The queue's next offset when the leader began to watch it. */

@@ -6,7 +6,7 @@ import { Counts } from '../../quota.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
-import type { Holdback } from '../receive/holdback.ts';
+import type { Holdback } from './holdback.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
 import { usedAttempts } from './suspicion.ts';
 
@@ -117,7 +117,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
     if (room <= 0) return void this.#context.atLeaseLimit.add(progress);
     let wanted = Math.min(max, room, dueBatch);
     let stop: number | undefined;
-    const roundMs = Math.min(this.#nowMs, rounds.get(this.#table) ?? Infinity);
+    const roundMs = this.#roundMs;
     let isRoundOver = true;
     for (const [offset, lease] of this.#dueHeads(roundMs)) {
       const isBehindHeld = this.#table.isBehindHeld(offset);
@@ -138,6 +138,10 @@ export class DueLeases implements Iterable<[number, Lease]> {
   #mustWait(isBusy: boolean, isBehindHeld: boolean): boolean {
     const { isSticky = false, includesBlocked = false } = this.#search;
     return isBusy && (isBehindHeld ? !includesBlocked : !isSticky);
+  }
+
+  get #roundMs(): number {
+    return Math.min(this.#nowMs, rounds.get(this.#table) ?? Infinity);
   }
 
   get #isFull(): boolean {

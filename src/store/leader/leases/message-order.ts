@@ -1,5 +1,5 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
-import type { Holdback } from '../receive/holdback.ts';
+import type { Holdback } from './holdback.ts';
 import type { Crashes } from './crashes.ts';
 import type { ClientLiveness } from './clients.ts';
 import { recheckMs, type DueLeases } from './due-leases.ts';

@@ -10,8 +10,7 @@ import type { ReplicatedState } from '../../state.ts';
 import { commandWork } from '../command-work.ts';
 import type { Quotas } from '../quotas.ts';
 import type { WorkQueue } from '../work-queue.ts';
-import type { Holdback } from '../receive/holdback.ts';
-import type { PassedBarriers } from '../receive/passed-barriers.ts';
+import type { Holdback, HoldbackSource } from './holdback.ts';
 import type { Wakeups } from '../scheduling/wakeups.ts';
 
 /*
@@ -41,14 +40,14 @@ export const inFlightMax = 2 * leasesPerCommand;
 
 export class Parking {
   readonly #parts: ParkingParts;
-  readonly #barriers: PassedBarriers;
+  readonly #barriers: HoldbackSource;
   readonly #quota: Quota;
   readonly #inFlight = new Counts();
   readonly #busy = new Set<QueueProgress>();
   /** The queues that wait for fewer commands in flight. */
   readonly #deferred = new Set<QueueProgress>();
 
-  constructor(parts: ParkingParts, barriers: PassedBarriers) {
+  constructor(parts: ParkingParts, barriers: HoldbackSource) {
     this.#barriers = barriers;
     this.#parts = parts;
     const { counts } = parts.state.topics.retries;

@@ -65,10 +65,14 @@ export class Deferrals {
     for (const queueId of topic.queueIds) {
       const progress = topic.progress(group, queueId);
       if (hasDeferred(progress)) waiter.wakeAt(clock() + barrierRecheckMs);
-      if (clock() < (this.#nextStepMs.get(receives)?.get(queueId) ?? 0)) continue;
+      if (!this.#isStepDue(receives, queueId)) continue;
       const step = this.#defer(receives, queueId) ?? (progress && this.#resume(receives, progress));
       if (step !== undefined) void this.#run(receives, queueId, step);
     }
+  }
+
+  #isStepDue(receives: GroupReceives, queueId: number): boolean {
+    return this.#context.clock() >= (this.#nextStepMs.get(receives)?.get(queueId) ?? 0);
   }
 
   async #run(receives: GroupReceives, queueId: number, step: Promise<boolean>): Promise<void> {

@@ -4,7 +4,7 @@ import type { QueueProgress } from '../../consumers/progress.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { dueBatch } from '../leases/due-leases.ts';
-import type { Holdback } from './holdback.ts';
+import type { Holdback } from '../leases/holdback.ts';
 
 /** Returns what a growth or an ordering barrier holds back from a consumer group in one queue. */
 function orderWaitOf(

@@ -7,7 +7,7 @@ import type { QueueProgress } from '../../consumers/progress.ts';
 import type { ReplicatedState } from '../../state.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { growthAhead, openEnd } from './growth-ahead.ts';
-import { Holdback, type Hold } from './holdback.ts';
+import { Holdback, type Hold } from '../leases/holdback.ts';
 import { endsOf, unfinishedBelow } from './unfinished-groups.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { isOrdered } from '../../../model/topics.ts';
@@ -138,17 +138,8 @@ export class PassedBarriers {
   /** Returns the message groups that must wait in a queue, or undefined if none does. It covers only the messages stored so far. */
   holdback({ topic, group }: Consumer, queueId: number): Holdback | undefined {
     if ((topic.growths.length === 0 && topic.barriers.isEmpty) || !this.isPerGroup(topic)) return undefined;
-    const end = topic.maxOffset(queueId);
-    const holds = this.#barrierHolds(topic, group, queueId, end);
-    for (const growth of topic.growths.toReversed()) {
-      const prefixes = unfinishedBelow(topic, group, endsOf(topic, growth));
-      if (prefixes?.length === 0) break;
-      const from = growth.ends[queueId - topic.firstQueue] ?? 0;
-      // The queue's own leases keep their order anyway, and a sticky consumer may hold several of one message group.
-      const others = prefixes?.filter((prefix) => prefix.queueId !== queueId);
-      const groups = others && { has: (hash: number) => others.some((prefix) => prefix.has(hash)) };
-      if (from < end && others?.length !== 0) holds.push({ from, groups });
-    }
+    const holds = this.#barrierHolds(topic, group, queueId, topic.maxOffset(queueId));
+    addGrowthHolds(holds, topic, group, queueId);
     return holds.length === 0 ? undefined : new Holdback(holds);
   }
 
@@ -280,4 +271,17 @@ export class PassedBarriers {
 
 function recheckQueues(topic: TopicState, group: string): void {
   for (const progress of topic.groups.get(group) ?? []) progress?.recheck();
+}
+
+function addGrowthHolds(holds: Hold[], topic: TopicState, group: string, queueId: number): void {
+  const end = topic.maxOffset(queueId);
+  for (const growth of topic.growths.toReversed()) {
+    const prefixes = unfinishedBelow(topic, group, endsOf(topic, growth));
+    if (prefixes?.length === 0) break;
+    const from = growth.ends[queueId - topic.firstQueue] ?? 0;
+    // The queue's own leases keep their order anyway, and a sticky consumer may hold several of one message group.
+    const others = prefixes?.filter((prefix) => prefix.queueId !== queueId);
+    const groups = others && { has: (hash: number) => others.some((prefix) => prefix.has(hash)) };
+    if (from < end && others?.length !== 0) holds.push({ from, groups });
+  }
 }

@@ -10,7 +10,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { Allowance } from '../../queues/allowance.ts';
 import type { LeaderContext } from '../context.ts';
 import { findExpiredLeases } from '../leases/expired-leases.ts';
-import type { Holdback } from './holdback.ts';
+import type { Holdback } from '../leases/holdback.ts';
 import { MessageOrder, withoutOvertaking } from '../leases/message-order.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picked, Selected } from './picked.ts';

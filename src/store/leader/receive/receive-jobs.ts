@@ -211,7 +211,7 @@ export class ReceiveJobs {
     if (topic.config.type === 'PRIORITY') return found;
     let visits = 1;
     for (const queueId of open) {
-      if (allowance.isSpent || poll.hasReplied || visits >= visitsMax) break;
+      if (!mayVisitMore(job, allowance, visits)) break;
       if (receives.isTaken(queueId)) continue;
       visits += 1;
       hold(job, queueId);
@@ -375,4 +375,8 @@ function markRetries(
   const queueIds = found.map(({ queueId }) => queueId);
   for (const other of table.ofAttempt(receives, request.attemptId))
     table.setRetryQueues(receives, other, queueIds);
+}
+
+function mayVisitMore({ poll }: Job, allowance: Allowance, visits: number): boolean {
+  return !allowance.isSpent && !poll.hasReplied && visits < visitsMax;
 }

@@ -46,13 +46,14 @@ export class Redeliveries {
   }
 
   /** Adds the wanted messages to `picked` in order, until one does not fit. Omits the messages that retention has deleted. */
-  async pick(queue: Queue, { offsets, step, inRuns, filter }: Wanted, picked: Picked): Promise<void> {
+  async pick(queue: Queue, wanted: Wanted, picked: Picked): Promise<void> {
     const { topic, queueId, allowance } = queue;
+    const { offsets, step } = wanted;
     let units: QueueUnits | undefined;
     // The ranges capture the leases before any await, so that the lease command cannot replace a newer lease.
     const ranges = rangesOf(offsets, picked);
     for (const [index, { first, end, generation, attempt, isUntested }] of ranges.entries()) {
-      const test = isUntested ? filter : undefined;
+      const test = filterFor(wanted, isUntested);
       for (let offset = first; offset < end;) {
         if (!covers(units, offset)) {
           const read = this.#queues.read(
@@ -63,15 +64,12 @@ export class Redeliveries {
           );
           units = read instanceof Promise ? await read : read;
         }
-        const stored = this.#read(queue, units, offset, inRuns && test === undefined ? end - offset : 1);
+        const stored = this.#read(queue, units, offset, runMax(wanted, test, end - offset));
         const run = stored instanceof Promise ? await stored : stored;
         if (run === undefined) offset += 1;
-        else if (
-          !isVisibleTo(run.record, picked.progress?.ref.group) ||
-          (test && !(await test.matches(run.record)))
-        ) {
+        else if (isForOtherGroup(run, picked) || (test && !(await test.matches(run.record)))) {
           // The message was skipped or deferred, and was redriven to another consumer group or does not match.
-          (picked.discarded ??= []).push(offset, generation);
+          discard(picked, offset, generation);
           offset += 1;
         } else if (take(picked, allowance, { offset, attempt: attempt + step, replaced: generation, ...run }))
           offset += run.count;
@@ -110,6 +108,23 @@ function rangesOf(offsets: readonly number[], { progress }: Picked): LeasedRange
     else ranges.push({ first: offset, end: offset + 1, generation, attempt, isUntested: isResumed(lease) });
   }
   return ranges;
+}
+
+function filterFor({ filter }: Wanted, isUntested: boolean): ScanFilter | undefined {
+  return isUntested ? filter : undefined;
+}
+
+/** Returns how many of the remaining messages of a range one read may return. A filter tests them one at a time. */
+function runMax({ inRuns }: Wanted, test: ScanFilter | undefined, remaining: number): number {
+  return inRuns && test === undefined ? remaining : 1;
+}
+
+function isForOtherGroup({ record }: StoredRun, { progress }: Picked): boolean {
+  return !isVisibleTo(record, progress?.ref.group);
+}
+
+function discard(picked: Picked, offset: number, generation: number): void {
+  (picked.discarded ??= []).push(offset, generation);
 }
 
 function covers(units: QueueUnits | undefined, offset: number): boolean {

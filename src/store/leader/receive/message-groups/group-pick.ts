@@ -9,7 +9,7 @@ import { noMessageGroup } from '../../../consumers/lease.ts';
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { LeaderContext } from '../../context.ts';
-import type { Holdback } from '../holdback.ts';
+import type { Holdback } from '../../leases/holdback.ts';
 import type { Picked } from '../picked.ts';
 import type { GroupReceives } from '../group-receives.ts';
 import type { GroupPlan } from './group-plan.ts';

@@ -6,7 +6,7 @@ import type { UnreadableRange } from '../../unreadable-ranges.ts';
 import type { GroupReceives } from '../group-receives.ts';
 import type { MixedFilters } from '../mixed-filters.ts';
 import { isOrdered } from '../../../../model/topics.ts';
-import type { Holdback } from '../holdback.ts';
+import type { Holdback } from '../../leases/holdback.ts';
 
 /** Names the limit on a queue's messages that wait for other filters. Each FIFO receive scans them all, so it allows fewer. */
 export function memberWindowOf({ config }: TopicState): 'selectorWindow' | 'filterWindow' {

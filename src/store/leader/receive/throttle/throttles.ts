@@ -1,4 +1,4 @@
-import { command as commandLine } from '../../../../errors/command.ts';
+import { command } from '../../../../errors/command.ts';
 import { hasDeliveryLimits, type ReachedLimit } from '../../../../model/groups.ts';
 import { countsAsLag } from '../../../../model/resource-key.ts';
 import type { Command } from '../../../commands/commands.ts';
@@ -41,10 +41,10 @@ export class Throttles {
   }
 
   /** A command that frees a slot serves the waiting receives as soon as it is applied, instead of on the next tick. */
-  onCommand(command: Command): void {
-    if (command.kind === 'changeGroup') this.#update(command.change.group);
-    if (this.#byGroup.size === 0 || !('group' in command)) return;
-    const throttle = this.#byGroup.get(command.group);
+  onCommand(applied: Command): void {
+    if (applied.kind === 'changeGroup') this.#update(applied.change.group);
+    if (this.#byGroup.size === 0 || !('group' in applied)) return;
+    const throttle = this.#byGroup.get(applied.group);
     if (throttle === undefined) return;
     throttle.leasesChanged();
     for (const receives of throttle.blocked)
@@ -70,7 +70,7 @@ export class Throttles {
       .flatMap(([group, { reached }]) =>
         reached === undefined
           ? []
-          : `messages of consumer group ${group} wait because of its ${reached} setting; see ${commandLine`flotilla group describe ${group}`}`,
+          : `messages of consumer group ${group} wait because of its ${reached} setting; see ${command`flotilla group describe ${group}`}`,
       )
       .slice(0, noticesMax);
   }

@@ -1,3 +1,5 @@
+import type { TopicState } from '../../topics/topics.ts';
+
 /** Holds back a queue's messages from an offset on, if their message group is unfinished elsewhere. */
 export interface Hold {
   readonly from: number;
@@ -31,4 +33,11 @@ export class Holdback {
   covers(messageGroup: number, offset: number): boolean {
     return offset >= this.from(messageGroup);
   }
+}
+
+export interface HoldbackSource {
+  holdback(
+    consumer: { readonly topic: TopicState; readonly group: string },
+    queueId: number,
+  ): Holdback | undefined;
 }
