@@ -2,7 +2,14 @@ import { countsAsLag } from '../../../../model/resource-key.ts';
 import { runsOf, takesSlot, type LeaseRun } from '../../../consumers/lease.ts';
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
-import type { LeaderContext } from '../../context.ts';
+import type { ReplicatedState } from '../../../state.ts';
+import type { ClientLiveness } from '../../leases/clients.ts';
+
+export interface CountingParts {
+  readonly state: ReplicatedState;
+  readonly clients: ClientLiveness;
+  readonly clock: () => number;
+}
 
 /** Counts the messages that a consumer group's consumers hold, or that the leader is leasing to them. */
 export class HeldCounts {
@@ -29,10 +36,7 @@ export class HeldCounts {
 const heldRuns = new WeakMap<QueueProgress, { changes: number; runs: readonly LeaseRun[] }>();
 
 /** Counts from the replicated leases, so a new leader gets the same result. Waiting retries and expired leases do not count. */
-export function countHeld(
-  { state, clients, clock }: Pick<LeaderContext, 'state' | 'clients' | 'clock'>,
-  group: string,
-): HeldCounts {
+export function countHeld({ state, clients, clock }: CountingParts, group: string): HeldCounts {
   const [counts, nowMs] = [new HeldCounts(), clock()];
   for (const progress of state.topics.topicsOf(group).flatMap((topic) => leasedQueues(topic, group)))
     for (const { lease, count } of runsHeldIn(progress))

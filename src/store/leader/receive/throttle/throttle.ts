@@ -1,8 +1,7 @@
 import type { DeliveryLimit } from '../../../../model/groups.ts';
-import type { LeaderContext } from '../../context.ts';
 import type { Waiter } from '../../scheduling/wakeups.ts';
 import type { GroupReceives } from '../group-receives.ts';
-import { countHeld, type HeldCounts } from './held-counts.ts';
+import { countHeld, type CountingParts, type HeldCounts } from './held-counts.ts';
 import { Share, type Claim, type NamedClaim } from './share.ts';
 
 /** No command announces a new token or an expired lease, so a waiting consumer is checked at this interval. */
@@ -16,7 +15,10 @@ const pulledMs = 60_000;
 /** Broker groups divide a rate in thousandths, so that each can get a part of one message per second. */
 export const rateUnits = 1000;
 
-export type ThrottleParts = Pick<LeaderContext, 'state' | 'clients' | 'clock' | 'elapsedMs' | 'groupName'>;
+export interface ThrottleParts extends CountingParts {
+  readonly elapsedMs: () => number;
+  readonly groupName: string;
+}
 
 /** The slots and tokens that one receive has taken before it picks its messages. */
 export interface Permit {
