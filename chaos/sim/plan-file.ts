@@ -61,6 +61,7 @@ const planFile = z.object({
     preferredLeader: z.int().nullable().default(null),
     forwarding: z.boolean(),
     upgradeAtMs: z.int().optional(),
+    blockedPerQueue: z.int().optional(),
   }),
   faults,
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),

@@ -66,6 +66,8 @@ export interface SimOptions {
   readonly upgradeAtMs?: number | undefined;
   /** @default as in production */
   readonly dedupWindow?: number;
+  /** Lowers `limits.blockedPerQueue`, and adds a consumer that holds messages to the session workload. */
+  readonly blockedPerQueue?: number | undefined;
 }
 
 /** An additional broker group with its own topic, clients and operator. */

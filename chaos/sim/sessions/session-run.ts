@@ -9,6 +9,7 @@ import { Calls, sessionTopic as topic } from './calls.ts';
 import { SimCrashingWorkers } from './crashing-workers.ts';
 import { SimFront } from './front.ts';
 import { SimGrowingTopic } from './growing-topic.ts';
+import { blockedPerQueue, SimHeldMessages } from './held-messages.ts';
 import { Ledger } from './ledger.ts';
 import { SimLimitedWorkers } from './limited-workers.ts';
 import { SimSubscriber } from './subscriber.ts';
@@ -30,6 +31,7 @@ export function withSessions(plan: SimPlan): SimPlan {
     redrives: true,
     waitingRetries: plan.seed % 3 === 0,
     crashingWorkers: true,
+    ...(plan.seed % 5 === 0 && { options: { ...plan.options, blockedPerQueue } }),
   };
 }
 
@@ -50,6 +52,7 @@ export class SessionRun {
   readonly #workers: SimCrashingWorkers | undefined;
   readonly #filters: SimMixedFilters | undefined;
   readonly #limited: SimLimitedWorkers | undefined;
+  readonly #held: SimHeldMessages | undefined;
   #load: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -68,6 +71,7 @@ export class SessionRun {
         ? new SimMixedFilters(cluster, plan.seed % 4 === 0 ? 'FIFO' : 'NORMAL')
         : undefined;
     this.#limited = plan.limitedWorkers === true ? new SimLimitedWorkers(cluster) : undefined;
+    this.#held = plan.options.blockedPerQueue === undefined ? undefined : new SimHeldMessages(cluster);
     this.#fronts = ['front0', 'front1'].map((name) => new SimFront(cluster, this.#ledger, name));
   }
 
@@ -85,6 +89,7 @@ export class SessionRun {
         this.#retries?.run(),
         this.#groups.run(),
         this.#growing?.run(),
+        this.#held?.run(),
         this.#workers?.run(),
         this.#filters?.run(),
         this.#limited?.run(),
@@ -104,6 +109,7 @@ export class SessionRun {
     this.#limited?.stop();
     this.#groups.stop();
     this.#growing?.stop();
+    this.#held?.stop();
     this.#redrives?.stop();
     this.#retries?.stop();
     this.#workers?.stop();

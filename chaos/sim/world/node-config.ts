@@ -47,6 +47,7 @@ export interface NodeOptions {
   /** If set, the broker reports a disk of data format 6 to its peers, so their leader does not raise the format by itself. */
   readonly upgradeAtMs?: number | undefined;
   readonly dedupWindow?: number;
+  readonly blockedPerQueue?: number | undefined;
   readonly site?: string | undefined;
   readonly archive?: NodeArchive | undefined;
 }
@@ -95,6 +96,7 @@ export function replicaConfig(options: NodeOptions): Parameters<typeof Replica.o
       sweepSliceItems: 2,
       filterTurnUnits: 1000,
       parkingThreshold: 1,
+      ...(options.blockedPerQueue !== undefined && { maxWaitingPerQueue: options.blockedPerQueue }),
       ...(dedupWindow !== undefined && { dedupWindow }),
     },
     sabotage: options.sabotage,
