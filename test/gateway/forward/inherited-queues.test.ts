@@ -183,7 +183,7 @@ test('a backlog that a commit cannot acknowledge follows its topic, and is proce
   );
   await scene.call(send, sendGroup({ id: 'a' }));
   await moveTo(scene, 'g1');
-  const early = commitOf('early', await scene.call(receive, receiveRequest()));
+  const early = commitOf('early', await scene.call(receive, receiveRequest({ attemptId: 'early' })));
   t.like(await scene.groups.request(scene.gateway, commit, early), { code: 'CHANGE_PENDING' });
   await scene.groups.settle();
   await scene.round();
