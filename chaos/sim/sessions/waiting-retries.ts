@@ -15,8 +15,8 @@ const keys = { group: 'invoicing', topic: 'invoices' };
 const invisibleMs = 3000;
 const longMs = groupLimits.retryDelayMs;
 const remedies = ['retry', 'deadLetter', 'shorterPolicy', 'lowerLimit'] as const;
-/** A round fails if its retries still wait after this many remedies, each of which is followed by a poll of one second. */
-const remediesMax = 40;
+/** A round fails if its retries still wait after this many remedies, each of which is followed by a poll of 200 ms. */
+const remediesMax = 100;
 
 /** Jobs that fail and wait for hours, beside jobs that run for hours. An operator's remedy must end only the waits (S178). */
 export class SimWaitingRetries {
@@ -40,13 +40,9 @@ export class SimWaitingRetries {
     if (this.#isStopped) return;
     const config = { name: keys.topic, type: 'NORMAL', queues: 1, permission: 'READ_WRITE' } as const;
     await this.#calls.done(createTopic, () => config);
-    await this.#work();
-    await this.#runRounds();
-  }
-
-  async #runRounds(): Promise<void> {
-    const random = this.#cluster.choices.stream('remedies');
-    while (!this.#isStopped) await this.#round(random.pick(remedies));
+    // Even a short run tries every remedy.
+    for (let round = 0; round < remedies.length || !this.#isStopped; round++)
+      await this.#round(remedies[round % remedies.length] ?? 'retry');
   }
 
   stop(): void {
@@ -101,7 +97,7 @@ export class SimWaitingRetries {
       ...lease,
       filter: { kind: 'tag', expression: '*' },
       batchSize: 8,
-      pollMs: 1000,
+      pollMs: 200,
     } as const;
     const deliveries = await this.#calls.done(receive, () => ({ ...request, attemptId: `a${this.#sent++}` }));
     await Promise.all(

@@ -3,7 +3,7 @@ import type { Diagnosis, ShownCause } from '../read/diagnosis.ts';
 import { deadLettersPath, errorOf } from './dead-letters-page.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { messageLink } from './message-links.ts';
-import { atLeast, moment } from './words.ts';
+import { atLeast, moment, prose } from './words.ts';
 
 const headings: Readonly<Record<ShownCause['kind'], string>> = {
   paused: 'Paused',
@@ -70,7 +70,7 @@ function causeItem(cause: ShownCause, context: Context): Markup {
     ' ',
     remedyLink(cause, context),
   ];
-  return markup`<li><p><strong>${headings[kind]}.</strong> ${what}</p>${facts}<p class="next">Next: ${next}. ${links}</p></li>`;
+  return markup`<li><p><strong>${headings[kind]}.</strong> ${what}</p>${facts}<p class="next">Next: ${prose(next)}. ${links}</p></li>`;
 }
 
 function retryLinks({ topic, stall, message }: ShownCause, name: string): Content {
