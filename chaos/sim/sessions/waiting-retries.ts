@@ -37,7 +37,7 @@ export class SimWaitingRetries {
   async run(): Promise<void> {
     const format = (): number => this.#cluster.leader?.replica?.node.format ?? 0;
     while (!this.#isStopped && format() < dataFormats.hastenedRetries) await this.#calls.sleep(300);
-    if (this.#isStopped) return;
+    if (format() < dataFormats.hastenedRetries) return;
     const config = { name: keys.topic, type: 'NORMAL', queues: 1, permission: 'READ_WRITE' } as const;
     await this.#calls.done(createTopic, () => config);
     // Even a short run tries every remedy.
