@@ -4,7 +4,7 @@ import { changeGroup, resetGroup, retryGroup } from '../../../src/gateway/operat
 import { deleteOffsets } from '../../../src/gateway/operations/offsets.ts';
 import { readMessages } from '../../../src/gateway/operations/read.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
-import { giveBackLeases, receive } from '../../../src/gateway/operations/receive.ts';
+import { receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import {
   createTopic,
@@ -86,18 +86,14 @@ test('a retry reaches the waiting messages of every broker group', async (t) => 
   await sendAll(groups, groups.gateway(), specs(20));
   const { group, topic } = receiveRequest();
   for (const world of names.map((name) => groups.world(name)))
-    for (const _queue of world.store.state.topics.get(topic)?.queueIds ?? []) {
+    for (const queueId of world.store.state.topics.get(topic)?.queueIds ?? []) {
       const batch = await world.value<readonly Delivery[]>((reply) =>
-        world.leader.receives.receive(receiveRequest(), reply),
+        world.leader.receives.receive(receiveRequest({ attemptId: `a${queueId}` }), reply),
       );
       for (const { handle } of batch)
-        await groups.value(groups.gateway(), giveBackLeases, {
-          group,
-          topic,
-          handle,
-          count: 1,
-          invisibleMs: 3_600_000,
-        });
+        await world.value((reply) =>
+          world.leader.giveBacks.giveBack({ group, topic, handle, count: 1, invisibleMs: 3_600_000 }, reply),
+        );
     }
   const { queues } = await groups.value(groups.gateway(), describeTopic, topic);
   const positions = queues.map(({ queueId }) => ({ queueId, from: 0, to: 20, generation: 0 }));
