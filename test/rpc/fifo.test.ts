@@ -77,7 +77,7 @@ for (const place of places)
 
 for (const place of places)
   test.serial(
-    `new queues show in the routes of the ${place}, and hold back messages that were sent after they were added`,
+    `new queues show in the routes of the ${place}, and hold back only the message groups with an earlier unfinished message`,
     async (t) => {
       const topic = await raw().topic(`grown-${place}`, { type: 'FIFO', queues: 1 });
       await send(t, topic, 'a0');
@@ -95,17 +95,14 @@ for (const place of places)
       const receive = (): Promise<Receive> => client.receive(receiveOf(topic, 'billing', atOnce)).done();
       const first = await receive();
       t.deepEqual(first.bodies, ['a0']);
-      t.deepEqual((await receive()).bodies, []);
+      const others: string[] = [];
+      for (let { bodies } = await receive(); bodies.length > 0; { bodies } = await receive())
+        others.push(...bodies);
+      t.deepEqual(others.toSorted(), ['b0', 'c0']);
       const { receiptHandle = '', messageId } = onlyMessage(first).system;
       const entries = [{ messageId, receiptHandle }];
       await client.call('AckMessage', { group: { name: 'billing' }, topic: { name: topic }, entries });
-      const later: string[] = [];
-      while (later.length < 3) {
-        const { bodies } = await receive();
-        if (bodies.length === 0) break;
-        later.push(...bodies);
-      }
-      t.deepEqual(later.toSorted(), ['a1', 'b0', 'c0']);
+      t.deepEqual((await receive()).bodies, ['a1']);
     },
   );
 
