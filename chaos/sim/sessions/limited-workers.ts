@@ -22,6 +22,7 @@ const leaseMs = 5000;
 export class SimLimitedWorkers {
   readonly #cluster: SimCluster;
   readonly #calls: Calls;
+  /** The jobs that no worker has begun to acknowledge. */
   readonly #unfinished = new Set<string>();
   /** The end of each running job's lease, on the leader's clock. */
   readonly #running = new Map<Delivery, number>();
@@ -79,7 +80,8 @@ export class SimLimitedWorkers {
   async #work(topic: string, name: string): Promise<void> {
     const calls = new Calls(this.#cluster, name);
     const random = this.#cluster.choices.stream(name);
-    while (this.#unfinished.size > 0) {
+    // The retry of an ack fails after the lease's end, whether or not the first attempt took effect.
+    while (this.#unfinished.size > 0 || this.#hasLag()) {
       const outcome = await calls.attempt(
         receive,
         requestOf(topic, name, `${name}/${this.#cluster.loop.now}`),
@@ -92,12 +94,22 @@ export class SimLimitedWorkers {
         this.#running.delete(job);
         if (random.chance(0.15))
           await calls.done(giveBackLeases, () => ({ group, topic, handle, count: 1, invisibleMs: 500 }));
-        else if (
-          (await calls.done(ack, () => ({ group, topic, entries: [{ handle, messageId: '' }] })))[0] === 'ok'
-        )
+        else {
           this.#unfinished.delete(messageView.messageId(job.record, 0));
+          await calls.done(ack, () => ({ group, topic, entries: [{ handle, messageId: '' }] }));
+        }
       }
     }
+  }
+
+  #hasLag(): boolean {
+    return topics.some((name) => {
+      const state = this.#cluster.leader?.replica?.store.state.topics.get(name);
+      return (
+        state?.queueIds.some((id) => (state.progress(group, id)?.committed ?? 0) < state.maxOffset(id)) ??
+        true
+      );
+    });
   }
 
   /** Compares the leases on the leader's clock, because a lease that has expired there frees its slot. */
