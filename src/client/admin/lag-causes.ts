@@ -292,7 +292,7 @@ function slow({ topic, lag, leased }: Backlog, rates: TopicRates | undefined): L
     kind: 'slow',
     topic,
     what: `Consumers of ${topic} acknowledge ${perSecond(outRate)} messages per second while ${perSecond(inRate)} arrive. ${outlook(lag, rates)}`,
-    next: 'add consumers, raise their concurrency, or speed up the handler',
+    next: `${outRate === 0 && leased > 0 ? 'check whether a handler hangs, which in a FIFO topic blocks its message group; otherwise ' : ''}add consumers, raise their concurrency, or speed up the handler`,
   };
 }
 
