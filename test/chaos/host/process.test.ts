@@ -139,7 +139,8 @@ hostTest('a process can open no more files until its limit is restored', ['open-
 
 hostTest("a file can't grow beyond a limit", ['file-size'], async (t) => {
   const folder = tempDir(t);
-  const command = [...script('appender'), join(folder, 'records'), '1'];
+  // The process must outlive its first error, because the fault reads its limit afterwards.
+  const command = [...script('appender'), join(folder, 'records'), '1', 'stubborn'];
   const victim = await StubProcess.run(t, 'appender', { command });
   const limit = await injected(t, lowerLimit(victim, 'file-size', 40_000));
   await victim.line(() => victim.lines.includes('EFBIG'));
