@@ -102,7 +102,7 @@ test('lifting a limit refuses the queued calls beyond the window, and the connec
   t.deepEqual([await later, refusals], [constants.NGHTTP2_NO_ERROR, [500]]);
 });
 
-test('over 1,000 refusals cost no admitted send its response, and close the connection only if nghttp2 insists', async (t) => {
+test('every admitted send gets its response, even if over 1,000 refusals close the connection', async (t) => {
   const server = await start(t);
   const { admitted, excess } = await overflow(server, 1200);
   t.deepEqual([...admitted], [constants.NGHTTP2_NO_ERROR]);

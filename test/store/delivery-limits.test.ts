@@ -82,7 +82,7 @@ test('new messages do not bypass the in-flight limit on arrival', async (t) => {
   t.is(received(valueOf(outcomes[0])), 'bc');
 });
 
-test('waiting workers share the slots, whoever asked first and however often', async (t) => {
+test('waiting workers share the slots, regardless of the order and number of their requests', async (t) => {
   await using world = await limitedWorld({ maxInFlight: 6 });
   const held = await receive(world, { clientId: 'greedy' });
   const polls = ['greedy', 'greedy', 'greedy', 'second', 'third'].map((clientId) =>

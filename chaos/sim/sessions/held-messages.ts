@@ -67,7 +67,7 @@ export class SimHeldMessages {
     await this.#work(() => this.#unfinished.size > 0, 'the parked bookings are not delivered');
   }
 
-  /** Takes a short lease and extends it, because a late copy of a receive would keep a long lease for nobody. */
+  /** Takes a short lease and extends it, because a late copy of a receive would hold a long lease without a consumer. */
   async #hold(operation: string): Promise<readonly Delivery[]> {
     const [delivery] = await this.#receive('holder', 1);
     if (delivery === undefined) return [];

@@ -63,7 +63,7 @@ export function takesSlot(lease: Lease): boolean {
 }
 
 /**
- * Tells whether a lease delays a retry, even if the delay has ended. An `extended` lease may instead belong to a running job, because
+ * Returns the kind of retry that a lease delays, even if the delay has ended. An `extended` lease may instead belong to a running job, because
  * RocketMQ's gRPC clients use one request for nacks and extensions. A message that only waits for its message group has no delay.
  */
 export function retryKindOf(lease: Lease): 'nacked' | 'extended' | undefined {

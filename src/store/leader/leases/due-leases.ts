@@ -156,7 +156,7 @@ export class DueLeases implements Iterable<[number, Lease]> {
 
   /**
    * Gives each sticky consumer a batch of its own, because a stuck one would otherwise fill the shared batch with messages that
-   * nobody else may take. Returns false if the lease belongs in the shared batch.
+   * no other consumer may take. Returns false if the lease belongs in the shared batch.
    */
   #addOwned(offset: number, head: Lease): boolean {
     const { isSticky, progress } = this.#search;

@@ -75,7 +75,7 @@ export class Share {
   }
 }
 
-/** Divides a limit by max-min fairness, and then divides what nobody wants evenly. */
+/** Divides a limit by max-min fairness, and then divides the unclaimed remainder evenly. */
 function fairPart(limit: number, own: NamedClaim, others: readonly NamedClaim[]): number {
   const all = [own, ...others].toSorted(
     (a, b) => a.turn - b.turn || (a.brokerGroup < b.brokerGroup ? -1 : 1),
