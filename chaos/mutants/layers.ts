@@ -105,7 +105,7 @@ export interface SeedRange {
 }
 
 /** The files that the simulator only exercises with `--sessions`. */
-const sessionCode = /\/(sessions|session-rows|commits)\b/;
+const sessionCode = /\/(sessions|session-rows|commits|holdback)\b/;
 
 /** L3: complete nodes with a simulated clock, network and disks. */
 export function simLayer({ from, to }: SeedRange): Layer {

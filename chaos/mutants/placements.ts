@@ -78,6 +78,15 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
+    name: 'no message group waits for its earlier queue',
+    test: 'test/store/fifo-holdback.test.ts',
+    rule: 'C22',
+    file: 'src/store/leader/leases/holdback.ts',
+    old: 'first = from;',
+    new: 'first = Infinity;',
+  },
+  {
+    bug: '-',
     name: 'ordering barriers are not passed on',
     rule: 'reference/placement.md',
     file: 'src/store/leader/placements/barriers.ts',

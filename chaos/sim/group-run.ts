@@ -66,7 +66,10 @@ export class GroupRun {
     const { cluster, history, clients } = this;
     history.phase('load');
     clients.startLoad();
-    const stopReaders = [readIndexes(cluster), new SimStatusReader(cluster, history, this.#ownTopic).start()];
+    const stopReaders =
+      this.#plan.readers === false
+        ? []
+        : [readIndexes(cluster), new SimStatusReader(cluster, history, this.#ownTopic).start()];
     this.injector.schedule(this.#plan.faults);
     const { upgradeAtMs = Infinity, loadMs } = this.#plan.options;
     if (upgradeAtMs < loadMs)

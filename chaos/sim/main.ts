@@ -14,6 +14,7 @@ import { runJobs, type SeedJob } from './runs/pool.ts';
 import { planLines, resultLine, Totals } from './runs/report.ts';
 import { planOf } from './runs/seed-plan.ts';
 import { Shrinker } from './runs/shrink.ts';
+import { workloadNames, type WorkloadName } from './sessions/workloads.ts';
 import { Simulation, type SimResult } from './simulation.ts';
 import { drawYear } from './year/plan.ts';
 import { YearRun } from './year/year-run.ts';
@@ -24,6 +25,7 @@ interface Flags {
   readonly minutes?: number;
   readonly plan?: string;
   readonly sessions: boolean;
+  readonly only?: readonly WorkloadName[];
   readonly archive: boolean;
   readonly year: boolean;
   readonly shrink: boolean;
@@ -68,6 +70,11 @@ const program = new Command('sim')
   .option('--threads <n>', 'number of seeds to run in parallel', positive, availableParallelism())
   .option('--plan <file>', 'replay a plan file from an earlier run')
   .option('--sessions', 'add clients that use sessions, wills, retained messages and atomic commits', false)
+  .addOption(
+    new Option('--only <workload...>', 'run only these workloads under the faults of each seed')
+      .choices(workloadNames)
+      .conflicts(['plan', 'sessions', 'year']),
+  )
   .option('--archive', 'give every run an archive, instead of about a third of them', false)
   .addOption(
     new Option('--year', 'simulate a year of careless operation on small disks')
@@ -158,16 +165,17 @@ function differs(seed: number, a: SimResult, b: SimResult): number {
 
 async function many(
   { from, to, endsAt }: { readonly from: number; readonly to: number; readonly endsAt: number },
-  { sabotage, sessions, archive, year, threads }: Flags,
+  { sabotage, sessions, only, archive, year, threads }: Flags,
 ): Promise<number> {
   const totals = new Totals();
   let shownAt = performance.now();
   let unequal = 0;
   const sabotageFlag = sabotage.length === 0 ? '' : ` --sabotage ${sabotage.join(' ')}`;
-  const replayFlags = `${sessions ? ' --sessions' : ''}${archive ? ' --archive' : ''}${year ? ' --year' : ''}${sabotageFlag}`;
+  const onlyFlag = only === undefined ? '' : ` --only ${only.join(' ')}`;
+  const replayFlags = `${onlyFlag}${sessions ? ' --sessions' : ''}${archive ? ' --archive' : ''}${year ? ' --year' : ''}${sabotageFlag}`;
   function* orders(): Generator<SeedJob, undefined> {
     for (let seed = from; seed <= to && performance.now() < endsAt; seed++)
-      yield { seed, sabotage, sessions, archive, year, twice: seed % repeatEvery === 0 };
+      yield { seed, sabotage, sessions, only, archive, year, twice: seed % repeatEvery === 0 };
   }
   await runJobs(orders(), threads, ({ seed, result, again }) => {
     totals.add(result);

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { rareChoices } from '../../src/marks/buggify.ts';
 import { faultKinds } from './fault-kinds.ts';
 import { defaultForgottenAcks, type SimPlan } from './plan.ts';
+import { workloadNames } from './sessions/workloads.ts';
 
 const number = z.number();
 const faults = z.array(
@@ -65,13 +66,8 @@ const planFile = z.object({
   }),
   faults,
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),
-  mixedFilters: z.boolean().optional(),
-  sessions: z.boolean().optional(),
-  growingTopic: z.boolean().optional(),
-  redrives: z.boolean().optional(),
-  limitedWorkers: z.boolean().optional(),
-  crashingWorkers: z.boolean().optional(),
-  waitingRetries: z.boolean().optional(),
+  workloads: z.array(z.enum(workloadNames)).optional(),
+  readers: z.boolean().optional(),
   accounting: z.boolean().optional(),
   recovery: z.boolean().optional(),
   failover: z.boolean().optional(),

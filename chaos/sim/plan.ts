@@ -7,6 +7,7 @@ import { drawTimedFault, timedFaultKinds } from './timed-faults.ts';
 import type { RaftSettings, RetentionSettings } from '../../src/config/types.ts';
 import { rareChoices, type RareChoice } from '../../src/marks/buggify.ts';
 import type { NetworkConditions } from './platform/sim-network.ts';
+import type { WorkloadName } from './sessions/workloads.ts';
 
 const plannedSeparately = [
   'absent',
@@ -66,7 +67,7 @@ export interface SimOptions {
   readonly upgradeAtMs?: number | undefined;
   /** @default as in production */
   readonly dedupWindow?: number;
-  /** Lowers `limits.blockedPerQueue`, and adds a consumer that holds messages to the session workload. */
+  /** Lowers `limits.blockedPerQueue` for the workload `held-messages`. */
   readonly blockedPerQueue?: number | undefined;
 }
 
@@ -83,20 +84,10 @@ export interface SimPlan {
   readonly faults: readonly PlannedFault[];
   /** Additional broker groups, which share the first group's other options. @default none */
   readonly further?: readonly ExtraGroup[] | undefined;
-  /** Whether the first broker group also runs the session workload. @default false */
-  readonly sessions?: boolean | undefined;
-  /** Whether the session workload includes workers with different filters. */
-  readonly mixedFilters?: boolean | undefined;
-  /** Whether the session workload includes redrives. @default false */
-  readonly redrives?: boolean | undefined;
-  /** Whether the session workload includes a FIFO topic that gains queues. @default false */
-  readonly growingTopic?: boolean | undefined;
-  /** Whether the session workload includes workers that die on poison jobs. @default false */
-  readonly crashingWorkers?: boolean | undefined;
-  /** Whether the session workload includes a consumer group with a delivery rate and an in-flight limit. */
-  readonly limitedWorkers?: boolean | undefined;
-  /** Whether the session workload includes an operator who ends the waits of retries. @default false */
-  readonly waitingRetries?: boolean | undefined;
+  /** The optional workloads that the first broker group runs. @default none */
+  readonly workloads?: readonly WorkloadName[] | undefined;
+  /** Whether clients keep requesting read indexes and queue statuses. @default true */
+  readonly readers?: boolean | undefined;
   /** Whether the run includes the workload of C60. @default false */
   readonly accounting?: boolean | undefined;
   /** Whether the run ends with a forced recovery of the first broker group. @default false */

@@ -101,7 +101,7 @@ export class Simulation {
     this.#shared = SharedRun.of(plan, clusters);
     this.#accounting =
       plan.accounting === true ? new AccountingRun(this.#first.cluster, clusters, plan) : undefined;
-    this.#sessions = plan.sessions === true ? new SessionRun(this.#first.cluster, plan) : undefined;
+    this.#sessions = plan.workloads && new SessionRun(this.#first.cluster, plan);
     const { cluster, hasTrueClocks } = this.#first;
     const { archive } = cluster.world;
     this.#archive = archive && new ArchiveRun(archive, { cluster, hasTrueClocks, time: this.#time });
@@ -155,7 +155,7 @@ export class Simulation {
       topics.every(({ history }) => history.deliveries.allBegun),
     );
     this.#sessions?.begin();
-    await this.#until('the first session is stored', () => this.#sessions?.isIdle ?? true);
+    await this.#until('the optional workloads are prepared', () => this.#sessions?.isIdle ?? true);
     await this.#account('the first messages of C60 are stored', (run) => run.prepare());
     await this.#load();
     for (const group of groups) await this.#recoverMajority(group);
@@ -231,13 +231,9 @@ export class Simulation {
     await this.#until('every send has an outcome', () => producers.every(({ busy }) => !busy));
     for (const consumer of consumers) consumer.forgets = 0;
     this.#sessions?.finish();
-    await this.#until(
-      'abandoned sessions are disconnected and all transfers are made',
-      () => this.#sessions?.isIdle ?? true,
-      {
-        moreMs: 3 * sessionTimes.holderMs,
-      },
-    );
+    await this.#until('the optional workloads finish', () => this.#sessions?.isIdle ?? true, {
+      moreMs: 3 * sessionTimes.holderMs,
+    });
     await this.#account('the backlogs of C60 are consumed', (run) => run.finish());
     // Consumers that drain a backlog can keep uncommitted entries in the log until they finish.
     await this.#until('all replicas apply the same entries', converged, { progress });

@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { Sabotage } from '../../../src/config/types.ts';
+import type { WorkloadName } from '../sessions/workloads.ts';
 import type { SimResult } from '../simulation.ts';
 
 export interface SeedJob {
@@ -7,6 +8,8 @@ export interface SeedJob {
   readonly sabotage: readonly Sabotage[];
   /** Whether to add the session workload. @default false */
   readonly sessions?: boolean;
+  /** Runs only these workloads under the seed's faults. */
+  readonly only?: readonly WorkloadName[] | undefined;
   /** Whether to add an archive if the seed's plan has none. @default false */
   readonly archive?: boolean;
   /** Whether to simulate a year instead of the seed's ordinary plan. @default false */

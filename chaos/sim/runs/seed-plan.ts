@@ -1,10 +1,13 @@
 import { drawPlan, withArchive, type SimPlan } from '../plan.ts';
-import { withSessions } from '../sessions/session-run.ts';
+import { withOnly, withSessions } from '../sessions/workloads.ts';
 import type { SeedJob } from './pool.ts';
 
-/** Returns a seed's plan with the workload of C60 and the additions that the command line requests. */
-export function planOf(seed: number, { sessions, archive }: Pick<SeedJob, 'sessions' | 'archive'>): SimPlan {
-  const drawn = { ...drawPlan(seed), accounting: true };
+/** Returns a seed's plan as the command line requests it. It includes the workload of C60, unless `only` selects others. */
+export function planOf(
+  seed: number,
+  { sessions, archive, only }: Pick<SeedJob, 'sessions' | 'archive' | 'only'>,
+): SimPlan {
+  const drawn = only === undefined ? { ...drawPlan(seed), accounting: true } : withOnly(drawPlan(seed), only);
   const plan = archive === true ? withArchive(drawn) : drawn;
   return sessions === true ? withSessions(plan) : plan;
 }

@@ -9,6 +9,7 @@ import { messageView } from '../../../src/model/message/message-record.ts';
 import type { Delivery } from '../../../src/store/api.ts';
 import type { SimCluster } from '../world/cluster.ts';
 import { Calls } from './calls.ts';
+import { hasLag } from './lag.ts';
 import { ackOf } from './transfers.ts';
 
 const topic = 'bookings';
@@ -16,7 +17,8 @@ const group = 'bookkeepers';
 const accounts = 6;
 /** The queue counts after the first. Each moves most accounts, and some move back to an earlier queue. */
 const queueCounts = [2, 3, 5, 6];
-const bookingsPerGrowth = 2 * accounts;
+/** Each account gets one booking per queue count, even if the load ends earlier. */
+const bookingsMin = (queueCounts.length + 1) * accounts;
 
 /**
  * A FIFO topic that gains queues while one account's first booking keeps failing. No booking may overtake an earlier one of its
@@ -55,8 +57,8 @@ export class SimGrowingTopic {
 
   async #produce(): Promise<void> {
     const calls = this.#calls;
-    for (let booking = 0; !this.#isStopped; booking++) {
-      const queues = queueCounts[booking / bookingsPerGrowth - 1];
+    for (let booking = 0; !this.#isStopped || booking < bookingsMin; booking++) {
+      const queues = queueCounts[booking / accounts - 1];
       if (queues !== undefined) await calls.done(updateTopic, () => ({ name: topic, queues }));
       this.#unfinished.add(booking);
       const messageGroup = `account${booking % accounts}`;
@@ -71,7 +73,7 @@ export class SimGrowingTopic {
     const calls = new Calls(this.#cluster, name);
     const random = this.#cluster.choices.stream(name);
     // An ack that was sent too late has no effect, so the workers continue while the leader has unfinished messages.
-    while (!this.#isSent || this.#unfinished.size > 0 || this.#hasLag()) {
+    while (!this.#isSent || this.#unfinished.size > 0 || hasLag(this.#cluster, topic, group)) {
       const deliveries = await receiveFor(calls, name);
       this.#checkOrder(deliveries.map(bookingOf));
       const unlucky = !this.#isStopped && random.chance(0.3) ? random.below(accounts) : undefined;
@@ -82,13 +84,6 @@ export class SimGrowingTopic {
       const retry = { group, topic, count: 1, invisibleMs: 1500, isUntouched: true };
       for (const { handle } of failed) await calls.attempt(giveBackLeases, { handle, ...retry });
     }
-  }
-
-  #hasLag(): boolean {
-    const state = this.#cluster.leader?.replica?.store.state.topics.get(topic);
-    return (
-      state?.queueIds.some((id) => (state.progress(group, id)?.committed ?? 0) < state.maxOffset(id)) ?? true
-    );
   }
 
   #fails(account: number, unlucky: number | undefined): boolean {

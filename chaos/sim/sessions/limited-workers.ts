@@ -11,6 +11,7 @@ import { parseHandle } from '../../../src/store/consumers/handle.ts';
 import { messageIdOf } from '../../client/messages.ts';
 import type { SimCluster } from '../world/cluster.ts';
 import { Calls, sendOf } from './calls.ts';
+import { hasLag } from './lag.ts';
 
 const group = 'callers';
 const topics = ['calls0', 'calls1'];
@@ -103,13 +104,7 @@ export class SimLimitedWorkers {
   }
 
   #hasLag(): boolean {
-    return topics.some((name) => {
-      const state = this.#cluster.leader?.replica?.store.state.topics.get(name);
-      return (
-        state?.queueIds.some((id) => (state.progress(group, id)?.committed ?? 0) < state.maxOffset(id)) ??
-        true
-      );
-    });
+    return topics.some((name) => hasLag(this.#cluster, name, group));
   }
 
   /** Compares the leases on the leader's clock, because a lease that has expired there frees its slot. */

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { drawPlan } from '../../../chaos/sim/plan.ts';
-import { withSessions } from '../../../chaos/sim/sessions/session-run.ts';
+import { withSessions } from '../../../chaos/sim/sessions/workloads.ts';
 import { Simulation, type SimResult } from '../../../chaos/sim/simulation.ts';
 
 function run(seed: number): Promise<SimResult> {
