@@ -242,9 +242,7 @@ export class Simulation {
       this.#all(({ cluster }) => cluster.seats.unaware.length === 0),
     );
     // Routes omit removed brokers. A consumer that kept drawing them would appear stalled.
-    const removed = this.#groups
-      .flatMap(({ cluster }) => cluster.nodes)
-      .flatMap(({ id, replica }) => (replica?.membership === 'removed' ? [id] : []));
+    const removed = this.#groups.flatMap(({ cluster }) => cluster.removed);
     for (const { clients } of this.#topics) clients.removed = removed;
     await this.#until('every consumer group receives every acknowledged message', () => missing() === 0, {
       progress,

@@ -32,7 +32,7 @@ export class Calls {
     this.#cluster = cluster;
     this.#client = client;
     this.#guess = new LeaderGuess(
-      servers ?? (() => cluster.nodes.map(({ id }) => id)),
+      servers ?? (() => cluster.routed),
       cluster.choices.stream(`target of ${client}`),
     );
   }

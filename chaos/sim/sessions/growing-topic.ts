@@ -59,7 +59,10 @@ export class SimGrowingTopic {
     const calls = this.#calls;
     for (let booking = 0; !this.#isStopped || booking < bookingsMin; booking++) {
       const queues = queueCounts[booking / accounts - 1];
-      if (queues !== undefined) await calls.done(updateTopic, () => ({ name: topic, queues }));
+      if (queues !== undefined) {
+        await calls.done(updateTopic, () => ({ name: topic, queues }));
+        this.#cluster.effect('FIFO topic gained queues');
+      }
       this.#unfinished.add(booking);
       const messageGroup = `account${booking % accounts}`;
       const message = encodeMessage({ topic, id: String(booking), messageGroup, body: 'booking', bornMs: 0 });

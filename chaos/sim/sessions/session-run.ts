@@ -54,6 +54,8 @@ export class SessionRun {
 
   /** Stops the workloads, waits for their remaining work, and runs their final checks. */
   finish(): void {
+    // A removed broker holds each request until its deadline, so clients that kept drawing it would appear stalled.
+    this.#cluster.omitsRemoved = true;
     for (const workload of this.#workloads) workload.stop();
     this.#start(async () => {
       await this.#load;

@@ -55,6 +55,8 @@ export class SimCluster {
   readonly seats: Seats;
   /** One-time callbacks for the next message of each kind. They inject faults at moments that random timing rarely hits. */
   readonly traps = new Map<Message['kind'], (message: Message) => void>();
+  /** Whether `routed` omits the removed brokers, as real routes do. Until then, clients act as if their routes were stale. */
+  omitsRemoved = false;
   readonly #safety: SafetyOracle;
   readonly #number: number;
   readonly #plan: SimPlan;
@@ -106,6 +108,17 @@ export class SimCluster {
   get members(): readonly SimNode[] {
     const members = this.leader?.replica?.node.status().config.members ?? [];
     return this.nodes.filter((node) => members.some((member) => hasSeat(node, member)));
+  }
+
+  /** The brokers that know that they were removed. */
+  get removed(): readonly string[] {
+    return this.nodes.flatMap(({ id, replica }) => (replica?.membership === 'removed' ? [id] : []));
+  }
+
+  /** The brokers that clients call. */
+  get routed(): readonly string[] {
+    const omitted = this.omitsRemoved ? this.removed : [];
+    return this.nodes.map(({ id }) => id).filter((id) => !omitted.includes(id));
   }
 
   /** Whether every entry is committed, applied and durable on all members, and each log starts at the applied floor. */

@@ -1,6 +1,10 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import test from 'ava';
 import { drawPlan } from '../../../chaos/sim/plan.ts';
-import { withSessions } from '../../../chaos/sim/sessions/workloads.ts';
+import { readPlan, writePlan } from '../../../chaos/sim/plan-file.ts';
+import { withOnly, withSessions } from '../../../chaos/sim/sessions/workloads.ts';
 import { Simulation, type SimResult } from '../../../chaos/sim/simulation.ts';
 
 function run(seed: number): Promise<SimResult> {
@@ -30,6 +34,19 @@ test.serial(
       t.true(seen.has(effect), effect);
   },
 );
+
+test.serial('a run of selected workloads omits the others, and its plan file replays it', async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'flotilla-plan-'));
+  t.teardown(() => rmSync(dir, { recursive: true }));
+  const plan = withOnly(drawPlan(98_003), ['growing-topic', 'held-messages']);
+  const path = join(dir, 'plan.json');
+  writePlan(path, plan, '');
+  const { failure, effects, digest } = await new Simulation(plan, { keepLines: 0 }).run();
+  t.is(failure, undefined);
+  t.true(effects.has('FIFO topic gained queues'));
+  t.false(effects.has('session resumed'));
+  t.is((await new Simulation(readPlan(path), { keepLines: 0 }).run()).digest, digest);
+});
 
 test.serial('the transfers detect a leader that does not check the leases of a commit', async (t) => {
   const simulation = new Simulation(withSessions(drawPlan(1)), {
