@@ -95,6 +95,7 @@ function leaderProblems({ leader }: Replica): string[] {
   if (leader === undefined) return [];
   return [
     ...leader.consumerGroups.archiveProblems(),
+    ...leader.relocationSource.problems(),
     ...leader.quotas.problems(),
     ...leader.filterProblems.all().slice(0, filterProblemsMax).map(filterProblemText),
   ];

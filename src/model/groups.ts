@@ -134,6 +134,7 @@ export interface ReachedLimit {
    * The limit's configuration key, such as `limits.leasesPerQueue`. A quota's key also stands for the group's share of it. For the
    * group's own limits, it is `max-delivery-rate` or `max-in-flight`.
    * `order.queue` and `order.messageGroups` mean that the messages wait because FIFO queues were added or moved.
+   * `move.frozen` means that the topic is frozen while it moves to another broker group.
    */
   readonly key: string;
 }
@@ -188,9 +189,12 @@ export interface Subscription {
   readonly topic: string;
   /** The normalized filter expression, prefixed with its kind, such as `tag a || b` or `sql price > 20`. */
   readonly filter: string;
-  /** The client that most recently used this filter. */
+  /** A connected client that uses this filter. */
   readonly clientId: string;
 }
+
+/** A broker group stops adding clients to a consumer group's description at this many subscriptions, but still lists each filter. */
+export const listedSubscriptionsMax = 1000;
 
 /** Returns what an operator must know about a consumer group's classic push consumers, or undefined if none is connected. */
 export function classicNotice(subscriptions: readonly Subscription[]): string | undefined {

@@ -54,6 +54,13 @@ export interface RelocationStep {
   readonly dropped?: readonly Buffer[] | undefined;
 }
 
+/** The `ReachedLimit` key of a queue whose topic is frozen. */
+export const frozenKey = 'move.frozen';
+/** The start of the health problem of a long freeze. */
+export const freezeProblem = 'a move has frozen';
+export const freezeAdvice =
+  'check that the target broker group has a leader that the source can reach; the freeze ends once the target responds';
+
 const servedByPrefix = 'the topic is served by broker group ';
 
 /** Redirects a request. It uses an existing code, so that the gateways of older releases retry instead of failing. */

@@ -16,12 +16,22 @@ test('group retry, which group describe advises, retries or dead-letters waiting
   };
   const messages = await receive(3);
   for (const message of messages) await message.nack({ delayMs: 3_600_000 });
-  t.regex((await run('describe', 'workers')).stderr, /`flotilla group retry workers --topic jobs`/);
+  await using second = client.consumer('jobs', { group: 'workers' });
+  await second.receive({ waitMs: 100 });
+  const described = await run('describe', 'workers');
+  t.is(described.stdout.match(/^client .* subscribes to jobs/gm)?.length, 2);
+  await second.close();
+  t.regex(described.stderr, /`flotilla group retry workers --topic jobs`/);
   const row = { topic: 'jobs', messages: 3, extended: 0, extendedLeases: [], unreadable: 0 };
   t.deepEqual(await client.admin.retryGroup({ group: 'workers', dryRun: true }), [row]);
-  await t.throwsAsync(client.admin.retryGroup({ group: 'workers', topic: 'typo' }), {
-    code: 'GROUP_NOT_FOUND',
+  const typo = await t.throwsAsync(client.admin.retryGroup({ group: 'workers', topic: 'typo' }));
+  t.like(typo, {
+    code: 'TOPIC_NOT_FOUND',
+    next: "check the topic; `flotilla group describe workers` lists the group's topics",
   });
+  const unknown = await run('retry', 'workers', '--id', '0'.repeat(34));
+  t.is(unknown.code, 1);
+  t.regex(unknown.stderr, /MESSAGE_NOT_FOUND/);
   t.regex((await run('retry', 'workers', '--dead-letter')).stderr, /pass --yes to dead-letter 3 messages/);
   const one = await run(
     'retry',
@@ -34,8 +44,14 @@ test('group retry, which group describe advises, retries or dead-letters waiting
   );
   t.deepEqual(JSON.parse(one.stdout), [{ ...row, messages: 1 }]);
   t.like(await client.admin.readDeadLetters({ group: 'workers' }), {
-    letters: [{ reason: 'moved by operator' }],
+    letters: [
+      {
+        reason: 'moved by operator',
+        error: 'an operator dead-lettered the message while it waited for a retry',
+      },
+    ],
   });
+  t.deepEqual(await client.admin.retryGroup({ group: 'workers', id: messages[1]?.id ?? '' }), []);
   t.regex((await run('retry', 'workers')).stderr, /made due: 2 messages/);
   const retried = await receive(2);
   t.deepEqual(

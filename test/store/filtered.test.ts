@@ -179,6 +179,7 @@ test('clients of one consumer group with different filters are reported, once, w
   t.deepEqual(described.subscriptions, [
     { topic: 'orders', filter: 'tag a || b', clientId: 'c1' },
     { topic: 'orders', filter: "sql TAGS = 'a'", clientId: 'c3' },
+    { topic: 'orders', filter: 'tag a || b', clientId: 'c2' },
   ]);
   await poll('c3', tags('a || b'));
   t.is(world.leader.conflicts, 0, 'the client with the different filter changed it');

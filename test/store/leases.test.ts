@@ -282,7 +282,7 @@ test('messages that were leased together are given back together, as the same de
   const lost = (): Promise<readonly number[]> =>
     world.value((reply) => world.leader.giveBacks.giveBack(run, reply));
   t.deepEqual(await lost(), [1, 1, 3, 1], 'one was acknowledged, one never leased');
-  t.deepEqual(await lost(), [0, 4], 'a retry finds nothing');
+  t.deepEqual(await lost(), [1, 1, 3, 1], 'a retry gets the same response');
   t.deepEqual(await ack(world, got[0]?.handle), ['invalid']);
   const next = async (): Promise<unknown[]> =>
     (await take(world, { batchSize: 9 })).map(({ attempt, record }) => [bodyOf(record), attempt]);

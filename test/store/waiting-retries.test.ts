@@ -232,3 +232,27 @@ test('before the upgrade is finalized, a retry is refused and leases keep their 
     code: 'CHANGE_PENDING',
   });
 });
+
+for (const count of [2, 100])
+  test(`${count} delayed nacks that are retried under a new leader succeed, and change nothing`, async (t) => {
+    await using queue = await open();
+    await queue.send(names(count));
+    const deliveries: Delivery[] = [];
+    while (deliveries.length < count) deliveries.push(...(await queue.receive()));
+    const nothingLost = Array.from({ length: count }, () => []);
+    t.deepEqual(await queue.nack(deliveries, {}), nothingLost);
+    await tick(queue.world, hourMs / 2);
+    queue.world.elect();
+    t.deepEqual(await queue.nack(deliveries, {}), nothingLost);
+    await tick(queue.world, hourMs / 2);
+    t.is((await queue.drain()).length, count);
+  });
+
+test('a nack after its lease has expired is lost, although the next consumer has nacked the message', async (t) => {
+  await using queue = await open();
+  await queue.send(['a']);
+  const expired = await queue.receive({ invisibleMs: 10_000 });
+  await tick(queue.world, 11_000);
+  t.deepEqual(await queue.nack(await queue.receive(), {}), [[]]);
+  t.deepEqual(await queue.nack(expired, {}), [[0, 1]]);
+});

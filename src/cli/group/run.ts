@@ -11,6 +11,7 @@ import { count, several, span } from '../shared/table.ts';
 import {
   classicNotice,
   groupSettings,
+  listedSubscriptionsMax,
   editableGroupSettings,
   type GroupSettings,
   type GroupSummary,
@@ -171,7 +172,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     printDeadLetters(deadLetters);
     printDeliverySettings(settings, retriesImmediately(group, settings.retry, queues));
     printOptionalSettings(group, settings);
-    printSubscriptions(subscriptions);
+    printSubscriptions(group, subscriptions);
     if (stalls === undefined && lag > 0) note(stallsUnknown);
     noteCauses({ ...described, stalls: stalls ?? [] }, rates);
   }
@@ -255,10 +256,9 @@ export async function deleteGroup(
   const queues = status.queues.filter(({ topic }) => only === undefined || topic === only);
   if (only !== undefined && queues.length === 0) {
     missing.throwIfAny();
-    throw new FlotillaError(
-      'GROUP_NOT_FOUND',
-      `consumer group ${group} has no progress on topic ${only}; list its topics with ${inlineCommand`flotilla group describe ${group}`}`,
-    );
+    throw new FlotillaError('GROUP_NOT_FOUND', `consumer group ${group} has no progress on topic ${only}`, {
+      next: `check the topic; ${inlineCommand`flotilla group describe ${group}`} lists the group's topics`,
+    });
   }
   const topics = missing.atLeast(several(new Set(queues.map(({ topic }) => topic)).size, 'topic'));
   const extent =
@@ -294,9 +294,16 @@ export async function pruneGroups(prefix: string, options: ClusterOptions & Prun
   });
 }
 
-function printSubscriptions(subscriptions: readonly Subscription[]): void {
+function printSubscriptions(group: string, subscriptions: readonly Subscription[]): void {
   const notice = classicNotice(subscriptions);
   if (notice !== undefined) print(notice);
-  for (const { topic, filter, clientId } of subscriptions)
-    print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
+  const lines = subscriptions.map(
+    ({ topic, filter, clientId }) => `client ${clientId} subscribes to ${topic}, filter ${filter}`,
+  );
+  // Each broker group of a multi-group topic reports the same clients.
+  for (const line of new Set(lines.toSorted())) print(line);
+  if (subscriptions.length >= listedSubscriptionsMax)
+    note(
+      `more clients may be connected; list them with ${inlineCommand`flotilla cluster clients --consumer-group ${group}`}`,
+    );
 }

@@ -90,7 +90,8 @@ export interface Admin extends Inventory {
   purgeGroup(purge: PurgeGroup, options?: CallOptions): Promise<readonly TopicBacklog[]>;
   /**
    * Makes a consumer group's waiting retries due now, or dead-letters them. Returns a row for each topic that has any.
-   * @throws FlotillaError GROUP_NOT_FOUND if the consumer group does not exist or does not consume the topic
+   * @throws FlotillaError GROUP_NOT_FOUND; TOPIC_NOT_FOUND if the consumer group does not consume the topic;
+   * MESSAGE_NOT_FOUND if none of the selected topics stores a message with the id
    */
   retryGroup(retry: RetryGroup, options?: CallOptions): Promise<readonly TopicRetries[]>;
   /**

@@ -8,12 +8,22 @@ import {
   type ReachedLimit,
 } from '../../model/groups.ts';
 import { isOrderWait, orderWaits, worstOrderWait } from '../../model/order-waits.ts';
+import { freezeAdvice, frozenKey } from '../../model/relocation.ts';
 import { countsAsLag, groupOfRetries } from '../../model/resource-key.ts';
 
 /** One reason why a consumer group is behind on a topic. */
 export interface LagCause {
   readonly kind:
-    'paused' | 'noConsumer' | 'limit' | 'throttled' | 'blocked' | 'retries' | 'overdue' | 'slow' | 'archive';
+    | 'paused'
+    | 'noConsumer'
+    | 'limit'
+    | 'throttled'
+    | 'blocked'
+    | 'retries'
+    | 'overdue'
+    | 'slow'
+    | 'archive'
+    | 'moving';
   readonly topic: string;
   /** What is wrong, as one or more sentences. */
   readonly what: string;
@@ -68,6 +78,8 @@ export function lagCauses(
     .toSorted((a, b) => b.lag - a.lag)
     .flatMap(({ topic, lag, leased }) => {
       if (settings?.paused === true) return [paused(topic, lag)];
+      // A frozen topic refuses receives, so its consumers would look absent or slow.
+      if (limits.some((limit) => limit.topic === topic && limit.key === frozenKey)) return [moving(topic)];
       const own = (stalls ?? []).filter((stall) => stall.topic === topic);
       const isConsumed = subscriptions.some((subscription) => subscription.topic === topic);
       // A consumer that holds leases may not have contacted a new leader yet.
@@ -108,6 +120,15 @@ function paused(topic: string, lag: number): LagCause {
     topic,
     what: `The consumer group is paused, and has a backlog of ${several(lag, 'message')} on ${topic}.`,
     next: 'resume the group when its consumers are ready',
+  };
+}
+
+function moving(topic: string): LagCause {
+  return {
+    kind: 'moving',
+    topic,
+    what: `Messages of ${topic} wait because the topic is frozen while it moves to another broker group.`,
+    next: `if this lasts more than a few seconds, run \`flotilla cluster health\`, and ${freezeAdvice}`,
   };
 }
 

@@ -13,6 +13,7 @@ import { frontProblem } from '../../model/front-topics.ts';
 import { filterAdvice, filterProblem } from '../../model/filter/group-filters.ts';
 import { memoryAdvice, memoryProblem } from '../../model/memory-use.ts';
 import { quotaAdvice, quotaProblem } from '../../model/quotas.ts';
+import { freezeAdvice, freezeProblem } from '../../model/relocation.ts';
 
 /** A health problem, as a pair of its description and advice on how to fix it. */
 export type Problem = [what: string, next: string];
@@ -45,6 +46,7 @@ export function problemAdvice(problem: string): string {
   if (problem.startsWith(filterProblem)) return filterAdvice(problem);
   if (problem.startsWith(quotaProblem)) return quotaAdvice;
   if (problem.startsWith(memoryProblem)) return memoryAdvice;
+  if (problem.startsWith(freezeProblem)) return freezeAdvice;
   if (problem.startsWith(frontProblem))
     return 'if this persists, save any messages that you need from the topic, and run `flotilla topic delete` on it; the next client recreates it';
   return problem.startsWith(clockSkewProblem)

@@ -11,14 +11,17 @@ type Queues = GroupStatus['queues'];
 
 /**
  * Makes a consumer group's waiting retries due, or dead-letters them. Returns a row for each topic that has any.
- * @throws FlotillaError GROUP_NOT_FOUND if the consumer group does not exist or does not consume the topic
+ * @throws FlotillaError GROUP_NOT_FOUND; TOPIC_NOT_FOUND if the consumer group does not consume the topic;
+ * MESSAGE_NOT_FOUND if none of the selected topics stores a message with the id
  */
 export async function retryGroup(client: AdminClient, retry: RetryGroup): Promise<readonly TopicRetries[]> {
   const { group, id, deadLetter = false, dryRun = false, onProgress } = retry;
   const includeExtended = retry.includeExtended === true || id !== undefined;
   const rows: TopicRetries[] = [];
   let total = 0;
-  for (const [topic, queues] of groupBy(await leasedQueues(client, retry), (queue) => queue.topic)) {
+  const selected = await selectedQueues(client, retry);
+  const leased = selected.filter((queue) => queue.leased > 0);
+  for (const [topic, queues] of groupBy(leased, (queue) => queue.topic)) {
     let positions = id === undefined ? queues.map(wholeQueue) : await placesOf(client, { group, topic, id });
     let counts = noRetries;
     while (positions.length > 0) {
@@ -31,20 +34,31 @@ export async function retryGroup(client: AdminClient, retry: RetryGroup): Promis
     }
     if (counts.messages + counts.extended + counts.unreadable > 0) rows.push({ topic, ...counts });
   }
+  if (id !== undefined && rows.length === 0) await requireMessage(client, id, selected);
   return rows;
 }
 
-async function leasedQueues(client: AdminClient, { group, topic: only }: RetryGroup): Promise<Queues> {
+async function selectedQueues(client: AdminClient, { group, topic: only }: RetryGroup): Promise<Queues> {
   const { queues } = await client.describeGroup(group);
   const wanted = queues.filter(({ topic }) =>
     only === undefined ? !isPerBrokerGroup(topic) : topic === only,
   );
   if (only !== undefined && wanted.length === 0)
-    throw new FlotillaError(
-      'GROUP_NOT_FOUND',
-      `consumer group ${group} does not consume topic ${only}; list its topics with ${inlineCommand`flotilla group describe ${group}`}`,
-    );
-  return wanted.filter(({ leased }) => leased > 0);
+    throw new FlotillaError('TOPIC_NOT_FOUND', `the consumer group does not consume topic ${only}`, {
+      next: `check the topic; ${inlineCommand`flotilla group describe ${group}`} lists the group's topics`,
+    });
+  return wanted;
+}
+
+/** Accepts a message that no longer waits for a retry, so that a request is safe to repeat. */
+async function requireMessage(client: AdminClient, id: string, queues: Queues): Promise<void> {
+  for (const topic of new Set(queues.map((queue) => queue.topic))) {
+    const { steps, gaps } = await client.traceMessage(id, topic);
+    if (steps.length + gaps.length > 0) return;
+  }
+  throw new FlotillaError('MESSAGE_NOT_FOUND', `no message in the selected topics has the id ${id}`, {
+    next: 'check the id and the topic; if you have a key, find the id with `flotilla message search TOPIC --key KEY`',
+  });
 }
 
 function wholeQueue({ queueId, maxOffset }: Queues[number]): RetryRange {

@@ -14,6 +14,7 @@ const headings: Readonly<Record<ShownCause['kind'], string>> = {
   retries: 'Failing handler',
   overdue: 'Overdue messages',
   archive: 'Unreadable messages',
+  moving: 'Moving topic',
   slow: 'Slow consumers',
 };
 

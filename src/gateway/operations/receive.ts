@@ -292,7 +292,7 @@ export const changeInvisible: Operation<ChangeInvisibleRequest, string> = {
 /**
  * Gives back consecutive messages that were leased together. Returns the ranges of messages whose leases had already been lost,
  * as `[start, count, start, count, ...]` with zero-based indexes. If the request is retried after it has succeeded, the retry
- * reports every lease as lost.
+ * succeeds for the messages that still wait for their delayed redelivery, and reports the other leases as lost.
  */
 export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
   name: 'giveBackLeases',

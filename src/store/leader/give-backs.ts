@@ -7,6 +7,7 @@ import { addRedelivery, replaceLeases } from '../commands/leases.ts';
 import { isDefaultRetry, retryDelayMs } from '../../model/groups.ts';
 import { redeliveryDelayMs } from '../../model/jms.ts';
 import { parseHandle, type ReceiptHandle } from '../consumers/handle.ts';
+import { retryKindOf } from '../consumers/lease.ts';
 import { isHosted } from '../consumers/lease-limits.ts';
 import { addNumber } from '../../model/util/number-ranges.ts';
 import type { Lease, QueueProgress } from '../consumers/progress.ts';
@@ -205,6 +206,15 @@ function policyDelayMs(
     : 0;
 }
 
+/**
+ * Whether a delayed give-back should succeed as the retry of an earlier one. The lease does not record the handle that it replaced,
+ * so the leader assumes a retry if the message was given back with a delay before the handle expired.
+ */
+function isNackedWith(lease: Lease | undefined, { generation, deadlineMs }: ReceiptHandle): boolean {
+  if (lease === undefined || retryKindOf(lease) !== 'nacked') return false;
+  return lease.generation > generation && lease.leasedAtMs < deadlineMs;
+}
+
 /** The runs must have the same delay. */
 function encodeGiveBack(progress: QueueProgress, runs: readonly Planned[], nowMs: number): Buffer {
   const { invisibleMs = 0, isByPolicy = false } = runs[0] ?? {};
@@ -215,7 +225,7 @@ function encodeGiveBack(progress: QueueProgress, runs: readonly Planned[], nowMs
       const offset = handle.offset + index;
       const lease = progress.leases.get(offset);
       if (lease === undefined || !isLive(lease, handle, nowMs)) {
-        addNumber(lost, index);
+        if (invisibleMs === 0 || !isNackedWith(lease, handle)) addNumber(lost, index);
         continue;
       }
       addRedelivery(redeliveries, offset, lease.generation, Math.max(0, lease.attempt - refund));

@@ -4,7 +4,7 @@ import type { QueueProgress } from '../consumers/progress.ts';
 import { minOffset } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import type { LeaderContext } from './context.ts';
-import type { GroupStatus, Subscription } from '../../model/groups.ts';
+import { listedSubscriptionsMax, type GroupStatus, type Subscription } from '../../model/groups.ts';
 
 /** Returns a consumer group's progress on each queue of a topic. */
 export function groupQueues(context: LeaderContext, topic: TopicState, group: string): GroupStatus['queues'] {
@@ -46,4 +46,20 @@ export function subscriptionsOf(
   group: string,
 ): readonly Subscription[] {
   return [...receives.subscriptionsOf(group), ...context.classicClients.subscriptionsOf(group)];
+}
+
+/** Returns a subscription for each filter, and those of further clients up to `listedSubscriptionsMax`. */
+export function listSubscriptions(
+  context: LeaderContext,
+  receives: ReceiveProcessor,
+  group: string,
+): Subscription[] {
+  const keyOf = ({ topic, filter, clientId }: Subscription): string => `${topic}\n${clientId}\n${filter}`;
+  const listed = new Map(subscriptionsOf(context, receives, group).map((each) => [keyOf(each), each]));
+  for (const source of [receives, context.classicClients])
+    for (const each of source.subscribersOf(group)) {
+      if (listed.size >= listedSubscriptionsMax) break;
+      listed.set(keyOf(each), each);
+    }
+  return [...listed.values()];
 }

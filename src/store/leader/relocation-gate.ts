@@ -1,9 +1,10 @@
 import { refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import type { ReachedLimit } from '../../model/groups.ts';
 import { isJmsGroup } from '../../model/jms.ts';
 import { inOrderFor, ownersOf, topicQueuesMax } from '../../model/placement.ts';
 import type { StoredPolicy } from '../../model/remains.ts';
-import { servedBy } from '../../model/relocation.ts';
+import { frozenKey, servedBy } from '../../model/relocation.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
 import type { TopicConfig } from '../../model/topics.ts';
@@ -140,6 +141,12 @@ export class RelocationGate {
       handle.brokerGroup === this.#groupName ||
       handle.brokerGroup === this.#state.relocations.rowOf(topic)?.source
     );
+  }
+
+  /** Lists the topic's queues if it is frozen, which explains the lag of its consumer groups. */
+  limitsOf({ config: { name: topic }, queueIds }: TopicState): ReachedLimit[] {
+    if (this.#state.relocations.active.get(topic)?.phase !== 'frozen') return [];
+    return queueIds.map((queueId) => ({ topic, queueId, key: frozenKey }));
   }
 
   /** Refuses a new topic that would be left behind. The retry of an AMQP or STOMP front then creates it at the target. */

@@ -1,4 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
+import { lagCauses } from '../../../src/client/admin/lag-causes.ts';
+import { problemAdvice } from '../../../src/client/admin/process-findings.ts';
+import { describeGroup } from '../../../src/gateway/operations/consumer-groups.ts';
 import { commit } from '../../../src/gateway/operations/commit.ts';
 import { recall, send } from '../../../src/gateway/operations/send.ts';
 import { deleteTopic } from '../../../src/gateway/operations/topics.ts';
@@ -243,4 +246,22 @@ test('bound topics freeze together, and a large topic freezes without any other'
     }
   }
   t.deepEqual([await scene.bodies('large'), target.store.state.delayed.size], [['large'], 4100]);
+});
+
+test('a freeze is a lag cause, and a health problem once the target has been unresponsive for long', async (t) => {
+  const scene = await Scene.open(t);
+  const causes = async () => lagCauses(await scene.call(describeGroup, 'workers')).map(({ kind }) => kind);
+  const problems = () => scene.source.leader.relocationSource.problems();
+  await scene.receive();
+  await scene.pass(11_000);
+  await scene.freeze();
+  t.deepEqual(await causes(), ['moving']);
+  t.deepEqual(problems(), []);
+  await scene.pass(11_000);
+  const [problem = ''] = problems();
+  t.regex(problem, /frozen topic orders and 1 other topic .* "g1" yet: no response/);
+  t.regex(problemAdvice(problem), /target broker group has a leader/);
+  await scene.round();
+  t.false((await causes()).includes('moving'));
+  t.deepEqual(problems(), []);
 });

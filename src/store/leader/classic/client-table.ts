@@ -176,14 +176,19 @@ export class ClientTable {
   /** Returns each distinct filter of the consumer group's clients, with one of the clients that use it. */
   subscriptionsOf(group: string): readonly Subscription[] {
     const found = new Map<string, Subscription>();
+    for (const each of this.subscribersOf(group)) found.set(`${each.topic} ${each.filter}`, each);
+    return [...found.values()];
+  }
+
+  /** Yields the subscriptions of each of the consumer group's clients. */
+  *subscribersOf(group: string): Iterable<Subscription> {
     for (const { clientId, consumers } of this.clients({ role: 'consumer', group }))
       for (const subscription of consumers.find((consumer) => consumer.group === group)?.subscriptions ??
         []) {
         const { topic } = subscription;
         const filter = `${subscription.filter.kind} ${subscription.filter.expression}`.slice(0, 300);
-        found.set(`${topic} ${filter}`, { topic, filter, clientId });
+        yield { topic, filter, clientId };
       }
-    return [...found.values()];
   }
 }
 

@@ -12,7 +12,7 @@ import { commandWork } from '../command-work.ts';
 import { archiveWaitProblems, archiveWaitsOf } from './archive-waits.ts';
 import type { LeaderContext } from '../context.ts';
 import { offsetsKey } from '../topics/deletions.ts';
-import { groupLag, groupQueues, subscriptionsOf } from '../group-queues.ts';
+import { groupLag, groupQueues, listSubscriptions, subscriptionsOf } from '../group-queues.ts';
 import type { ReceiveProcessor } from '../receive/receive-processor.ts';
 import { orderWaitsOf } from '../receive/order-waits.ts';
 import type { Stalls } from '../leases/stalls.ts';
@@ -57,7 +57,7 @@ export class ConsumerGroupProcessor {
     this.#context.settingsSync.read(reply, () => {
       const { groups, topics: table } = this.#context.state;
       const topics = table.topicsOf(group);
-      const subscriptions = subscriptionsOf(this.#context, this.#receives, group);
+      const subscriptions = listSubscriptions(this.#context, this.#receives, group);
       const hasClassicClients = this.#context.classicClients.entries('consumer', group).size > 0;
       if (topics.length === 0 && !hasClassicClients && !groups.configured.has(group))
         return refused(
@@ -76,6 +76,7 @@ export class ConsumerGroupProcessor {
             ...this.#stalls.limitsOf(topic, group),
             ...this.#context.throttles.limitsOf(topic, group),
             ...orderWaitsOf(this.#context, topic, group),
+            ...this.#context.relocation.limitsOf(topic),
           ]),
         ),
       });

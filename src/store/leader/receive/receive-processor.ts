@@ -272,6 +272,10 @@ export class ReceiveProcessor {
     return this.#filters.subscriptionsOf(group);
   }
 
+  subscribersOf(group: string): Iterable<Subscription> {
+    return this.#filters.subscribersOf(group);
+  }
+
   get conflicts(): readonly GroupReceives[] {
     return this.#filters.conflicts;
   }

@@ -39,6 +39,10 @@ export class Subscriptions {
     return false;
   }
 
+  *clients(isAlive: (clientId: string) => boolean): Iterable<SubscriptionSide> {
+    for (const [clientId, filter] of this.#filters) if (isAlive(clientId)) yield { filter, clientId };
+  }
+
   /** Returns each filter that a connected client uses, with the client that used it last. More than one result means that the filters conflict. */
   sides(isAlive: (clientId: string) => boolean): SubscriptionSide[] {
     const clients = new Map<string, string>();

@@ -1,7 +1,13 @@
 import type { Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { moveCooldownMs } from '../../../model/placement.ts';
-import type { OfferedTopic, RelocationOffer, RelocationPlan } from '../../../model/relocation.ts';
+import {
+  freezeProblem,
+  type OfferedTopic,
+  type RelocationOffer,
+  type RelocationPlan,
+} from '../../../model/relocation.ts';
+import { several } from '../../../model/util/figures.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
 import type { Relocation } from '../../relocation/relocation-table.ts';
 import { encodeItems, encodeSelection } from '../../relocation/state-items.ts';
@@ -31,6 +37,9 @@ const scan = {
   maxBytes: 1024 * 1024,
 } as const;
 
+/** A freeze that lasts this long is a health problem. */
+const longFreezeMs = 10_000;
+
 /** The steps of a relocation at the broker group that gives up the topics. `src/broker/reconcilers/relocator.ts` drives them. */
 export class RelocationSource {
   /** Why the relocation is not making progress, or ''. */
@@ -42,6 +51,8 @@ export class RelocationSource {
   readonly #delays: DelayProcessor;
   /** The next offset to copy, by topic and queue id. */
   #copied = new Map<string, Map<number, number>>();
+  /** When the latest freeze began, or when this leader took over. */
+  #frozenAtMs: number;
 
   constructor(
     context: LeaderContext,
@@ -54,10 +65,22 @@ export class RelocationSource {
     this.#sends = sends;
     this.#kinds = kinds;
     this.#delays = delays;
+    this.#frozenAtMs = context.elapsedMs();
   }
 
   get frozen(): readonly Relocation[] {
     return this.#context.state.relocations.inPhase('frozen');
+  }
+
+  /** Describes a long freeze, for the health check. */
+  problems(): string[] {
+    const [first, ...others] = this.frozen;
+    if (first === undefined || this.#context.elapsedMs() - this.#frozenAtMs < longFreezeMs) return [];
+    const topics = `topic ${first.name}${others.length > 0 ? ` and ${several(others.length, 'other topic')}` : ''}`;
+    const cause = this.problem === '' ? `the target is broker group "${first.target}"` : this.problem;
+    return [
+      `${freezeProblem} ${topics} for more than ${longFreezeMs / 1000} s, so sends and receives wait; ${cause}`,
+    ];
   }
 
   /** The broker group with which to continue, or undefined if there is nothing to relocate. */
@@ -199,6 +222,7 @@ export class RelocationSource {
   async freeze(target: string, attempt: string, batch?: ReadonlySet<string>): Promise<Outcome<null>> {
     const { relocation } = this.#context;
     relocation.isSealed = false;
+    this.#frozenAtMs = this.#context.elapsedMs();
     const copied = this.#topics([...this.#copied.keys()]);
     const movesParts = copied.some(isPart);
     // A topic may have become bound since the batch was chosen.

@@ -18,6 +18,7 @@ const pageSteps = 1024;
 const stepOffsets = 4096;
 /** Each of a page's dead letters is held in memory until it is stored. */
 const pageDeadLetters = 32;
+const operatorError = 'an operator dead-lettered the message while it waited for a retry';
 
 export interface Queue {
   readonly topic: TopicState;
@@ -103,7 +104,10 @@ export class RetryPages {
     const mayProceed = (): boolean => this.refusal(queue) === undefined;
     for (const { offset, lease, reason } of page.dead) {
       const message = { ...queue, offset, generation: lease.generation, mayProceed };
-      this.#deadLetters.move(message, { attempts: lease.attempt, reason }, (moved) => settle(moved, 1));
+      const error = reason === 'operator' ? operatorError : undefined;
+      this.#deadLetters.move(message, { attempts: lease.attempt, reason, error }, (moved) =>
+        settle(moved, 1),
+      );
     }
     this.#hasten(queue, page.hastened, (logged) => settle(logged, page.hastened.length / 3));
   }

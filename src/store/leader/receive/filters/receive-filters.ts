@@ -114,6 +114,13 @@ export class ReceiveFilters {
       );
   }
 
+  /** Yields the subscriptions of each connected client of a consumer group. */
+  *subscribersOf(group: string): Iterable<Subscription> {
+    for (const { topic, filters } of this.#table.ofGroup(group))
+      for (const side of filters.subscriptions.clients(this.#isAlive()))
+        yield { topic: topic.config.name, ...side };
+  }
+
   /** The (consumer group, topic) pairs whose clients currently use different filters. */
   get conflicts(): readonly GroupReceives[] {
     const isAlive = this.#isAlive();
