@@ -85,6 +85,8 @@ export class DirectServer {
     const others = server.listeners('stream');
     server.removeAllListeners('stream');
     server.on('stream', (stream, received, ...rest) => {
+      // A listener of the session has already refused this call.
+      if (stream.headersSent) return;
       if (this.#untimed.has(received[':path'] ?? '')) delete received['grpc-timeout'];
       // A stream that is reset within a connection's first bytes has already closed, and responding to it would throw.
       if (stream.closed || stream.destroyed) stream.on('error', () => undefined).destroy();

@@ -1,15 +1,16 @@
 import { once } from 'node:events';
-import { connect, constants, type ClientHttp2Session } from 'node:http2';
+import { connect, constants, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import { status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { GrpcFront } from '../../src/fronts/grpc/grpc-front.ts';
 import { SendBackpressure, type SendConnection } from '../../src/fronts/grpc/send-backpressure.ts';
-import type { ThrottledSend } from '../../src/fronts/grpc/send-throttle.ts';
+import { throttleLimits, type ThrottledSend } from '../../src/fronts/grpc/send-throttle.ts';
 import type { UnaryHandler } from '../../src/net/direct-server.ts';
 import { TcpPort } from '../../src/net/tcp-port.ts';
 import { rawMethod } from '../../src/proto/frame.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 
-const [sendPath, pollPath] = ['/test.Service/Send', '/test.Service/Poll'];
+const [sendPath, pollPath, ackPath] = ['/test.Service/Send', '/test.Service/Poll', '/test.Service/Ack'];
 const window = 4;
 
 /** Limits a connection as soon as its window is full, as an active throttle does. */
@@ -27,15 +28,24 @@ async function start(t: ExecutionContext) {
   const hold: UnaryHandler<unknown, unknown> = ({ request }, respond) =>
     void held.push(() => respond(null, request));
   const unary = { requestStream: false, responseStream: false };
-  const definition = { Send: rawMethod(sendPath, unary), Poll: rawMethod(pollPath, unary) };
-  const handlers = { Send: hold, Poll: hold };
+  const definition = {
+    Send: rawMethod(sendPath, unary),
+    Poll: rawMethod(pollPath, unary),
+    Ack: rawMethod(ackPath, unary),
+  };
+  const handlers = { Send: hold, Poll: hold, Ack: hold };
   const backpressure = new FixedWindow(
     { clock: new FakeClock(), countLateSend: () => undefined },
     () => true,
   );
   const refusals: number[] = [];
   backpressure.throttle.onRefused = (calls) => void refusals.push(calls);
-  const sendMethod = { path: sendPath, topicOf: () => undefined, encodeRefusal: () => Buffer.alloc(0) };
+  const sendMethod = {
+    path: sendPath,
+    producerPaths: new Set([pollPath]),
+    topicOf: () => undefined,
+    encodeRefusal: () => Buffer.alloc(0),
+  };
   const front = new GrpcFront([
     { definition, implementation: handlers, unary: handlers, sendMethod, backpressure },
   ]);
@@ -55,14 +65,31 @@ async function start(t: ExecutionContext) {
   return { client, backpressure, held, untilHeld, refusals };
 }
 
-/** Resolves to the code with which the call's stream closed. */
-function call(client: ClientHttp2Session, path = sendPath): Promise<number> {
+function open(client: ClientHttp2Session, path: string): ClientHttp2Stream {
   const stream = client.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
   stream
     .on('error', () => undefined)
     .resume()
     .end(Buffer.of(0, 0, 0, 0, 1, 7));
+  return stream;
+}
+
+/** Resolves to the code with which the call's stream closed. */
+function call(client: ClientHttp2Session, path = sendPath): Promise<number> {
+  const stream = open(client, path);
   return new Promise((resolve) => stream.on('close', () => resolve(stream.rstCode)));
+}
+
+/** Resolves to the call's gRPC status, or to NaN if the stream closed without one. */
+function statusOf(client: ClientHttp2Session, path = sendPath): Promise<number> {
+  const stream = open(client, path);
+  return new Promise((resolve) => {
+    for (const event of ['response', 'trailers'])
+      stream.on(event, ({ 'grpc-status': code }: Record<string, unknown>) => {
+        if (code !== undefined) resolve(Number(code));
+      });
+    stream.on('close', () => resolve(Number.NaN));
+  });
 }
 
 async function untilLimit(client: ClientHttp2Session, calls: number): Promise<void> {
@@ -111,12 +138,39 @@ test('every admitted send gets its response, even if over 1,000 refusals close t
   else t.deepEqual([...excess], [constants.NGHTTP2_REFUSED_STREAM]);
 });
 
-test('a limit leaves room for the long polls in flight', async (t) => {
+test("a limit leaves room for a producer's other calls in flight", async (t) => {
   const { client, untilHeld } = await start(t);
   for (let n = 0; n < 10; n++) void call(client, pollPath);
   for (let n = 0; n < window; n++) void call(client);
   await Promise.all([once(client, 'remoteSettings'), untilHeld(10 + window)]);
   t.is(client.remoteSettings.maxConcurrentStreams, 10 + window);
+});
+
+test('a shared connection refuses only its excess sends, and survives over 1,000 refusals', async (t) => {
+  const { client, backpressure, held, untilHeld, refusals } = await start(t);
+  const { busySends } = throttleLimits;
+  const served = [statusOf(client, ackPath), ...Array.from({ length: busySends }, () => statusOf(client))];
+  const excess = Array.from({ length: 1200 }, () => statusOf(client));
+  served.push(statusOf(client, ackPath));
+  t.deepEqual([...new Set(await Promise.all(excess))], [status.UNAVAILABLE]);
+  backpressure.connection?.lift();
+  served.push(statusOf(client));
+  await untilHeld(served.length);
+  t.deepEqual([held.length, refusals.length], [served.length, excess.length]);
+  for (const respond of held) respond();
+  t.deepEqual([...new Set(await Promise.all(served))], [status.OK]);
+});
+
+test('the first acknowledgement on a limited connection restores the stream limit for those behind it', async (t) => {
+  const { client, backpressure, held, untilHeld } = await start(t);
+  const served = [statusOf(client)];
+  await untilHeld(1);
+  // The client writes its calls before it learns of the limit.
+  served.push(...Array.from({ length: 50 }, () => statusOf(client, ackPath)));
+  backpressure.connection?.limit(window);
+  await untilHeld(served.length);
+  for (const respond of held) respond();
+  t.deepEqual([...new Set(await Promise.all(served))], [status.OK]);
 });
 
 test('a client that is slow to acknowledge settings keeps its connection, and the last lift reaches it', async (t) => {

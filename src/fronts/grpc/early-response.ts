@@ -19,6 +19,18 @@ export function failEarly(stream: ServerHttp2Stream, { code, message }: Refusal)
   stopUpload(stream);
 }
 
+const overloadedHeaders = {
+  ...responseHeaders,
+  'grpc-status': status.UNAVAILABLE,
+  'grpc-message': 'the broker is short of CPU and refused this send; retry it later, or send more slowly',
+} as const;
+
+/** Refuses a send that has no reader yet. It discards the request instead of resetting the stream, because nghttp2 limits the frames of reset streams. */
+export function refuseUnread(stream: ServerHttp2Stream): void {
+  stream.on('error', () => undefined).resume();
+  stream.respond(overloadedHeaders, { endStream: true });
+}
+
 export function respondEarly(stream: ServerHttp2Stream, response: Buffer): void {
   stream.respond(responseHeaders, { waitForTrailers: true });
   stream.once('wantTrailers', () => {

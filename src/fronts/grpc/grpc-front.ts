@@ -70,7 +70,7 @@ export class GrpcFront implements Front {
       watchResets(session, socket, (cause) => connections?.failed({ kind: 'clientPort', address }, cause));
       for (const { sendMethod, backpressure } of services)
         if (sendMethod !== undefined && backpressure !== undefined)
-          new Http2SendConnection(session, socket).watch(sendMethod.path, backpressure);
+          new Http2SendConnection(session, socket).watch(sendMethod, backpressure);
     });
   }
 

@@ -1,18 +1,29 @@
-import type { Http2Session, Http2Stream, IncomingHttpHeaders } from 'node:http2';
+import type { Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { channelOptions } from '../../net/channel.ts';
 import { timeoutMsOf } from '../../net/direct-server.ts';
 import { restartReading, stopReading } from '../../net/memory/socket-reads.ts';
+import { refuseUnread } from './early-response.ts';
 import type { SendBackpressure, SendConnection } from './send-backpressure.ts';
+import { throttleLimits } from './send-throttle.ts';
+import type { SendMethod } from './stream-upload.ts';
 
 /** The calls that one connection may have in flight. */
 export const callsMax = 10_000;
 
-/** Since version 1.67, nghttp2 closes a connection after this many refusals in a burst. Node.js has no option for it. */
+/**
+ * Since version 1.67, nghttp2 closes a connection after this many refusals in a burst, and Node.js has no option for it. Its allowance
+ * recovers far too slowly for an overload, so the throttle lets it close a connection that is not shared.
+ */
 const refusalsMax = 1000;
 const initialWindowSize = channelOptions['grpc-node.flow_control_window'];
 
-/** Applies the backpressure to an HTTP/2 connection. */
+/**
+ * Applies the backpressure to an HTTP/2 connection.
+ *
+ * HTTP/2 refuses a call before its path is known. Once a connection is shared, which means that it has carried any call other than a
+ * plain producer's, it therefore keeps the full stream limit, and this class refuses its excess sends one by one.
+ */
 export class Http2SendConnection implements SendConnection {
   readonly #session: Http2Session;
   readonly #socket: Socket;
@@ -26,6 +37,9 @@ export class Http2SendConnection implements SendConnection {
   #callsMax = callsMax;
   #wasLimited = false;
   #isLiftDue = false;
+  #isShared = false;
+  /** The sends that a shared connection may have in flight. */
+  #sendsMax = Infinity;
 
   constructor(session: Http2Session, socket: Socket) {
     this.#session = session;
@@ -33,24 +47,28 @@ export class Http2SendConnection implements SendConnection {
     session.on('localSettings', () => this.#liftIfDrained());
   }
 
-  /** Passes each call that has this path to the backpressure. */
-  watch(path: string, backpressure: SendBackpressure): void {
+  /** Passes each send to the backpressure, or refuses it before the server's handlers see it. */
+  watch({ path, producerPaths }: SendMethod, backpressure: SendBackpressure): void {
     const { throttle } = backpressure;
     let nextId = 1;
-    this.#session.on('stream', (stream: Http2Stream, headers: IncomingHttpHeaders) => {
+    this.#session.prependListener('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
       // Node.js emits no event for a refused call, but a client uses consecutive odd stream ids.
       const { id = nextId } = stream;
       if (id > nextId && this.#wasLimited) throttle.onRefused(Math.min(callsMax, (id - nextId) / 2));
       nextId = id + 2;
-      if (stream.destroyed) return;
-      const isSend = headers[':path'] === path;
-      stream.on('close', isSend ? this.#endSend : this.#endOther);
-      if (isSend)
-        backpressure.onSend(this, {
-          timeoutMs: timeoutMsOf(headers['grpc-timeout']),
-          inFlight: ++this.#sends,
-        });
-      else this.#others++;
+      if (stream.closed || stream.destroyed) return;
+      const { ':path': called = '', 'grpc-timeout': timeout } = headers;
+      if (called !== path) {
+        this.#others++;
+        stream.on('close', this.#endOther);
+        if (!producerPaths.has(called)) this.#share();
+      } else if (this.#isShared && this.#sends >= this.#sendsMax) {
+        refuseUnread(stream);
+        throttle.onRefused(1);
+      } else {
+        stream.on('close', this.#endSend);
+        backpressure.onSend(this, { timeoutMs: timeoutMsOf(timeout), inFlight: ++this.#sends });
+      }
     });
     this.#session.on('error', ({ code }: NodeJS.ErrnoException) => {
       if (code === 'ERR_HTTP2_ERROR' && this.#callsMax < callsMax) throttle.onRefused(refusalsMax);
@@ -71,19 +89,31 @@ export class Http2SendConnection implements SendConnection {
   }
 
   limit(sends: number): void {
+    // The client of a shared connection does not queue its excess sends, so a smaller window would refuse those of a light producer.
+    this.#sendsMax = Math.max(sends, throttleLimits.busySends);
+    if (this.#isShared) return;
     [this.#wasLimited, this.#isLiftDue] = [true, false];
     this.#setLimit(sends);
   }
 
   lift(): void {
-    this.#isLiftDue = true;
+    this.#sendsMax = Infinity;
+    this.#isLiftDue = !this.#isShared;
     this.#liftIfDrained();
+  }
+
+  /** The restored limit applies at once, even to the calls that the client has already written. */
+  #share(): void {
+    [this.#isShared, this.#isLiftDue] = [true, false];
+    if (this.#callsMax === callsMax || this.#session.destroyed) return;
+    this.#callsMax = callsMax;
+    this.#session.settings({ maxConcurrentStreams: callsMax });
   }
 
   /** Only the first limit after a lift is urgent. Other changes wait for the client, because Node.js allows few unacknowledged settings. */
   #setLimit(sends: number): void {
     const session = this.#session;
-    // HTTP/2's limit counts all calls, so it must leave room for long polls.
+    // HTTP/2's limit counts all calls, so it must leave room for a producer's telemetry stream.
     const calls = Math.min(callsMax, sends + this.#others);
     if (session.destroyed || calls === this.#callsMax) return;
     if (session.pendingSettingsAck && this.#callsMax < callsMax) return;

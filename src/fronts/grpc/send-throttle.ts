@@ -12,7 +12,7 @@ export const throttleLimits = {
   /** A limit is lifted after this share of the sends' timeout, but no sooner than `limitMsMin`. */
   timeoutShare: 0.125,
   limitMsMin: 300,
-  /** The throttle ends after a period in which it has admitted more sends than HTTP/2 has refused. */
+  /** The throttle ends after a period in which it has admitted more sends than it has refused. */
   periodMs: 4000,
 } as const;
 
@@ -24,7 +24,7 @@ const smoothing = 0.25;
 export type ThrottleHost = Pick<Gateway, 'clock' | 'countLateSend'>;
 
 export interface ThrottledConnection {
-  /** Sets how many sends the client may have in flight. HTTP/2 refuses the further calls that the client has already started. */
+  /** Sets how many sends the client may have in flight. The connection refuses the further sends that the client has already started. */
   limit(sends: number): void;
   /** Lifts the limit when the sends in flight have ended. */
   lift(): void;

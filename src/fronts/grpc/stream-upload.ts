@@ -15,6 +15,8 @@ const headBytes = 512;
 /** A unary method that sends messages and reports failures in its response. */
 export interface SendMethod {
   readonly path: string;
+  /** The other methods that every producer calls, and retries by itself. The throttle may refuse them along with the sends. */
+  readonly producerPaths: ReadonlySet<string>;
   /** Returns a key for the topic of the request that starts with these bytes, if they contain it. */
   topicOf(head: Buffer): string | undefined;
   encodeRefusal(refusal: Refusal): Buffer;

@@ -6,9 +6,12 @@ import { emptyMessageIds, encodeSendResponse } from './send-response.ts';
 /** The protobuf tag of both `SendMessageRequest.messages` and `Message.topic`, which clients encode first. */
 const firstFieldTag = 0x0a;
 
+const pathOf = (method: string): string => `/apache.rocketmq.v2.MessagingService/${method}`;
+
 /** Handles SendMessage requests that have only partly arrived. */
 export const sendMethod: SendMethod = {
-  path: '/apache.rocketmq.v2.MessagingService/SendMessage',
+  path: pathOf('SendMessage'),
+  producerPaths: new Set(['QueryRoute', 'Heartbeat', 'Telemetry'].map(pathOf)),
   topicOf(head) {
     const reader = new Reader(head);
     try {
