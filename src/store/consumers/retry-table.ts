@@ -18,6 +18,8 @@ const field = {
 } as const;
 export const retryRowBytes = 52;
 const memberBytes = 16;
+/** Finding the first row of a message group costs about as much as skipping this many blocks. */
+const blocksPerSeek = 16;
 /** A `blocked` row follows another row of its message group. A `behindHeld` row was parked behind a held message, and is no retry. */
 const flag = {
   messageGroup: 1,
@@ -72,7 +74,7 @@ export class RetryTable {
   get nextDueMs(): number {
     if (this.#nextDueMs === undefined) {
       let first = Infinity;
-      for (const block of this.#rows.blocks) first = Math.min(first, dueMsOf(block));
+      for (const block of this.#headBlocks(0)) first = Math.min(first, dueMsOf(block));
       this.#nextDueMs = first;
     }
     return this.#nextDueMs;
@@ -137,14 +139,14 @@ export class RetryTable {
     if (this.nextDueMs > nowMs) return this.nextDueMs;
     const of = (block: Block<Summary>): number =>
       dueMsOf(block) > nowMs ? dueMsOf(block) : earliest(block, nowMs);
-    return this.#rows.blocks.reduce((ms, block) => Math.min(ms, of(block)), Infinity);
+    return this.#headBlocks(0).reduce((ms, block) => Math.min(ms, of(block)), Infinity);
   }
 
   /** Yields the rows in [from, to) that are due and not blocked, in offset order. The table must not change meanwhile. */
   *due(nowMs: number, from = 0, to = Infinity): Generator<[number, Lease]> {
     const start = this.nextDueMs > nowMs ? undefined : this.#rows.seek(from);
     if (start === undefined) return;
-    for (const block of this.#rows.blocks.slice(start.index)) {
+    for (const block of this.#headBlocks(start.index)) {
       if (dueMsOf(block) > nowMs) continue;
       const { view, end } = block;
       for (let at = block === start.block ? start.at : 0; at < end; at += retryRowBytes) {
@@ -256,6 +258,19 @@ export class RetryTable {
       for (let at = 0; at < members.byteLength; at += memberBytes)
         this.#members.insert(members.getFloat64(at, true), members.getFloat64(at + 8, true));
     this.#changed();
+  }
+
+  /**
+   * Returns the blocks from an index on that may have a row that is not blocked, in order. A few busy message groups can fill
+   * thousands of blocks, so their first rows are looked up instead.
+   */
+  #headBlocks(from: number): readonly Block<Summary>[] {
+    const { blocks } = this.#rows;
+    if (this.#members.size < this.size || (this.size - this.blocked) * blocksPerSeek > blocks.length)
+      return from === 0 ? blocks : blocks.slice(from);
+    const heads = [...this.messageGroups()].flatMap((group) => this.#find(this.firstOf(group)) ?? []);
+    const inOrder = heads.filter(({ index }) => index >= from).sort((a, b) => a.index - b.index);
+    return [...new Set(inOrder.map(({ block }) => block))];
   }
 
   #count(view: DataView, at: number): void {
