@@ -5,8 +5,10 @@ import { assert } from '../../src/errors/flotilla-error.ts';
 import type { GroupStatus } from '../../src/model/groups.ts';
 import type { Delivery, ReceiveRequest } from '../../src/store/api.ts';
 import { hostedPrefix } from '../../src/store/consumers/lease-limits.ts';
+import { neverDelivered } from '../../src/store/consumers/lease.ts';
 import { exportProgress, importProgress } from '../../src/store/consumers/progress-transfer.ts';
 import type { QueueProgress } from '../../src/store/consumers/progress.ts';
+import { RetryTable } from '../../src/store/consumers/retry-table.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
 import { configuredQuotas } from '../support/configured-quotas.ts';
 import * as jms from './message-groups/support.ts';
@@ -109,21 +111,111 @@ for (const [name, consumer, prefix] of [
 
 test('the owner of a parked JMS message group gets its messages beside a stuck owner of many groups', async (t) => {
   await using world = await open({}, 'NORMAL');
-  const put = async (texts: readonly string[]): Promise<void> => {
-    const requests = texts.map((text) => jms.sendOf(world, text));
-    for (const request of requests) world.leader.sends.send(request, () => undefined);
-    await world.settle();
-  };
-  const take = async (consumer: string, change: Change = {}): Promise<string[]> =>
+  const next = async (consumer: string, change: Change = {}): Promise<string[]> =>
     jms.heldOf(await poll(world, jms.requestOf(consumer, change))).map(({ text }) => text);
   const stuck = Array.from({ length: 17 }, (_, i) => 'a'.repeat(i + 1));
-  await put(stuck);
-  t.deepEqual(await take('stuck'), stuck);
-  await put(['b']);
-  t.deepEqual(await take('busy'), ['b']);
-  await put([...stuck.flatMap((group) => names(group, 70)), ...names('b', 300), 'c']);
-  t.deepEqual(await take('idle', { pollMs: 5000, isDrain: false }), ['c']);
-  t.deepEqual([...(await take('busy')), ...(await take('busy'))], names('b', 300));
+  await put(world, stuck);
+  t.deepEqual(await next('stuck'), stuck);
+  await put(world, ['b']);
+  t.deepEqual(await next('busy'), ['b']);
+  await put(world, [...stuck.flatMap((group) => names(group, 70)), ...names('b', 300), 'c']);
+  t.deepEqual(await next('idle', { pollMs: 5000, isDrain: false }), ['c']);
+  t.deepEqual([...(await next('busy')), ...(await next('busy'))], names('b', 300));
+});
+
+const selector = (expression: string): Change => ({ isSelective: true, filter: { kind: 'jms', expression } });
+const all = selector('text IS NOT NULL');
+
+async function put(world: World, texts: readonly string[]): Promise<void> {
+  for (const text of texts) world.leader.sends.send(jms.sendOf(world, text), () => undefined);
+  await world.settle();
+}
+
+async function take(world: World, consumer: string, change: Change): Promise<jms.Held[]> {
+  return jms.heldOf(await poll(world, jms.requestOf(consumer, { pollMs: 3000, isDrain: false, ...change })));
+}
+
+const textsOf = (held: readonly jms.Held[]): string[] => held.map(({ text }) => text);
+
+/** Receives until nothing arrives, and acknowledges nothing. */
+async function takeAll(world: World, consumer: string, change: Change): Promise<string[]> {
+  const texts = textsOf(await take(world, consumer, change));
+  return texts.length === 0 ? [] : [...texts, ...(await takeAll(world, consumer, change))];
+}
+
+for (const [name, owner, idle] of [
+  ['both have the same selector', all, all],
+  ['their selectors are disjoint', selector("text LIKE 'a%'"), selector("text LIKE 'b%'")],
+  ['only the owner has a selector', all, {}],
+  ['only the idle one has a selector', {}, all],
+] as const)
+  test(`an idle JMS consumer passes the messages of a busy owner if ${name}`, async (t) => {
+    await using world = await open({}, 'NORMAL');
+    await put(world, [...names('a', 700), 'b0']);
+    t.deepEqual(textsOf(await take(world, 'owner', { ...owner, batchSize: 1 })), ['a0']);
+    t.deepEqual(textsOf(await take(world, 'idle', idle)), ['b0']);
+    const { last } = world.log;
+    t.deepEqual(await take(world, 'idle', idle), []);
+    t.is(world.log.last, last, 'the messages stay parked');
+    t.true(progressOf(world).leases.parked.behindHeld >= 600);
+    world.elect();
+    t.deepEqual(await takeAll(world, 'owner', owner), names('a', 700).slice(1));
+    t.is(progressOf(world).leases.parked.size, 0);
+  });
+
+test('a selector takes over the parked messages of a departed owner in order', async (t) => {
+  await using world = await open({}, 'NORMAL');
+  await put(world, [...names('a', 700), 'b0']);
+  await take(world, 'owner', { ...all, batchSize: 1 });
+  t.deepEqual(textsOf(await take(world, 'idle', all)), ['b0']);
+  world.leader.clientGone(`${hostedPrefix}owner`);
+  t.deepEqual(await takeAll(world, 'idle', all), names('a', 700));
+});
+
+test('an owner finds its match behind parked messages that its selector skips', async (t) => {
+  await using world = await open({}, 'NORMAL');
+  await put(world, [...names('a', 700), 'b0']);
+  const ends = selector("text IN ('a0', 'a550')");
+  await take(world, 'owner', { ...ends, batchSize: 1 });
+  t.deepEqual(textsOf(await take(world, 'idle', all)), ['b0']);
+  t.deepEqual(textsOf(await take(world, 'owner', ends)), ['a550']);
+});
+
+test('the returned messages of a stuck owner do not keep those of another owner parked', async (t) => {
+  await using world = await open({ maxLeasesPerQueue: 400 }, 'NORMAL');
+  await put(world, ['a', 'b', ...names('a', 400), ...names('b', 150), 'c']);
+  for (const owner of ['stuck', 'busy']) await take(world, owner, { ...all, batchSize: 1 });
+  t.deepEqual(textsOf(await take(world, 'idle', all)), ['c']);
+  await take(world, 'stuck', { ...all, batchSize: 1 });
+  t.deepEqual(await takeAll(world, 'busy', all), names('b', 150));
+});
+
+test('a selector that waits at limits.blockedMessages has a lag cause and a notice', async (t) => {
+  await using world = await open(
+    { quotas: configuredQuotas('limits.blockedMessagesPerGroup=150') },
+    'NORMAL',
+  );
+  await put(world, [...names('a', 700), 'b0']);
+  await take(world, 'owner', { ...all, batchSize: 1 });
+  t.deepEqual(await take(world, 'idle', { ...all, pollMs: 7000, runBytes: 0 }), []);
+  t.regex(lagCauses(await describe(world))[0]?.next ?? '', /raise limits.blockedMessages/);
+  t.regex(world.leader.quotas.notices().join(), /limits.blockedMessages/);
+  t.deepEqual(await takeAll(world, 'owner', all), [...names('a', 700).slice(1), 'b0']);
+});
+
+test('a table with a few large message groups finds their first rows', (t) => {
+  const table = new RetryTable();
+  const lease = { ...neverDelivered, generation: 1, operationId: '' };
+  for (let offset = 0; offset < 20_000; offset++)
+    table.add(
+      offset,
+      { ...lease, deadlineMs: offset + 1, messageGroup: 9 - Math.floor(offset / 7000) },
+      true,
+    );
+  const due = (from: number): number[] => [...table.due(Infinity, from)].map(([offset]) => offset);
+  table.delete(0);
+  t.deepEqual([due(0), due(2), due(7001)], [[1, 7000, 14_000], [7000, 14_000], [14_000]]);
+  t.deepEqual([table.nextDueMs, table.nextDueAfter(7001)], [2, 14_001]);
 });
 
 test('nothing is parked without an idle consumer, or while the queue advances quickly', async (t) => {

@@ -152,7 +152,8 @@ class Model {
 
   async #quiesce(): Promise<void> {
     this.#world.applyTo(this.#world.log.last);
-    await tick(this.#world);
+    // The leader parks messages only after a consumer has been idle for a while.
+    await tick(this.#world, 200);
     this.#verify();
   }
 
@@ -171,10 +172,11 @@ class Model {
 
 for (const [type, queues, selectorWindow, selection] of [
   ['MIXED', 1, 1000, selectsAll],
+  ['NORMAL', 1, 2, selectsAll],
   ['NORMAL', 3, 3, {}],
   ['FIFO', 2, 1000, {}],
 ] as const)
-  test(`a group of a ${type} topic stays in order and with one consumer`, async (t) => {
+  test(`with a window of ${selectorWindow}, a group of a ${type} topic stays in order and with one consumer`, async (t) => {
     t.log(`seed ${seed}`);
     let takeovers = 0;
     await fc.assert(

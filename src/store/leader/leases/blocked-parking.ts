@@ -18,6 +18,9 @@ const stallMs = 200;
 /** How long to wait before trying again to park in a queue where nothing could be parked. */
 const recheckMs = 1000;
 
+/** Returns whether a message group's messages may be parked. */
+export type MayPark = (messageGroup: number) => boolean;
+
 interface Watch {
   /** The queue's next offset when the leader began to watch it. */
   readonly next: number;
@@ -50,6 +53,11 @@ export class BlockedParking {
     return this.#room(ref) <= 0;
   }
 
+  /** Whether the data format and the quota allow the queue to park more messages. */
+  hasRoom(progress: QueueProgress): boolean {
+    return this.#parts.format() >= dataFormats.blockedParking && !this.isAtQuota(progress);
+  }
+
   /** Records that an idle consumer is waiting for a blocked queue, and returns whether it has waited long enough. */
   isStalled(progress: QueueProgress, waiter: Waiter): boolean {
     const { clock, format, limits } = this.#parts;
@@ -65,7 +73,7 @@ export class BlockedParking {
   }
 
   /** Makes room in a blocked queue for which an idle consumer is waiting, if the queue is stalled. */
-  review(progress: QueueProgress, waiter: Waiter): void {
+  review(progress: QueueProgress, waiter: Waiter, mayPark?: MayPark): void {
     if (this.#busy.has(progress) || !this.isStalled(progress, waiter)) return;
     if (this.#inFlight >= inFlightMax) return waiter.wake();
     const { clock, limits } = this.#parts;
@@ -75,7 +83,7 @@ export class BlockedParking {
       this.#room(progress.ref) - this.#inFlight,
     );
     // The newest leases are parked, because the oldest are delivered next.
-    const entries = room > 0 ? findBlocked(progress, clock()).slice(-2 * room) : [];
+    const entries = room > 0 ? findBlocked(progress, clock(), mayPark).slice(-2 * room) : [];
     if (entries.length > 0) this.#park(progress, entries);
     else waiter.wakeAt(this.#postpone(progress));
   }
@@ -138,7 +146,7 @@ export class BlockedParking {
 }
 
 /** Returns the (offset, generation) pairs of the undelivered messages that wait for a consumer, and not for a retry. */
-function findBlocked(progress: QueueProgress, nowMs: number): number[] {
+function findBlocked(progress: QueueProgress, nowMs: number, mayPark: MayPark = () => true): number[] {
   const { leases, owners } = progress;
   const retries = new Set(findParkable(progress, nowMs, true).filter((_number, i) => i % 2 === 0));
   const held = new Set<number>();
@@ -151,7 +159,8 @@ function findBlocked(progress: QueueProgress, nowMs: number): number[] {
     const { messageGroup } = lease;
     if (messageGroup === noMessageGroup || retries.has(offset)) return;
     if (lease.autoRenew || takesSlot(lease)) held.add(messageGroup);
-    else if (lease.attempt === 0 && waits(offset, messageGroup)) entries.push(offset, lease.generation);
+    else if (lease.attempt === 0 && waits(offset, messageGroup) && mayPark(messageGroup))
+      entries.push(offset, lease.generation);
   });
   return entries;
 }

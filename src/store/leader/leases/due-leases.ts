@@ -26,8 +26,8 @@ interface Search {
   readonly max: number;
   /** Whether a consumer may receive more messages of a message group while it holds some. */
   readonly isSticky?: boolean;
-  /** Whether to include the leases behind a held message although their message group is busy. */
-  readonly includesBlocked?: boolean;
+  /** Whether to omit the leases behind a held message even if their message group is free. */
+  readonly omitsBehindHeld?: boolean;
   /** Whether the caller takes only one message of each message group. */
   readonly isOnePerGroup?: boolean | undefined;
 }
@@ -136,8 +136,8 @@ export class DueLeases implements Iterable<[number, Lease]> {
   }
 
   #mustWait(isBusy: boolean, isBehindHeld: boolean): boolean {
-    const { isSticky = false, includesBlocked = false } = this.#search;
-    return isBusy && (isBehindHeld ? !includesBlocked : !isSticky);
+    const { isSticky = false, omitsBehindHeld = false } = this.#search;
+    return isBehindHeld ? isBusy || omitsBehindHeld : isBusy && !isSticky;
   }
 
   get #roundMs(): number {

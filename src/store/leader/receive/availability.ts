@@ -78,11 +78,14 @@ export class Availability {
     return (request) => this.#forIdle(receives, request, ready);
   }
 
-  /** Looks further for a request that finds no open queue. JMS selectors cannot search parked messages, so their groups park none. */
+  /** Looks further for a request that finds no open queue. */
   #forIdle(receives: GroupReceives, request: ReceiveRequest, ready: Ready): Ready {
     if (ready.open.size > 0) return ready;
-    if (!receives.hasSelectors)
-      for (const progress of ready.blocked) this.#context.blockedParking.review(progress, receives.waiter);
+    for (const progress of ready.blocked) {
+      const hasSelectors = receives.hasSelectors && !isOrdered(receives.topic.config.type);
+      const mayPark = hasSelectors ? this.#groups.parkableOf(receives, progress) : undefined;
+      this.#context.blockedParking.review(progress, receives.waiter, mayPark);
+    }
     return this.#withReserve(receives, request, ready);
   }
 

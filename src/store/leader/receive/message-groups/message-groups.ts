@@ -6,6 +6,7 @@ import { isHosted } from '../../../consumers/lease-limits.ts';
 import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { LeaderContext } from '../../context.ts';
+import type { MayPark } from '../../leases/blocked-parking.ts';
 import { isEarlierBatch } from '../../leases/clients.ts';
 import { Poll, type GroupReceives } from '../group-receives.ts';
 import { GroupPick } from './group-pick.ts';
@@ -50,6 +51,24 @@ export class MessageGroups {
       progress.owners !== undefined && progress.next < topic.maxOffset(progress.ref.queueId);
     if (progress.leases.size > 0 || mayWaitForOwner) waiter.wakeAt(plan.validUntilMs);
     return plan;
+  }
+
+  /**
+   * Returns which message groups a consumer group with selectors may park: those of owners that are not waiting with a selector.
+   * A waiting selector would make the messages of its own groups, and of unowned ones, active again at once (`DueRetries`).
+   */
+  parkableOf(receives: GroupReceives, progress: QueueProgress): MayPark {
+    let waiting: ReadonlySet<string> | undefined;
+    let plan: GroupPlan | undefined;
+    return (messageGroup) => {
+      const owner = (plan ??= this.planOf(receives, progress))?.consumerOf(messageGroup);
+      waiting ??= new Set(
+        [...receives.polls, ...receives.peeks].flatMap(({ request }) =>
+          request.isSelective === true ? request.clientId : [],
+        ),
+      );
+      return owner !== undefined && !waiting.has(owner);
+    };
   }
 
   /** Starts a receive's pick from one queue. Returns undefined if the consumer is not sticky. */

@@ -6,6 +6,7 @@ import type { LeaderContext } from '../../context.ts';
 import { wakeReceives } from '../../leases/acks.ts';
 import { dueBatch, DueLeases, recheckMs } from '../../leases/due-leases.ts';
 import { isAsSeen } from '../../leases/seen-progress.ts';
+import type { GroupPick } from '../message-groups/group-pick.ts';
 import type { SelectorWindow } from './selector-window.ts';
 
 /** Selectors search only the active leases, so this class makes parked leases active again when they are due. */
@@ -19,21 +20,47 @@ export class DueRetries {
     this.#window = window;
   }
 
-  /** Starts to move a batch, and returns whether one is in flight. */
-  resume(nowMs: number): boolean {
-    const { topic, progress, waiter } = this.#window;
+  /**
+   * Starts to move a batch, and returns whether one is in flight. A sticky consumer gets the messages behind held ones only for
+   * the message groups that it may receive, and even while it holds earlier ones, which it may not acknowledge until it has more.
+   * @param onFull called if such messages must stay parked, because too many that have returned are still active
+   */
+  resume(nowMs: number, groups: GroupPick | undefined, onFull: (progress: QueueProgress) => void): boolean {
+    const { progress } = this.#window;
     if (this.#isInFlight || progress === undefined || progress.leases.parked.size === 0)
       return this.#isInFlight;
-    const max = progress.leases.parked.nextDueMs > nowMs ? 0 : this.#room(progress, nowMs);
-    // The owner of a JMS message group may need later messages before it acknowledges the earlier ones.
-    const includesBlocked = this.#window.mixed === undefined;
-    const due = new DueLeases(this.#context, { topic, progress, max, includesBlocked }, nowMs);
+    const { parked } = progress.leases;
+    const offsets = groups === undefined ? [] : behindHeldFor(groups, progress);
+    const room = parked.nextDueMs > nowMs ? 0 : this.#room(progress, nowMs);
+    if (groups === undefined || parked.size > parked.behindHeld)
+      this.#resumeDue(progress, { max: room, omitsBehindHeld: groups !== undefined }, nowMs);
+    if (offsets.length > 0 && room <= 0) onFull(progress);
+    else if (offsets.length > 0) this.#resumeAt(progress, offsets.slice(0, room));
+    return this.#isInFlight;
+  }
+
+  #resumeAt(progress: QueueProgress, offsets: readonly number[]): void {
+    if (this.#isInFlight) return;
+    const redeliveries: number[] = [];
+    for (const offset of offsets) {
+      const lease = progress.leases.get(offset);
+      if (lease !== undefined) addRedelivery(redeliveries, offset, lease.generation, lease.attempt);
+    }
+    this.#log(progress, redeliveries);
+  }
+
+  #resumeDue(
+    progress: QueueProgress,
+    search: { max: number; omitsBehindHeld: boolean },
+    nowMs: number,
+  ): void {
+    const { topic, waiter } = this.#window;
+    const due = new DueLeases(this.#context, { topic, progress, ...search }, nowMs);
     waiter.wakeAt(due.parked.length > 0 ? Math.min(due.nextDueMs, nowMs + recheckMs) : due.nextDueMs);
     const redeliveries: number[] = [];
     for (const [offset, { generation, attempt, deadlineMs }] of due.parked)
       if (deadlineMs <= nowMs) addRedelivery(redeliveries, offset, generation, attempt);
     if (redeliveries.length > 0) this.#log(progress, redeliveries);
-    return this.#isInFlight;
   }
 
   /** The retries that no selector takes stay active, so their number needs a limit. */
@@ -65,4 +92,11 @@ export class DueRetries {
     });
     context.workQueue.submit(work);
   }
+}
+
+/** Returns a batch of the offsets that are parked behind held messages and that a sticky consumer may receive. */
+function behindHeldFor(groups: GroupPick, { leases: { parked } }: QueueProgress): number[] {
+  return parked.behindHeld === 0
+    ? []
+    : (groups.available(Infinity)?.filter((offset) => parked.isBehindHeld(offset)) ?? []);
 }

@@ -1,6 +1,7 @@
 import { refusedAtLimit, type Outcome } from '../../../../errors/outcome.ts';
 import type { MessageFilter } from '../../../../model/filter/message-filter.ts';
 import type { ReceiveRequest } from '../../../api.ts';
+import type { QueueProgress } from '../../../consumers/progress.ts';
 import type { LeaderContext } from '../../context.ts';
 import { maxAttemptsOf } from '../../leases/attempt-limit.ts';
 import { Allowance } from '../../../queues/allowance.ts';
@@ -96,7 +97,7 @@ export class QueueSelector {
     const matches: number[] = [];
     const blocked = search.matches.length > 0 ? this.#collect(search, request, matches, nowMs) : undefined;
     const draining = this.#deadLetterUnclaimed(nowMs);
-    const resuming = this.#resume(matches, nowMs) ?? draining;
+    const resuming = this.#resume(request, matches, nowMs) ?? draining;
     const isExpiry = discards && this.#window.mixed === undefined;
     const expired = isExpiry ? this.#expired(nowMs) : this.#index.findUnwanted();
     // A new message needs a lease before it can become a dead letter.
@@ -120,10 +121,24 @@ export class QueueSelector {
   }
 
   /** Fetches more due retries only once the receive has reached the new messages, so that the two take turns. */
-  #resume(matches: readonly number[], nowMs: number): Finding | undefined {
+  #resume(request: ReceiveRequest, matches: readonly number[], nowMs: number): Finding | undefined {
     const isBehind = (matches.at(-1) ?? Infinity) < this.#window.firstNew;
-    return !isBehind && this.#retries.resume(nowMs) ? pending : undefined;
+    const { queueId, progress, mixed } = this.#window;
+    if (isBehind || progress === undefined) return undefined;
+    const hasOwners = mixed === undefined && progress.leases.parked.behindHeld > 0;
+    const groups = hasOwners ? this.#groups.startPick(this.#receives, queueId, request) : undefined;
+    return this.#retries.resume(nowMs, groups, this.#makeRoom) ? pending : undefined;
   }
+
+  /** Parks the returned messages of busy owners again. The health check reports the queue if that does not help. */
+  readonly #makeRoom = (progress: QueueProgress): void => {
+    this.#waitAtWindow(progress);
+    this.#context.blockedParking.review(
+      progress,
+      this.#window.waiter,
+      this.#groups.parkableOf(this.#receives, progress),
+    );
+  };
 
   /** Appends the available matches to `matches`. Returns the reason if it had to stop at a match that must not be overtaken. */
   #collect(search: Search, request: ReceiveRequest, matches: number[], nowMs: number): Finding | undefined {
@@ -217,20 +232,51 @@ export class QueueSelector {
     nowMs: number,
     resuming: Finding | undefined,
   ): Finding {
-    return this.#parkWindow(nowMs) ?? resuming ?? this.#atWindowEnd(search, request, nowMs);
+    const parking =
+      this.#window.mixed === undefined ? (resuming ?? this.#parkOwned(nowMs)) : this.#parkWindow(nowMs);
+    return parking ?? resuming ?? this.#atWindowEnd(search, request, nowMs);
+  }
+
+  /** Moves a full window past the messages of busy owners. The new ones are skipped first, because only leases can be parked. */
+  #parkOwned(nowMs: number): Finding | undefined {
+    const { isFull, firstNew, progress, waiter } = this.#window;
+    const { blockedParking } = this.#context;
+    if (!isFull || progress?.owners === undefined || !blockedParking.hasRoom(progress)) return undefined;
+    const mayPark = this.#groups.parkableOf(this.#receives, progress);
+    const last = this.#window
+      .unfinishedFrom(0)
+      .findLast(
+        (offset) =>
+          mayPark(this.#index.groupOf(offset)) &&
+          (progress.leases.get(offset)?.attempt ?? 0) === 0 &&
+          !this.#window.isLeased(offset, nowMs),
+      );
+    if (last === undefined) return undefined;
+    if (!blockedParking.isStalled(progress, waiter)) return this.#waitAtWindow(progress);
+    if (last >= firstNew) return this.#skipWindow();
+    blockedParking.review(progress, waiter, mayPark);
+    return blockedParking.isPending(progress) ? pending : this.#waitAtWindow(progress);
+  }
+
+  #waitAtWindow(progress: QueueProgress | undefined): Finding {
+    this.#context.quotas.blocked.record('limits.selectorWindow', progress, 'waits');
+    return none;
   }
 
   /** Skips a full window whose FIFO messages wait behind retries or held messages, because parking them moves the window on. */
   #parkWindow(nowMs: number): Finding | undefined {
-    const { queueId, isFull, end, mixed, progress, waiter } = this.#window;
-    if (!isFull || mixed === undefined || progress === undefined || this.#ordered === undefined)
-      return undefined;
+    const { isFull, progress, waiter } = this.#window;
+    if (!isFull || progress === undefined || this.#ordered === undefined) return undefined;
     const { blockedParking } = this.#context;
     if (!this.#ordered.hasParkable(nowMs, blockedParking.isStalled(progress, waiter))) {
       blockedParking.review(progress, waiter);
       return blockedParking.isPending(progress) ? pending : undefined;
     }
-    const { groupOf } = this.#index;
+    return this.#skipWindow();
+  }
+
+  #skipWindow(): Finding {
+    const [{ queueId, end }, { groupOf }] = [this.#window, this.#index];
     return this.#mayLease()
       ? { kind: 'selected', queueId, matches: [], expired: [], groupOf, skipTo: end }
       : pending;
@@ -241,10 +287,12 @@ export class QueueSelector {
     const { end, queueId, progress } = this.#window;
     const { blocked } = this.#context.quotas;
     // The selector has matches, but they wait for their message groups.
-    if (matches.some((offset) => offset < end && this.#isAvailable(offset, nowMs))) {
-      blocked.record('limits.selectorWindow', progress, 'waits');
-      return none;
-    }
+    if (
+      matches.some(
+        (offset) => offset < end && (this.#followsParked(offset) || this.#isAvailable(offset, nowMs)),
+      )
+    )
+      return this.#waitAtWindow(progress);
     if (!this.#receives.isFree(queueId) || this.#index.nextExpiryMs <= nowMs) return pending;
     if (end !== this.#stalled.end) this.#stalled = { end, sinceMs: nowMs };
     this.#receives.waiter.wakeAt(nowMs + stalledMaxMs - ((nowMs - this.#stalled.sinceMs) % stalledMaxMs));
