@@ -7,14 +7,13 @@ import {
   retentionSabotageKinds,
 } from '../../src/config/sabotage.ts';
 import type { Sabotage } from '../../src/config/types.ts';
-import type { SimPlan } from './plan.ts';
+import { workloadNames, type SimPlan, type WorkloadName } from './plan.ts';
 import { readPlan, writePlan } from './plan-file.ts';
 import type { SimFailure } from './oracles/judge.ts';
 import { runJobs, type SeedJob } from './runs/pool.ts';
 import { planLines, resultLine, Totals } from './runs/report.ts';
 import { planOf } from './runs/seed-plan.ts';
 import { Shrinker } from './runs/shrink.ts';
-import { workloadNames, type WorkloadName } from './sessions/workloads.ts';
 import { Simulation, type SimResult } from './simulation.ts';
 import { drawYear } from './year/plan.ts';
 import { YearRun } from './year/year-run.ts';

@@ -2,8 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { rareChoices } from '../../src/marks/buggify.ts';
 import { faultKinds } from './fault-kinds.ts';
-import { defaultForgottenAcks, type SimPlan } from './plan.ts';
-import { workloadNames } from './sessions/workloads.ts';
+import { defaultForgottenAcks, workloadNames, type SimPlan, type WorkloadName } from './plan.ts';
 
 const number = z.number();
 const faults = z.array(
@@ -75,9 +74,21 @@ const planFile = z.object({
   archive: archive.optional(),
 });
 
+/** The flags with which plans of 0.5.0 select workloads. */
+const workloadFlags: Readonly<Record<string, readonly WorkloadName[]>> = {
+  sessions: ['message-groups', 'transfers', 'mqtt-sessions'],
+  redrives: ['redrives'],
+  crashingWorkers: ['crashing-workers'],
+  mixedFilters: ['mixed-filters'],
+};
+
 /** Reads a plan that was written by `writePlan`. */
 export function readPlan(path: string): SimPlan & { readonly note: string } {
-  return planFile.parse(JSON.parse(readFileSync(path, 'utf8')));
+  const fields = z.record(z.string(), z.unknown()).parse(JSON.parse(readFileSync(path, 'utf8')));
+  const flagged = Object.entries(workloadFlags).flatMap(([flag, names]) =>
+    fields[flag] === true ? names : [],
+  );
+  return planFile.parse(flagged.length === 0 ? fields : { workloads: flagged, ...fields });
 }
 
 export function writePlan(path: string, plan: SimPlan, note: string): void {

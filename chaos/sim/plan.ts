@@ -7,7 +7,22 @@ import { drawTimedFault, timedFaultKinds } from './timed-faults.ts';
 import type { RaftSettings, RetentionSettings } from '../../src/config/types.ts';
 import { rareChoices, type RareChoice } from '../../src/marks/buggify.ts';
 import type { NetworkConditions } from './platform/sim-network.ts';
-import type { WorkloadName } from './sessions/workloads.ts';
+
+/** The optional workloads, in the order in which they start. */
+export const workloadNames = [
+  'redrives',
+  'waiting-retries',
+  'message-groups',
+  'growing-topic',
+  'held-messages',
+  'crashing-workers',
+  'mixed-filters',
+  'limited-workers',
+  'transfers',
+  'mqtt-sessions',
+] as const;
+
+export type WorkloadName = (typeof workloadNames)[number];
 
 const plannedSeparately = [
   'absent',

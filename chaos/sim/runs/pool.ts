@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { Sabotage } from '../../../src/config/types.ts';
-import type { WorkloadName } from '../sessions/workloads.ts';
+import type { WorkloadName } from '../plan.ts';
 import type { SimResult } from '../simulation.ts';
 
 export interface SeedJob {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import type { ReplicatedState } from '../../../src/store/state.ts';
-import type { SimPlan } from '../plan.ts';
+import { workloadNames, type SimPlan, type WorkloadName } from '../plan.ts';
 import type { SimCluster } from '../world/cluster.ts';
 import { sessionTopic as topic } from './calls.ts';
 import { SimCrashingWorkers } from './crashing-workers.ts';
@@ -14,7 +14,7 @@ import { SimWaitingRetries } from './waiting-retries.ts';
 import { SimRedrives } from './redrives.ts';
 import { SimMixedFilters } from './mixed-filters.ts';
 import { SimMqttSessions } from './mqtt-sessions.ts';
-import { workloadNames, type Workload, type WorkloadName } from './workloads.ts';
+import type { Workload } from './workloads.ts';
 
 const factories: Record<WorkloadName, (cluster: SimCluster, seed: number) => Workload> = {
   redrives: (cluster) => new SimRedrives(cluster),

@@ -1,21 +1,5 @@
-import type { SimPlan } from '../plan.ts';
+import { workloadNames, type SimPlan, type WorkloadName } from '../plan.ts';
 import { blockedPerQueue } from './held-messages.ts';
-
-/** The optional workloads, in the order in which they start. */
-export const workloadNames = [
-  'redrives',
-  'waiting-retries',
-  'message-groups',
-  'growing-topic',
-  'held-messages',
-  'crashing-workers',
-  'mixed-filters',
-  'limited-workers',
-  'transfers',
-  'mqtt-sessions',
-] as const;
-
-export type WorkloadName = (typeof workloadNames)[number];
 
 /** Clients that use their own topics and check what they receive. */
 export interface Workload {
