@@ -1,21 +1,20 @@
 import { ok } from 'node:assert';
 import test, { type ExecutionContext } from 'ava';
 import { lagCauses } from '../../src/client/admin/lag-causes.ts';
-import { FlotillaError } from '../../src/errors/flotilla-error.ts';
-import { archiveUnavailable } from '../../src/model/backup/archive.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import type { GroupStatus } from '../../src/model/groups.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
-import type { Delivery, ReceiveRequest } from '../../src/store/api.ts';
+import type { ReceiveRequest } from '../../src/store/api.ts';
+import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
 import { exportProgress, importProgress } from '../../src/store/consumers/progress-transfer.ts';
 import type { QueueProgress } from '../../src/store/consumers/progress.ts';
 import { holdersOf } from '../../src/store/retention/holders.ts';
+import { ReplicatedState } from '../../src/store/state.ts';
 import { commit, pulling, resetting } from './classic/support.ts';
+import { consume, lose, poll, type Span } from './lost-objects.ts';
 import { heldOf, requestOf, sendOf } from './message-groups/support.ts';
-import { ack, keys, open, selecting, start, tick } from './selectors/support.ts';
-import { bodyOf, receiveRequest, sendGroup, type MessageSpec, type World } from './support.ts';
-
-type Span = readonly [from: number, to: number];
+import { keys, open, selecting } from './selectors/support.ts';
+import { sendGroup, type MessageSpec, type World } from './support.ts';
 
 async function filled(t: ExecutionContext, ids: string, topic: Partial<TopicConfig> = {}): Promise<World> {
   const world = await open({}, topic);
@@ -32,42 +31,6 @@ function specOf(id: string, { type }: Partial<TopicConfig> = {}): MessageSpec {
 
 function send(world: World, spec: MessageSpec): Promise<unknown> {
   return world.value((reply) => world.leader.sends.send(sendGroup(spec), reply));
-}
-
-/** Archives all messages. The returned set holds the lost objects, and the store is down while it holds 'down'. */
-function lose({ queues }: World, ...faults: readonly (Span | 'down')[]): Set<Span | 'down'> {
-  const lost = new Set(faults);
-  const read = queues.read.bind(queues);
-  const end = queues.maxOffset(keys.topic, 0);
-  queues.evictedTo = (_topic, _queueId, from) => Math.max(from, end);
-  queues.read = async (topic, queueId, from, maxUnits) => {
-    if (lost.has('down') && from < end) throw archiveUnavailable('connection refused');
-    const next = [...lost].filter((span) => span !== 'down').find(([, to]) => to > from);
-    if (next !== undefined && next[0] <= from)
-      throw new FlotillaError('DATA_CORRUPT', 'missing', { details: { unreadableTo: next[1] } });
-    return read(topic, queueId, from, Math.min(maxUnits, (next?.[0] ?? Infinity) - from));
-  };
-  return lost;
-}
-
-/** Receives for some seconds, and returns the deliveries. */
-async function poll(world: World, request: () => ReceiveRequest, seconds: number): Promise<Delivery[]> {
-  const deliveries: Delivery[] = [];
-  for (const untilMs = world.nowMs + seconds * 1000; world.nowMs < untilMs;) {
-    const outcomes = start(world, { ...request(), pollMs: 1000 });
-    await world.settle();
-    while (outcomes.length === 0) await tick(world, 500);
-    deliveries.push(...outcomes.flatMap((outcome) => (outcome.kind === 'done' ? outcome.value : [])));
-  }
-  return deliveries;
-}
-
-/** Consumes for some seconds, and returns the bodies. Every delivery must be a first attempt. */
-async function consume(world: World, change: Partial<ReceiveRequest> = {}, seconds = 8): Promise<string> {
-  const deliveries = await poll(world, () => receiveRequest({ ...change, invisibleMs: 600_000 }), seconds);
-  for (const { handle } of deliveries) await ack(world, handle);
-  ok(deliveries.every(({ attempt }) => attempt === 1));
-  return deliveries.map(({ record }) => bodyOf(record)).join('');
 }
 
 function statusOf(world: World): Promise<GroupStatus> {
@@ -113,7 +76,7 @@ test('S170 consumers continue behind lost objects, and receive each one when it 
   t.deepEqual(world.leader.consumerGroups.archiveProblems(), []);
 });
 
-test('a deferred range survives a checkpoint, a replay and a transfer', async (t) => {
+test('a deferred range survives a replay and a transfer', async (t) => {
   const world = await filled(t, 'abcde');
   lose(world, [1, 3]);
   await consume(world);
@@ -126,6 +89,24 @@ test('a deferred range survives a checkpoint, a replay and a transfer', async (t
   );
   t.deepEqual(copy.deferred?.shifted(10, 12)?.ranges, [{ from: 12, to: 13 }]);
   await using store = await world.reopened();
+  t.deepEqual(progressOf({ store }).deferred?.ranges, ranges);
+});
+
+test('a checkpoint and the state image of a backup keep the part of a range that has not returned', async (t) => {
+  const world = await filled(t, 'abcde');
+  const first: Span = [1, 2];
+  const lost = lose(world, first, [2, 4]);
+  t.is(await consume(world), 'ae');
+  await world.store.checkpoint(world.store.appliedIndex);
+  lost.delete(first);
+  t.is(await consume(world), 'b');
+  const ranges = [{ from: 2, to: 4 }];
+  const restored = new ReplicatedState(world.queues, 1024);
+  decodeImage(Buffer.concat(encodeImage(world.store.state)), restored);
+  t.deepEqual(restored.topics.get(keys.topic)?.progress(keys.group, 0)?.deferred?.ranges, ranges);
+  await world.store.checkpoint(world.store.appliedIndex);
+  await using store = await world.reopened();
+  t.is(store.persistedIndex, store.appliedIndex, 'nothing was replayed');
   t.deepEqual(progressOf({ store }).deferred?.ranges, ranges);
 });
 
