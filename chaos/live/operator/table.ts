@@ -17,6 +17,7 @@ import {
 import { drainBroker, finalizeUpgrade, readmitStandby, readmitVoter, replaceDisk } from './members.ts';
 import { setQuota } from './quotas.ts';
 import { applyAndExport } from './resource-files.ts';
+import { stuckMessages } from './stuck-messages.ts';
 import { balance, benchmark, restoreTopic, topicLifecycle, updateLiveTopic } from './topics.ts';
 
 /** The operator's rounds. test/chaos/operator.test.ts requires a round or an exclusion for every command. */
@@ -31,6 +32,7 @@ export const operatorRounds: readonly Round[] = [
   limitGroup,
   deadLetters,
   waitingRetries,
+  stuckMessages,
   deleteSessions,
   deleteRetained,
   disconnectClients,
