@@ -236,6 +236,20 @@ test('a message that is hidden during a concurrent receive stays hidden', async 
   t.deepEqual(await ack(world, outcome?.kind === 'done' ? outcome.value : ''), ['ok']);
 });
 
+test('the retry of an extension is not refused while the first attempt can still take effect', async (t) => {
+  await using world = await open();
+  const [got] = await take(world, { invisibleMs: 10_000 });
+  const change = { group: 'workers', topic: one.name, handle: got?.handle ?? '', invisibleMs: 60_000 };
+  const extend = () =>
+    world.issue<string>((reply) => world.leader.acks.changeInvisible({ ...change, operationId: 'a' }, reply));
+  const first = extend();
+  world.nowMs += 10_000;
+  t.like(extend().outcomes, [{ kind: 'unknown' }]);
+  await world.settle();
+  t.like(first.outcomes, [{ kind: 'done' }]);
+  t.deepEqual(extend().outcomes, first.outcomes);
+});
+
 test('an invisible time that is negative or above the limit is refused', async (t) => {
   await using world = await open();
   const [got] = await push(world);

@@ -13,6 +13,7 @@ import { invalidResults, runsOf, type AckRun } from './ack-runs.ts';
 import type { LeaderContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { notLeader, overloaded } from '../refusals.ts';
+import { Counts } from '../../quota.ts';
 import { isSameId } from '../../consumers/hashed-ids.ts';
 
 /** The maximum number of ranges in one command. Before data format 7, each range is a single message. */
@@ -21,6 +22,8 @@ const batchBytes = 4096;
 const { autoRenewMaxMs, invisibleMaxMs } = leaseLimits;
 /** The refusal for a receipt handle that is no longer valid. */
 export const deadHandle = refused('RECEIPT_INVALID', 'the receipt handle is malformed, expired or replaced');
+/** A lease can expire while its extension is being replicated, and the extension then still takes effect. */
+const changeInFlight = unknown('an earlier change of this lease is still in flight and may succeed; retry');
 
 /**
  * Builds the receipt handle for a lease. The handle becomes invalid when the lease is replaced, because it includes the lease's
@@ -60,6 +63,8 @@ export class AckProcessor {
   readonly #context: LeaderContext;
   /** For each consumer group and queue, the batch of acks that is not in a log entry yet and can therefore accept more acks. */
   readonly #open = new Map<string, AckBatch>();
+  /** The receipt handles whose change is queued or proposed, but not applied yet. */
+  readonly #changing = new Counts();
   #operations = 0;
 
   constructor(context: LeaderContext) {
@@ -165,21 +170,27 @@ export class AckProcessor {
     const isRetry =
       request.operationId !== '' && lease !== undefined && isChangedBy(lease, request.operationId);
     if (isRetry) reply(done(handleOf(this.#context.groupName, handle, lease)));
-    else if (lease === undefined || !isLive(lease, handle, this.#context.clock())) reply(deadHandle);
+    else if (lease === undefined || !isLive(lease, handle, this.#context.clock()))
+      reply(this.#changing.of(request.handle) > 0 ? changeInFlight : deadHandle);
     else this.#change(progress, handle, request);
   }
 
   #change(
     progress: QueueProgress,
     handle: ReceiptHandle,
-    request: { invisibleMs: number; operationId: string; reply: Reply<string> },
+    request: { handle: string; invisibleMs: number; operationId: string; reply: Reply<string> },
   ): void {
     const { offset, generation } = handle;
-    const { reply, invisibleMs } = request;
+    const { invisibleMs } = request;
     if (this.#context.resetting.has(progress)) {
-      reply(overloaded);
+      request.reply(overloaded);
       return;
     }
+    this.#changing.add(request.handle, 1);
+    const reply: Reply<string> = (outcome) => {
+      this.#changing.add(request.handle, -1);
+      request.reply(outcome);
+    };
     const id =
       request.operationId === '' ? `~${this.#context.term}.${++this.#operations}` : request.operationId;
     const operationId = this.#mayExtend(progress, offset, id) ? ambiguousPrefix + id : id;
