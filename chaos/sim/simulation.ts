@@ -233,6 +233,7 @@ export class Simulation {
     this.#sessions?.finish();
     await this.#until('the optional workloads finish', () => this.#sessions?.isIdle ?? true, {
       moreMs: 3 * sessionTimes.holderMs,
+      progress: () => this.#sessions?.progress ?? 0,
     });
     await this.#account('the backlogs of C60 are consumed', (run) => run.finish());
     // Consumers that drain a backlog can keep uncommitted entries in the log until they finish.

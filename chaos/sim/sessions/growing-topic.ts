@@ -30,6 +30,7 @@ export class SimGrowingTopic {
   readonly #failingAccount: number;
   /** The bookings that no worker has begun to acknowledge, in ascending order. */
   readonly #unfinished = new Set<number>();
+  #bookings = 0;
   #isStopped = false;
   #isSent = false;
 
@@ -37,6 +38,11 @@ export class SimGrowingTopic {
     this.#cluster = cluster;
     this.#calls = new Calls(cluster, 'booker');
     this.#failingAccount = cluster.choices.stream('failing account').below(accounts);
+  }
+
+  /** The number of finished bookings. After a short load, most bookings remain to be sent, over a network that still loses requests. */
+  get progress(): number {
+    return this.#bookings - this.#unfinished.size;
   }
 
   /** Runs until every booking is finished. */
@@ -64,6 +70,7 @@ export class SimGrowingTopic {
         this.#cluster.effect('FIFO topic gained queues');
       }
       this.#unfinished.add(booking);
+      this.#bookings += 1;
       const messageGroup = `account${booking % accounts}`;
       const message = encodeMessage({ topic, id: String(booking), messageGroup, body: 'booking', bornMs: 0 });
       await calls.done(send, () => prepareEncoded({ message }, 0));

@@ -43,6 +43,10 @@ export class SessionRun {
     this.#workloads = names.map((name) => factories[name](cluster, seed));
   }
 
+  get progress(): number {
+    return this.#workloads.reduce((sum, { progress = 0 }) => sum + progress, 0);
+  }
+
   /** Prepares the workloads and then starts them. The traces of saved plans depend on both orders. */
   begin(): void {
     this.#start(async () => {

@@ -3,6 +3,8 @@ import { blockedPerQueue } from './held-messages.ts';
 
 /** Clients that use their own topics and check what they receive. */
 export interface Workload {
+  /** Counts completed steps, each of which restarts the liveness timeout. It must be bounded after `stop`, or a stall goes unnoticed. */
+  readonly progress?: number;
   /** Runs before the faults begin. */
   prepare?(): Promise<void>;
   /** Resolves after `stop`, once the remaining work is done. */
