@@ -110,5 +110,6 @@ export const dataFormats = {
   restoredTopics: 9,
   deferredRanges: 9,
   groupBarriers: 9,
+  receiveTimes: 9,
   newest: 9,
 } as const;

@@ -96,6 +96,8 @@ export interface ReceiveRequest {
   readonly isDrain?: boolean;
   /** Whether the response may hold only one message of each message group. Only for topics that keep FIFO order. @default false */
   readonly isOnePerGroup?: boolean;
+  /** When a hosted consumer's gateway issued this attempt, on its own monotonic clock. It identifies a late copy (S63). */
+  readonly issuedMs?: number;
 }
 /** Makes waiting receives respond now. Unlike a cancellation, this still delivers the messages that are being leased to them. */
 export interface EndReceivesRequest {

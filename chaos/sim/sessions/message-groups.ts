@@ -130,12 +130,14 @@ function paymentOf(number: number): SendRequest {
 async function receiveTwice(calls: Calls, clientId: string, round: number): Promise<Delivery[] | undefined> {
   const held: Delivery[] = [];
   const wanted = { group, topic: source, filter: { kind: 'tag', expression: '*' }, batchSize: 4 } as const;
-  for (const pollMs of [1000, 0]) {
+  for (const [at, pollMs] of [1000, 0].entries()) {
+    const batch = 2 * round + at;
     const lease = {
       invisibleMs: 60_000,
       autoRenew: true,
       clientId,
-      attemptId: `${clientId}/${round}/${pollMs}`,
+      attemptId: `${clientId}.${batch}`,
+      issuedMs: batch,
     };
     const outcome = await calls.attempt(receive, { pollMs, ...wanted, ...lease });
     if (outcome.kind === 'unknown') return undefined;

@@ -42,10 +42,18 @@ import { receivedRecords } from './records.ts';
  * that the client named, because clients pick a queue arbitrarily.
  */
 const anyQueue = 0;
-const receiveFlag = { autoRenew: 1, early: 2, selective: 4, drain: 8, epoch: 16, onePerGroup: 32 } as const;
+const receiveFlag = {
+  autoRenew: 1,
+  early: 2,
+  selective: 4,
+  drain: 8,
+  epoch: 16,
+  onePerGroup: 32,
+  issued: 64,
+} as const;
 type ReceiveFlags = Pick<
   ReceiveRequest,
-  'autoRenew' | 'isEarly' | 'isSelective' | 'isDrain' | 'epoch' | 'isOnePerGroup'
+  'autoRenew' | 'isEarly' | 'isSelective' | 'isDrain' | 'epoch' | 'isOnePerGroup' | 'issuedMs'
 >;
 
 function readReceiveFlags(reader: Reader): ReceiveFlags {
@@ -57,6 +65,7 @@ function readReceiveFlags(reader: Reader): ReceiveFlags {
     ...((flags & receiveFlag.drain) !== 0 && { isDrain: true }),
     ...((flags & receiveFlag.onePerGroup) !== 0 && { isOnePerGroup: true }),
     ...((flags & receiveFlag.epoch) !== 0 && { epoch: reader.varint() }),
+    ...((flags & receiveFlag.issued) !== 0 && { issuedMs: reader.varint() }),
   };
 }
 
@@ -74,9 +83,15 @@ function encodeReceiveFlags(
 }
 
 function writeReceiveFlags(writer: Writer, request: ReceiveFlags, format: number): void {
-  const flags = encodeReceiveFlags(request, format);
-  if (request.epoch === undefined || format < dataFormats.streamEpochs) writer.u8(flags);
-  else writer.u8(flags + receiveFlag.epoch).varint(request.epoch);
+  const epoch = format < dataFormats.streamEpochs ? undefined : request.epoch;
+  const issuedMs = format < dataFormats.receiveTimes ? undefined : request.issuedMs;
+  writer.u8(
+    encodeReceiveFlags(request, format) +
+      (epoch === undefined ? 0 : receiveFlag.epoch) +
+      (issuedMs === undefined ? 0 : receiveFlag.issued),
+  );
+  if (epoch !== undefined) writer.varint(epoch);
+  if (issuedMs !== undefined) writer.varint(issuedMs);
 }
 
 /** A leader that predates `isOnePerGroup` keeps the same order with a batch of one message. */
@@ -146,7 +161,11 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
       isUntouched: true,
     })),
   leasesTo: ({ autoRenew, clientId }, { length }) => (autoRenew && length > 0 ? clientId : undefined),
-  forRetry: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
+  forRetry: (request, elapsedMs) => ({
+    ...request,
+    pollMs: whole(request.pollMs - elapsedMs),
+    ...(request.issuedMs !== undefined && { issuedMs: request.issuedMs + Math.max(1, whole(elapsedMs)) }),
+  }),
   run: ({ receives }, request, reply) => receives.receive(request, reply),
 };
 

@@ -11,6 +11,7 @@ import { maxRunBatch } from '../../store/queues/allowance.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { CancelSignal } from '../cancel-signal.ts';
 import { receivedRecords } from '../operations/records.ts';
+import { isHosted } from '../../store/consumers/lease-limits.ts';
 import { BatchNumbers } from './batch-numbers.ts';
 import { TurnLimit } from './turn-limit.ts';
 import { WaitingCalls } from './waiting-calls.ts';
@@ -143,6 +144,7 @@ export class Feed {
   #flows = false;
   #receivedAtMs: number;
   #lastBatchBytes = 0;
+  #issuedMs = 0;
   #isBusy = false;
   #isFinishing = false;
   #onIdle: (() => void) | undefined;
@@ -384,6 +386,10 @@ export class Feed {
     return this.#backend.clock.monotonicMs() - this.#leaderlessSinceMs > leaderlessMaxMs;
   }
 
+  #issueTime(): number {
+    return (this.#issuedMs = Math.max(this.#issuedMs + 1, Math.floor(this.#backend.clock.monotonicMs())));
+  }
+
   #request({ messages, bytes }: Credit, number: number): ReceiveRequest {
     const { leaseMs, resume, isOrdered: _isOrdered, ...subscription } = this.#subscription;
     return {
@@ -395,6 +401,7 @@ export class Feed {
       attemptId: this.#batches.attemptId(number),
       pollMs: limits.pollMs,
       ...(resume?.epoch !== undefined && { epoch: resume.epoch }),
+      ...(isHosted(subscription.clientId) && { issuedMs: this.#issueTime() }),
       ...(this.#drain !== undefined && { pollMs: 0, isDrain: true }),
     };
   }

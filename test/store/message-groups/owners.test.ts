@@ -252,3 +252,21 @@ test('a full table evicts the group with the oldest delivery', (t) => {
     ['A', undefined, 'A'],
   );
 });
+
+test('a late copy of a receive leaves the handles of its retry valid', async (t) => {
+  const { world, send, receive, accept } = await setUp(t);
+  const issue = (attemptId: string, issuedMs: number) => {
+    const request = requestOf('A', { attemptId, issuedMs, isDrain: false, pollMs: 1000 });
+    return world.issue<readonly Delivery[]>((reply) => world.leader.receives.receive(request, reply));
+  };
+  await send('a1');
+  t.is(await receive('A', { attemptId: 'A.1', issuedMs: 2 }), 'a1');
+  t.like(issue('A.1', 1).outcomes, [{ kind: 'unknown' }]);
+  await world.settle();
+  t.deepEqual(await accept('a1'), ['ok']);
+
+  const [original, retry] = [issue('A.2', 3), issue('A.2', 4)];
+  t.deepEqual(original.outcomes, [{ kind: 'done', value: [] }], 'the retry ends a copy that is waiting');
+  await send('a2');
+  t.like(retry.outcomes, [{ kind: 'done', value: [{ attempt: 1 }] }]);
+});

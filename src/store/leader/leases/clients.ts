@@ -31,6 +31,8 @@ interface Client {
   goodbyeMs: number;
   /** The attempt id of the newest batch that a sticky consumer has requested. */
   attemptId?: string;
+  /** The highest `ReceiveRequest.issuedMs` of a sticky consumer. */
+  issuedMs?: number;
   /** When one of the client's connections last broke. */
   cutOffMs?: number;
   /** Set from the time at which an SDK consumer's stream breaks until the consumer has reconnected. */
@@ -122,6 +124,14 @@ export class ClientLiveness {
     if (client !== undefined && !isEarlierBatch(attemptId, client.attemptId ?? ''))
       client.attemptId = attemptId;
     return client?.attemptId ?? attemptId;
+  }
+
+  /** Records when a receive was issued, and returns whether that was later than all others of the client. */
+  recordIssue(clientId: string, issuedMs: number): boolean {
+    const client = this.#clients.get(clientId);
+    const isNewest = issuedMs > (client?.issuedMs ?? -1);
+    if (client !== undefined && isNewest) client.issuedMs = issuedMs;
+    return isNewest;
   }
 
   gone(clientId: string, nowMs: number): void {

@@ -1,4 +1,4 @@
-import { done, refused, type Outcome } from '../../../errors/outcome.ts';
+import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
 import type {
   Delivery,
   EndReceivesRequest,
@@ -46,6 +46,8 @@ import { Sweep, sweepAfterClose } from '../../../runtime/sweep.ts';
 const pruneMs = 60_000;
 /** How long a draining request may wait for locked queues or for a selector's search. */
 const drainMaxMs = 10_000;
+/** A retry replaces the receipt handles of its batch, so a copy that it has overtaken must not be served after it (S63). */
+const lateCopy = unknown('a later attempt of this receive has already arrived');
 
 /** Blocks a consumer group's new receives on some queues until `release` is called. */
 export interface Reservation {
@@ -127,8 +129,13 @@ export class ReceiveProcessor {
     const admitted = this.#admit(original, reply);
     if (admitted === undefined) return () => undefined;
     const { request, receives, filter, deadlineMs } = admitted;
+    const retryQueues = this.#picker.retryQueuesOf(request, receives.topic);
+    if (!this.#isNewest(request) && (retryQueues.length > 0 || receives.hasAttempt(request.attemptId))) {
+      reply(lateCopy);
+      return () => undefined;
+    }
     const poll = new Poll(request, filter, { deadlineMs, reply });
-    this.#table.setRetryQueues(receives, poll, this.#picker.retryQueuesOf(request, receives.topic));
+    this.#table.setRetryQueues(receives, poll, retryQueues);
     receives.notified.arrived();
     this.#table.add(receives, poll);
     for (const stale of this.#groups.staleReceives(this.#table, receives, request))
@@ -194,6 +201,10 @@ export class ReceiveProcessor {
   }
 
   /** Validates a receive or peek and returns its `GroupReceives`. If the request is refused, sends the reply and returns undefined. */
+  #isNewest({ clientId, issuedMs }: ReceiveRequest): boolean {
+    return issuedMs === undefined || this.#context.clients.recordIssue(clientId, issuedMs);
+  }
+
   #admit(request: ReceiveRequest, reply: Reply<never>): Admitted | undefined {
     const topic = this.#context.state.topics.get(request.topic);
     if (topic === undefined) {

@@ -79,16 +79,21 @@ export class MessageGroups {
   }
 
   /**
-   * Records a receive, and returns its consumer's waiting receives for earlier batches. A sticky consumer requests one batch at a
-   * time, so those are delayed duplicates. It would never see their messages, and later messages would overtake them.
+   * Records a receive, and returns its consumer's waiting receives for earlier batches, and the earlier copies of this one. A sticky consumer
+   * requests one batch at a time, so those are delayed duplicates. It would never see their messages, and later messages would overtake them.
    */
   staleReceives(table: PollTable, receives: GroupReceives, request: ReceiveRequest): readonly Poll[] {
     if (!this.isSticky(request)) return [];
-    const { clientId, attemptId } = request;
+    const { clientId, attemptId, issuedMs = 0 } = request;
+    const isEarlierCopy = (other: ReceiveRequest): boolean =>
+      other.attemptId === attemptId && (other.issuedMs ?? Infinity) < issuedMs;
     const newest = this.#context.clients.recordAttempt(clientId, attemptId);
     return [...table.byClient.ofClient(clientId)]
       .flatMap(({ waiting }) => (waiting instanceof Poll && receives.polls.has(waiting) ? waiting : []))
-      .filter(({ active, request: other }) => !active && isEarlierBatch(other.attemptId, newest));
+      .filter(
+        ({ active, request: other }) =>
+          !active && (isEarlierBatch(other.attemptId, newest) || isEarlierCopy(other)),
+      );
   }
 
   clientGone(): void {
