@@ -109,7 +109,7 @@ export const deadLetters = operatorRound(
 );
 
 export const waitingRetries = operatorRound(
-  { name: 'waiting-retries', commands: ['group retry'] },
+  { name: 'waiting-retries', commands: ['group retry', 'dlq discard'] },
   async (operator) => {
     const { run, admin, name } = operator;
     const failing = { settle: async (message: Delivery) => message.nack({ delayMs: 3_600_000 }) };
