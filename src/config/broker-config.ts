@@ -7,6 +7,7 @@ import { optionalProtocols } from '../net/optional-ports.ts';
 import { brokerKeys, type Values } from './keys.ts';
 import { resolve, settingsOf, type Sources } from './resolve.ts';
 import { readDashboard } from './dashboard-config.ts';
+import { resolveWorkers, thisMachine } from './gateway-workers.ts';
 import { readMqtt } from './mqtt-config.ts';
 import { readSecurity } from './security-config.ts';
 import { securityWarnings } from './security-warnings.ts';
@@ -180,6 +181,11 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     separateQueuesAndTopics: values.separateQueuesAndTopics,
     maxDelayMs: values['messages.maxDelay'],
     memoryBudgetBytes: values['memory.budgetBytes'],
+    gatewayWorkers: resolveWorkers(
+      values['gateway.workers'],
+      thisMachine(values['memory.budgetBytes']),
+      sources.onWarning,
+    ),
     immediateRedeliveries: values['consumerGroups.immediateRedeliveries'],
     limits: {
       maxLeasesPerQueue: values['limits.leasesPerQueue'],

@@ -6,6 +6,7 @@ import { archiveKeys } from './archive-config.ts';
 import { avoidTable, formatAvoidTable } from './avoid-table.ts';
 import { dashboardKeys } from './dashboard-config.ts';
 import { classicBrokerKeys, classicRouteKeys } from './classic-config.ts';
+import { gatewayWorkerKeys } from './gateway-workers.ts';
 import { flag, key, lowerCase, type Key, wordsOf } from './key.ts';
 import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
@@ -317,6 +318,7 @@ export const brokerKeys = {
   ...classicBrokerKeys,
   'messages.maxDelay': maxDelay,
   'memory.budgetBytes': memoryBudget,
+  ...gatewayWorkerKeys,
   ...consumerGroupKeys,
   ...quotaKeys,
   'sends.avoid': key(avoidTable, {

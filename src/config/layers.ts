@@ -19,6 +19,8 @@ const ENV_PREFIX = 'FLOTILLA_';
 /** Matches `FLOTILLA_` variables that are not configuration keys. */
 const NOT_KEYS =
   /^FLOTILLA_(TEST_.*|TIMEOUT|DEBUG|(CREDENTIALS|CA|TOKEN|CERT|CERT_KEY)_FILE|ALLOW_PLAINTEXT_TOKENS|TRANSPORT)$/;
+/** Other accepted spellings of environment variables. */
+const ALIASES = [['FLOTILLA_GATEWAY_WORKERS', 'gateway.workers']] as const;
 
 function invalid(message: string): FlotillaError {
   return new FlotillaError('CONFIG_INVALID', message);
@@ -117,7 +119,7 @@ export function envLayer(
   table: KeyTable,
   { known, onUnknown }: { readonly known: Iterable<string>; onUnknown: (names: readonly string[]) => void },
 ): Layer {
-  const names = new Map([...known].map((key) => [envName(key), key]));
+  const names = new Map([...[...known].map((key) => [envName(key), key] as const), ...ALIASES]);
   const entries: [string, unknown, string][] = [];
   const unknown: string[] = [];
   for (const [name, raw] of Object.entries(env)) {

@@ -276,6 +276,8 @@ export interface BrokerConfig {
   readonly maxDelayMs: number;
   /** The memory for the messages of all clients. @default derived from the process's memory limit */
   readonly memoryBudgetBytes?: number | undefined;
+  /** The number of worker processes that serve client connections. @default 0 */
+  readonly gatewayWorkers?: number;
   /** The rules that say how long new messages bypass a broker group that was slow to commit. @default the RocketMQ 5 preset */
   readonly avoid?: AvoidTable;
   /** The idle expiry of the consumer groups that do not have their own. @default never */

@@ -131,6 +131,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     idleExpiryMs: 3_600_000,
     filterExpiryMs: 0,
     ackTimeoutMs: 7_200_000,
+    gatewayWorkers: 0,
     immediateRedeliveries: 5,
     reconnectGraceMs: 30_000,
     limits: { maxLeasesPerQueue: 500, maxWaitingPerQueue: 600, selectorWindow: 700, filterWindow: 800 },
