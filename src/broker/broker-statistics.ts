@@ -14,8 +14,9 @@ export function brokerStatistics(
 ): BrokerStatistics & Disposable {
   const history = new TrafficHistory(replica.store.traffic, clock);
   return {
-    history,
     settings,
+    totals: () => Promise.resolve({ total: { ...history.traffic.total }, ...history.midnights }),
+    growths: (counter) => Promise.resolve(history.growths(counter)),
     async storage() {
       const { log, store } = replica;
       const entries = new LogHistory(log, () => store.appliedIndex);

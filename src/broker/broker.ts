@@ -7,7 +7,6 @@ import { Security } from '../gateway/access/security.ts';
 import { visitorsOf } from '../gateway/access/visitors.ts';
 import { observeSecurity } from '../gateway/access/security-metrics.ts';
 import { auditOutput } from '../gateway/audit/audit-log.ts';
-import { BusyClientTable } from '../gateway/clients/busy-clients.ts';
 import { ClusterDirectory } from '../gateway/view/directory.ts';
 import { formatGap, hasLeader } from '../model/cluster.ts';
 import { isRouted } from '../gateway/view/topics.ts';
@@ -312,7 +311,6 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
   const accounts = accountsOf(config.group, replica, directory);
   const authenticator = security.authenticator(accounts.users);
   const subjects = security.subjects(accounts.users, config.sabotage);
-  const busyClients = new BusyClientTable(gatewayClock);
   const mode = (): MemberMode =>
     replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
   const frontNotices: FrontDeps['frontNotices'] = [];
@@ -325,7 +323,6 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     audit: auditOutput(config.name, auditLogger),
     refusals,
     quotas: config.quotas,
-    busyClients,
     mode,
     isStandby: () => replica.isStandby,
     isRetired: () => replica.store.state.brokerGroups.modeOf(config.group) === 'retired',
@@ -337,7 +334,6 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
       replica: localReplica(config, replica, {
         readiness,
         recentSends,
-        busyClients,
         directory,
         lineage,
         frontNotices,

@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import type { BehaviorSubject } from 'rxjs';
 import type { BrokerConfig } from '../config/types.ts';
+import { maySeeTopic } from '../gateway/access/rights.ts';
 import type { Security } from '../gateway/access/security.ts';
 import type { LocalProcess } from '../gateway/gateway-state.ts';
 import type { ResourceStack } from '../lifecycle/resource-stack.ts';
@@ -34,7 +35,9 @@ export function localInventory(
   );
   stack.use(counter);
   return {
-    topicSizes: async (page, isListed) => {
+    topicSizes: async ({ topic, page }, viewer) => {
+      const isListed = (name: string): boolean =>
+        (topic === '' || name === topic) && maySeeTopic(viewer, name);
       const table = store.state.topics;
       // All pages of a listing share the count that the first page starts.
       if (page === null || page.after === '') await counter.update();

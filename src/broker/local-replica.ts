@@ -1,7 +1,6 @@
 import type { BrokerConfig } from '../config/types.ts';
 import { done, refused, type Outcome } from '../errors/outcome.ts';
 import type { LocalReplica } from '../gateway/admin/local-replica.ts';
-import type { BusyClientTable } from '../gateway/clients/busy-clients.ts';
 import type { RecentSends } from '../metrics/recent-sends.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { toIndex } from '../raft/core/types.ts';
@@ -25,7 +24,6 @@ const filterProblemsMax = 20;
 interface LocalReplicaParts {
   readonly readiness: Readiness;
   readonly recentSends: RecentSends;
-  readonly busyClients: BusyClientTable;
   readonly directory: { readonly view: ClusterView };
   readonly lineage: Pick<Lineage, 'problem'>;
   readonly overload: { readonly notices: readonly string[] };
@@ -39,14 +37,11 @@ interface LocalReplicaParts {
 export function localReplica(
   config: BrokerConfig,
   replica: Replica,
-  { recentSends, busyClients, ...parts }: LocalReplicaParts,
+  { recentSends, ...parts }: LocalReplicaParts,
 ): LocalReplica {
   return {
-    status: () => ({
-      ...statusOf(config, replica, parts),
-      sendLatency: recentSends.latency,
-      clients: busyClients.now,
-    }),
+    group: config.group,
+    status: () => Promise.resolve({ ...statusOf(config, replica, parts), sendLatency: recentSends.latency }),
     readQueue: (...place) => replica.store.readQueue(...place),
     describeLog: () => describeLog(config, replica),
     relocateArchive: (takesOver) => replica.archiver.relocate(takesOver),
@@ -111,13 +106,7 @@ function leaderNotices({ leader }: Replica): string[] {
 function statusOf(
   config: BrokerConfig,
   replica: Replica,
-  {
-    readiness,
-    directory,
-    lineage,
-    overload,
-    frontNotices,
-  }: Omit<LocalReplicaParts, 'recentSends' | 'busyClients'>,
+  { readiness, directory, lineage, overload, frontNotices }: Omit<LocalReplicaParts, 'recentSends'>,
 ): BrokerStatus {
   const { name, group, commitLog } = config;
   const { node, log, seeding, membership } = replica;

@@ -1,7 +1,7 @@
 import type { ClassicSettings } from '../config/classic-config.ts';
 import type { Setting } from '../config/types.ts';
 import type { RpcTimes } from '../metrics/rpc-times.ts';
-import type { TrafficHistory } from '../metrics/traffic-history.ts';
+import type { Counter, Growths, TrafficTotals } from '../metrics/traffic-history.ts';
 import type { Dialer } from '../net/dialer.ts';
 import type { FrontService } from './grpc/grpc-front.ts';
 
@@ -19,8 +19,10 @@ export interface StorageStatistics {
 
 /** A broker's own statistics and configuration. A front must check the caller's rights before it reveals them. */
 export interface BrokerStatistics {
-  readonly history: TrafficHistory;
   readonly settings: readonly Setting[];
+  totals(): Promise<TrafficTotals>;
+  /** Resolves to undefined if the broker has counted nothing for the topic or consumer group. */
+  growths(counter: Counter): Promise<Growths | undefined>;
   storage(): Promise<StorageStatistics>;
 }
 

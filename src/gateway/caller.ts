@@ -147,7 +147,7 @@ export class Caller {
     this.#state.registry.forget(this.#rights, clientId);
   }
 
-  /** Describes this process's clients, stored data and configuration. */
+  /** Describes this server's clients, stored data and configuration. */
   get inventory(): Inventory {
     return new Inventory(this.#state, this.#rights);
   }
@@ -269,7 +269,7 @@ export class Caller {
   }
 
   /** Returns what this broker has recorded about the cluster, a topic or a consumer group, as far as the user may see it. */
-  history(query: HistoryQuery): Outcome<BrokerHistory> {
+  history(query: HistoryQuery): Promise<Outcome<BrokerHistory>> {
     return readHistory(this.#state.local.history, this.#rights, query);
   }
 

@@ -6,11 +6,12 @@ import type { Diagnostics } from '../model/diagnostics.ts';
 import type { FilterCache } from '../model/filter/filter-cache.ts';
 import type { Setting } from '../model/settings.ts';
 import type { TopicConfig } from '../model/topics.ts';
+import type { Rights } from './access/rights.ts';
 import type { RightsWatcher } from './access/rights-watcher.ts';
 import type { SubjectAuthenticator } from './access/subjects/subject-authenticator.ts';
 import type { SecretBox } from './access/secret-box.ts';
 import type { LocalHistory } from './admin/history.ts';
-import type { LocalReplica, StoredSizes } from './admin/local-replica.ts';
+import type { LocalReplica, SizeQuery, StoredSizes } from './admin/local-replica.ts';
 import type { MemberService } from './admin/members.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import type { ClusterBackend } from './backend.ts';
@@ -19,9 +20,9 @@ import type { ClientListing, ClientRegistry } from './clients/client-registry.ts
 import type { Clients } from './clients/clients.ts';
 import type { OpenConnections } from './clients/open-connections.ts';
 import type { EarlyConsumers } from './receive/early-consumers.ts';
+import type { Siblings } from './siblings.ts';
 import { Rejected } from './validate/rejected.ts';
 import { topicInView } from './view/topics.ts';
-import type { ListPage } from '../model/util/list-page.ts';
 
 /** The NameServers that a broker registers with. They serve clients too. */
 export interface NameServerClients {
@@ -32,17 +33,19 @@ export interface NameServerClients {
   disconnect(nameServer: string, client: string, limits: CallLimits): Promise<Outcome<boolean>>;
 }
 
-/** The parts of this broker or NameServer process that administrator requests can inspect and change. */
+/** The parts of this broker or NameServer that administrator requests can inspect and change. A gateway worker calls its core for them. */
 export interface LocalProcess {
   /** Encrypts the secret keys of users. It is undefined if authentication is disabled. */
   readonly secrets?: SecretBox | undefined;
+  /** Describes only the process in which the gateway runs. */
   readonly diagnostics?: () => Diagnostics;
   /** This broker's copy of its broker group's data. `replica` and `members` are undefined on a NameServer. */
   readonly replica?: LocalReplica;
   readonly members?: MemberService;
   readonly history?: LocalHistory;
   readonly pull?: LocalPull;
-  readonly topicSizes?: (page: ListPage | null, isListed: (topic: string) => boolean) => Promise<StoredSizes>;
+  /** Omits the topics on which the viewer has no right. */
+  readonly topicSizes?: (query: SizeQuery, viewer: Rights) => Promise<StoredSizes>;
   /** A broker's effective configuration, with secrets hidden. */
   readonly settings?: () => readonly Setting[];
   readonly nameServers?: NameServerClients;
@@ -70,6 +73,7 @@ export interface GatewayState {
   readonly delayMsMax: number;
   readonly wallMs: () => number;
   readonly local: LocalProcess;
+  readonly siblings: Siblings;
 }
 
 /** Returns a topic's settings. Queries the leaders if the cluster view lacks the topic, because the view may lag. */

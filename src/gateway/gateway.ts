@@ -17,6 +17,7 @@ import type { Rights } from './access/rights.ts';
 import { RightsWatcher } from './access/rights-watcher.ts';
 import type { LoginRefusal } from './access/subjects/grant.ts';
 import type { Authenticated, SubjectAuthenticator } from './access/subjects/subject-authenticator.ts';
+import { serveAdminCalls } from './admin/whole-broker.ts';
 import { AuditLog, type AuditOutput } from './audit/audit-log.ts';
 import type { Origin } from './audit/records.ts';
 import type { ClusterBackend } from './backend.ts';
@@ -28,6 +29,7 @@ import { OpenConnections, type CloseConnection } from './clients/open-connection
 import type { GatewayState, LocalProcess } from './gateway-state.ts';
 import type { GatewayLogger } from './logger.ts';
 import { EarlyConsumers } from './receive/early-consumers.ts';
+import { Siblings } from './siblings.ts';
 import { TrustedAccess } from './trusted.ts';
 import { limits } from './validate/limits.ts';
 
@@ -77,6 +79,7 @@ export class Gateway {
   readonly requiresCredentials: boolean;
   /** The access key in `auth.adminFile`, or undefined if authentication is disabled. */
   readonly fileAdministrator: string | undefined;
+  readonly siblings = new Siblings();
   readonly #authenticator: Authenticator;
   readonly #devices: DeviceAuthenticator | undefined;
   readonly #logger: GatewayLogger | undefined;
@@ -96,22 +99,24 @@ export class Gateway {
       clock,
       backend,
       audit: new AuditLog({ backend, output, wallMs, onInternalError: this.onInternalError }),
-      clients: new Clients(backend, options, this.onInternalError),
+      clients: new Clients(backend, options, this.onInternalError, this.siblings),
       registry: new ClientRegistry(clock),
       connections: new OpenConnections(),
       subjects: options.subjects,
       watcher: new RightsWatcher(clock, this.onInternalError),
       fileAdministrator: this.fileAdministrator,
-      classic: new ClassicState(backend, this.onInternalError, options.quotas),
+      classic: new ClassicState(backend, this.onInternalError, this.siblings, options.quotas),
       filters: new FilterCache(),
-      earlyConsumers: new EarlyConsumers(clock),
+      earlyConsumers: new EarlyConsumers(clock, this.siblings),
       refusals: options.refusals ?? new Refusals(),
       get delayMsMax() {
         return options.delayMsMax?.() ?? limits.delayMs;
       },
       wallMs,
       local: options.local ?? {},
+      siblings: this.siblings,
     };
+    serveAdminCalls(this.#state);
   }
 
   /** Returns the broker group's time. Fronts use it for delays and expiration, because the local clock may be wrong (S52). */

@@ -21,6 +21,22 @@ interface Growth {
   readonly perSecond: number;
 }
 
+export type Growths = Readonly<Record<WindowName, Growth>>;
+
+/** Names one counter of the broker, of a topic, or of a consumer group on a topic. */
+export type Counter =
+  | { readonly of: 'broker'; readonly field: 'stored' | 'delivered' }
+  | { readonly of: 'topic'; readonly topic: string; readonly field: 'messages' | 'bytes' }
+  | {
+      readonly of: 'group';
+      readonly topic: string;
+      readonly group: string;
+      readonly field: 'messages' | 'bytes' | 'sentBack';
+    };
+
+/** The broker's totals now, and at the last two local midnights. */
+export type TrafficTotals = Readonly<Record<'total' | 'today' | 'yesterday', Traffic['total']>>;
+
 interface Window {
   readonly ticks: number;
   readonly steps: number;
@@ -68,6 +84,30 @@ export class TrafficHistory implements Disposable {
     const sum = counts[field] - (before ?? 0);
     const elapsedMs = this.#clock.monotonicMs() - (window?.timesMs[0] ?? 0);
     return { sum, perSecond: elapsedMs > 0 ? (sum * 1000) / elapsedMs : 0 };
+  }
+
+  /** Returns a counter's growth in every window, or undefined if nothing was counted for its topic or consumer group. */
+  growths(counter: Counter): Growths | undefined {
+    const { total, topics, consumers } = this.traffic;
+    if (counter.of === 'broker') return this.#growths(total, counter.field);
+    return counter.of === 'topic'
+      ? this.#growths(topics.find(counter.topic), counter.field)
+      : this.#growths(consumers.find(counter.topic, counter.group), counter.field);
+  }
+
+  #growths<Field extends string>(
+    counts: Readonly<Record<Field, number>> | undefined,
+    field: Field,
+  ): Growths | undefined {
+    if (counts === undefined) return undefined;
+    const during = (name: WindowName): Growth => this.growth(counts, field, name);
+    return {
+      tenSeconds: during('tenSeconds'),
+      minute: during('minute'),
+      tenMinutes: during('tenMinutes'),
+      hour: during('hour'),
+      day: during('day'),
+    };
   }
 
   #sample(): void {

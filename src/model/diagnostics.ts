@@ -34,6 +34,29 @@ export interface Diagnostics {
   readonly issuers: readonly IssuerStatus[];
 }
 
+/** Combines the diagnostics of two processes of one broker. A problem of either process is a problem of the broker. */
+export function mergeDiagnostics(a: Diagnostics, b: Diagnostics): Diagnostics {
+  const issuers = [...a.issuers, ...b.issuers];
+  return {
+    certificates: distinct(
+      [...a.certificates, ...b.certificates],
+      ({ file, notBeforeMs, notAfterMs }) => `${file} ${notBeforeMs} ${notAfterMs}`,
+    ),
+    rejectedFiles: [...new Set([...a.rejectedFiles, ...b.rejectedFiles])],
+    failedConnections: distinct([...a.failedConnections, ...b.failedConnections], ({ what }) => what),
+    lockedOutUsers: Math.max(a.lockedOutUsers, b.lockedOutUsers),
+    issuers: distinct(
+      [...issuers, ...issuers.filter(({ problem }) => problem !== '')],
+      ({ issuer }) => issuer,
+    ),
+  };
+}
+
+/** Keeps the last item with each key. */
+function distinct<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
+}
+
 /** Returns why the certificate is invalid at `nowMs`, or undefined if it is valid. */
 export function validityProblem(
   { file, notBeforeMs, notAfterMs }: CertificateStatus,

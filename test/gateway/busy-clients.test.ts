@@ -1,5 +1,5 @@
 import test from 'ava';
-import { BusyClientTable } from '../../src/gateway/clients/busy-clients.ts';
+import { BusyClientTable, mergeBusyClients } from '../../src/gateway/clients/busy-clients.ts';
 import { ProduceStream } from '../../src/client/wire/produce/produce-stream.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import { message } from '../support/messages.ts';
@@ -10,13 +10,13 @@ test('a client counts as busy for 35 s, or until it terminates', (t) => {
   const table = new BusyClientTable(clock);
   for (const client of ['a', 'b', 'c', 'd', 'e', 'f']) table.note(client);
   table.remove('b');
-  t.deepEqual(table.now, { count: 5, ids: ['a', 'c', 'd', 'e', 'f'] });
+  t.deepEqual(mergeBusyClients([table.sample()]), { count: 5, ids: ['a', 'c', 'd', 'e', 'f'] });
   clock.advance(20_000);
   table.note('a');
   clock.advance(15_001);
-  t.deepEqual(table.now, { count: 1, ids: ['a'] });
+  t.deepEqual(mergeBusyClients([table.sample()]), { count: 1, ids: ['a'] });
   clock.advance(20_000);
-  t.deepEqual(table.now, { count: 0, ids: [] });
+  t.deepEqual(mergeBusyClients([table.sample()]), { count: 0, ids: [] });
 });
 
 test('sends, receives and acks make a client busy, but route queries do not', async (t) => {
@@ -27,14 +27,14 @@ test('sends, receives and acks make a client busy, but route queries do not', as
   await call(gateway, 'QueryRoute', { topic }, by('idle'));
   await call(gateway, 'QueryAssignment', { topic, group: { name: 'billing' } }, by('idle'));
   await call(gateway, 'Heartbeat', {}, by('idle'));
-  t.is(gateway.busyClients.now.count, 0);
+  t.is(gateway.busyClients.sample().count, 0);
   await call(gateway, 'SendMessage', { messages: [message('orders')] }, by('producer'));
   await call(gateway, 'AckMessage', {}, by('consumer'));
   await receive(gateway, { messageQueue: { topic } });
-  t.deepEqual(gateway.busyClients.now.ids, ['producer', 'consumer', 'client-1']);
+  t.deepEqual(gateway.busyClients.sample().newest, ['producer', 'consumer', 'client-1']);
   await call(gateway, 'NotifyClientTermination', {}, by('consumer'));
-  t.deepEqual(gateway.busyClients.now.ids, ['producer', 'client-1']);
+  t.deepEqual(gateway.busyClients.sample().newest, ['producer', 'client-1']);
   await using stream = await ProduceStream.connect(gateway.address);
   await new Promise((resolve) => stream.send([], resolve));
-  t.is(gateway.busyClients.now.count, 3);
+  t.is(gateway.busyClients.sample().count, 3);
 });

@@ -62,7 +62,7 @@ export class RemotingFront implements Front {
       settings,
       addresses: new Addresses(gateway.clock, settings),
       decompressor: new Decompressor(),
-      failedQueries: new FailedQueries(gateway.clock),
+      failedQueries: new FailedQueries(gateway.clock, gateway.siblings),
       statistics: host.statistics,
     };
     for (const [name, code] of Object.entries(requestCodes))

@@ -35,6 +35,7 @@ import type { MemberService } from './members.ts';
 import { changeMode } from './mode-changes.ts';
 import type { Parts } from './parts.ts';
 import { onceReady } from '../view/once-ready.ts';
+import { busyClients, diagnostics, disconnect } from './whole-broker.ts';
 import { knownGroup, type ModeRequest } from './wanted-groups.ts';
 import type { DeviceCounts, DevicePage } from '../../model/identity/devices.ts';
 import { everyGroupHas } from '../../model/setting-checks.ts';
@@ -209,11 +210,11 @@ export class ClusterAdmin {
 
   /**
    * Closes a client's connection. Resolves to false if there is none from this address.
-   * @param nameServer the address of one of this broker's NameServers, or '' for this process
+   * @param nameServer the address of one of this broker's NameServers, or '' for this server
    */
   async disconnect(address: string, nameServer: string, limits: CallLimits): Promise<Outcome<boolean>> {
-    const { connections, local } = this.#state;
-    if (nameServer === '') return done(connections.close(address));
+    const { local } = this.#state;
+    if (nameServer === '') return disconnect(this.#state, address);
     return local.nameServers?.disconnect(nameServer, address, limits) ?? noReplica;
   }
 
@@ -271,13 +272,16 @@ export class ClusterAdmin {
     return importMessages(this.#state.backend, request, limits);
   }
 
-  diagnostics(): Diagnostics | undefined {
-    return this.#state.local.diagnostics?.();
+  diagnostics(): Promise<Diagnostics | undefined> {
+    return diagnostics(this.#state);
   }
 
-  brokerStatus(): Outcome<BrokerStatus> {
+  async brokerStatus(): Promise<Outcome<BrokerStatus>> {
     const { replica } = this.#state.local;
-    return replica === undefined ? noReplica : done(replica.status());
+    if (replica === undefined) return noReplica;
+    // The status is read last, because a slow worker would otherwise make its clock reading stale.
+    const clients = await busyClients(this.#state);
+    return done({ ...(await replica.status()), clients });
   }
 
   /**
@@ -286,7 +290,7 @@ export class ClusterAdmin {
    */
   replicaOf(group: string): Outcome<LocalReplica> {
     const { replica } = this.#state.local;
-    return replica === undefined ? noReplica : (otherGroup(replica.status().group, group) ?? done(replica));
+    return replica === undefined ? noReplica : (otherGroup(replica.group, group) ?? done(replica));
   }
 
   /** Returns this broker's membership service, or a refusal if the broker is not in the given broker group. */

@@ -10,6 +10,7 @@ import {
   type Rights,
 } from '../access/rights.ts';
 import { noReplica, type StoredSizes } from './local-replica.ts';
+import { listClients } from './whole-broker.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import type { ClientListing } from '../clients/client-registry.ts';
@@ -19,13 +20,13 @@ import { pageAfter, type ListPage } from '../../model/util/list-page.ts';
 type Filter = Readonly<Record<'topic' | 'group', string>>;
 
 interface ClientQuery extends Filter {
-  /** The address of a NameServer, or '' for this process. */
+  /** The address of a NameServer, or '' for this server. */
   readonly nameServer: string;
 }
 
 const notBroker = refused('INVALID_ARGUMENT', 'this process is a NameServer; send this request to a broker');
 
-/** Describes this process: its clients, its stored data and its configuration. No request needs a leader. */
+/** Describes this server: its clients, its stored data and its configuration. No request needs a leader. */
 export class Inventory {
   readonly #state: GatewayState;
   readonly #rights: Rights;
@@ -36,17 +37,17 @@ export class Inventory {
   }
 
   /**
-   * Lists the clients of this process, or of one of its NameServers. An administrator sees all of them. Other users see their own
+   * Lists the clients of this server, or of one of its NameServers. An administrator sees all of them. Other users see their own
    * clients, and the clients of the topics and consumer groups on which they have the right `admin`.
    */
   async clients(
     { nameServer, ...filter }: ClientQuery,
     limits: CallLimits,
   ): Promise<Outcome<ClientListing & { readonly nameServers: readonly string[] }>> {
-    const { registry, local } = this.#state;
+    const { local } = this.#state;
     const listing =
       nameServer === ''
-        ? done(registry.list())
+        ? done(await listClients(this.#state))
         : await (local.nameServers?.list(nameServer, limits) ?? notBroker);
     return mapDone(listing, ({ records, isTruncated }) => {
       const visible = records.flatMap((record) => visiblePart(record, this.#rights) ?? []);
@@ -72,13 +73,12 @@ export class Inventory {
   ): Promise<Outcome<StoredSizes & { readonly nextPage: ListPage | null }>> {
     const { topicSizes } = this.#state.local;
     if (topicSizes === undefined) return noReplica;
-    const maySee = (name: string): boolean => maySeeTopic(this.#rights, name);
     const refusal =
-      topic === '' || maySee(topic) ? undefined : authorize(this.#rights, 'sub', 'topic', topic);
+      topic === '' || maySeeTopic(this.#rights, topic)
+        ? undefined
+        : authorize(this.#rights, 'sub', 'topic', topic);
     if (refusal !== undefined) return refusal;
-    const { topics, isCounting } = await topicSizes(page, (name) =>
-      topic === '' ? maySee(name) : name === topic,
-    );
+    const { topics, isCounting } = await topicSizes({ topic, page }, this.#rights);
     const nextPage = pageAfter(
       topics.map(({ name }) => name),
       page,

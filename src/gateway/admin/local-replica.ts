@@ -2,10 +2,13 @@ import type { TopicHolding } from '../../model/disk-usage.ts';
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { LogExtent, LogPart } from '../../model/backup/log-copy.ts';
+import type { ListPage } from '../../model/util/list-page.ts';
 
 /** Read access to this broker's own copy of its broker group's data. A NameServer has no replica. */
 export interface LocalReplica {
-  status(): BrokerStatus;
+  readonly group: string;
+  /** The status lacks `clients`, which only the gateways know. */
+  status(): Promise<BrokerStatus>;
   /** Returns complete message records that are committed and applied on this replica, starting at `fromOffset`. */
   readQueue(topic: string, queueId: number, fromOffset: number, maxRecords: number): Promise<Buffer[]>;
   /** Describes the range of the CommitLog that can be read with `readLog`. Only the leader serves this request. */
@@ -17,6 +20,12 @@ export interface LocalReplica {
   readLog(part: LogPart): Promise<Buffer>;
   /** Makes the broker group accept this broker's `archive.url`, and returns it. Only the leader serves this request. */
   relocateArchive(takesOver: boolean): Promise<Outcome<{ readonly url: string }>>;
+}
+
+export interface SizeQuery {
+  /** The only topic to return, or '' for all topics. */
+  readonly topic: string;
+  readonly page: ListPage | null;
 }
 
 /** The sizes of the topics on this broker. A topic has no `messages` and `bytes` if its size is unknown. */

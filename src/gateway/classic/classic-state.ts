@@ -2,17 +2,21 @@ import type { Outcome } from '../../errors/outcome.ts';
 import type { PullRequest, PullResult } from '../../model/classic/queues.ts';
 import type { MessageFilter } from '../../model/filter/message-filter.ts';
 import type { ClusterBackend } from '../backend.ts';
+import type { SiblingCall, Siblings } from '../siblings.ts';
 import { ClientReporter } from './client-reporter.ts';
+import { Flusher } from './flusher.ts';
 import { OffsetCommitter } from './offset-committer.ts';
 import { PendingRequests } from './pending-requests.ts';
 import type { QuotaLimits } from '../../config/quotas.ts';
 import type { ByUser } from '../../model/quotas.ts';
 
-/** Serves a pull from this broker's own replica, or returns undefined if the leader must serve the pull. */
+/** Serves a pull from this broker's own replica, or yields undefined if the leader must serve the pull. */
 export type LocalPull = (
   request: ByUser<PullRequest>,
   filter: MessageFilter | undefined,
-) => Promise<PullResult> | undefined;
+) => Promise<PullResult | undefined> | undefined;
+
+const flushCall: SiblingCall<[], void> = { name: 'flushOffsets' };
 
 /** The gateway's state for the classic clients of one broker group. */
 export interface ClassicGroupState {
@@ -29,9 +33,22 @@ export class ClassicState {
   readonly #onFailed: (error: unknown) => void;
   readonly #groups = new Map<string, ClassicGroupState>();
   readonly #quotas: QuotaLimits | undefined;
+  readonly #siblings: Siblings;
+  readonly #siblingFlusher = new Flusher(async () => {
+    await this.#siblings.ask(flushCall);
+  });
   #isClosed = false;
 
-  constructor(backend: ClusterBackend, onFailed: (error: unknown) => void, quotas?: QuotaLimits) {
+  constructor(
+    backend: ClusterBackend,
+    onFailed: (error: unknown) => void,
+    siblings: Siblings,
+    quotas?: QuotaLimits,
+  ) {
+    this.#siblings = siblings;
+    siblings.serve(flushCall, async () => {
+      await Promise.all([...this.#groups.values()].map(({ committer }) => committer.flush()));
+    });
     this.#quotas = quotas;
     this.requests = new PendingRequests(backend.clock, (brokerGroup) => this.of(brokerGroup).reporter);
     this.#backend = backend;
@@ -49,6 +66,11 @@ export class ClassicState {
       );
     }
     return state;
+  }
+
+  /** Resolves when the offset commits that any process of this broker has queued so far have succeeded or failed. */
+  async flushOffsets(brokerGroup: string): Promise<void> {
+    await Promise.all([this.of(brokerGroup).committer.flush(), this.#siblingFlusher.flush()]);
   }
 
   close(): void {

@@ -55,7 +55,7 @@ export class ClassicConsumer {
     const run = (): Promise<Outcome<PullResult>> =>
       local
         .pull?.(byUser(this.#rights, request), filters.get(filter.value).matcher)
-        ?.then((value) => ({ kind: 'done', value }), fromLeader) ?? fromLeader();
+        ?.then((value) => (value === undefined ? fromLeader() : done(value)), fromLeader) ?? fromLeader();
     // The user may lose its rights while the pull waits (S45).
     return readWithinBudget(this.#state.clock, { records: pulledRecords, run }, limits).then(
       (outcome) => this.#check(request) ?? outcome,
@@ -84,8 +84,8 @@ export class ClassicConsumer {
     const { backend, classic } = this.#state;
     const refusal = this.#check(queue);
     if (refusal !== undefined) return refusal;
-    // The queue's previous consumer may just have committed its last offset through this gateway.
-    await classic.of(this.#brokerGroup).committer.flush();
+    // The queue's previous consumer may just have committed its last offset through this broker.
+    await classic.flushOffsets(this.#brokerGroup);
     const request = byUser(this.#rights, { ...queue, brokerGroup: this.#brokerGroup });
     const stored = await backend.call(queryOffset, request, limits);
     if (stored.kind !== 'done' || stored.value.isNew === 'no') return mapDone(stored, ({ offset }) => offset);
@@ -140,7 +140,7 @@ export class ClassicConsumer {
       if (refusal !== undefined) return refusal;
     }
     // The next owner may query the offset through another gateway as soon as the lock is free.
-    if (request.isRelease) await classic.of(this.#brokerGroup).committer.flush();
+    if (request.isRelease) await classic.flushOffsets(this.#brokerGroup);
     const held: number[] = [];
     for (let at = 0; at < queues.length; at += locksPerRequest) {
       const part = {

@@ -10,7 +10,23 @@ const busyMs = 35_000;
 /** The minimum interval between two updates of a client's last-activity time. */
 const updateIntervalMs = 1000;
 const reportedIdsMax = 5;
+const sampledMax = 1000;
 const clientsMax = 100_000;
+
+/** The number of one process's busy clients, and the keys of the most recently active ones. */
+export interface BusySample {
+  readonly count: number;
+  readonly newest: readonly string[];
+}
+
+/** Adds up the busy clients of a broker's processes. A client that is in several samples counts once. */
+export function mergeBusyClients(samples: readonly BusySample[]): BusyClients {
+  const keys = new Set(samples.flatMap(({ newest }) => newest));
+  return {
+    count: samples.reduce((sum, { count, newest }) => sum + count - newest.length, keys.size),
+    ids: [...keys].slice(-reportedIdsMax).map(clientIdOf),
+  };
+}
 
 /**
  * Tracks the clients that send or receive messages through this process. A drain waits for these clients to leave, because
@@ -41,10 +57,9 @@ export class BusyClientTable {
     this.#notedMs.delete(clientId);
   }
 
-  get now(): BusyClients {
+  sample(): BusySample {
     this.#forget(this.#clock.monotonicMs());
-    const ids = [...this.#notedMs.keys()].slice(-reportedIdsMax).map(clientIdOf);
-    return { count: this.#notedMs.size, ids };
+    return { count: this.#notedMs.size, newest: [...this.#notedMs.keys()].slice(-sampledMax) };
   }
 
   #forget(now: number): void {

@@ -1,5 +1,6 @@
 import type { MemberMode } from '../../model/members.ts';
 import type { ClusterBackend } from '../backend.ts';
+import { Siblings, type SiblingCall } from '../siblings.ts';
 import { Rejected } from '../validate/rejected.ts';
 import { BusyClientTable } from './busy-clients.ts';
 import { DrainPolicy } from './drain-policy.ts';
@@ -34,6 +35,14 @@ interface ClientsOptions extends ClientLimits {
 /** The default minimum interval between two reports to the leaders that a client is alive. */
 const reportEveryMs = 5000;
 
+const leaveCall: SiblingCall<[clientId: string, origin: ClientOrigin], boolean> = { name: 'clientLeaves' };
+const goneCall: SiblingCall<[clientId: string], void> = { name: 'clientGone' };
+const hasStreamCall: SiblingCall<[clientId: string, authority: string], boolean> = { name: 'hasStream' };
+const endPollsCall: SiblingCall<[clientId: string, spared: string], void> = { name: 'endPolls' };
+const supersedeCall: SiblingCall<[clientId: string, authority: string, isSuperseded: boolean], void> = {
+  name: 'supersedeStreams',
+};
+
 /**
  * Tracks the clients of this process across all fronts. It records whether each client is alive, its long polls, its buffered
  * responses, and the streams on which it accepts transaction checks. Every `clientId` here is a client key.
@@ -43,13 +52,21 @@ export class Clients {
   readonly polls: PollLimits;
   readonly unread: UnreadBytes;
   readonly #backend: ClusterBackend;
-  readonly #busy: BusyClientTable;
+  readonly busy: BusyClientTable;
   readonly #drainPolicy: DrainPolicy;
   readonly #isRetired: () => boolean;
   readonly isStandby: () => boolean;
   readonly #checks: TransactionCheckDispatcher;
+  readonly #siblings: Siblings;
+  /** For each attached stream, whether another process of this broker had an older stream of the same client. */
+  readonly #hasOlderStream = new WeakMap<ClientStream, Promise<boolean>>();
 
-  constructor(backend: ClusterBackend, options: ClientsOptions, onFailed: (error: unknown) => void) {
+  constructor(
+    backend: ClusterBackend,
+    options: ClientsOptions,
+    onFailed: (error: unknown) => void,
+    siblings = new Siblings(),
+  ) {
     this.sessions = new SessionTable(backend.clock);
     this.#backend = backend;
     this.polls = new PollLimits({
@@ -58,8 +75,8 @@ export class Clients {
       maxPerClient: options.pollsPerClientMax ?? 10_000,
     });
     this.unread = new UnreadBytes(options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024);
-    this.#busy = options.busyClients ?? new BusyClientTable(backend.clock);
-    this.#drainPolicy = new DrainPolicy(options.mode);
+    this.busy = options.busyClients ?? new BusyClientTable(backend.clock);
+    this.#drainPolicy = new DrainPolicy(options.mode, siblings);
     this.#isRetired = options.isRetired ?? (() => false);
     this.isStandby = options.isStandby ?? (() => false);
     this.#checks = new TransactionCheckDispatcher({
@@ -67,6 +84,12 @@ export class Clients {
       publishers: this.sessions.publishers,
       onFailed,
     });
+    this.#siblings = siblings;
+    siblings.serve(leaveCall, (clientId, origin) => this.#leaveHere(clientId, origin));
+    siblings.serve(goneCall, (clientId) => this.sessions.remove(clientId));
+    siblings.serve(hasStreamCall, (clientId, authority) => this.sessions.hasStream(clientId, authority));
+    siblings.serve(endPollsCall, (clientId, spared) => this.polls.endOf(clientId, spared));
+    siblings.serve(supersedeCall, (...args) => this.sessions.supersede(...args));
   }
 
   /** Records that the client is alive, so that the leaders keep renewing its leases. */
@@ -82,7 +105,7 @@ export class Clients {
    * until such clients have moved to another broker.
    */
   markBusy(clientId: string): void {
-    this.#busy.note(clientId);
+    this.busy.note(clientId);
   }
 
   /**
@@ -90,12 +113,28 @@ export class Clients {
    * ended.
    */
   leave(clientId: string, origin: ClientOrigin): void {
+    const isShared = this.#leaveHere(clientId, origin);
+    if (!this.#siblings.exist) return this.#reportLeft(clientId, isShared);
+    void this.#siblings
+      .ask(leaveCall, clientId, origin)
+      .then(({ results, isComplete }) =>
+        this.#reportLeft(clientId, isShared || !isComplete || results.includes(true)),
+      );
+  }
+
+  /** Returns true if a different client still receives messages from this process under the same id. */
+  #leaveHere(clientId: string, origin: ClientOrigin): boolean {
     this.polls.endOf(clientId);
-    this.#busy.remove(clientId);
+    this.busy.remove(clientId);
+    return this.sessions.leave(clientId, origin);
+  }
+
+  #reportLeft(clientId: string, mayBeShared: boolean): void {
     // If another client uses the same id, do not report the id as gone, because that would end the other client's leases too.
     // Report a broken connection instead, so that the leaders stop renewing only the most recent leases.
-    if (this.sessions.leave(clientId, origin)) return this.cutOff(clientId);
+    if (mayBeShared) return this.cutOff(clientId);
     this.sessions.remove(clientId);
+    this.#siblings.tell(goneCall, clientId);
     this.#backend.clientGone(clientId);
   }
 
@@ -113,13 +152,34 @@ export class Clients {
    * client's long polls on all connections except `connection`, because their responses would never arrive.
    */
   attach(clientId: string, stream: ClientStream, connection: string): void {
-    if (!this.sessions.attach(clientId, stream)) return;
+    const isKnownHere = this.sessions.attach(clientId, stream);
+    if (isKnownHere) this.#reconnected(clientId, connection);
+    if (!this.#siblings.exist) return;
+    const hasOlder = this.#siblings.ask(hasStreamCall, clientId, stream.authority).then(({ results }) => {
+      const isKnown = results.includes(true);
+      if (isKnown && !isKnownHere) this.#reconnected(clientId, connection);
+      return isKnown;
+    });
+    this.#hasOlderStream.set(stream, hasOlder);
+  }
+
+  #reconnected(clientId: string, connection: string): void {
     this.polls.endOf(clientId, connection);
+    this.#siblings.tell(endPollsCall, clientId, connection);
     this.cutOff(clientId);
+  }
+
+  /** Stops or resumes the transaction checks on the client's older streams in other processes, because those streams may be dead. */
+  #supersedeOlder(clientId: string, stream: ClientStream, isSuperseded: boolean): void {
+    void this.#hasOlderStream.get(stream)?.then((hasOlder) => {
+      if (hasOlder) this.#siblings.tell(supersedeCall, clientId, stream.authority, isSuperseded);
+    });
   }
 
   detach(clientId: string, stream: ClientStream, isBroken = false): void {
     this.sessions.detach(clientId, stream);
+    this.#supersedeOlder(clientId, stream, false);
+    this.#hasOlderStream.delete(stream);
     if (isBroken && this.sessions.knows(clientId)) this.cutOff(clientId);
   }
 
@@ -129,6 +189,7 @@ export class Clients {
    */
   routeChecks(clientId: string, stream: ClientStream, topics: readonly string[]): void {
     this.sessions.publishes(clientId, stream, topics);
+    if (topics.length > 0) this.#supersedeOlder(clientId, stream, true);
     this.#checks.start();
   }
 

@@ -1,6 +1,9 @@
 import type { MemberMode } from '../../model/members.ts';
+import { Siblings, type SiblingCall } from '../siblings.ts';
 
 const clientsMax = 100_000;
+
+const askedCall: SiblingCall<[clientIds: readonly string[]], void> = { name: 'askedToLeave' };
 
 /**
  * Decides which SDK clients must leave a drained broker. The broker ends each client's `flotilla.v1` stream once, so that the
@@ -10,13 +13,20 @@ const clientsMax = 100_000;
 export class DrainPolicy {
   readonly #mode: () => MemberMode;
   readonly #asked = new Set<string>();
+  readonly #siblings: Siblings;
+  /** The asked clients that the broker's other processes do not know yet. A client may reconnect to any of them. */
+  readonly #unshared: string[] = [];
 
   /**
    * @param mode returns this broker's mode. If no other broker in the broker group can serve clients, it must return `open`,
    * because the clients would have nowhere to go
    */
-  constructor(mode: () => MemberMode = () => 'open') {
+  constructor(mode: () => MemberMode = () => 'open', siblings = new Siblings()) {
     this.#mode = mode;
+    this.#siblings = siblings;
+    siblings.serve(askedCall, (clientIds) => {
+      for (const clientId of clientIds) if (this.#asked.size < clientsMax) this.#asked.add(clientId);
+    });
   }
 
   /** Whether this broker is in the mode `closed`, in which all clients must retry their calls on another broker. */
@@ -37,6 +47,8 @@ export class DrainPolicy {
     }
     if (this.#asked.has(clientId) || this.#asked.size >= clientsMax) return false;
     this.#asked.add(clientId);
+    if (this.#unshared.push(clientId) === 1)
+      queueMicrotask(() => this.#siblings.tell(askedCall, this.#unshared.splice(0)));
     return true;
   }
 }

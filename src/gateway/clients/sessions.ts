@@ -48,6 +48,7 @@ export class SessionTable {
   /** Each user's sessions, oldest first. */
   readonly #byUser = new Map<string, Set<ClientSession>>();
   readonly publishers = new Publishers();
+  readonly #superseded = new WeakSet<ClientStream>();
   readonly #clock: Clock;
   #lastSweepMs: number;
 
@@ -123,11 +124,29 @@ export class SessionTable {
     return isKnown;
   }
 
+  hasStream(clientId: string, authority: string): boolean {
+    const streams = this.#sessions.get(clientId)?.streams;
+    return streams !== undefined && streamsBy(authority, streams).length > 0;
+  }
+
+  /**
+   * Records whether the client has a newer stream to `authority` in another process of this broker. A superseded stream receives no
+   * transaction checks, unless it proves to be alive by announcing its topics again.
+   */
+  supersede(clientId: string, authority: string, isSuperseded: boolean): void {
+    const streams = this.#sessions.get(clientId)?.streams;
+    if (streams === undefined) return;
+    for (const stream of streamsBy(authority, streams))
+      this.#superseded[isSuperseded ? 'add' : 'delete'](stream);
+    this.#choosePublisher(authority, streams);
+  }
+
   /** Records the topics that the client publishes to. Does nothing if the stream is no longer attached. */
   publishes(clientId: string, stream: ClientStream, topics: readonly string[]): void {
     const streams = this.#sessions.get(clientId)?.streams;
     if (streams?.has(stream) !== true) return;
     streams.set(stream, topics);
+    this.#superseded.delete(stream);
     this.#choosePublisher(stream.authority, streams);
   }
 
@@ -144,7 +163,9 @@ export class SessionTable {
   #choosePublisher(authority: string, streams: ClientSession['streams']): void {
     const same = streamsBy(authority, streams);
     for (const stream of same) this.publishers.remove(stream);
-    const newest = same.findLast((stream) => streams.get(stream)?.length !== 0);
+    const newest = same.findLast(
+      (stream) => streams.get(stream)?.length !== 0 && !this.#superseded.has(stream),
+    );
     if (newest !== undefined) this.publishers.set(newest, streams.get(newest) ?? []);
   }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '../../runtime/clock.ts';
+import type { SiblingCall, Siblings } from '../siblings.ts';
 
 /**
  * How long the gateway remembers that a consumer group requested a topic that did not exist. The official RocketMQ clients retry
@@ -6,6 +7,10 @@ import type { Clock } from '../../runtime/clock.ts';
  */
 const rememberedMs = 120_000;
 const entriesMax = 10_000;
+/** The broker's other processes learn of a renewed entry at most once in this interval. */
+const shareEveryMs = 10_000;
+
+const earlyCall: SiblingCall<[key: string], void> = { name: 'earlyConsumer' };
 
 interface Consumed {
   readonly group: string;
@@ -13,20 +18,30 @@ interface Consumed {
 }
 
 /**
- * Remembers the consumer groups that recently requested a topic from this gateway before the topic existed. These consumer groups
+ * Remembers the consumer groups that recently requested a topic from this server before the topic existed. These consumer groups
  * receive the topic from its first message, even if they are configured to start at the latest message.
  */
 export class EarlyConsumers {
   readonly #clock: Clock;
+  readonly #siblings: Siblings;
   /** The monotonic expiry time of each entry, earliest first. The key consists of the consumer group and the topic. */
   readonly #untilMs = new Map<string, number>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, siblings: Siblings) {
     this.#clock = clock;
+    this.#siblings = siblings;
+    siblings.serve(earlyCall, (key) => this.#remember(key));
   }
 
   note(consumed: Consumed): void {
     const key = keyOf(consumed);
+    const interval = (): number => Math.floor((this.#untilMs.get(key) ?? -Infinity) / shareEveryMs);
+    const before = interval();
+    this.#remember(key);
+    if (interval() !== before) this.#siblings.tell(earlyCall, key);
+  }
+
+  #remember(key: string): void {
     this.#untilMs.delete(key);
     this.#untilMs.set(key, this.#clock.monotonicMs() + rememberedMs);
     for (const [oldest, untilMs] of this.#untilMs) {

@@ -94,9 +94,9 @@ test('a user sees only the topics and consumer groups that the rules allow', asy
   t.deepEqual([latest(cluster, 'sent'), latest(cluster, 'lag')], [1, 10]);
   t.notRegex(JSON.stringify([cluster, broker.history({ topic: 'orders' }, rights)]), /secret|sendP99Ms/);
   for (const query of [{ topic: 'secret' }, { group: 'secret-readers' }])
-    t.like(readHistory(broker.recorder, rights, query), { code: 'FORBIDDEN' });
+    t.like(await readHistory(broker.recorder, rights, query), { code: 'FORBIDDEN' });
   for (const query of [{ topic: 'orders', group: 'billing' }, { sinceMs: 1e12 }, { sinceMs: NaN }])
-    t.like(readHistory(broker.recorder, rights, query), { code: 'INVALID_ARGUMENT' });
+    t.like(await readHistory(broker.recorder, rights, query), { code: 'INVALID_ARGUMENT' });
 });
 
 test('abandoned consumer groups count toward the sums, but a sample lists only some of them', async (t) => {

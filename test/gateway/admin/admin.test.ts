@@ -12,6 +12,7 @@ import type { BrokerStatus } from '../../../src/model/brokers.ts';
 import { messageRecord } from '../../../src/model/message/message-record.ts';
 import type { GroupMembers, Survivor } from '../../../src/model/members.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
+import { BusyClientTable } from '../../../src/gateway/clients/busy-clients.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
 import { membersFrom } from '../../../src/proto/admin-wire.ts';
 
@@ -42,7 +43,7 @@ const brokerStatus: BrokerStatus = {
   storeTimeLeadMs: 28_800_000,
   notices: ['a quota is nearly used up'],
   sendLatency: { p50Ms: 0.5, p99Ms: 7 },
-  clients: { count: 7, ids: ['x', 'y'] },
+  clients: { count: 2, ids: ['x', 'y'] },
   diagnostics: undefined,
 };
 
@@ -64,7 +65,8 @@ const extent = {
 };
 
 const replica: LocalReplica = {
-  status: () => brokerStatus,
+  group: 'g0',
+  status: () => Promise.resolve(brokerStatus),
   readQueue: (name, queueId, from, max) =>
     Promise.resolve(queueId === 1 && from === 2 && max === 3 ? [stored(name, 'id-1')] : []),
   relocateArchive: () => Promise.resolve(done({ url: '' })),
@@ -78,9 +80,12 @@ async function serve(t: ExecutionContext, local?: LocalReplica, members?: Member
   const router = new FakeView([{ ...groupInfo([], undefined), leader: 'a' }]).router({
     localLeader: () => leader,
   });
+  const busyClients = new BusyClientTable(router.clock);
+  for (const id of ['x', 'y']) busyClients.note(id);
   const { definition, implementation } = createAdminService(
     new Gateway({
       backend: router,
+      busyClients,
       local: { ...(local && { replica: local }), ...(members && { members }) },
     }),
   );

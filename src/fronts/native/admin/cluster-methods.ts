@@ -60,14 +60,14 @@ export function clusterMethods(gateway: Gateway): AdminHandlers<ClusterMethod> {
         })),
     ),
     BrokerStatus: administratorMethod(gateway, brokerStatus),
-    History: unaryMethod(gateway, (caller, { topic, group, sinceMs }: HistoryRequest__Output) => {
+    History: unaryMethod(gateway, async (caller, { topic, group, sinceMs }: HistoryRequest__Output) => {
       const query = { topic: topic || undefined, group: group || undefined, sinceMs: sinceMs || undefined };
-      return mapDone(caller.history(query), historyMessage);
+      return mapDone(await caller.history(query), historyMessage);
     }),
-    NameServerStatus: administratorMethod(gateway, (admin) =>
-      admin.brokerStatus().kind === 'done'
+    NameServerStatus: administratorMethod(gateway, async (admin) =>
+      (await admin.brokerStatus()).kind === 'done'
         ? refused('INVALID_ARGUMENT', 'this process is a broker, not a NameServer')
-        : done({ diagnostics: admin.diagnostics() }),
+        : done({ diagnostics: await admin.diagnostics() }),
     ),
     DescribeLog: administratorMethod(gateway, async (admin, { group }: DescribeLogRequest__Output) => {
       const replica = admin.replicaOf(group);
@@ -116,10 +116,11 @@ function clusterStatus(view: ClusterView): ClusterStatusResponse {
   return { clusterName: view.clusterName, groups };
 }
 
-function brokerStatus(admin: ClusterQueries): Outcome<object> {
-  return mapDone(admin.brokerStatus(), (broker) => ({
+async function brokerStatus(admin: ClusterQueries): Promise<Outcome<object>> {
+  const [status, diagnostics] = await Promise.all([admin.brokerStatus(), admin.diagnostics()]);
+  return mapDone(status, (broker) => ({
     ...broker,
-    diagnostics: admin.diagnostics(),
+    diagnostics,
     leader: broker.leader ?? '',
     seeding: broker.seeding ?? null,
     problems: [...broker.problems],

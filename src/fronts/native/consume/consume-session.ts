@@ -29,6 +29,7 @@ import { nativeIdentity } from '../../grpc/client-identity.ts';
 import { headersOf } from '../../grpc/headers.ts';
 import { ResponseQueue } from './response-queue.ts';
 import { runOf } from './runs.ts';
+import type { ResumableStreams } from './resumable-streams.ts';
 import { StreamSettler } from './settler.ts';
 import type { GroupSettings } from '../../../model/groups.ts';
 import { disableReadAhead } from '../../grpc/request-buffers.ts';
@@ -40,8 +41,7 @@ interface SessionDeps {
   readonly selfName: string | undefined;
   /** Reports an unexpected error. */
   readonly onInternalError: (error: unknown) => void;
-  /** The open sessions of this server, by user and resume id. */
-  readonly resumable: Map<string, ConsumeSession>;
+  readonly resumable: ResumableStreams;
   /** Called once, when the stream has ended. */
   readonly onEnd: () => void;
 }
@@ -253,14 +253,10 @@ export class ConsumeSession {
     return undefined;
   }
 
-  /** The client's previous stream may be half-open. It would then keep leasing messages that the client never receives. */
   #replacePrevious(resumeId: string): void {
     const { caller, resumable } = this.#deps;
-    const key = JSON.stringify([caller.user, resumeId]);
-    const previous = resumable.get(key);
-    if (previous !== undefined) previous.#fail(replaced);
-    resumable.set(key, this);
-    this.#call.once('cancelled', () => resumable.get(key) === this && resumable.delete(key));
+    const remove = resumable.add(caller.user, resumeId, () => this.#fail(replaced));
+    this.#call.once('cancelled', remove);
   }
 
   #feedHost(subscription: Subscription): FeedHost {

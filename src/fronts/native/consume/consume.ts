@@ -10,6 +10,7 @@ import { serverError } from '../server-error.ts';
 import { unaryMethod } from '../unary-method.ts';
 import { serveCommit } from './commit.ts';
 import { ConsumeSession } from './consume-session.ts';
+import { ResumableStreams } from './resumable-streams.ts';
 
 /**
  * How often each consume session does its periodic work, which includes sending keepalives. consume.proto limits how long a
@@ -27,7 +28,7 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
   const common = {
     selfName,
     onInternalError: gateway.onInternalError,
-    resumable: new Map<string, ConsumeSession>(),
+    resumable: new ResumableStreams(gateway.clock, gateway.siblings),
   };
   const timers = [dedicated, shared].map((sessions) =>
     tickEach(gateway.clock, tickMs, sessions, { ref: false }),

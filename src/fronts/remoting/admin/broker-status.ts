@@ -4,7 +4,7 @@
  */
 import { done } from '../../../errors/outcome.ts';
 import { classicTopicKey, queriedGroupKey } from '../../../gateway/api.ts';
-import type { TrafficHistory, WindowName } from '../../../metrics/traffic-history.ts';
+import type { Counter, Growths } from '../../../metrics/traffic-history.ts';
 import { responseCodes, versions } from '../../../proto/remoting/codes.ts';
 import { requiredText, toFields, type FieldValues } from '../../../proto/remoting/fields.ts';
 import type { BrokerStatistics, StorageStatistics } from '../../front-host.ts';
@@ -56,7 +56,7 @@ export async function getRuntimeInfo(call: BrokerCall): Promise<Response> {
     clockMs,
     version,
     sendLatency,
-  } = unwrap(unwrap(call.caller.administer()).brokerStatus());
+  } = unwrap(await unwrap(call.caller.administer()).brokerStatus());
   const statistics = statisticsOf(call);
   const seconds = Math.floor((clockMs - startedAtMs) / 1000);
   const [days, hours, minutes] = [seconds / 86_400, (seconds / 3600) % 24, (seconds / 60) % 60].map((part) =>
@@ -64,7 +64,7 @@ export async function getRuntimeInfo(call: BrokerCall): Promise<Response> {
   );
   const table = toFields({
     ...absent,
-    ...trafficFigures(statistics.history),
+    ...(await trafficFigures(statistics)),
     ...storageFigures(await statistics.storage()),
     bootTimestamp: startedAtMs,
     brokerActive: ready,
@@ -78,14 +78,18 @@ export async function getRuntimeInfo(call: BrokerCall): Promise<Response> {
   return jsonResponse({ table });
 }
 
-function trafficFigures(history: TrafficHistory): FieldValues {
-  const { total } = history.traffic;
-  const { today, yesterday } = history.midnights;
-  const rates = (field: keyof typeof total): string =>
-    (['tenSeconds', 'minute', 'tenMinutes'] as const)
-      .map((window) => history.growth(total, field, window).perSecond.toFixed(2))
-      .join(' ');
-  const delivered = rates('delivered');
+function ratesOf(growths: Growths | undefined): string {
+  return (['tenSeconds', 'minute', 'tenMinutes'] as const)
+    .map((window) => (growths?.[window].perSecond ?? 0).toFixed(2))
+    .join(' ');
+}
+
+async function trafficFigures(statistics: BrokerStatistics): Promise<FieldValues> {
+  const [{ total, today, yesterday }, stored, delivered] = await Promise.all([
+    statistics.totals(),
+    statistics.growths({ of: 'broker', field: 'stored' }).then(ratesOf),
+    statistics.growths({ of: 'broker', field: 'delivered' }).then(ratesOf),
+  ]);
   return {
     getFoundTps: delivered,
     getTotalTps: delivered,
@@ -101,7 +105,7 @@ function trafficFigures(history: TrafficHistory): FieldValues {
     putMessageAverageSize: (total.storedBytes / Math.max(1, total.stored)).toFixed(1),
     putMessageSizeTotal: Math.round(total.storedBytes),
     putMessageTimesTotal: Math.round(total.stored),
-    putTps: rates('stored'),
+    putTps: stored,
   };
 }
 
@@ -126,9 +130,6 @@ function storageFigures({
   };
 }
 
-/** The growth of one counter in a window, or undefined if the broker has counted nothing for the key. */
-type Statistic = ((window: WindowName) => { readonly sum: number; readonly perSecond: number }) | undefined;
-
 const brokerCounters = new Map<string, 'stored' | 'delivered'>([
   ['BROKER_PUT_NUMS', 'stored'],
   ['BROKER_GET_NUMS', 'delivered'],
@@ -144,30 +145,25 @@ const groupCounters = new Map<string, 'messages' | 'bytes' | 'sentBack'>([
 ]);
 
 /** Serves VIEW_BROKER_STATS_DATA. As in RocketMQ, a key without traffic gets an error, which tools expect. */
-export function getStatsData(call: BrokerCall): Response {
+export async function getStatsData(call: BrokerCall): Promise<Response> {
   const [name, key] = [
     requiredText(call.command.fields, 'statsName'),
     requiredText(call.command.fields, 'statsKey'),
   ];
-  const statistic = statisticOf(call, name, key);
+  const statistics = statisticsOf(call);
+  const counter = counterOf(call, name, key);
+  const growths = counter && (await statistics.growths(counter));
   // rocketmq-exporter would overwrite the leader's figures with those of a former leader that is now an alias.
-  if (statistic === undefined || isAliasOnly(call))
+  if (growths === undefined || isAliasOnly(call))
     return { code: responseCodes.systemError, remark: `this broker has no statistics ${name} for ${key}` };
   const [statsMinute, statsHour, statsDay] = (['minute', 'hour', 'day'] as const)
-    .map((window) => statistic(window))
+    .map((window) => growths[window])
     .map(({ sum, perSecond }) => ({ sum: Math.round(sum), tps: perSecond }));
   return jsonResponse({ statsMinute, statsHour, statsDay });
 }
 
 /** Checks the caller's rights on what the key names. The key is the cluster name, a topic, or `topic@group`. */
-function statisticOf(call: BrokerCall, name: string, key: string): Statistic {
-  const { caller, classic } = call;
-  const { history } = statisticsOf(call);
-  const { total, topics, consumers } = history.traffic;
-  const of = <Field extends string>(
-    counts: Readonly<Record<Field, number>> | undefined,
-    field: Field,
-  ): Statistic => counts && ((window) => history.growth(counts, field, window));
+function counterOf({ caller, classic }: BrokerCall, name: string, key: string): Counter | undefined {
   const [ofBroker, ofTopic, ofGroup] = [
     brokerCounters.get(name),
     topicCounters.get(name),
@@ -175,27 +171,27 @@ function statisticOf(call: BrokerCall, name: string, key: string): Statistic {
   ];
   if (ofBroker !== undefined) {
     unwrap(caller.administer());
-    return key === caller.view.clusterName ? of(total, ofBroker) : undefined;
+    return key === caller.view.clusterName ? { of: 'broker', field: ofBroker } : undefined;
   }
   if (ofTopic !== undefined) {
     const topic = classicTopicKey(key);
     unwrap(classic.lookups.authorize({ topic }) ?? done(null));
-    return of(topics.find(topic), ofTopic);
+    return { of: 'topic', topic, field: ofTopic };
   }
   if (ofGroup === undefined) return undefined;
   const [topicName = '', groupName = ''] = key.split('@');
   const [topic, group] = [classicTopicKey(topicName), queriedGroupKey(groupName)];
   unwrap(classic.lookups.authorize({ topic, group }) ?? done(null));
-  return of(consumers.find(topic, group), ofGroup);
+  return { of: 'group', topic, group, field: ofGroup };
 }
 
 /**
  * Serves GET_BROKER_CONFIG to administrators. It reports the RocketMQ keys that identify the broker, and Flotilla's own keys with
  * the prefix `flotilla.`. The configuration has only the paths of files with secrets, never their contents.
  */
-export function getBrokerConfig(call: BrokerCall): Response {
+export async function getBrokerConfig(call: BrokerCall): Promise<Response> {
   const { caller, front, brokerGroup, brokerName } = call;
-  const { role, durability } = unwrap(unwrap(caller.administer()).brokerStatus());
+  const { role, durability } = unwrap(await unwrap(caller.administer()).brokerStatus());
   const group = caller.view.groups.find(({ name }) => name === brokerGroup);
   const values = toFields({
     autoCreateSubscriptionGroup: true,

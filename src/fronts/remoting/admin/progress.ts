@@ -79,7 +79,6 @@ async function statsOf(call: BrokerCall, group: string, wanted?: readonly string
     (topic) => wanted?.includes(topic) ?? true,
   );
   const leases = new Map(consumed.map(({ topic, queueId, leased }) => [`${topic} ${queueId}`, leased]));
-  const history = call.front.statistics?.history;
   let consumeTps = 0;
   const rows = await mapBounded(topics, async (topic) => {
     const found = await call.classic.lookups.queues(
@@ -87,8 +86,9 @@ async function statsOf(call: BrokerCall, group: string, wanted?: readonly string
       adminLimits(call.caller.clock),
     );
     const queues = unwrapUnless(found, 'TOPIC_NOT_FOUND', 'FORBIDDEN') ?? [];
-    const counts = queues.length > 0 ? history?.traffic.consumers.find(topic, group) : undefined;
-    consumeTps += (counts && history?.growth(counts, 'messages', 'minute').perSecond) ?? 0;
+    const counter = { of: 'group', topic, group, field: 'messages' } as const;
+    const growths = queues.length > 0 ? await call.front.statistics?.growths(counter) : undefined;
+    consumeTps += growths?.minute.perSecond ?? 0;
     return queues.map(
       ({
         queue,

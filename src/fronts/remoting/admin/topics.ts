@@ -92,8 +92,7 @@ export async function getTopicStats(call: BrokerCall): Promise<Response> {
   const queues = unwrap(
     await call.classic.lookups.queues({ topic, hasTimes: true }, adminLimits(call.caller.clock)),
   );
-  const history = call.front.statistics?.history;
-  const counts = history?.traffic.topics.find(topic);
+  const growths = await call.front.statistics?.growths({ of: 'topic', topic, field: 'messages' });
   return jsonResponse({
     offsetTable: new QueueMap(
       queues.map(({ queue, minOffset, maxOffset, lastMs }) => [
@@ -101,6 +100,6 @@ export async function getTopicStats(call: BrokerCall): Promise<Response> {
         { lastUpdateTimestamp: lastMs, maxOffset, minOffset },
       ]),
     ),
-    topicPutTps: (counts && history?.growth(counts, 'messages', 'minute').perSecond) ?? 0,
+    topicPutTps: growths?.minute.perSecond ?? 0,
   });
 }

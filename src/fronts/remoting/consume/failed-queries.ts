@@ -1,3 +1,4 @@
+import type { SiblingCall, Siblings } from '../../../gateway/api.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import type { Command } from '../../../proto/remoting/command.ts';
 import type { Clock } from '../../../runtime/clock.ts';
@@ -9,6 +10,9 @@ const rememberedMs = 15_000;
 const entriesMax = 100_000;
 const entriesPerConnectionMax = 256;
 const keyCharsMax = 256;
+
+/** The start is a wall-clock time, because each process has its own monotonic clock. */
+const failedCall: SiblingCall<[keys: readonly string[], startedAtMs: number], void> = { name: 'failedQuery' };
 
 interface Request {
   readonly session: Session;
@@ -34,11 +38,19 @@ type Results = Map<string, QueryResult>;
  */
 export class FailedQueries {
   readonly #clock: Clock;
+  readonly #siblings: Siblings;
   readonly #byConnection = new WeakMap<Session, Results>();
   readonly #byClient: Results = new Map();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, siblings: Siblings) {
     this.#clock = clock;
+    this.#siblings = siblings;
+    siblings.serve(failedCall, (keys, startedAtMs) => {
+      const nowMs = clock.monotonicMs();
+      const startMs = nowMs - Math.max(0, clock.wallMs() - startedAtMs);
+      const result = { hasFailed: true, startMs, untilMs: nowMs + rememberedMs };
+      for (const key of keys) this.#remember(this.#byClient, key, result, entriesMax);
+    });
   }
 
   /** Records the response to an offset query. Undefined means that the query got no response. */
@@ -51,8 +63,9 @@ export class FailedQueries {
     this.#remember(own, queue, result, entriesPerConnectionMax);
     // Without authentication, all clients are one user. Only a timeout then outlives its connection, because no client can cause one.
     if (!hasFailed || user === undefined || (user === '' && response !== undefined)) return;
-    for (const client of ['any', clientOf(session)])
-      this.#remember(this.#byClient, `${bounded(user)} ${client} ${queue}`, result, entriesMax);
+    const keys = ['any', clientOf(session)].map((client) => `${bounded(user)} ${client} ${queue}`);
+    for (const key of keys) this.#remember(this.#byClient, key, result, entriesMax);
+    this.#siblings.tell(failedCall, keys, this.#clock.wallMs() - (this.#clock.monotonicMs() - startMs));
   }
 
   has({ session, command, user }: Request): boolean {
