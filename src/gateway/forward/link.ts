@@ -1,4 +1,4 @@
-import { refused, unknown, type Outcome } from '../../errors/outcome.ts';
+import { mapDone, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
@@ -34,13 +34,21 @@ interface Request {
   readonly bytes: number;
   sent: boolean;
 }
+/** Queued requests that are sent as one (see `Operation.combiner`). Each of them can still be withdrawn separately. */
+interface Combination {
+  readonly key: string;
+  readonly members: Request[];
+}
 interface Notice {
   readonly code: number;
   /** What the notice refers to: a request id for `cancelReceive`, and a client id for the other notices. */
   readonly subject: number | string;
 }
 
+type Queued = Request | Combination | Notice;
+
 const idsEnd = 0xffff_ffff;
+const membersMax = 1024;
 const noticesMax = leaseLimits.clients;
 const pingIntervalMs = 1000;
 /**
@@ -61,7 +69,9 @@ export class ForwardLink {
   readonly #packer: FramePacker;
   readonly #requests = new Map<number, Request>();
   /** The requests and notices that have not been sent yet, oldest first. */
-  #queue: (Request | Notice)[] = [];
+  #queue: Queued[] = [];
+  /** The queued combinations that later requests can join, by key. */
+  readonly #joinable = new Map<string, Combination>();
   #notices = 0;
   #lastId = 0;
   #stream: OpenedStream | undefined;
@@ -105,9 +115,8 @@ export class ForwardLink {
     else if (!this.#budget.hasRoom(filed))
       reply(refused('OVERLOADED', 'too many requests are waiting for the leader; retry later'), undefined);
     else {
-      this.#requests.set(id, filed);
-      this.#budget.add(filed, 1);
-      this.#enqueue(filed);
+      this.#file(filed);
+      this.#enqueueRequest(filed);
     }
     return id;
   }
@@ -149,7 +158,27 @@ export class ForwardLink {
     return this.#lastId;
   }
 
-  #enqueue(item: Request | Notice): void {
+  /** A combination keeps the place of its first member, so no request waits longer or is overtaken because it was combined. */
+  #enqueueRequest(filed: Request): void {
+    const { operation, request } = filed;
+    const subject = operation?.combiner?.keyOf(request);
+    if (operation === undefined || subject === undefined) {
+      // A later acknowledgement must not overtake this request, which may concern the same lease.
+      if (operation?.route.to === 'handle' && this.#joinable.size > 0) this.#joinable.clear();
+      this.#enqueue(filed);
+      return;
+    }
+    const key = `${operation.code} ${subject}`;
+    const members = this.#joinable.get(key)?.members;
+    if (members !== undefined && members.length < membersMax) members.push(filed);
+    else {
+      const combination = { key, members: [filed] };
+      this.#joinable.set(key, combination);
+      this.#enqueue(combination);
+    }
+  }
+
+  #enqueue(item: Queued): void {
     if ('code' in item) this.#notices += 1;
     this.#queue.push(item);
     if (this.#stream === undefined && !this.#closed) this.#connect();
@@ -218,11 +247,45 @@ export class ForwardLink {
     for (const item of this.#queue) {
       if (!this.#open || this.#blocked) break;
       taken += 1;
-      this.#pack(item);
+      if ('members' in item) this.#packCombination(item);
+      else this.#pack(item);
       if (this.#packer.full) this.#send();
     }
     this.#queue.splice(0, taken);
     this.#send();
+  }
+
+  #packCombination(combination: Combination): void {
+    if (this.#joinable.get(combination.key) === combination) this.#joinable.delete(combination.key);
+    const members = combination.members.filter((member) => this.#isPending(member));
+    const [first, ...others] = members;
+    if (first === undefined) return;
+    const { operation } = first;
+    if (others.length === 0 || operation?.combiner === undefined) {
+      this.#pack(first);
+      return;
+    }
+    const combined = operation.combiner.combine([first.request, ...others.map(({ request }) => request)]);
+    const reply: LinkReply = (outcome, hint) =>
+      members.forEach((member, index) => {
+        if (!this.#isPending(member)) return;
+        this.#forget(member);
+        member.reply(
+          mapDone(outcome, (result) => combined.resultOf(result, index)),
+          hint,
+        );
+      });
+    const whole: Request = {
+      id: this.#nextId(),
+      operation,
+      request: combined.request,
+      reply,
+      bytes: 0,
+      sent: false,
+    };
+    this.#file(whole);
+    this.#pack(whole);
+    for (const member of members) member.sent = whole.sent;
   }
 
   #pack(item: Request | Notice): void {
@@ -234,7 +297,7 @@ export class ForwardLink {
       this.#packer.end(entry);
       return;
     }
-    if (this.#requests.get(item.id) !== item) return; // withdrawn before it was sent
+    if (!this.#isPending(item)) return; // withdrawn before it was sent
     if (item.operation !== undefined && requiredFormat(item.operation, item.request) > this.#format) {
       this.#forget(item);
       item.reply(
@@ -287,6 +350,15 @@ export class ForwardLink {
     request.reply(outcome, hint);
   }
 
+  #file(request: Request): void {
+    this.#requests.set(request.id, request);
+    this.#budget.add(request, 1);
+  }
+
+  #isPending(request: Request): boolean {
+    return this.#requests.get(request.id) === request;
+  }
+
   #forget(request: Request): void {
     this.#requests.delete(request.id);
     this.#budget.add(request, -1);
@@ -298,6 +370,7 @@ export class ForwardLink {
     this.#open = false;
     this.#blocked = false;
     this.#queue = [];
+    this.#joinable.clear();
     this.#notices = 0;
     this.#packer.take();
     const requests = [...this.#requests.values()];

@@ -29,6 +29,19 @@ export interface ResultRecords<Res> {
   replace(result: Res, records: readonly Buffer[]): Res;
 }
 
+/** Lets a gateway forward the small requests of several callers as one request of the same operation. */
+export interface Combiner<Req, Res> {
+  /** Requests with the same key can be combined. Returns undefined if the request must be sent alone. */
+  keyOf(request: Req): string | undefined;
+  combine(requests: readonly [Req, ...Req[]]): Combined<Req, Res>;
+}
+
+export interface Combined<Req, Res> {
+  readonly request: Req;
+  /** Extracts the result of the original request at `index`. */
+  resultOf(result: Res, index: number): Res;
+}
+
 /** Receives messages from whichever of the topic's broker groups has messages available. */
 type ReceiveFromAny = (request: ReceiveRequest) => Promise<Outcome<readonly Delivery[]>>;
 
@@ -190,6 +203,7 @@ export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
   readonly result: Codec<Res>;
   /** Set if many clients can wait for the same messages. `result` must encode them with `Writer.sharedBytes`. */
   readonly records?: ResultRecords<Res>;
+  readonly combiner?: Combiner<Req, Res> | undefined;
   /**
    * Whether the operation changes state. If it does and a response is lost, the gateway reports an unknown outcome instead of a
    * refusal.

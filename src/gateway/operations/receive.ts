@@ -19,6 +19,7 @@ import { laterHandle } from '../../proto/consume/method.ts';
 import { hasCause } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { packLimits } from '../../model/message/pack/layout.ts';
+import { ackCombiner } from './ack-combiner.ts';
 import {
   enumOf,
   filterCodec,
@@ -260,6 +261,7 @@ export const ack: Operation<AckRequest, AckResult> = {
     write: (writer, result) => void writer.u8(result === 'ok' ? 1 : 0),
     read: (reader) => (reader.u8() === 1 ? 'ok' : 'invalid'),
   }),
+  combiner: ackCombiner,
   extraBytes: ({ entries }) => entries.length * smallRequestBytes,
   run: ({ acks }, request, reply) => acks.ack(request, reply),
 };
@@ -271,6 +273,7 @@ export const checkLeases: Operation<AckRequest, AckResult> = {
   code: 47,
   since: dataFormats.releases,
   changes: false,
+  combiner: undefined,
   run: ({ leaseChecks }, request, reply) => leaseChecks.check(request, reply),
 };
 

@@ -35,7 +35,8 @@ function endOf(run: AckRun | undefined): number {
   return run === undefined ? 0 : run.position + run.count;
 }
 
-function continues({ handle, count }: AckRun, next: ReceiptHandle): boolean {
+/** Whether `next` is the receipt handle of the message that follows the run in the same lease. */
+export function continues({ handle, count }: Pick<AckRun, 'handle' | 'count'>, next: ReceiptHandle): boolean {
   return (
     handle !== undefined &&
     handle.offset + count === next.offset &&
