@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process';
-import { relaxHeapGrowth } from '../../src/cli/service/heap.ts';
+import { relaxHeapGrowth } from '../../src/net/memory/heap.ts';
 import { parseOptions } from './options.ts';
 import { run } from './run.ts';
 

@@ -6,19 +6,15 @@ import { serveDashboardOf } from '../dashboard/serve.ts';
 import { Security } from '../gateway/access/security.ts';
 import { visitorsOf } from '../gateway/access/visitors.ts';
 import { observeSecurity } from '../gateway/access/security-metrics.ts';
-import { auditOutput } from '../gateway/audit/audit-log.ts';
 import { ClusterDirectory } from '../gateway/view/directory.ts';
 import { formatGap, hasLeader } from '../model/cluster.ts';
 import { isRouted } from '../gateway/view/topics.ts';
 import { systemPlatform } from '../gateway/forward/grpc-streams.ts';
 import { createForwardService } from '../gateway/forward/service.ts';
 import { Router } from '../gateway/forward/router.ts';
-import { Gateway, type GatewayStats } from '../gateway/gateway.ts';
+import type { GatewayStats } from '../gateway/gateway.ts';
 import { observeGateway, type QueueDepths } from '../gateway/observe.ts';
-import { ClientPort } from '../fronts/client-port.ts';
 import { channelOptions } from '../net/channel.ts';
-import { DeviceAuthenticator } from '../gateway/access/device-authenticator.ts';
-import type { MemberMode } from '../model/members.ts';
 import { GrpcServer } from '../net/grpc-server.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { AdminHttp } from '../metrics/admin-http.ts';
@@ -40,8 +36,9 @@ import { recordHistory } from './time-series/record-history.ts';
 import { localReplica } from './local-replica.ts';
 import { followOwnGroup } from './local-view.ts';
 import { MemberAdmin, type MemberAdminDeps } from './members/member-admin.ts';
-import type { FrontDeps } from './mqtt.ts';
-import { serveOptionalFronts } from './optional-fronts.ts';
+import { observeMqttTables, type FrontDeps } from './mqtt.ts';
+import { createGateway, serveFronts, type BrokerGateway, type BrokerState } from './client-service.ts';
+import type { CoreParts, RunningWorkers } from './workers/core/share.ts';
 import { openPortOf } from './open-ports.ts';
 import { OverloadMonitor } from './overload-monitor.ts';
 import { reportIdleness } from './idle.ts';
@@ -62,7 +59,6 @@ import { createReconcilers, type Reconcilers } from './reconcilers/reconcilers.t
 import type { WatchClient } from '../gateway/view/watch-client.ts';
 import type { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
 
-const drainMs = 2000;
 /**
  * How long a starting broker may keep its client port closed while it waits for the user accounts. The wait matters in a new
  * broker group, which must first fetch the accounts from the other broker groups.
@@ -83,8 +79,8 @@ const peerPortOptions = {
 
 interface Parts {
   readonly replica: Replica;
-  readonly clientPort: ClientPort;
-  readonly optionalFronts: AsyncDisposable;
+  /** The fronts of this process, and the workers with theirs. */
+  readonly fronts: readonly AsyncDisposable[];
   readonly readiness: Readiness;
   readonly drain: ShutdownDrain;
   readonly stack: ResourceStack;
@@ -129,13 +125,11 @@ interface MemberParts {
   readonly watch: WatchClient;
   readonly sendTimes: SendTimes;
   readonly recentSends: RecentSends;
+  readonly acceptStream: CoreParts['acceptStream'];
 }
 
-interface GatewayParts extends Pick<FrontDeps, 'frontNotices'> {
-  readonly gateway: Gateway;
-  readonly authenticator: ReturnType<Security['authenticator']>;
-  readonly subjects: ReturnType<Security['subjects']>;
-  readonly mode: () => MemberMode;
+interface GatewayParts extends BrokerGateway, Pick<FrontDeps, 'frontNotices'> {
+  readonly state: BrokerState;
 }
 
 /** A complete broker process. It runs one replica of one broker group, and a gateway that serves clients for the whole cluster. */
@@ -186,11 +180,10 @@ export class Broker {
 
   /** Transfers leadership, finishes the requests in flight, flushes the log and closes the broker. */
   async close(): Promise<void> {
-    const { replica, clientPort, optionalFronts, readiness, stack } = this.#parts;
+    const { replica, fronts, readiness, stack } = this.#parts;
     readiness.stop();
     await replica.handOver();
-    await optionalFronts[Symbol.asyncDispose]();
-    await clientPort.close({ graceMs: drainMs });
+    await Promise.all(fronts.map(async (each) => each[Symbol.asyncDispose]()));
     await stack[Symbol.asyncDispose]();
   }
 }
@@ -287,7 +280,8 @@ async function joinGroup(base: ProcessParts): Promise<MemberParts> {
   stack.use(reportIdleness(replica, logger, systemClock));
   const watch = stack.use(await watchNameServers(config, security));
   directory.follow(watch.state$);
-  return { replica, lineage, readiness, directory, router, watch, sendTimes, recentSends };
+  const acceptStream = forward.accept;
+  return { replica, lineage, readiness, directory, router, watch, sendTimes, recentSends, acceptStream };
 }
 
 /** Opens the data directory. While its volume is full, the health checks and the peer port report that. */
@@ -309,28 +303,23 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
   const { replica, lineage, readiness, directory, router, watch, sendTimes, recentSends } = parts;
   const { refusals } = replica.store;
   const accounts = accountsOf(config.group, replica, directory);
-  const authenticator = security.authenticator(accounts.users);
-  const subjects = security.subjects(accounts.users, config.sabotage);
-  const mode = (): MemberMode =>
-    replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
-  const frontNotices: FrontDeps['frontNotices'] = [];
-  const gateway = new Gateway({
-    backend: router,
-    authenticator,
-    subjects,
-    devices: security.secrets && new DeviceAuthenticator(gatewayClock, accounts, security.secrets, logger),
-    logger,
-    audit: auditOutput(config.name, auditLogger),
-    refusals,
-    quotas: config.quotas,
-    mode,
+  const state: BrokerState = {
+    mode: () => (replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode),
     isStandby: () => replica.isStandby,
     isRetired: () => replica.store.state.brokerGroups.modeOf(config.group) === 'retired',
-    delayMsMax: () => config.maxDelayMs,
+    isReady: () => readiness.failure() === undefined,
     wallMs: () => replica.time.clock.wallMs(),
+  };
+  const frontNotices: FrontDeps['frontNotices'] = [];
+  const created = createGateway(config, {
+    router,
+    security,
+    accounts,
+    state,
+    refusals,
+    logger,
+    auditLogger,
     local: {
-      secrets: security.secrets,
-      diagnostics: () => security.diagnostics(authenticator),
       replica: localReplica(config, replica, {
         readiness,
         recentSends,
@@ -360,68 +349,38 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     directory.view.groups.some((other) => other.name !== config.group && hasLeader(other));
   if (security.secrets !== undefined && replica.membership !== 'none')
     await usersKnown(() => accounts.users() !== undefined || !hasOthers());
-  return { gateway, authenticator, subjects, mode, frontNotices };
+  return { ...created, state, frontNotices };
 }
 
 /** Opens the client ports and the dashboard, and registers with the NameServers. */
 async function serveClients(
   base: ProcessParts,
   parts: MemberParts,
-  { gateway, authenticator, subjects, mode, frontNotices }: GatewayParts,
-): Promise<Pick<Parts, 'clientPort' | 'optionalFronts' | 'drain'>> {
-  const {
-    config,
-    config$,
-    clock,
-    gatewayClock,
-    fronts,
-    logger,
-    logLines,
-    stack,
-    startup,
-    metrics,
-    security,
-    admin,
-  } = base;
+  { gateway, authenticator, subjects, state, frontNotices }: GatewayParts,
+): Promise<Pick<Parts, 'fronts' | 'drain'>> {
+  const { config, config$, clock, logger, logLines, stack, startup, metrics, security, admin } = base;
   const { replica, readiness, directory, router, watch, sendTimes } = parts;
-  const { refusals } = replica.store;
+  const { refusals, discards, filterLoad } = replica.store;
   const rpcTimes = new RpcTimes();
-  const tls = security.clientPort;
-  const isReady = (): boolean => readiness.failure() === undefined;
-  const host = {
-    brokerName: config.name,
-    brokerGroup: config.group,
-    classic: config.classic,
-    statistics: stack.use(brokerStatistics(config, replica, clock)),
-    hasTls: tls.files !== undefined,
-    addresses: {
-      listen: () => config.listen,
-      servers: () => [...config$.value.namesrv, ...config.members.map((member) => member.clientAddress)],
-      configured: config.internalAddresses,
-    },
-    dialer: security.dialerOf(undefined),
-    isReady,
-    rpcTimes,
-  };
-  const opened = fronts.map((open) => open(gateway, host));
-  const drain = new ShutdownDrain(config, { replica, fronts: opened, watch, logger });
-  const clientPort = await ClientPort.listen({
-    clock: gatewayClock,
-    address: config.listen,
-    tls,
-    gateway,
-    fronts: opened,
-  });
-  stack.defer(async () => clientPort.close({ graceMs: drainMs }));
-  const optionalFronts = await serveOptionalFronts(config, {
-    gateway,
-    tls,
-    logger,
-    metrics,
-    store: replica.store,
-    frontNotices,
-  });
-  stack.use(optionalFronts);
+  const statistics = stack.use(brokerStatistics(config, replica, clock));
+  const workers = await openWorkers({ ...base, ...parts, state, gateway, statistics });
+  const served = stack.use(
+    await serveFronts(() => config$.value, {
+      ...base,
+      gateway,
+      state,
+      statistics,
+      rpcTimes,
+      frontNotices,
+      discards,
+      filterLoad,
+      openPort: workers?.openPort,
+    }),
+  );
+  const { clientPort } = served;
+  const fronts = workers === undefined ? [served] : [served, workers];
+  const drain = new ShutdownDrain(config, { replica, fronts, watch, logger });
+  if (config.mqtt !== undefined) observeMqttTables(metrics, replica.store, config.mqtt.topic);
   await serveVipPort(config, { clientPort, directory, logger, stack });
   startDiscovery(config$, { logger, replica, watch, security, stack, drain });
   const otherQueues = (): QueueDepths => leaderQueues(replica);
@@ -440,9 +399,16 @@ async function serveClients(
     gateway,
     hosts: [config.listen, ...config.members.map((member) => member.clientAddress)],
   });
-  startup.finish(readiness, () => unroutedReason(mode(), replica));
+  startup.finish(readiness, () => unroutedReason(state.mode(), replica));
   if (replica.membership === 'none') logger.info(notMember.none);
-  return { clientPort, optionalFronts, drain };
+  return { fronts, drain };
+}
+
+/** The code of the workers is loaded only if the broker has some. */
+async function openWorkers(parts: CoreParts): Promise<RunningWorkers | undefined> {
+  const { gatewayWorkers = 0 } = parts.config$.value;
+  if (gatewayWorkers === 0) return undefined;
+  return (await import('./workers/core/share.ts')).startWorkers(gatewayWorkers, parts);
 }
 
 /**

@@ -4,7 +4,10 @@ import type { BrokerConfig } from '../config/types.ts';
 import type { Gateway } from '../gateway/gateway.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { MqttMetrics } from '../metrics/mqtt.ts';
+import type { DiscardSink } from '../model/discards.ts';
+import type { FilterLoad } from '../model/filter/filter-load.ts';
 import type { PortTls } from '../net/sniffing-port.ts';
+import type { OpenPort } from '../net/tcp-port.ts';
 import { oldestSession } from '../store/sessions/oldest-session.ts';
 import type { Store } from '../store/store.ts';
 
@@ -13,7 +16,10 @@ export interface FrontDeps {
   readonly tls: PortTls | undefined;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  readonly store: Store;
+  readonly discards: DiscardSink;
+  readonly filterLoad: FilterLoad;
+  /** @default this process listens, and serves every connection */
+  readonly openPort?: OpenPort | undefined;
   /** A front adds a function that returns its current notices for the health check. */
   readonly frontNotices: (() => readonly string[])[];
 }
@@ -22,25 +28,24 @@ export interface FrontDeps {
 export async function serveMqtt(
   { name, sabotage }: BrokerConfig,
   mqtt: MqttSettings,
-  { gateway, tls, logger, metrics, store }: FrontDeps,
+  { gateway, tls, logger, metrics, discards, openPort }: FrontDeps,
 ): Promise<AsyncDisposable> {
   const { startMqtt } = await import('../fronts/mqtt/mqtt-front.ts');
   const counters = new MqttMetrics();
   counters.observe(metrics);
-  observeTables(metrics, store, mqtt.topic);
   return startMqtt(gateway, {
     ...mqtt,
-    listen: { clock: gateway.clock, address: mqtt.listen, tls, logger },
+    listen: { clock: gateway.clock, address: mqtt.listen, tls, logger, openPort },
     brokerName: name,
     sabotage,
     logger,
     metrics: counters,
-    discards: store.discards,
+    discards,
   });
 }
 
 /** Reports the sessions and retained messages in this broker's replica. */
-function observeTables(metrics: Metrics, store: Store, topicName: string): void {
+export function observeMqttTables(metrics: Metrics, store: Store, topicName: string): void {
   metrics.observe('flotilla_mqtt_sessions', () => store.state.sessions.size);
   metrics.observe('flotilla_mqtt_retained_messages', () => store.state.retained.size);
   metrics.observe('flotilla_mqtt_table_bytes', () => [

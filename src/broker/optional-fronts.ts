@@ -28,7 +28,7 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
   });
   if (enabled.length === 0) return;
   const { name: brokerName, ackTimeoutMs, createTopicsOnUse, separateQueuesAndTopics } = config;
-  const { gateway, tls, logger } = deps;
+  const { gateway, tls, logger, openPort } = deps;
   const { createDestinations } = await import('../fronts/destinations/destinations.ts');
   const destinations = stack.use(
     createDestinations(gateway, {
@@ -38,8 +38,8 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
       maxLeasesPerQueue: config.limits?.maxLeasesPerQueue,
       createTopicsOnUse,
       separateQueuesAndTopics,
-      discards: deps.store.discards,
-      filterLoad: deps.store.filterLoad,
+      discards: deps.discards,
+      filterLoad: deps.filterLoad,
       logger,
     }),
   );
@@ -55,7 +55,7 @@ async function serveDestinations(config: BrokerConfig, deps: FrontDeps, stack: R
       await start({
         gateway,
         destinations,
-        listen: { clock: gateway.clock, address, tls, logger },
+        listen: { clock: gateway.clock, address, tls, logger, openPort },
         brokerName,
         logger,
         metrics,

@@ -9,7 +9,7 @@ const checkMs = 100;
 
 interface DrainDeps {
   readonly replica: Pick<Replica, 'node' | 'handOver'>;
-  readonly fronts: readonly Front[];
+  readonly fronts: readonly Pick<Front, 'hasPinnedClients'>[];
   readonly watch: Pick<WatchClient, 'state'>;
   readonly logger: Logger;
 }

@@ -7,7 +7,7 @@ import type { ResourceStack } from '../lifecycle/resource-stack.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import { joinAddress, splitAddress } from '../net/address.ts';
 import { lockAddress, lockPort } from '../net/port-lock.ts';
-import type { TcpPort } from '../net/tcp-port.ts';
+import type { OpenedPort } from '../net/tcp-port.ts';
 
 interface VipPortDeps {
   readonly clientPort: ClientPort;
@@ -40,7 +40,7 @@ export async function serveVipPort(config: BrokerConfig, deps: VipPortDeps): Pro
       'the broker does not serve its client port minus 2; disable the VIP channel in rocketmq-dashboard and in Java clients up to 4.5.0',
     );
   if (usesPort(config, directory.view, port)) return report(usedByCluster);
-  let listener: TcpPort | undefined;
+  let listener: OpenedPort | undefined;
   const release = (cause: string): void => {
     if (listener === undefined) return;
     listener.close();

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Gateway } from '../gateway/api.ts';
 import type { PortTls } from '../net/sniffing-port.ts';
-import { TcpPort } from '../net/tcp-port.ts';
+import { openTcpPort, type OpenedPort, type OpenPort } from '../net/tcp-port.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { openFiles } from '../runtime/open-files.ts';
 import { headBytes, type Front } from './front.ts';
@@ -23,6 +23,8 @@ export interface ClientPortOptions {
   readonly gateway?: Pick<Gateway, 'drain' | 'connected' | 'disconnected'> | undefined;
   /** The TLS settings of the port. @default plaintext only */
   readonly tls?: PortTls | undefined;
+  /** @default this process listens, and serves every connection */
+  readonly openPort?: OpenPort | undefined;
 }
 
 /** How long a new connection may take to send the first bytes, which identify its protocol. */
@@ -36,7 +38,7 @@ const defaultGraceMs = 2000;
 export class ClientPort implements AsyncDisposable {
   readonly #options: ClientPortOptions;
   readonly #undecided = new Set<Socket>();
-  readonly #listeners: TcpPort[] = [];
+  readonly #listeners: OpenedPort[] = [];
   #closed: Promise<void> | undefined;
 
   private constructor(options: ClientPortOptions) {
@@ -62,9 +64,10 @@ export class ClientPort implements AsyncDisposable {
    * Serves the same fronts on one more address, until this port or the returned listener is closed.
    * @throws FlotillaError PORT_IN_USE
    */
-  async addListener(address: string): Promise<TcpPort> {
-    const listener = await TcpPort.listen(address, (socket) => this.#dispatch(socket), {
-      tls: this.#options.tls,
+  async addListener(address: string): Promise<OpenedPort> {
+    const { tls, openPort = openTcpPort } = this.#options;
+    const listener = await openPort(address, (socket) => this.#dispatch(socket), {
+      tls,
       admit: (socket) => openFiles.admit(socket, 'client'),
     });
     this.#listeners.push(listener);

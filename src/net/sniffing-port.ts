@@ -34,12 +34,26 @@ export interface PortTls {
   readonly isCongested?: () => boolean;
 }
 
+/** A new connection whose first bytes have been read. Its receiver must call one of the functions, or close the socket. */
+export interface Diverted {
+  readonly socket: Socket;
+  /** All bytes that have been read, except for a PROXY protocol header. They remain in the socket's buffer. */
+  readonly head: Buffer;
+  /** Lets the port serve the connection as usual. */
+  readonly serve: () => void;
+  readonly reject: (cause: string) => void;
+}
+
 /** The timeout for a connection's first byte, and for its TLS handshake. */
 const handshakeMs = 10_000;
 /** The first byte of every TLS connection. Plaintext HTTP starts with a letter, so this byte distinguishes the two. */
 const tlsHandshake = 0x16;
 export const congestedCause = 'devices log in faster than the broker can verify their passwords';
 const generatedAdvice = '; if the client verifies certificates, set tls.certFile and tls.keyFile';
+
+export function isTlsHandshake(head: Buffer): boolean {
+  return head[0] === tlsHandshake;
+}
 
 /**
  * Accepts both TLS and plaintext on one port, and distinguishes them by the first byte of a connection. This class terminates TLS
@@ -78,7 +92,7 @@ export class SniffingPort {
   }
 
   /** Reads the first byte of a new connection. Then starts the TLS handshake, or accepts or rejects the connection as plaintext. */
-  take(socket: Socket): void {
+  take(socket: Socket, divert = ({ serve }: Diverted): void => serve()): void {
     this.#undecided.add(socket);
     this.#hosts.set(socket, socket.remoteAddress);
     const timer = setTimeout(() => socket.destroy(), handshakeMs);
@@ -90,19 +104,21 @@ export class SniffingPort {
     // Ignore socket errors until another handler is attached, because an unhandled error would crash the process.
     const ignore = (): void => undefined;
     socket.on('error', ignore);
+    const serve = (head: Buffer): void => {
+      if (isTlsHandshake(head) && this.#tls.plaintextOnly !== true)
+        return void this.#startHandshake(socket).then(decided);
+      decided();
+      if (this.#tls.required)
+        return this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
+      socket.removeListener('error', ignore);
+      this.#accept(socket);
+    };
     readHead(socket, this.#tls.isTrustedProxy?.(socket.remoteAddress ?? '') === true, {
       // HAProxy resets its health checks at once, and a socket that was reset before it was accepted has no address.
       onRejected: (cause) =>
         socket.remoteAddress === undefined ? void socket.destroy() : this.#reject(socket, cause),
-      onHead: ([first]) => {
-        if (first === tlsHandshake && this.#tls.plaintextOnly !== true)
-          return void this.#startHandshake(socket).then(decided);
-        decided();
-        if (this.#tls.required)
-          return this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
-        socket.removeListener('error', ignore);
-        this.#accept(socket);
-      },
+      onHead: (head) =>
+        divert({ socket, head, serve: () => serve(head), reject: (cause) => this.#reject(socket, cause) }),
     });
   }
 

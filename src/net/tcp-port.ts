@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { FlotillaError, toError } from '../errors/flotilla-error.ts';
 import { Listener } from './listener.ts';
-import { congestedCause, SniffingPort, type PortTls } from './sniffing-port.ts';
+import { congestedCause, SniffingPort, type Diverted, type PortTls } from './sniffing-port.ts';
 
 export interface TcpPortOptions {
   /** The TLS settings of the port. @default plaintext only */
@@ -13,6 +13,24 @@ export interface TcpPortOptions {
    * @default admits all connections
    */
   readonly admit?: ((socket: Socket) => boolean) | undefined;
+  /** Decides who serves each connection, once its first bytes have arrived. It needs `tls`. @default this port serves all */
+  readonly divert?: (connection: Diverted) => void;
+}
+
+export type OpenedPort = Pick<TcpPort, 'port' | 'close'>;
+
+/** Like `TcpPort.listen`. A broker with gateway workers substitutes it, to pass connections between its processes. */
+export type OpenPort = (
+  address: string,
+  accept: (socket: Socket) => void,
+  options: TcpPortOptions,
+) => Promise<OpenedPort>;
+
+export const openTcpPort: OpenPort = (...port) => TcpPort.listen(...port);
+
+/** Identifies the kind of a port by its first application protocol. */
+export function portNameOf({ protocols }: TcpPortOptions): string {
+  return protocols?.[0] ?? 'h2';
 }
 
 /** Listens on an address, terminates TLS, and passes each admitted connection to the `accept` callback. */
@@ -33,13 +51,13 @@ export class TcpPort {
   static async listen(
     address: string,
     accept: (socket: Socket) => void,
-    { tls, protocols, admit }: TcpPortOptions,
+    { tls, protocols, admit, divert }: TcpPortOptions,
   ): Promise<TcpPort> {
     const sniffer = tls && new SniffingPort(tls, accept, protocols);
     const take = (socket: Socket): void => {
       if (admit?.(socket) === false) return;
       if (sniffer === undefined) accept(socket);
-      else sniffer.take(socket);
+      else sniffer.take(socket, divert);
     };
     try {
       const listener = await Listener.listen(address, take, {

@@ -34,9 +34,10 @@ export class TlsCredentials extends ChannelCredentials {
     return this.#context();
   }
 
-  /** Opens a TLS connection that is verified like those of gRPC. */
-  connect(target: HostPort): Socket {
-    return connect({ ...target, ...connectionOptions(target.host, this.#context()) });
+  /** Opens a TLS connection that is verified like those of gRPC, and also offers the given ALPN name. */
+  connect(target: HostPort, protocol: string): Socket {
+    const options = connectionOptions(target.host, this.#context());
+    return connect({ ...target, ...options, ALPNProtocols: ['h2', protocol] });
   }
 
   override _isSecure(): boolean {

@@ -14,7 +14,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { systemRandom } from '../../runtime/random.ts';
 import { newHistoryRecord } from '../../store/begin-history.ts';
-import { relaxHeapGrowth } from '../service/heap.ts';
+import { relaxHeapGrowth } from '../../net/memory/heap.ts';
 import { askForName } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import { warnOfClientOffsets } from '../shared/new-history.ts';

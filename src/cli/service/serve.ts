@@ -5,7 +5,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { exitCodeOf, exitCodes } from '../shared/exit-codes.ts';
 import { explainOpenFileLimit } from '../shared/open-file-limit.ts';
 import { leaveStopsToService, stopSignals } from './early-stop.ts';
-import { collectStartGarbage, disablePretenuring, relaxHeapGrowth } from './heap.ts';
+import { collectStartGarbage, disablePretenuring, relaxHeapGrowth } from '../../net/memory/heap.ts';
 import { leave } from './leave.ts';
 import { watchOpenFiles } from './open-files.ts';
 

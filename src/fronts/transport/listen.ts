@@ -6,7 +6,7 @@ import { joinAddress, splitAddress } from '../../net/address.ts';
 import { readLimiter } from '../../net/memory/read-limiter.ts';
 import type { PortTls } from '../../net/sniffing-port.ts';
 import { securityOf } from '../../net/socket-security.ts';
-import { TcpPort } from '../../net/tcp-port.ts';
+import { openTcpPort, type OpenPort } from '../../net/tcp-port.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
 import { openFiles } from '../../runtime/open-files.ts';
 import { clientAddress } from '../grpc/client-identity.ts';
@@ -21,6 +21,8 @@ export interface ListenOptions {
   /** @default plaintext only */
   readonly tls?: PortTls | undefined;
   readonly logger: Logger;
+  /** @default this process listens, and serves every connection */
+  readonly openPort?: OpenPort | undefined;
 }
 
 /** A protocol in which the client sends first. If it supports WebSocket, its first byte must not be `G`. */
@@ -54,7 +56,8 @@ const closePollMs = 10;
 export async function listen(options: ListenOptions, protocol: Protocol): Promise<Port> {
   const connections = new ConnectionSet(options.logger);
   const arrivals = new Arrivals(connections, protocol);
-  const port = await TcpPort.listen(options.address, (socket) => arrivals.take(socket), {
+  const { openPort = openTcpPort } = options;
+  const port = await openPort(options.address, (socket) => arrivals.take(socket), {
     tls: options.tls,
     protocols: [protocol.alpn, 'http/1.1'],
     admit(socket) {

@@ -3,11 +3,14 @@ import type { ServerDuplexStream, ServiceDefinition, UntypedServiceImplementatio
 import { acceptGrpc, forwardMethod } from './grpc-streams.ts';
 import { defaultForwardLimits, type ForwardServiceDeps } from './service-deps.ts';
 import { ForwardSession, type ForwardStats } from './session.ts';
+import type { AcceptedStream, StreamEvents } from './streams.ts';
 
 interface ForwardService {
   readonly definition: ServiceDefinition;
   readonly implementation: UntypedServiceImplementation;
   readonly stats: Readonly<ForwardStats>;
+  /** Serves a stream that does not arrive over gRPC. */
+  readonly accept: (stream: AcceptedStream) => StreamEvents;
 }
 
 /**
@@ -17,7 +20,8 @@ interface ForwardService {
 export function createForwardService(deps: ForwardServiceDeps): ForwardService {
   const stats: ForwardStats = { streams: 0, requests: 0, overloaded: 0, malformed: 0 };
   const limits = deps.limits ?? defaultForwardLimits;
-  const stream = (call: ServerDuplexStream<Buffer, Buffer>): void =>
-    acceptGrpc(call, (accepted) => new ForwardSession(accepted, { ...deps, limits, stats }));
-  return { definition: { Stream: forwardMethod }, implementation: { Stream: stream }, stats };
+  const accept = (accepted: AcceptedStream): StreamEvents =>
+    new ForwardSession(accepted, { ...deps, limits, stats });
+  const stream = (call: ServerDuplexStream<Buffer, Buffer>): void => acceptGrpc(call, accept);
+  return { definition: { Stream: forwardMethod }, implementation: { Stream: stream }, stats, accept };
 }

@@ -19,6 +19,7 @@ import {
   encodeCall,
   frameTypes,
   heartbeatSecondsMax,
+  laneAlpn,
   preface,
   timeoutMsMax,
 } from './frames.ts';
@@ -92,7 +93,7 @@ export class ClientLane {
     const target = { onread, lookup: clusterLookup, ...splitAddress(address) };
     const isSecure = credentials instanceof TlsCredentials;
     assert(isSecure || !credentials._isSecure(), 'a lane with TLS needs TlsCredentials');
-    const socket = (this.#socket = isSecure ? credentials.connect(target) : connect(target));
+    const socket = (this.#socket = isSecure ? credentials.connect(target, laneAlpn) : connect(target));
     let cause = 'the server closed the connection';
     let isHandshaking = false;
     socket

@@ -6,6 +6,9 @@ import { prefixOf } from '../joined-messages.ts';
 /** Each side starts with these bytes. They are as long as a frame's prefix, and the line feed makes HTTP servers fail at once. */
 export const preface: Buffer = Buffer.from('FLN1\n');
 
+/** A TLS lane offers this protocol name beside `h2`, so that a broker can recognize it before the handshake. No server selects it. */
+export const laneAlpn = 'flotilla-lane';
+
 /** The gRPC header with which a client asks for a lane, and with which a server offers one. */
 const laneHeader = 'flotilla-lane';
 

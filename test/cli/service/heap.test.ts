@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import test from 'ava';
 
-const heap = new URL('../../../src/cli/service/heap.js', import.meta.url).href;
+const heap = new URL('../../../src/net/memory/heap.js', import.meta.url).href;
 
 /** Retains millions of objects from one literal, and then counts the new ones that start in the old generation. */
 const program = `

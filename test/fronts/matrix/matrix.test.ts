@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { collectStartGarbage } from '../../../src/cli/service/heap.ts';
+import { collectStartGarbage } from '../../../src/net/memory/heap.ts';
 import { within } from '../../support/wait.ts';
 import { sharedByFronts } from '../../tidy/layers.ts';
 import { root } from '../../tidy/sources.ts';

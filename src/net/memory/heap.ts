@@ -1,6 +1,6 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { availableBytes } from '../../net/memory/budget.ts';
+import { availableBytes } from './budget.ts';
 
 /** How much the heap should grow after a full garbage collection before V8 starts the next one. */
 const growthBytes = Math.min(128 * 1024 * 1024, availableBytes() / 16);

@@ -1,0 +1,62 @@
+import type { Logger } from 'pino';
+import type { BehaviorSubject } from 'rxjs';
+import type { BrokerConfig } from '../../../config/types.ts';
+import type { BrokerStatistics } from '../../../fronts/front-host.ts';
+import type { Security } from '../../../gateway/access/security.ts';
+import type { Gateway } from '../../../gateway/gateway.ts';
+import type { ClusterDirectory } from '../../../gateway/view/directory.ts';
+import type { ResourceStack } from '../../../lifecycle/resource-stack.ts';
+import type { Metrics } from '../../../metrics/metrics.ts';
+import type { OpenPort } from '../../../net/tcp-port.ts';
+import { systemClock } from '../../../runtime/clock.ts';
+import type { BrokerState } from '../../client-service.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { pushBrokerState } from '../shared/broker-state.ts';
+import { pushConfig } from '../shared/config.ts';
+import { pushView } from '../shared/view.ts';
+import { Handovers } from './handovers.ts';
+import { WorkerPool, type PoolOptions } from './pool.ts';
+
+/** The parts of a broker that its workers depend on. */
+export interface CoreParts extends Pick<PoolOptions, 'acceptStream'> {
+  readonly config$: BehaviorSubject<BrokerConfig>;
+  readonly logger: Logger;
+  readonly auditLogger: Logger;
+  readonly stack: ResourceStack;
+  readonly metrics: Metrics;
+  readonly security: Security;
+  readonly replica: Replica;
+  readonly directory: ClusterDirectory;
+  readonly state: BrokerState;
+  readonly gateway: Gateway;
+  readonly statistics: BrokerStatistics;
+}
+
+export interface RunningWorkers extends AsyncDisposable {
+  readonly openPort: OpenPort;
+  hasPinnedClients(): boolean;
+}
+
+/** Starts a broker's gateway workers, and shares the broker's state with them. */
+export async function startWorkers(count: number, parts: CoreParts): Promise<RunningWorkers> {
+  const { config$, logger, auditLogger, stack, acceptStream } = parts;
+  const pool = stack.use(
+    new WorkerPool({
+      count,
+      clock: systemClock,
+      logger,
+      auditLogger,
+      acceptStream,
+      setup: () => ({ config: config$.value, logLevel: logger.level, auditLevel: auditLogger.level }),
+    }),
+  );
+  stack.use(pushConfig(pool, config$));
+  stack.use(pushView(pool, parts.directory));
+  stack.use(pushBrokerState(pool, parts.state, systemClock));
+  await pool.start();
+  return {
+    openPort: new Handovers(pool, systemClock).openPort,
+    hasPinnedClients: () => pool.workers.some(({ lastReport }) => lastReport.hasPinnedClients),
+    [Symbol.asyncDispose]: () => pool[Symbol.asyncDispose](),
+  };
+}

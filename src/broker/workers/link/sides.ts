@@ -1,0 +1,31 @@
+import type { Link, Method } from './link.ts';
+
+/** A worker, as its core sees it. */
+export interface Worker {
+  /** A number from 1 to `gateway.workers`, which a restarted worker keeps. */
+  readonly id: number;
+  readonly pid: number;
+  readonly link: Link;
+  readonly exited: AbortSignal;
+}
+
+/** The workers of a broker, as its core sees them. */
+export interface Workers {
+  /** The workers that have started and are still running. */
+  readonly workers: readonly Worker[];
+  /** Calls the listener for each new worker, after the worker has registered its handlers and before it gets clients. */
+  onStart(listener: (worker: Worker) => void): void;
+  notifyAll<Args extends readonly unknown[]>(method: Method<Args, unknown>, ...args: NoInfer<Args>): void;
+  /** Returns the results of the workers that respond within two seconds. */
+  askAll<Args extends readonly unknown[], Result>(
+    method: Method<Args, Result>,
+    ...args: NoInfer<Args>
+  ): Promise<Result[]>;
+}
+
+/** The core, as a worker sees it. */
+export interface CoreLink {
+  readonly link: Link;
+  /** Applies the updates that have arrived, and blocks until the worker is current. Every getter of pushed state must call it. */
+  catchUp(): void;
+}

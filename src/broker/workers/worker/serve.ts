@@ -1,0 +1,100 @@
+import { Socket } from 'node:net';
+import type { Logger } from 'pino';
+import { fronts } from '../../../fronts/fronts.ts';
+import { Security } from '../../../gateway/access/security.ts';
+import { observeSecurity } from '../../../gateway/access/security-metrics.ts';
+import { systemPlatform } from '../../../gateway/forward/grpc-streams.ts';
+import { Router } from '../../../gateway/forward/router.ts';
+import { observeGateway } from '../../../gateway/observe.ts';
+import { ResourceStack } from '../../../lifecycle/resource-stack.ts';
+import { Metrics } from '../../../metrics/metrics.ts';
+import { Refusals } from '../../../metrics/refusals.ts';
+import { RpcTimes } from '../../../metrics/rpc-times.ts';
+import { SendTimes } from '../../../metrics/send-times.ts';
+import { FilterLoad } from '../../../model/filter/filter-load.ts';
+import { memoryBudget } from '../../../net/memory/budget.ts';
+import { systemClock as clock } from '../../../runtime/clock.ts';
+import { AccessTable } from '../../../store/settings/access.ts';
+import { DeviceTable } from '../../../store/devices/device-table.ts';
+import { createGateway, serveFronts } from '../../client-service.ts';
+import { ownAddresses } from '../../discovery.ts';
+import { channelsOn } from '../link/forwarding.ts';
+import { descriptors, report, type Handover, type WorkerSetup } from '../link/protocol.ts';
+import type { CoreLink } from '../link/sides.ts';
+import { followBrokerState } from '../shared/broker-state.ts';
+import { followConfig } from '../shared/config.ts';
+import { followView } from '../shared/view.ts';
+import { AdoptedPorts } from './adopted-ports.ts';
+
+const reportMs = 250;
+
+/** Runs the gateway and the fronts of a broker in a worker. Disposing the result closes its connections gracefully. */
+export async function serveInWorker(
+  core: CoreLink,
+  { config }: WorkerSetup,
+  { logger, auditLogger }: Readonly<Record<'logger' | 'auditLogger', Logger>>,
+): Promise<AsyncDisposable> {
+  const stack = new ResourceStack();
+  memoryBudget.configure(config.memoryBudgetBytes);
+  const security = await Security.open(config.security, { clock, stack, logger });
+  const [metrics, refusals] = [new Metrics(), new Refusals()];
+  const [sendTimes, rpcTimes] = [new SendTimes(), new RpcTimes()];
+  const state = followBrokerState(core);
+  const peers = systemPlatform(clock, security.peerDialer.credentials, security.connections);
+  const openChannel = channelsOn(new Socket({ fd: descriptors.forward }));
+  const { peerAddress } = ownAddresses(config);
+  const router = stack.use(
+    new Router({
+      platform: { clock, dial: (address) => (address === peerAddress ? openChannel() : peers.dial(address)) },
+      ...followView(core, config.clusterName),
+      localLeader: () => undefined,
+      refusals,
+      sendTimes,
+      memory: memoryBudget,
+    }),
+  );
+  const devices = new DeviceTable(new AccessTable());
+  const accounts = { users: () => undefined, devices: () => devices, isSyncing: () => true };
+  const { gateway } = createGateway(config, {
+    router,
+    security,
+    accounts,
+    state,
+    refusals,
+    logger,
+    auditLogger,
+    local: {},
+  });
+  const ports = new AdoptedPorts();
+  const frontNotices: (() => readonly string[])[] = [];
+  const served = await serveFronts(followConfig(core, config), {
+    fronts,
+    gateway,
+    security,
+    state,
+    rpcTimes,
+    logger,
+    metrics,
+    frontNotices,
+    discards: { record: () => undefined },
+    filterLoad: new FilterLoad(),
+    openPort: ports.openPort,
+  });
+  observeSecurity(metrics, security);
+  observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway });
+  stack.use(
+    clock.every(reportMs, () =>
+      core.link.notify(report, {
+        closed: ports.closed,
+        areLoginsCongested: gateway.areLoginsCongested,
+        hasPinnedClients: served.hasPinnedClients(),
+      }),
+    ),
+  );
+  stack.use(served);
+  process.on('message', (handover: Handover, socket) => {
+    core.catchUp();
+    ports.take(handover, socket instanceof Socket ? socket : undefined);
+  });
+  return stack;
+}
