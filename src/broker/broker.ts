@@ -130,6 +130,7 @@ interface MemberParts {
 
 interface GatewayParts extends BrokerGateway, Pick<FrontDeps, 'frontNotices'> {
   readonly state: BrokerState;
+  readonly local: CoreParts['local'];
 }
 
 /** A complete broker process. It runs one replica of one broker group, and a gateway that serves clients for the whole cluster. */
@@ -311,6 +312,31 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     wallMs: () => replica.time.clock.wallMs(),
   };
   const frontNotices: FrontDeps['frontNotices'] = [];
+  const local = {
+    replica: localReplica(config, replica, {
+      readiness,
+      recentSends,
+      directory,
+      lineage,
+      frontNotices,
+      overload: stack.use(new OverloadMonitor({ clock: systemClock, refusals, logger })),
+    }),
+    history: stack.use(
+      recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger, onFatal }),
+    ),
+    pull: followerPull(replica, gatewayClock, () => isFollowing(replica)),
+    ...localInventory(config$, { clock: gatewayClock, replica, security, logger, stack }),
+    members: new MemberAdmin(config, {
+      ...memberAdminDeps(replica),
+      clock: gatewayClock,
+      configuredVoters: config.raft.join ? 0 : config.members.length,
+      openPortOf: async (member) =>
+        config.isRehearsal === true ? undefined : openPortOf(member, replica.transport),
+      lineage: lineage.watch(replica, watch, stack, onFatal),
+      formatGap: (format) => formatGap(directory.view, [config.group], format),
+      truncateQueueFiles: () => truncateQueueFiles(replica.queueFiles, replica.store.state.topics),
+    }),
+  };
   const created = createGateway(config, {
     router,
     security,
@@ -319,51 +345,27 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     refusals,
     logger,
     auditLogger,
-    local: {
-      replica: localReplica(config, replica, {
-        readiness,
-        recentSends,
-        directory,
-        lineage,
-        frontNotices,
-        overload: stack.use(new OverloadMonitor({ clock: systemClock, refusals, logger })),
-      }),
-      history: stack.use(
-        recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger, onFatal }),
-      ),
-      pull: followerPull(replica, gatewayClock, () => isFollowing(replica)),
-      ...localInventory(config$, { clock: gatewayClock, replica, security, logger, stack }),
-      members: new MemberAdmin(config, {
-        ...memberAdminDeps(replica),
-        clock: gatewayClock,
-        configuredVoters: config.raft.join ? 0 : config.members.length,
-        openPortOf: async (member) =>
-          config.isRehearsal === true ? undefined : openPortOf(member, replica.transport),
-        lineage: lineage.watch(replica, watch, stack, onFatal),
-        formatGap: (format) => formatGap(directory.view, [config.group], format),
-        truncateQueueFiles: () => truncateQueueFiles(replica.queueFiles, replica.store.state.topics),
-      }),
-    },
+    local,
   });
   const hasOthers = (): boolean =>
     directory.view.groups.some((other) => other.name !== config.group && hasLeader(other));
   if (security.secrets !== undefined && replica.membership !== 'none')
     await usersKnown(() => accounts.users() !== undefined || !hasOthers());
-  return { ...created, state, frontNotices };
+  return { ...created, state, local, frontNotices };
 }
 
 /** Opens the client ports and the dashboard, and registers with the NameServers. */
 async function serveClients(
   base: ProcessParts,
   parts: MemberParts,
-  { gateway, authenticator, subjects, state, frontNotices }: GatewayParts,
+  { gateway, authenticator, subjects, state, local, frontNotices }: GatewayParts,
 ): Promise<Pick<Parts, 'fronts' | 'drain'>> {
   const { config, config$, clock, logger, logLines, stack, startup, metrics, security, admin } = base;
   const { replica, readiness, directory, router, watch, sendTimes } = parts;
   const { refusals, discards, filterLoad } = replica.store;
   const rpcTimes = new RpcTimes();
   const statistics = stack.use(brokerStatistics(config, replica, clock));
-  const workers = await openWorkers({ ...base, ...parts, state, gateway, statistics });
+  const workers = await openWorkers({ ...base, ...parts, state, gateway, local, statistics });
   const served = stack.use(
     await serveFronts(() => config$.value, {
       ...base,

@@ -74,7 +74,7 @@ interface ServeDeps extends Omit<FrontDeps, 'tls'> {
   readonly fronts: readonly OpenFront[];
   readonly security: Security;
   readonly state: BrokerState;
-  readonly statistics?: BrokerStatistics;
+  readonly statistics: BrokerStatistics;
   readonly rpcTimes: RpcTimes;
 }
 
@@ -94,7 +94,7 @@ export async function serveFronts(running: () => BrokerConfig, deps: ServeDeps):
     brokerName: config.name,
     brokerGroup: config.group,
     classic: config.classic,
-    ...(statistics && { statistics }),
+    statistics,
     hasTls: tls.files !== undefined,
     addresses: {
       listen: () => config.listen,

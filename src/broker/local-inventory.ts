@@ -23,7 +23,7 @@ interface InventoryParts {
 export function localInventory(
   config$: BehaviorSubject<BrokerConfig>,
   { clock, replica, security, logger, stack }: InventoryParts,
-): Pick<LocalProcess, 'topicSizes' | 'settings' | 'nameServers'> {
+): Required<Pick<LocalProcess, 'topicSizes' | 'settings' | 'nameServers'>> {
   const { store, queueFiles } = replica;
   const source = {
     state: { topics: { all: () => store.state.topics.all() } },

@@ -13,6 +13,9 @@ import type { BrokerState } from '../../client-service.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { pushBrokerState } from '../shared/broker-state.ts';
 import { pushConfig } from '../shared/config.ts';
+import { serveLocalProcess, type CoreProcess } from '../shared/local-process.ts';
+import { relaySiblingCalls } from '../shared/siblings.ts';
+import { serveStatistics } from '../shared/statistics.ts';
 import { pushView } from '../shared/view.ts';
 import { Handovers } from './handovers.ts';
 import { WorkerPool, type PoolOptions } from './pool.ts';
@@ -29,6 +32,7 @@ export interface CoreParts extends Pick<PoolOptions, 'acceptStream'> {
   readonly directory: ClusterDirectory;
   readonly state: BrokerState;
   readonly gateway: Gateway;
+  readonly local: CoreProcess;
   readonly statistics: BrokerStatistics;
 }
 
@@ -53,6 +57,9 @@ export async function startWorkers(count: number, parts: CoreParts): Promise<Run
   stack.use(pushConfig(pool, config$));
   stack.use(pushView(pool, parts.directory));
   stack.use(pushBrokerState(pool, parts.state, systemClock));
+  serveLocalProcess(pool, parts.local, parts.gateway.clock);
+  serveStatistics(pool, parts.statistics);
+  relaySiblingCalls(pool, parts.gateway.siblings, systemClock);
   await pool.start();
   return {
     openPort: new Handovers(pool, systemClock).openPort,

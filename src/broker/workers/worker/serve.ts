@@ -23,6 +23,9 @@ import { descriptors, report, type Handover, type WorkerSetup } from '../link/pr
 import type { CoreLink } from '../link/sides.ts';
 import { followBrokerState } from '../shared/broker-state.ts';
 import { followConfig } from '../shared/config.ts';
+import { coreProcess } from '../shared/local-process.ts';
+import { joinSiblings } from '../shared/siblings.ts';
+import { coreStatistics } from '../shared/statistics.ts';
 import { followView } from '../shared/view.ts';
 import { AdoptedPorts } from './adopted-ports.ts';
 
@@ -55,6 +58,7 @@ export async function serveInWorker(
   );
   const devices = new DeviceTable(new AccessTable());
   const accounts = { users: () => undefined, devices: () => devices, isSyncing: () => true };
+  const running = followConfig(core, config);
   const { gateway } = createGateway(config, {
     router,
     security,
@@ -63,15 +67,17 @@ export async function serveInWorker(
     refusals,
     logger,
     auditLogger,
-    local: {},
+    local: coreProcess(core.link, { clock, config: running, view: () => router.view }),
   });
+  joinSiblings(core.link, gateway.siblings);
   const ports = new AdoptedPorts();
   const frontNotices: (() => readonly string[])[] = [];
-  const served = await serveFronts(followConfig(core, config), {
+  const served = await serveFronts(running, {
     fronts,
     gateway,
     security,
     state,
+    statistics: coreStatistics(core.link, config.settings),
     rpcTimes,
     logger,
     metrics,
