@@ -107,7 +107,7 @@ export const tcpRelayFaults: readonly FaultName[] = [
 export function familyOf(fault: string): Family {
   if (fault === 'clock-jump') return 'clock';
   if (fault in networkFaults || fault === 'late-requests') return 'network';
-  if (fault in processFaults) return 'process';
+  if (fault in processFaults || fault === 'kill-worker' || fault === 'pause-worker') return 'process';
   if (fault in diskFaults) return 'disk';
   return fault in dataFaults ? 'data at rest' : 'other';
 }

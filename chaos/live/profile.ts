@@ -64,6 +64,8 @@ export interface Profile {
       /** `KEY=VALUE` settings for every broker. */
       readonly sets: readonly string[];
       readonly segmentBytes?: number;
+      /** The number of gateway workers per broker. @default none */
+      readonly workers?: number;
       /** If set, the brokers have an archive with this restore window. */
       readonly restoreWindowMs?: number;
     };

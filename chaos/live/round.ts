@@ -46,6 +46,7 @@ export type DeploymentFeature =
   | 'standbys'
   | 'two-groups'
   | 'lanes'
+  | 'workers'
   | 'small-disks'
   | 'small-limits';
 

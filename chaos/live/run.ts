@@ -274,6 +274,7 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
       log: options.log,
     });
   });
+  await attempt(stage, async () => deployment.verifyWorkers?.(settleMs, []));
   mark(recorder, 'end');
   return {
     maxUnavailableMs: options.profile.maxUnavailableMs,
@@ -444,6 +445,7 @@ async function faults(
       const run = async (round: Round): Promise<void> => {
         await round.run({ ...context, groups: running, probe, meter });
         healed = round.needs;
+        await deployment.verifyWorkers?.(recoveryMs, healed);
       };
       const beganAt = performance.now();
       if (removal !== undefined && beganAt - startedAt >= options.durationMs / 3) {

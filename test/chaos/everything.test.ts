@@ -52,6 +52,18 @@ test('a run prepares its servers only for the overloads that it has selected', (
   t.true(select({ features: ['half-open-peers'] }).usesRelays);
 });
 
+test('the faults of workers need the feature that starts them', (t) => {
+  t.like(select({ features: ['workers', 'kill-worker', 'pause-worker'] }), {
+    cluster: { workers: 2 },
+    rounds: [
+      { name: 'kill-worker', family: 'process' },
+      { name: 'pause-worker', family: 'process' },
+    ],
+  });
+  t.is(select({ features: ['kill'] }).cluster?.workers, undefined);
+  t.throws(() => select({ features: ['kill-worker'] }), { message: /"kill-worker" needs workers/ });
+});
+
 test('--groups overrides the seed', (t) => {
   for (const groups of [1, 2]) t.is(select({ groups }).groups, groups);
 });

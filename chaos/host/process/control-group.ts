@@ -2,12 +2,13 @@ import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { HostError } from '../exec.ts';
+import { workersOf } from './workers.ts';
 
 const controllers = ['cpu', 'blkio', 'memory'] as const;
 
 export type Controller = (typeof controllers)[number];
 
-export type GroupScope = 'process' | 'main thread';
+export type GroupScope = 'process and workers' | 'process' | 'main thread';
 
 interface GroupOptions {
   readonly controller: Controller;
@@ -43,7 +44,7 @@ export class ControlGroup {
   }
 
   /**
-   * Creates a group with these limits and moves the process, or only its main thread, into it.
+   * Creates a group with these limits and moves the scope's threads into it.
    * @throws HostError if a limit cannot be set, in which case the group is removed
    */
   static async around(
@@ -54,7 +55,9 @@ export class ControlGroup {
     const group = await ControlGroup.create(controller, name);
     try {
       for (const [key, value] of Object.entries(limits)) await group.set(key, String(value));
-      await group.set(scope === 'process' ? 'cgroup.procs' : 'tasks', String(pid));
+      await group.set(scope === 'main thread' ? 'tasks' : 'cgroup.procs', String(pid));
+      if (scope === 'process and workers')
+        for (const worker of workersOf(pid)) await group.set('cgroup.procs', String(worker)).catch(ended);
     } catch (error) {
       await group.remove();
       throw error;
@@ -73,13 +76,19 @@ export class ControlGroup {
 
   /** Moves the processes to the root group and removes this group. */
   async remove(): Promise<void> {
-    const members = (await this.read('cgroup.procs')).split('\n').filter((line) => line !== '');
-    for (const pid of members) await writeFile(join(this.#root, 'cgroup.procs'), pid).catch(ended);
+    await this.#moveMembers();
+    // A broker may have started a worker before it was moved.
+    await this.#moveMembers();
     await removeGroup(this.#folder);
   }
 
   async set(key: string, value: string): Promise<void> {
     await writeFile(join(this.#folder, key), value);
+  }
+
+  async #moveMembers(): Promise<void> {
+    const members = (await this.read('cgroup.procs')).split('\n').filter((line) => line !== '');
+    for (const pid of members) await writeFile(join(this.#root, 'cgroup.procs'), pid).catch(ended);
   }
 }
 

@@ -4,7 +4,7 @@ import { pidOf } from './signal.ts';
 
 const periodUs = 100_000;
 
-/** Limits the process, with all its threads, to a percentage of one CPU. */
+/** Limits the process, with all its threads and workers, to a percentage of one CPU. */
 export function starveCpu(
   victim: Victim,
   { groupName, percent }: { readonly groupName: string; readonly percent: number },
@@ -14,7 +14,7 @@ export function starveCpu(
     async inject() {
       const group = await ControlGroup.around(
         pidOf(victim),
-        { controller: 'cpu', name: groupName },
+        { controller: 'cpu', name: groupName, scope: 'process and workers' },
         { 'cpu.cfs_period_us': periodUs, 'cpu.cfs_quota_us': Math.round((periodUs * percent) / 100) },
       );
       return {

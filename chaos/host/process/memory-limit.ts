@@ -4,8 +4,8 @@ import { hasEnded } from './process-table.ts';
 import { pidOf } from './signal.ts';
 
 /**
- * Limits the process's new memory allocations to `bytes`. At the limit, the kernel reclaims cached file pages, and kills the
- * process when none are left.
+ * Limits the new memory allocations of the process and its workers to `bytes`. At the limit, the kernel reclaims cached file
+ * pages, and kills a process when none are left.
  */
 export function limitMemory(
   victim: Victim,
@@ -17,7 +17,7 @@ export function limitMemory(
       const pid = pidOf(victim);
       const group = await ControlGroup.around(
         pid,
-        { controller: 'memory', name: groupName },
+        { controller: 'memory', name: groupName, scope: 'process and workers' },
         { 'memory.limit_in_bytes': bytes },
       );
       return {

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 interface ProcessState {
   /** One letter: R running, S sleeping, D waiting for a device, T stopped, Z zombie. */
@@ -34,9 +34,22 @@ export function hasEnded(pid: number): boolean {
   return state === 'X' || (state === 'Z' && threads <= 1);
 }
 
+export function processIds(): readonly number[] {
+  return (orNothing(() => readdirSync('/proc')) ?? []).map(Number).filter(Number.isInteger);
+}
+
+/** Returns the text of a process's file, or '' if the process is gone or belongs to another user. */
+export function processFile(pid: number, name: 'cmdline' | 'environ'): string {
+  return readOrNothing(`/proc/${pid}/${name}`) ?? '';
+}
+
 function readOrNothing(file: string): string | undefined {
+  return orNothing(() => readFileSync(file, 'utf8'));
+}
+
+function orNothing<T>(read: () => T): T | undefined {
   try {
-    return readFileSync(file, 'utf8');
+    return read();
   } catch {
     return undefined;
   }

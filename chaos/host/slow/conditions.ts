@@ -10,7 +10,7 @@ export interface Conditions {
   readonly syncMs?: number;
   /** The write throughput of each disk. */
   readonly diskBytesPerSecond?: number;
-  /** The share of one core that each broker may use. */
+  /** The share of one core that each process of a broker may use. */
   readonly cpuShare?: number;
   /** The lookups by broker name. The key `*` applies to all other brokers. */
   readonly lookups?: Readonly<Record<string, Lookup>>;

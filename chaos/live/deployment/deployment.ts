@@ -99,6 +99,12 @@ export interface Deployment extends AsyncDisposable {
    */
   ready(options: { readonly name?: string; readonly timeoutMs: number }): Promise<void>;
   /**
+   * Waits until every running broker has all of its gateway workers. Undefined if the harness did not start the cluster.
+   * @param faults the faults since the previous call
+   * @throws if a worker is missing, has ended without a fault, or has outlived its broker
+   */
+  verifyWorkers?(timeoutMs: number, faults: readonly string[]): Promise<void>;
+  /**
    * Shuts down all brokers.
    * @returns their data directories, or undefined if the disks are not accessible, in which case the brokers keep running
    */

@@ -9,18 +9,26 @@ import { PacketRelay } from '../../host/network/packet-relay.ts';
 import { ShiftableClock } from '../../host/process/clock-jump.ts';
 import { FailingCalls } from '../../host/process/failing-calls.ts';
 import { joinedEnv } from '../../host/process/preload.ts';
+import { signalEach, workersOf } from '../../host/process/workers.ts';
 import { Slowdowns } from '../../host/slow/slowdowns.ts';
 import { TcpRelays } from '../../host/tcp/relays.ts';
 import { dataFaults } from '../faults/data-faults.ts';
 import { diskFaults } from '../faults/disk-faults.ts';
 import { lateRequestsFault, RequestDelays } from '../faults/late-requests.ts';
 import { linkFaults, relayFaults, tcpFaults } from '../faults/network-faults.ts';
-import { buildFaults, callFaults, clockFaults, processFaults } from '../faults/process-faults.ts';
+import {
+  buildFaults,
+  callFaults,
+  clockFaults,
+  processFaults,
+  workerFaults,
+} from '../faults/process-faults.ts';
 import type { DeployedBroker, Deployment, FaultBuilder, Growth, NewTopic } from './deployment.ts';
 import { LocalArchive } from './local-archive.ts';
 import type { LocalAuth } from './local-auth.ts';
 import { LocalSecurity, type SecurityFeatures } from './local-security.ts';
 import { homeSite, LocalSites, standbyCount, type StandbyOptions } from './local-sites.ts';
+import { LocalWorkers } from './local-workers.ts';
 import { operatorOf, type Operate } from './operator.ts';
 import { startCluster } from './relayed-cluster.ts';
 
@@ -67,6 +75,8 @@ export interface LocalDeploymentOptions extends SecurityFeatures, StandbyOptions
   readonly otherProgram?: string | undefined;
   /** @default 16 MiB */
   readonly segmentBytes?: number | undefined;
+  /** The number of gateway workers per broker. @default none */
+  readonly workers?: number | undefined;
   /** Whether the brokers listen for MQTT clients. @default false */
   readonly mqtt?: boolean | undefined;
   /** Whether the brokers listen for AMQP clients. @default false */
@@ -92,6 +102,7 @@ export class LocalDeployment implements Deployment {
   readonly security: LocalSecurity;
   readonly operate: Operate;
   readonly #cluster: LocalCluster;
+  readonly #workers: LocalWorkers | undefined;
   readonly #resources: ResourceStack;
   readonly #initialBrokers: ReadonlySet<string>;
   readonly #stoppedGroups = new Set<string>();
@@ -107,6 +118,7 @@ export class LocalDeployment implements Deployment {
       readonly archive: LocalArchive | undefined;
       readonly sites: LocalSites | undefined;
       readonly security: LocalSecurity;
+      readonly workers: LocalWorkers | undefined;
       readonly operate: Operate;
       readonly resources: ResourceStack;
     },
@@ -120,6 +132,7 @@ export class LocalDeployment implements Deployment {
     this.auth = parts.security.auth;
     this.security = parts.security;
     this.operate = parts.operate;
+    this.#workers = parts.workers;
     this.#resources = parts.resources;
     // The other build may not support topics across broker groups.
     this.sharesTopics = groups > 1 && otherProgram === undefined;
@@ -147,7 +160,7 @@ export class LocalDeployment implements Deployment {
             slowEnvOf(name),
           ])
         : slowEnvOf(name);
-    const { archive, security, sets, env } = await configure(options, resources);
+    const { archive, security, workers, sets, env } = await configure(options, resources);
     const cluster = resources.use(
       await startCluster(
         { relays, preload: options.preload, hostNames: prepared.hostNames },
@@ -184,7 +197,11 @@ export class LocalDeployment implements Deployment {
     });
     const victim = (name: string): ReturnType<typeof victimOf> => victimOf(cluster, name);
     const groupName = { groupName: `${host?.layout.namePrefix ?? `flotilla-${process.pid}-`}run` };
-    const faults = new Map([...processFaults(victim, groupName), ...dataFaults(cluster, operate, sites)]);
+    const faults = new Map([
+      ...processFaults(victim, groupName),
+      ...workerFaults(victim),
+      ...dataFaults(cluster, operate, sites),
+    ]);
     const add = (more: ReadonlyMap<string, FaultBuilder>): void => {
       for (const [name, builder] of more) faults.set(name, builder);
     };
@@ -204,6 +221,7 @@ export class LocalDeployment implements Deployment {
       archive,
       sites,
       security,
+      workers,
       operate,
       resources: resources.move(),
     });
@@ -256,6 +274,10 @@ export class LocalDeployment implements Deployment {
     await Promise.all(names.map(async (each) => this.#cluster.waitReady({ name: each, timeoutMs })));
   }
 
+  async verifyWorkers(timeoutMs: number, faults: readonly string[]): Promise<void> {
+    await this.#workers?.verify(() => this.#cluster.brokers, timeoutMs, faults);
+  }
+
   async stopForDisks(): Promise<readonly { readonly name: string; readonly dataDir: string }[]> {
     await this.#cluster.stop();
     return this.#cluster.brokers;
@@ -303,13 +325,14 @@ async function networkFaults(
   return new Map([...linkFaults(host), ...relayFaults(host, relay)]);
 }
 
-/** Creates the archive and the security features that the options ask for, and returns them with the brokers' configuration. */
+/** Creates the archive, the security features and the workers that the options ask for, and returns them with the brokers' configuration. */
 async function configure(
   options: LocalDeploymentOptions,
   resources: ResourceStack,
 ): Promise<{
   readonly security: LocalSecurity;
   readonly archive: LocalArchive | undefined;
+  readonly workers: LocalWorkers | undefined;
   readonly sets: readonly string[];
   readonly env: Readonly<Record<string, string>>;
 }> {
@@ -317,8 +340,11 @@ async function configure(
   const site = options.hasStandbys === true ? [`site=${homeSite}`] : [];
   const sets = [...(options.sets ?? []), `commitLog.segmentBytes=${segmentBytes}B`, ...site];
   const security = resources.use(await LocalSecurity.start(outDir, options, options.host?.layout));
+  const workers =
+    options.workers === undefined ? undefined : resources.use(new LocalWorkers(options.workers));
   const env = {
     ...security.serverEnv,
+    ...workers?.env,
     // The default drain would outlast a fault.
     FLOTILLA_DRAIN_TIMEOUT: '500ms',
     // C34 expects the will of every broken connection, because an MQTT 3 client cannot see that a stop was planned.
@@ -327,9 +353,9 @@ async function configure(
     FLOTILLA_COMMIT_LOG__CACHE_BYTES: `${logCacheBytes}B`,
     ...(sabotage !== '' && { FLOTILLA_TEST_SABOTAGE: sabotage }),
   };
-  if (restoreWindowMs === undefined) return { archive: undefined, security, sets, env };
+  if (restoreWindowMs === undefined) return { archive: undefined, security, workers, sets, env };
   const archive = await LocalArchive.create(outDir, restoreWindowMs, { sets, env });
-  return { archive, security, sets: [...sets, ...archive.sets], env };
+  return { archive, security, workers, sets: [...sets, ...archive.sets], env };
 }
 
 /** @param from the build that the brokers run now, or undefined if they already run this one */
@@ -342,10 +368,13 @@ async function changeToOwnBuild(cluster: LocalCluster, from: string | undefined)
   }
 }
 
-/** Resumes all brokers on exit. Brokers shut down when this process ends, but a paused broker would not notice. */
+/** Resumes all brokers and their workers on exit. Brokers shut down when this process ends, but a paused broker would not notice. */
 export function continueAtExit(cluster: Pick<LocalCluster, 'brokers' | 'kill'>): Disposable {
   const resumeAll = (): void => {
-    for (const { name } of cluster.brokers) void cluster.kill(name, 'SIGCONT');
+    for (const { name, pid } of cluster.brokers) {
+      void cluster.kill(name, 'SIGCONT');
+      if (pid !== undefined) signalEach(workersOf(pid), 'SIGCONT');
+    }
   };
   process.on('exit', resumeAll);
   return { [Symbol.dispose]: () => void process.off('exit', resumeAll) };

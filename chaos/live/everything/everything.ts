@@ -25,6 +25,7 @@ const deploymentFeatures: readonly (Feature & { readonly name: DeploymentFeature
   { name: 'standbys', percent: 50 },
   { name: 'two-groups', percent: 40 },
   { name: 'lanes', percent: 50 },
+  { name: 'workers', percent: 50 },
   { name: 'small-disks', percent: 40 },
   { name: 'small-limits', percent: 50 },
 ];
@@ -54,11 +55,16 @@ const restartLeader = faultRound('stop', { hits: 'leader', lasts: [0, 500] });
 const lateRequests = faultRound(lateRequestsFault, { lasts: [10_000, 4000] });
 /** Each of them affects every broker of a broker group, which no round of `mix` does to their disks. */
 const diskRounds = [damageAll, rolledBackVoter];
+/** A core kills a worker that is paused for 10 s, which about half of the pauses exceed. */
+const workerRounds = [faultRound('kill-worker'), faultRound('pause-worker', { lasts: [3000, 13_000] })].map(
+  (round): Round => ({ ...round, requires: ['workers'] }),
+);
 const overloads = [reconnectStorm, expensiveFilter, slowDisks, halfOpenClient];
 const rounds = [
   ...faults,
   ...diskRounds,
   lateRequests,
+  ...workerRounds,
   ...overloads,
   burst,
   slowDns,
@@ -95,6 +101,7 @@ export const features: readonly Feature[] = [
   ...faults.map((round) => featureOf(round, 7)),
   ...diskRounds.map((round) => featureOf(round, 15)),
   featureOf(lateRequests, 50),
+  ...workerRounds.map((round) => featureOf(round, 25)),
   // A balance changes the topics of every tenant, so it meets more features than any other command.
   ...operatorRounds.map((round) => featureOf(round, round.name === balance.name ? 35 : 20)),
   ...workloadFeatures,
@@ -215,6 +222,7 @@ function select(choices: ProfileChoices): Profile {
     cluster: {
       sets: [...(has('lanes') ? ['raft.transport=lane'] : []), ...(has('small-limits') ? smallLimits : [])],
       ...(has('small-limits') && { segmentBytes: 2 << 20 }),
+      ...(has('workers') && { workers: 2 }),
       hasTls: has('tls'),
       hasUsers: has('users'),
       hasIssuer: has('tokens'),

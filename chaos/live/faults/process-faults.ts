@@ -7,6 +7,8 @@ import { limitMemory } from '../../host/process/memory-limit.ts';
 import { changeBuild } from '../../host/process/other-build.ts';
 import { pauseProcess } from '../../host/process/pause.ts';
 import { stopProcess } from '../../host/process/stop.ts';
+import { killWorkers, pauseWorkers } from '../../host/process/worker-faults.ts';
+import type { RunRandom } from '../../history/random.ts';
 import type { Victim } from '../../host/fault.ts';
 import type { FaultBuilder } from '../deployment/deployment.ts';
 
@@ -26,13 +28,29 @@ export function processFaults(
 ): ReadonlyMap<string, FaultBuilder> {
   return new Map<string, FaultBuilder>([
     ['kill', ({ victim }) => killProcess(victimOf(victim))],
-    ['pause', ({ victim }) => pauseProcess(victimOf(victim))],
+    ['pause', ({ victim, random }) => pauseProcess(victimOf(victim), () => random.chance(50))],
     ['stop', ({ victim }) => stopProcess(victimOf(victim))],
     ['cpu-starvation', ({ victim }) => starveCpu(victimOf(victim), { groupName, percent: starvedPercent })],
     ['memory-limit', ({ victim }) => limitMemory(victimOf(victim), { groupName, bytes: newMemoryBytesMax })],
     ['open-files', ({ victim }) => lowerLimit(victimOf(victim), 'open-files', openFilesMax)],
     ['file-size', ({ victim }) => lowerLimit(victimOf(victim), 'file-size', fileBytesMax)],
   ]);
+}
+
+/** Returns the faults for brokers that have gateway workers. */
+export function workerFaults(victimOf: (name: string) => Victim): ReadonlyMap<string, FaultBuilder> {
+  return new Map<string, FaultBuilder>([
+    ['kill-worker', ({ victim, random }) => killWorkers(victimOf(victim), (pids) => oneOrAll(pids, random))],
+    [
+      'pause-worker',
+      ({ victim, random }) => pauseWorkers(victimOf(victim), (pids) => oneOrAll(pids, random)),
+    ],
+  ]);
+}
+
+/** A core that has lost all of its workers serves new clients itself. */
+function oneOrAll(pids: readonly number[], random: RunRandom): readonly number[] {
+  return random.chance(30) ? pids : [random.pick(pids)];
 }
 
 /** Returns the clock faults, for brokers that have their own clocks. */

@@ -29,14 +29,21 @@ export async function surviveCommand(
     profile,
     minFaults,
     seed,
-  }: { readonly profile: string; readonly minFaults: number; readonly seed: number },
+    features,
+  }: {
+    readonly profile: string;
+    readonly minFaults: number;
+    readonly seed: number;
+    readonly features?: readonly string[];
+  },
 ): Promise<CommandRun> {
   t.timeout(480_000);
   const outDir = await mkdtemp(join(tmpdir(), `flotilla-${profile}-`));
   // The number of faults ends the run, so it does not matter how many rounds fit into a fixed time. The rate is low because
   // the load does not slow down with the machine, and an overloaded harness cannot observe the brokers.
   const flags = `--profile ${profile} --duration 1 --min-faults ${minFaults} --rate 20 --seed ${seed}`;
-  const args = [program, 'run', ...flags.split(' '), '--out', outDir];
+  const selection = features === undefined ? [] : ['--features', features.join()];
+  const args = [program, 'run', ...flags.split(' '), ...selection, '--out', outDir];
   const run = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const [output, errors] = await Promise.all([text(run.stdout), text(run.stderr), once(run, 'exit')]);
   t.log(output);

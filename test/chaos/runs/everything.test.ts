@@ -3,6 +3,8 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
 import { z } from 'zod';
+import { features as allFeatures } from '../../../chaos/live/everything/everything.ts';
+import { selectFeatures } from '../../../chaos/live/everything/features.ts';
 import { surviveCommand } from './command-run.ts';
 
 const reportShape = z.object({
@@ -12,7 +14,10 @@ const reportShape = z.object({
 
 test('everything keeps the bystanders working, and health reports the standby that a recovery leaves behind', async (t) => {
   // This seed selects no feature that needs root.
-  const { outDir } = await surviveCommand(t, { profile: 'everything', minFaults: 2, seed: 112_448 });
+  const seed = 112_448;
+  // Workers would triple the number of processes.
+  const features = [...selectFeatures(allFeatures, seed, { workers: false })];
+  const { outDir } = await surviveCommand(t, { profile: 'everything', minFaults: 2, seed, features });
   const read = async (file: string): Promise<string> => readFile(join(outDir, file), 'utf8');
   const { featurePairs, results } = reportShape.parse(JSON.parse(await read('report.json')));
   const counted = (id: string, name: string): number =>
