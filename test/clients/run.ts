@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import { hasWorkers, inheritedWorkers } from '../support/workers.ts';
 import { classicClients } from './classic/catalog.ts';
 import { print } from './classic/program.ts';
 import { classicTour } from './classic/tour.ts';
@@ -71,6 +72,13 @@ async function restartFollower(cluster: LocalCluster): Promise<void> {
   await setTimeout(5000);
   cluster.restart(name);
   await cluster.waitReady();
+}
+
+/** Proves that the local clusters start the gateway workers that the environment asks for. */
+async function announceWorkers(count: number): Promise<void> {
+  await using cluster = await LocalCluster.start({ brokers: 1 });
+  for (const broker of cluster.brokers) await hasWorkers(broker, count);
+  print(`gateway workers per broker: ${count}`);
 }
 
 function build(language: Pick<Language, 'build'>): boolean {
@@ -176,6 +184,7 @@ if (!isValid || !wanted.some(hasWork)) {
   print('  artemis: runs the AMQP and STOMP cases against an ActiveMQ Artemis that it starts');
   process.exit(2);
 }
+if (namesrv === undefined && inheritedWorkers() > 0) await announceWorkers(inheritedWorkers());
 let good = true;
 for (const [name, language] of Object.entries(languages)) {
   if (!hasWork(name)) continue;

@@ -3,6 +3,7 @@ import { connect, type Flotilla } from '../../src/client/index.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { within } from '../support/wait.ts';
+import { hasWorkers, inheritedWorkers } from '../support/workers.ts';
 import { buildRelease } from './first-release.ts';
 import { ProtocolLoad } from './protocol-load.ts';
 
@@ -54,6 +55,8 @@ export async function rollingUpgrade(
 ): Promise<void> {
   t.timeout(600_000);
   const program = buildRelease(release);
+  // The old release ignores FLOTILLA_GATEWAY_WORKERS.
+  const workers = inheritedWorkers();
   const fronts = { mqtt: true, amqp: true, stomp: true };
   // The classic clients of this test ignore routes, so a stopping broker waits for its whole drain timeout.
   const env = { FLOTILLA_DRAIN_TIMEOUT: '2s' };
@@ -77,6 +80,10 @@ export async function rollingUpgrade(
     await cluster.kill(name, 'SIGTERM');
     cluster.restart(name, build);
     await cluster.waitReady({ name });
+    const broker = cluster.brokers.find((each) => each.name === name);
+    if (workers === 0 || broker === undefined || build !== undefined) return;
+    await hasWorkers(broker, workers);
+    t.log(`${name} runs ${workers} gateway workers`);
   };
   const verify = async (phase: string, leader: string): Promise<void> => {
     const hasProgressedUnderLeader = async (): Promise<boolean> => {
