@@ -363,6 +363,14 @@ const boards = {
       lines('Token issuers that cannot be loaded', 'short', [
         [`flotilla_issuer_fetch_failing${at}`, '{{instance}} {{issuer}}'],
       ]),
+      lines('Gateway workers', 'short', [
+        [`flotilla_gateway_workers${at}`, '{{instance}} running'],
+        [`flotilla_gateway_workers_configured${at}`, '{{instance}} configured'],
+        [`increase(flotilla_gateway_worker_restarts_total${at}[15m])`, '{{instance}} restarts in 15 minutes'],
+      ]),
+      lines('Utilization of the busiest gateway worker', 'percentunit', [
+        [`flotilla_gateway_worker_utilization_ratio${at}`],
+      ]),
       lines('Uptime', 's', [[`time() - process_start_time_seconds${at}`]]),
     ],
   },

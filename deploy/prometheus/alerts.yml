@@ -215,6 +215,13 @@ groups:
           summary: '{{ $labels.instance }} is overloaded: its event loop delay is {{ $value | humanizeDuration }}'
           runbook: docs/runbooks/event-loop-blocked.md
 
+      - alert: FlotillaWorkersRestarting
+        expr: increase(flotilla_gateway_worker_restarts_total[15m]) > 2.5
+        labels: { severity: warning }
+        annotations:
+          summary: 'The gateway workers of {{ $labels.instance }} keep restarting, which disconnects their clients'
+          runbook: docs/runbooks/workers-restarting.md
+
       - alert: FlotillaMemoryBudget
         expr: rate(flotilla_memory_refusals_total[5m]) > 0
         for: 10m

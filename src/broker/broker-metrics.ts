@@ -1,5 +1,5 @@
 import { distinctUntilChanged, filter, map } from 'rxjs';
-import type { QueueDepths } from '../gateway/observe.ts';
+import { observeClients, type QueueDepths } from '../gateway/observe.ts';
 import type { GatewayStats } from '../gateway/gateway.ts';
 import type { Metrics, Sample } from '../metrics/metrics.ts';
 import type { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
@@ -172,9 +172,7 @@ function observeMessages(metrics: Metrics, { replica, clients }: BrokerParts): v
       : Object.entries(messages).map(([kind, left]): Sample => [{ kind }, left]);
   });
   metrics.observe('flotilla_gated_messages', () => replica.leader?.barriers.held ?? []);
-  metrics.observe('flotilla_clients', () => clients().clients);
-  metrics.observe('flotilla_parked_polls', () => clients().waitingPolls);
-  metrics.observe('flotilla_telemetry_streams', () => clients().telemetryStreams);
+  observeClients(metrics, clients);
 }
 
 /** Returns how many requests and how many unwritten bytes are waiting on the leader. All values are 0 on a follower. */

@@ -42,6 +42,7 @@ import type { CoreParts, RunningWorkers } from './workers/core/share.ts';
 import { openPortOf } from './open-ports.ts';
 import { OverloadMonitor } from './overload-monitor.ts';
 import { reportIdleness } from './idle.ts';
+import { watchIdleCores } from './idle-cores.ts';
 import { truncateQueueFiles } from './storage/queue-repair/truncate.ts';
 import { notMember, Readiness, unroutedReason } from './readiness.ts';
 import { ownAddresses, startDiscovery, watchNameServers } from './discovery.ts';
@@ -311,7 +312,8 @@ async function openGateway(base: ProcessParts, parts: MemberParts): Promise<Gate
     isReady: () => readiness.failure() === undefined,
     wallMs: () => replica.time.clock.wallMs(),
   };
-  const frontNotices: FrontDeps['frontNotices'] = [];
+  const idleCores = stack.use(watchIdleCores(config));
+  const frontNotices: FrontDeps['frontNotices'] = [() => idleCores.notices];
   const local = {
     replica: localReplica(config, replica, {
       readiness,
@@ -365,7 +367,7 @@ async function serveClients(
   const { refusals, discards, filterLoad } = replica.store;
   const rpcTimes = new RpcTimes();
   const statistics = stack.use(brokerStatistics(config, replica, clock));
-  const workers = await openWorkers({ ...base, ...parts, state, gateway, local, statistics });
+  const workers = await openWorkers({ ...base, ...parts, state, gateway, local, frontNotices, statistics });
   const served = stack.use(
     await serveFronts(() => config$.value, {
       ...base,

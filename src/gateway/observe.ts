@@ -3,7 +3,7 @@ import type { Refusals } from '../metrics/refusals.ts';
 import type { RpcTimes } from '../metrics/rpc-times.ts';
 import type { SendTimes } from '../metrics/send-times.ts';
 import type { Router } from './forward/router.ts';
-import type { Gateway } from './gateway.ts';
+import type { Gateway, GatewayStats } from './gateway.ts';
 
 /**
  * The current depths of a process's bounded request queues, in requests and in bytes. Each key names a queue, such as
@@ -40,6 +40,13 @@ export function observeGateway(metrics: Metrics, parts: GatewayParts): void {
   metrics.observe('flotilla_queue_bytes', () =>
     byQueue({ 'gateway-unread': gateway.stats().unreadBytes, ...otherQueues?.().bytes }),
   );
+}
+
+/** Registers the metrics about a broker's clients. */
+export function observeClients(metrics: Metrics, clients: () => GatewayStats): void {
+  metrics.observe('flotilla_clients', () => clients().clients);
+  metrics.observe('flotilla_parked_polls', () => clients().waitingPolls);
+  metrics.observe('flotilla_telemetry_streams', () => clients().telemetryStreams);
 }
 
 function byQueue(depths: Readonly<Record<string, number>>): Sample[] {

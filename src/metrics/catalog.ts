@@ -522,6 +522,19 @@ export const protocolMetrics = {
   },
 } as const satisfies Record<string, Declaration>;
 
+export const workerMetrics = {
+  flotilla_gateway_workers: { kind: 'gauge', help: 'Gateway workers that are running.' },
+  flotilla_gateway_workers_configured: { kind: 'gauge', help: 'Gateway workers that should be running.' },
+  flotilla_gateway_worker_restarts_total: {
+    kind: 'counter',
+    help: 'Times that a gateway worker exited, stopped responding or failed to start, and was restarted.',
+  },
+  flotilla_gateway_worker_utilization_ratio: {
+    kind: 'gauge',
+    help: 'Event loop utilization of the busiest gateway worker in the last 5 to 10 seconds.',
+  },
+} as const satisfies Record<string, Declaration>;
+
 export const namesrvMetrics = {
   flotilla_namesrv_brokers: { kind: 'gauge', help: 'Registered brokers.' },
   flotilla_namesrv_groups: { kind: 'gauge', help: 'Known broker groups.' },
@@ -541,6 +554,7 @@ const all = {
   ...messageMetrics,
   ...mqttMetrics,
   ...protocolMetrics,
+  ...workerMetrics,
   ...namesrvMetrics,
 } as const;
 

@@ -30,6 +30,16 @@ export class DurationHistogram {
     this.#cells[sumCell] = (this.#cells[sumCell] ?? 0) + seconds;
   }
 
+  /** Adds the observations of another histogram. */
+  merge(other: DurationHistogram): void {
+    other.#cells.forEach((cell, at) => (this.#cells[at] = (this.#cells[at] ?? 0) + cell));
+  }
+
+  /** Returns a copy of the backing array, from which another process can construct the histogram. */
+  toCells(): Float64Array {
+    return this.#cells.slice();
+  }
+
   get count(): number {
     return this.#cells.subarray(0, sumCell).reduce((sum, count) => sum + count, 0);
   }

@@ -7,6 +7,9 @@ import { DurationHistogram } from './duration-histogram.ts';
 export type Labels = Readonly<Record<string, string>>;
 export type Sample = readonly [Labels, number];
 export type HistogramSample = readonly [Labels, DurationHistogram];
+export type AnySample = readonly [Labels, number | DurationHistogram];
+/** Combines this process's samples of a metric with those of other processes. */
+type Merge = (name: MetricName, own: Iterable<AnySample>) => Iterable<AnySample>;
 /** A function that returns a metric's current value, or its labelled samples. It returns no samples if the value is unknown. */
 type Reader = () => number | DurationHistogram | Iterable<Sample | HistogramSample>;
 
@@ -17,7 +20,7 @@ function escape(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
 }
 
-function labelText(labels: Labels): string {
+export function labelText(labels: Labels): string {
   const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escape(value)}"`);
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`;
 }
@@ -33,16 +36,15 @@ function* valueLines(name: string, labels: Labels, value: number | DurationHisto
   yield `${name}_count${labelText(labels)} ${value.count}`;
 }
 
-function* sampleLines(name: string, read: Reader): Generator<string> {
-  const found = read();
-  if (typeof found === 'number' || found instanceof DurationHistogram) yield* valueLines(name, {}, found);
-  else for (const [labels, value] of found) yield* valueLines(name, labels, value);
+function* sampleLines(name: string, samples: Iterable<AnySample>): Generator<string> {
+  for (const [labels, value] of samples) yield* valueLines(name, labels, value);
 }
 
 /** The registry of a process's Prometheus metrics. It reads their values only during a scrape, and does no work between scrapes. */
 export class Metrics {
   readonly #readers = new Map<MetricName, Reader>();
   readonly #preparations: (() => Promise<void> | void)[] = [];
+  #merge: Merge = (_name, own) => own;
 
   /** Registers the function that reads a metric's value. Each metric can be registered only once. */
   observe(name: MetricName, read: Reader): void {
@@ -55,6 +57,21 @@ export class Metrics {
     this.#preparations.push(prepare);
   }
 
+  /** Makes each scrape include the samples of other processes. */
+  mergeWith(merge: Merge): void {
+    this.#merge = merge;
+  }
+
+  get names(): Iterable<MetricName> {
+    return this.#readers.keys();
+  }
+
+  /** Returns this process's own samples of a metric. */
+  read(name: MetricName): Iterable<AnySample> {
+    const found = this.#readers.get(name)?.() ?? [];
+    return typeof found === 'number' || found instanceof DurationHistogram ? [[{}, found]] : found;
+  }
+
   /** Renders all metrics in the Prometheus text format. */
   async render(): Promise<string> {
     for (const prepare of this.#preparations) {
@@ -63,9 +80,10 @@ export class Metrics {
     }
     const lines: string[] = [];
     let pauseAt = linesPerTurn;
-    for (const [name, read] of this.#readers) {
+    for (const name of this.names) {
       const { help, kind } = catalog[name];
-      lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${kind}`, ...sampleLines(name, read));
+      const samples = this.#merge(name, this.read(name));
+      lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${kind}`, ...sampleLines(name, samples));
       if (lines.length < pauseAt) continue;
       pauseAt = lines.length + linesPerTurn;
       await nextTurn();

@@ -31,6 +31,11 @@ export class Refusals {
     this.#counts.set(reason, this.of(reason) + requests);
   }
 
+  /** Adds the refusals that another process has counted, given as a sample of its metric. */
+  merge([{ reason }, requests]: Sample): void {
+    for (const own of refusalReasons) if (own === reason) this.count(own, requests);
+  }
+
   of(reason: RefusalReason): number {
     return this.#counts.get(reason) ?? 0;
   }

@@ -14,6 +14,11 @@ export class SendTimes {
     this.#times[result].add(ms);
   }
 
+  /** Adds the sends that another process has recorded, given as one of its `samples`. */
+  merge([{ result }, added]: HistogramSample): void {
+    for (const [own, times] of Object.entries(this.#times)) if (own === result) times.merge(added);
+  }
+
   get done(): DurationHistogram {
     return this.#times.done;
   }

@@ -19,6 +19,25 @@ tests:
         alertname: FlotillaDeadLetters
         exp_alerts: []
 
+  - name: gateway workers that restart three times on one broker, and twice on another
+    interval: 15s
+    input_series:
+      - series: 'flotilla_gateway_worker_restarts_total{instance="a"}'
+        values: '0x60 1x8 2x8 3x100'
+      - series: 'flotilla_gateway_worker_restarts_total{instance="b"}'
+        values: '0x60 2x118'
+    alert_rule_test:
+      - eval_time: 21m
+        alertname: FlotillaWorkersRestarting
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: 'The gateway workers of a keep restarting, which disconnects their clients'
+              runbook: docs/runbooks/workers-restarting.md
+      - eval_time: 40m
+        alertname: FlotillaWorkersRestarting
+        exp_alerts: []
+
   - name: a broker group without a leader
     interval: 15s
     input_series:

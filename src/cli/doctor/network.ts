@@ -6,6 +6,7 @@ import {
   registrationAdvice,
   tlsAdvice,
 } from '../../client/admin/process-findings.ts';
+import type { BrokerStatus } from '../../model/brokers.ts';
 import type { Diagnostics } from '../../model/diagnostics.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import {
@@ -15,6 +16,7 @@ import {
   type ClusterView,
 } from '../../model/cluster.ts';
 import type { GroupMembers } from '../../model/members.ts';
+import { workersAdvice } from '../../model/workers-advice.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import type { Check } from './check.ts';
 import type { Topology } from './site.ts';
@@ -111,7 +113,14 @@ async function probeBroker(
   if (response instanceof FlotillaError || response.value.clockMs === 0) return { checks: [check] };
   const { value, roundTripMs, atMs } = response;
   const clock = { name, offsetMs: value.clockMs - atMs, errorMs: roundTripMs / 2 };
-  return { checks: [check, ...checkProcess(name, value.diagnostics)], clock };
+  return { checks: [check, ...checkProcess(name, value.diagnostics), ...checkCores(value)], clock };
+}
+
+/** Repeats a broker's suggestion to use gateway workers. A busy broker is not faulty, so the check passes. */
+export function checkCores({ name, notices = [] }: Pick<BrokerStatus, 'name' | 'notices'>): readonly Check[] {
+  return notices
+    .filter((notice) => notice.endsWith(workersAdvice))
+    .map((notice) => ({ check: 'cores', found: `${name}: ${notice}` }));
 }
 
 /** Turns a server's diagnostics into check results: one for each certificate, with its expiry date, and one for each other problem. */

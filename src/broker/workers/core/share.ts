@@ -7,6 +7,7 @@ import type { Gateway } from '../../../gateway/gateway.ts';
 import type { ClusterDirectory } from '../../../gateway/view/directory.ts';
 import type { ResourceStack } from '../../../lifecycle/resource-stack.ts';
 import type { Metrics } from '../../../metrics/metrics.ts';
+import type { SendTimes } from '../../../metrics/send-times.ts';
 import type { OpenPort } from '../../../net/tcp-port.ts';
 import { systemClock } from '../../../runtime/clock.ts';
 import type { BrokerState } from '../../client-service.ts';
@@ -16,9 +17,13 @@ import { pushConfig } from '../shared/config.ts';
 import { serveLocalProcess, type CoreProcess } from '../shared/local-process.ts';
 import { relaySiblingCalls } from '../shared/siblings.ts';
 import { serveStatistics } from '../shared/statistics.ts';
+import { collectDiscards } from '../shared/discards.ts';
+import { collectMetrics } from '../shared/metrics.ts';
+import { collectNotices } from '../shared/notices.ts';
 import { pushView } from '../shared/view.ts';
 import { Handovers } from './handovers.ts';
 import { WorkerPool, type PoolOptions } from './pool.ts';
+import { observePool } from './pool-health.ts';
 
 /** The parts of a broker that its workers depend on. */
 export interface CoreParts extends Pick<PoolOptions, 'acceptStream'> {
@@ -27,6 +32,8 @@ export interface CoreParts extends Pick<PoolOptions, 'acceptStream'> {
   readonly auditLogger: Logger;
   readonly stack: ResourceStack;
   readonly metrics: Metrics;
+  readonly sendTimes: SendTimes;
+  readonly frontNotices: (() => readonly string[])[];
   readonly security: Security;
   readonly replica: Replica;
   readonly directory: ClusterDirectory;
@@ -60,10 +67,22 @@ export async function startWorkers(count: number, parts: CoreParts): Promise<Run
   serveLocalProcess(pool, parts.local, parts.gateway.clock);
   serveStatistics(pool, parts.statistics);
   relaySiblingCalls(pool, parts.gateway.siblings, systemClock);
+  monitorWorkers(pool, count, parts);
   await pool.start();
   return {
     openPort: new Handovers(pool, systemClock).openPort,
     hasPinnedClients: () => pool.workers.some(({ lastReport }) => lastReport.hasPinnedClients),
     [Symbol.asyncDispose]: () => pool[Symbol.asyncDispose](),
   };
+}
+
+function monitorWorkers(pool: WorkerPool, count: number, parts: CoreParts): void {
+  const { metrics, sendTimes, frontNotices } = parts;
+  const { refusals, discards, filterLoad } = parts.replica.store;
+  collectMetrics(pool, { clock: systemClock, metrics, sendTimes, refusals });
+  collectDiscards(pool, discards);
+  frontNotices.push(
+    observePool(pool, { count, clock: systemClock, metrics }),
+    collectNotices(pool, filterLoad),
+  );
 }

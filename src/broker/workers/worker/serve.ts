@@ -5,13 +5,12 @@ import { Security } from '../../../gateway/access/security.ts';
 import { observeSecurity } from '../../../gateway/access/security-metrics.ts';
 import { systemPlatform } from '../../../gateway/forward/grpc-streams.ts';
 import { Router } from '../../../gateway/forward/router.ts';
-import { observeGateway } from '../../../gateway/observe.ts';
+import { observeClients, observeGateway } from '../../../gateway/observe.ts';
 import { ResourceStack } from '../../../lifecycle/resource-stack.ts';
 import { Metrics } from '../../../metrics/metrics.ts';
 import { Refusals } from '../../../metrics/refusals.ts';
 import { RpcTimes } from '../../../metrics/rpc-times.ts';
 import { SendTimes } from '../../../metrics/send-times.ts';
-import { FilterLoad } from '../../../model/filter/filter-load.ts';
 import { memoryBudget } from '../../../net/memory/budget.ts';
 import { systemClock as clock } from '../../../runtime/clock.ts';
 import { AccessTable } from '../../../store/settings/access.ts';
@@ -28,6 +27,7 @@ import { joinSiblings } from '../shared/siblings.ts';
 import { coreStatistics } from '../shared/statistics.ts';
 import { followView } from '../shared/view.ts';
 import { AdoptedPorts } from './adopted-ports.ts';
+import { monitorWorker } from './monitor.ts';
 
 const reportMs = 250;
 
@@ -71,7 +71,7 @@ export async function serveInWorker(
   });
   joinSiblings(core.link, gateway.siblings);
   const ports = new AdoptedPorts();
-  const frontNotices: (() => readonly string[])[] = [];
+  const monitoring = monitorWorker(core, { metrics, logger, stack });
   const served = await serveFronts(running, {
     fronts,
     gateway,
@@ -81,13 +81,12 @@ export async function serveInWorker(
     rpcTimes,
     logger,
     metrics,
-    frontNotices,
-    discards: { record: () => undefined },
-    filterLoad: new FilterLoad(),
+    ...monitoring,
     openPort: ports.openPort,
   });
   observeSecurity(metrics, security);
   observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway });
+  observeClients(metrics, () => gateway.stats());
   stack.use(
     clock.every(reportMs, () =>
       core.link.notify(report, {
