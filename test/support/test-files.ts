@@ -29,7 +29,7 @@ const patterns: readonly (readonly [Suite, RegExp])[] = [
   ['smoke', /^test\/(cli\/tutorial|chaos\/(runs|sim)\/smoke)\.test/],
   ['simulation', background],
   ['system', /\.long\.test\.ts$|^test\/(cluster|deploy|chaos\/(host|runs)|cli\/(local|service))\//],
-  ['integration', /^test\/(broker\/time-series|model\/filter|proto\/(admin|remoting))/],
+  ['integration', /^test\/(broker\/(time-series|workers)|model\/filter|proto\/(admin|remoting))/],
   // These files would take about a quarter of the core suite's CPU time.
   ['integration', /^test\/(store\/(fifo-model|message-groups\/model)|broker\/archive\/local-copies)\.test/],
   ['integration', /^test\/commitlog\/(backup-generations|damaged-start|floor|repair|tail-recovery)\.test/],

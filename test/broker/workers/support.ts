@@ -1,6 +1,11 @@
 import { Duplex, PassThrough } from 'node:stream';
 import { Link } from '../../../src/broker/workers/link/link.ts';
 import type { CoreLink, Worker, Workers } from '../../../src/broker/workers/link/sides.ts';
+import { within } from '../../support/wait.ts';
+
+export async function until(isTrue: () => boolean): Promise<void> {
+  await within(30_000, isTrue, String(isTrue));
+}
 
 /** Returns two connected sockets. Destroying one closes the other. */
 export function socketPair(): readonly [Duplex, Duplex] {

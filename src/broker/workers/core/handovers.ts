@@ -4,7 +4,6 @@ import { isTlsHandshake, type Diverted } from '../../../net/sniffing-port.ts';
 import { portNameOf, TcpPort, type OpenPort } from '../../../net/tcp-port.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { Handover } from '../link/protocol.ts';
-import type { WorkerPool } from './pool.ts';
 import type { WorkerProcess } from './worker-process.ts';
 
 /** How long a connection may wait for a worker. After that, its client may be about to give up. */
@@ -13,6 +12,12 @@ const sweepMs = 100;
 /** Node.js passes one connection at a time, and a connection in its queue cannot move to another worker. */
 const queuedPerWorker = 2;
 const busyCause = 'clients connect faster than the gateway workers can accept them';
+
+export type Recipient = Pick<WorkerProcess, 'lastReport' | 'exited' | 'pass'>;
+
+interface Pool {
+  readonly available: readonly Recipient[];
+}
 
 interface Arrival extends Diverted {
   readonly port: string;
@@ -27,13 +32,13 @@ interface Load {
 
 /** Passes each new client connection to the worker with the fewest connections. */
 export class Handovers {
-  readonly #pool: WorkerPool;
+  readonly #pool: Pool;
   readonly #clock: Clock;
   readonly #waiting = new Set<Arrival>();
-  readonly #loads = new WeakMap<WorkerProcess, Load>();
+  readonly #loads = new WeakMap<Recipient, Load>();
   #sweep: Disposable | undefined;
 
-  constructor(pool: WorkerPool, clock: Clock) {
+  constructor(pool: Pool, clock: Clock) {
     this.#pool = pool;
     this.#clock = clock;
   }
@@ -85,15 +90,15 @@ export class Handovers {
     serve();
   }
 
-  #choose(): WorkerProcess | undefined {
+  #choose(): Recipient | undefined {
     const free = this.#pool.available.filter((worker) => this.#loadOf(worker).queued.size < queuedPerWorker);
     const relaxed = free.filter(({ lastReport }) => !lastReport.areLoginsCongested);
-    const connectionsOf = (worker: WorkerProcess): number =>
+    const connectionsOf = (worker: Recipient): number =>
       this.#loadOf(worker).given - worker.lastReport.closed;
     return (relaxed.length > 0 ? relaxed : free).sort((a, b) => connectionsOf(a) - connectionsOf(b))[0];
   }
 
-  #pass(arrival: Arrival, worker: WorkerProcess): void {
+  #pass(arrival: Arrival, worker: Recipient): void {
     const { socket, port, head } = arrival;
     const load = this.#loadOf(worker);
     load.given += 1;
@@ -104,9 +109,7 @@ export class Handovers {
       remoteAddress: socket.remoteAddress,
       remotePort: socket.remotePort,
     };
-    // Node.js would otherwise ask the worker about this socket whenever its listener closes.
-    Reflect.set(socket, 'server', undefined);
-    worker.child.send(handover, socket, { keepOpen: true }, (error) => {
+    worker.pass(handover, socket, (error) => {
       if (!load.queued.delete(arrival)) return;
       if (error === null) socket.destroy();
       else this.#giveUp(arrival);
@@ -114,7 +117,7 @@ export class Handovers {
     });
   }
 
-  #loadOf(worker: WorkerProcess): Load {
+  #loadOf(worker: Recipient): Load {
     const known = this.#loads.get(worker);
     if (known !== undefined) return known;
     const load = { given: 0, queued: new Set<Arrival>() };

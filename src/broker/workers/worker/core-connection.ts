@@ -1,5 +1,5 @@
 import { readSync } from 'node:fs';
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { Link } from '../link/link.ts';
 import { heartbeat, machineMs } from '../link/protocol.ts';
 import type { CoreLink } from '../link/sides.ts';
@@ -14,7 +14,7 @@ const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
 /**
  * A worker's control connection. After a stall, the event loop could serve a client before it reads the revocation of that
- * client's user, so `catchUp` reads the socket synchronously (S171).
+ * client's user, so `catchUp` reads the socket synchronously (S190).
  */
 export class CoreConnection implements CoreLink {
   readonly link: Link;
@@ -25,10 +25,10 @@ export class CoreConnection implements CoreLink {
   #heartbeatMs = Infinity;
   #readMs = -Infinity;
 
-  constructor(descriptor: number, onEnded: () => never) {
+  constructor(socket: Socket, descriptor: number, onEnded: () => never) {
     this.#descriptor = descriptor;
     this.#onEnded = onEnded;
-    this.link = new Link(new Socket({ fd: descriptor }).once('close', onEnded));
+    this.link = new Link(socket.once('close', onEnded));
     this.link.follow(heartbeat, (sentMs) => void (this.#heartbeatMs = sentMs));
   }
 

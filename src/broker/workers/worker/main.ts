@@ -1,4 +1,5 @@
 // The entry point of a gateway worker, which only a broker's core starts.
+import { Socket } from 'node:net';
 import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
 import { pino, type Logger } from 'pino';
 import { collectStartGarbage, disablePretenuring, relaxHeapGrowth } from '../../../net/memory/heap.ts';
@@ -25,7 +26,7 @@ disablePretenuring();
 // gRPC's own log would print malformed headers, including any secrets in them.
 setLogVerbosity(logVerbosity.NONE);
 
-const core = new CoreConnection(descriptors.control, die);
+const core = new CoreConnection(new Socket({ fd: descriptors.control }), descriptors.control, die);
 const setup = await core.link.call(setUp);
 const logger = loggerAt(setup.logLevel, false);
 process.removeAllListeners('warning');

@@ -1,0 +1,105 @@
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import test, { type ExecutionContext } from 'ava';
+import { Handovers, handoverWaitMs, type Recipient } from '../../../src/broker/workers/core/handovers.ts';
+import type { Handover } from '../../../src/broker/workers/link/protocol.ts';
+import { laneAlpn, preface } from '../../../src/net/lane/frames.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
+import { until } from './support.ts';
+
+class FakeWorker implements Recipient {
+  lastReport = { closed: 0, areLoginsCongested: false, hasPinnedClients: false };
+  readonly exit = new AbortController();
+  readonly exited = this.exit.signal;
+  readonly passed: Handover[] = [];
+  isReading = true;
+
+  pass(handover: Handover, _socket: Socket, onSent: (error: null) => void): void {
+    this.passed.push(handover);
+    if (this.isReading) process.nextTick(onSent, null);
+  }
+
+  get heads(): string {
+    return this.passed.map(({ head }) => head.toString()).join();
+  }
+}
+
+async function setUp(t: ExecutionContext, count: number) {
+  const workers = Array.from({ length: count }, () => new FakeWorker());
+  const pool = { available: workers };
+  const clock = new FakeClock();
+  const [served, rejected]: [string[], string[]] = [[], []];
+  const tls = {
+    files: undefined,
+    required: false,
+    clientCertificates: false,
+    isTrustedProxy: () => true,
+    onRejected: (_host: string, cause: string) => void rejected.push(cause),
+  };
+  const serve = (socket: Socket): void =>
+    void socket.on('data', (chunk) => served.push(String(chunk))).resume();
+  const listener = await new Handovers(pool, clock).openPort('127.0.0.1:0', serve, { tls });
+  t.teardown(() => listener.close());
+  const target = { host: '127.0.0.1', port: listener.port };
+  const keep = (socket: Socket): Socket => {
+    t.teardown(() => void socket.destroy());
+    return socket.on('error', () => undefined);
+  };
+  const send = (text: string | Buffer): Socket => {
+    const socket = keep(connect(target));
+    socket.write(text);
+    return socket;
+  };
+  const sendTls = (...ALPNProtocols: string[]): Socket =>
+    keep(connectTls({ ...target, ALPNProtocols, rejectUnauthorized: false }));
+  return { workers, pool, clock, served, rejected, send, sendTls };
+}
+
+test('a connection goes to the worker with the fewest, with its address from the PROXY protocol', async (t) => {
+  const { workers, send } = await setUp(t, 2);
+  const [first = new FakeWorker(), second = first] = workers;
+  for (const text of ['a', 'b']) await once(send(text), 'close');
+  second.lastReport = { ...second.lastReport, closed: 1 };
+  await once(send('PROXY TCP4 192.0.2.1 192.0.2.2 7 8\r\nc'), 'close');
+  t.deepEqual([first.heads, second.heads], ['a', 'b,c']);
+  t.like(second.passed[1], { port: 'h2', remoteAddress: '192.0.2.1', remotePort: 7 });
+});
+
+test('the core serves lanes, and every connection while it has no worker', async (t) => {
+  const { workers, pool, served, send, sendTls } = await setUp(t, 1);
+  send(preface);
+  await until(() => served.length === 1);
+  sendTls('h2', laneAlpn).write('secure lane');
+  await until(() => served.length === 2);
+  sendTls('h2');
+  await until(() => workers[0]?.passed.length === 1);
+  pool.available = [];
+  send('other');
+  await until(() => served.length === 3);
+  t.deepEqual(served, [preface.toString(), 'secure lane', 'other']);
+});
+
+test('no byte is lost if a worker dies or stalls before it has taken a connection', async (t) => {
+  const { workers, pool, clock, served, rejected, send, sendTls } = await setUp(t, 1);
+  const [stalled = new FakeWorker()] = workers;
+  stalled.isReading = false;
+  for (const [at, text] of ['a', 'b'].entries()) {
+    send(text);
+    await until(() => stalled.passed.length > at);
+  }
+  const waiting = send('c');
+  await until(() => clock.pending > 0);
+  waiting.end('d');
+  sendTls('h2');
+  await until(() => {
+    clock.advance(handoverWaitMs);
+    return served.join('') === 'cd' && rejected.length > 0;
+  });
+  t.deepEqual(rejected, ['clients connect faster than the gateway workers can accept them']);
+
+  const successor = new FakeWorker();
+  pool.available = [successor];
+  stalled.exit.abort();
+  t.is(successor.heads, 'a,b');
+});

@@ -1,0 +1,43 @@
+// Needs real processes, because the pool starts, kills and restarts them.
+import { once } from 'node:events';
+import test from 'ava';
+import { pino } from 'pino';
+import { WorkerPool, workerTimes } from '../../../src/broker/workers/core/pool.ts';
+import { method } from '../../../src/broker/workers/link/link.ts';
+import { resolveBrokerConfig } from '../../../src/config/broker-config.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
+import { until } from './support.ts';
+import { tempDir } from '../../support/temp-dir.ts';
+
+const { unresponsiveMs, silentMs, backoff } = workerTimes;
+
+test('a silent worker gets no clients, and is then killed and restarted', async (t) => {
+  const members = [{ name: 'a', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' }];
+  const flags = { cluster: 'c', group: 'g0', name: 'a', dataDir: tempDir(t), members };
+  const config = resolveBrokerConfig({ env: {}, flags, sets: [] });
+  const lines: string[] = [];
+  const logger = pino({ base: null, timestamp: false }, { write: (line: string) => void lines.push(line) });
+  const clock = new FakeClock();
+  await using pool = new WorkerPool({
+    count: 1,
+    clock,
+    logger,
+    auditLogger: logger,
+    setup: () => ({ config, logLevel: 'info', auditLevel: 'info' }),
+    acceptStream: () => t.fail('nothing is forwarded'),
+  });
+  await pool.start();
+  const [worker = t.fail(lines.join())] = pool.available;
+  // The worker's reports cannot arrive while the clock advances.
+  clock.advance(unresponsiveMs);
+  t.deepEqual(pool.available, []);
+  const asked = pool.askAll(method<[], number>('unknown'));
+  clock.advance(silentMs - unresponsiveMs);
+  t.deepEqual(await asked, []);
+  await once(worker.exited, 'abort');
+  t.regex(lines.at(-1) ?? '', new RegExp(`"cause":"SIGKILL","restartInMs":${backoff.firstMs},`));
+
+  clock.advance(backoff.firstMs + workerTimes.startMs);
+  await until(() => pool.restarts === 2);
+  t.regex(lines.at(-2) ?? '', /has not responded for 60 s/, 'a worker that hangs while it starts');
+});
