@@ -19,6 +19,14 @@ test('a client counts as busy for 35 s, or until it terminates', (t) => {
   t.deepEqual(mergeBusyClients([table.sample()]), { count: 0, ids: [] });
 });
 
+test('a client that is busy in several processes of a broker counts once', (t) => {
+  const samples = [
+    { count: 2, newest: ['a', 'b'] },
+    { count: 10, newest: ['b', 'c'] },
+  ];
+  t.deepEqual(mergeBusyClients(samples), { count: 11, ids: ['a', 'b', 'c'] });
+});
+
 test('sends, receives and acks make a client busy, but route queries do not', async (t) => {
   await using gateway = await startGateway();
   gateway.backend.addTopic('orders');

@@ -135,8 +135,9 @@ export class ClassicMembers {
 
   /** Looks for the client at this gateway, then in this broker group, and then in the other broker groups. */
   async #call(call: ClientCall, limits: CallLimits): Promise<Outcome<Buffer | null>> {
-    const { backend, classic } = this.#state;
-    const peer = classic.of(this.#brokerGroup).reporter.peerOf(call.to);
+    const { backend, classic, siblings } = this.#state;
+    // Only the leader knows whether the client has a newer connection to another process of this broker.
+    const peer = siblings.exist ? undefined : classic.of(this.#brokerGroup).reporter.peerOf(call.to);
     if (peer !== undefined) return done(await peer.call(call));
     const others = backend.view.groups.filter(
       ({ name, leader }) => name !== this.#brokerGroup && leader !== undefined,

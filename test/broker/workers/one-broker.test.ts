@@ -4,6 +4,7 @@ import { queryOffset, updateOffset } from '../../../src/classic-client/requests/
 import { heartbeat } from '../../../src/classic-client/requests/membership.ts';
 import { sendMessage } from '../../../src/classic-client/requests/produce.ts';
 import { AdminClient } from '../../../src/client/admin/admin-client.ts';
+import { requestCodes } from '../../../src/proto/remoting/codes.ts';
 import { startBroker } from '../../fronts/remoting/support.ts';
 
 const { address, flotilla, peer } = await startBroker({ sets: ['gateway.workers=2'] });
@@ -35,6 +36,7 @@ test.serial("a worker serves the core's members, log, sizes, history and statist
   await t.throwsAsync(admin.readLog('g0', { of: 'log', index: endIndex + 1000, bytes: 1024 }), {
     code: 'INVALID_ARGUMENT',
   });
+  t.regex(JSON.stringify(await admin.call('BrokerConfig', {})), /"gateway.workers"[^}]*"value":"2"/);
   t.like(await flotilla.admin.topicSizes(), { topics: [{ name: 'ready' }] });
   t.like(await admin.call('History', { topic: 'ready' }), { broker: 'a', isKnown: true });
   t.is((await peer().call(getRuntimeInfo())).get('msgPutTotalTodayNow'), String(ids.length));
@@ -55,4 +57,21 @@ test.serial('the clients of all workers are listed, and can be disconnected', as
   t.deepEqual(clients.map(({ id }) => id).toSorted(), ids);
   for (const connection of clients.flatMap(({ connections }) => connections))
     t.true(await flotilla.admin.disconnect(connection));
+});
+
+test.serial("a reply reaches the requester's newest connection from every worker", async (t) => {
+  const recipients: string[] = [];
+  const connections = ['oldest', 'older', 'old', 'newest'].map((name) =>
+    peer({
+      onRequest({ code }) {
+        if (code === requestCodes.pushReplyMessageToClient) recipients.push(name);
+        return { code: 0 };
+      },
+    }),
+  );
+  for (const { call } of connections) await call(heartbeat('requester', {}));
+  const properties = Object.entries({ REPLY_TO_CLIENT: 'requester', CORRELATION_ID: '1' });
+  const reply = sendMessage({ ...queue, topic: 'test_REPLY_TOPIC' }, { body: Buffer.from('!'), properties });
+  for (const { call } of connections) await call({ ...reply, code: requestCodes.sendReplyMessageV2 });
+  t.deepEqual(recipients, ['newest', 'newest', 'newest', 'newest']);
 });

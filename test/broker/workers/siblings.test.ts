@@ -2,6 +2,7 @@ import test, { type ExecutionContext } from 'ava';
 import { joinSiblings, relaySiblingCalls } from '../../../src/broker/workers/shared/siblings.ts';
 import { done, type Outcome } from '../../../src/errors/outcome.ts';
 import { ResumableStreams } from '../../../src/fronts/native/consume/resumable-streams.ts';
+import { FailedQueries } from '../../../src/fronts/remoting/consume/failed-queries.ts';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import type { Caller } from '../../../src/gateway/caller.ts';
 import { CancelSignal } from '../../../src/gateway/cancel-signal.ts';
@@ -191,6 +192,26 @@ test('a resumed consume stream replaces an older one in another process, but not
   core.part.add('ann', 'id', () => replaced.push('newer'));
   await settle();
   t.deepEqual(replaced, ['older']);
+});
+
+test('a failed offset query applies to newer connections in another process', async (t) => {
+  const clock = new FakeClock();
+  const { first, second, settle } = processes(
+    clock,
+    withSiblings((siblings) => new FailedQueries(clock, siblings)),
+  );
+  const request = (openedMs: number): Parameters<FailedQueries['has']>[0] => ({
+    session: { openedMs, membership: undefined },
+    command: { fields: { topic: 'orders', queueId: '0' } },
+    user: '',
+  });
+  clock.advance(5000);
+  first.part.note(request(0), undefined, 500);
+  await settle();
+  t.deepEqual(
+    [499, 501].map((openedMs) => second.part.has(request(openedMs))),
+    [false, true],
+  );
 });
 
 interface Served {

@@ -15,8 +15,8 @@ const keyCharsMax = 256;
 const failedCall: SiblingCall<[keys: readonly string[], startedAtMs: number], void> = { name: 'failedQuery' };
 
 interface Request {
-  readonly session: Session;
-  readonly command: Command;
+  readonly session: Pick<Session, 'membership' | 'openedMs'>;
+  readonly command: Pick<Command, 'fields'>;
   /** Undefined if the credentials were missing or wrong. */
   readonly user: string | undefined;
 }
@@ -39,7 +39,7 @@ type Results = Map<string, QueryResult>;
 export class FailedQueries {
   readonly #clock: Clock;
   readonly #siblings: Siblings;
-  readonly #byConnection = new WeakMap<Session, Results>();
+  readonly #byConnection = new WeakMap<Request['session'], Results>();
   readonly #byClient: Results = new Map();
 
   constructor(clock: Clock, siblings: Siblings) {
@@ -103,11 +103,11 @@ function bounded(text: string): string {
   return Buffer.from(text.slice(0, keyCharsMax)).toString();
 }
 
-function queueOf({ fields }: Command): string {
+function queueOf({ fields }: Request['command']): string {
   return bounded(`${fields['queueId']} ${fields['topic']}`);
 }
 
-function clientOf({ membership }: Session): string {
+function clientOf({ membership }: Request['session']): string {
   return membership === undefined ? 'unknown' : bounded(`id ${membership.client.clientId}`);
 }
 
