@@ -1,4 +1,4 @@
-import type { AccountSource } from '../gateway/access/device-authenticator.ts';
+import { accountsIn, type AccountSource } from '../gateway/access/account-source.ts';
 import type { ClusterDirectory } from '../gateway/view/directory.ts';
 import { dataFormats } from '../model/data-formats.ts';
 import type { Replica } from './replica/replica.ts';
@@ -14,7 +14,7 @@ export function accountsOf(group: string, replica: Replica, directory: ClusterDi
     // A broker group adds itself to `brokerGroups` only after it has synced the settings from the other broker groups.
     return !isAlone && !replica.store.state.brokerGroups.has(group);
   }
-  return {
+  return accountsIn({
     isSyncing,
     devices: () => replica.store.state.devices,
     users() {
@@ -23,5 +23,5 @@ export function accountsOf(group: string, replica: Replica, directory: ClusterDi
       const isPending = users.size === 0 && (isSyncing() || leader?.settingsSync.isComparing === true);
       return store.appliedIndex === 0 || isPending ? undefined : users;
     },
-  };
+  });
 }

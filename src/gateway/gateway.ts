@@ -166,12 +166,20 @@ export class Gateway {
 
   /** Records a failed login and returns the refusal. Fronts call this method for credentials that they cannot even parse. */
   refuseLogin(accessKey: string, origin: Origin, refusal: LoginRefusal): Refusal {
+    const { audit } = this.#state;
+    const { subject } = refusal;
     // An access key that belongs to no user is not recorded, because it may be a secret that was entered in the wrong field.
-    const user =
-      this.#authenticator.isUser?.(accessKey) === true
-        ? accessKey
-        : (this.#devices?.identify(accessKey) ?? '');
-    this.#state.audit.loginFailed({ user: refusal.user ?? user, subject: refusal.subject, origin }, refusal);
+    const user = refusal.user ?? (this.#authenticator.isUser?.(accessKey) === true ? accessKey : undefined);
+    if (user !== undefined || this.#devices === undefined)
+      audit.loginFailed({ user: user ?? '', subject, origin }, refusal);
+    else {
+      // The connection may close during the lookup, and then has no address.
+      const copy = { protocol: origin.protocol, address: origin.address, forwardedFor: origin.forwardedFor };
+      this.#devices
+        .identify(accessKey)
+        .then((device = '') => audit.loginFailed({ user: device, subject, origin: copy }, refusal))
+        .catch(this.onInternalError);
+    }
     return refusal;
   }
 

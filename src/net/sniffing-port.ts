@@ -11,18 +11,18 @@ import { readHead, setRemoteAddress } from './connection-head.ts';
 import { generatedCertificate } from './generated-certificate.ts';
 import { HandshakeQueue, hasLeft } from './handshake-queue.ts';
 import { markEncrypted } from './socket-security.ts';
-import type { TlsFiles } from './tls-files.ts';
+import type { TlsHolder } from './tls-holder.ts';
 import { setServerContext } from './trust-anchors.ts';
 
 export interface PortTls {
   /** The configured certificate. If undefined, the port uses a generated one. */
-  readonly files: TlsFiles | undefined;
+  readonly files: TlsHolder | undefined;
   /** Whether plaintext connections are rejected. */
   readonly required: boolean;
   /** Whether clients must present a certificate issued by an authority in the CA file. */
   readonly clientCertificates: boolean;
   /** The authorities of optional client certificates. The gateway, and not the handshake, refuses an untrusted one. */
-  readonly clientAuthorities?: TlsFiles | undefined;
+  readonly clientAuthorities?: TlsHolder | undefined;
   /** Whether the port does not serve TLS at all. @default false */
   readonly plaintextOnly?: boolean;
   /** Whether connections from this IP address may start with a PROXY protocol header. @default none may */

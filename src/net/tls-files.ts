@@ -1,16 +1,8 @@
-import type { SecureContext } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
-import type { ChannelCredentials } from '@grpc/grpc-js';
 import { FlotillaError, toError } from '../errors/flotilla-error.ts';
 import { validityProblems } from '../model/diagnostics.ts';
-import { clientContext, TlsCredentials } from './tls-credentials.ts';
-import {
-  parseTlsMaterial,
-  readTlsBytes,
-  type TlsBytes,
-  type TlsMaterial,
-  type TlsPaths,
-} from './tls-material.ts';
+import { TlsHolder } from './tls-holder.ts';
+import { parseTlsMaterial, readTlsBytes, type TlsBytes, type TlsPaths } from './tls-material.ts';
 
 interface TlsFilesOptions {
   readonly paths: TlsPaths;
@@ -29,20 +21,17 @@ interface TlsFilesOptions {
  * During a renewal, the certificate and key files may change at different times. New contents therefore take effect only once the
  * key matches the certificate and the certificate is valid.
  */
-export class TlsFiles implements Disposable {
+export class TlsFiles extends TlsHolder {
   readonly #options: TlsFilesOptions;
-  readonly #listeners = new Set<() => void>();
   readonly #timer: NodeJS.Timeout;
   #bytes: TlsBytes;
-  #material: TlsMaterial;
-  #clientContext: SecureContext | undefined;
   #rejection: string | undefined;
   #reading = false;
 
   private constructor(options: TlsFilesOptions, bytes: TlsBytes) {
+    super(parseTlsMaterial(options.paths, bytes));
     this.#options = options;
     this.#bytes = bytes;
-    this.#material = parseTlsMaterial(options.paths, bytes);
     this.#timer = setInterval(() => void this.refresh(), options.pollMs ?? 5000);
     this.#timer.unref();
   }
@@ -55,24 +44,9 @@ export class TlsFiles implements Disposable {
     return new TlsFiles(options, await readTlsBytes(options.paths, options.section));
   }
 
-  get material(): TlsMaterial {
-    return this.#material;
-  }
-
   /** Why the latest contents of the TLS files were rejected. Undefined if the latest contents were accepted. */
   get rejection(): string | undefined {
     return this.#rejection;
-  }
-
-  /** Returns client credentials that trust the authorities in `caFile`. Each new connection uses the newest certificates. */
-  channelCredentials(): ChannelCredentials {
-    return new TlsCredentials(() => (this.#clientContext ??= clientContext(this.#material.options)));
-  }
-
-  /** Calls the listener whenever reloaded certificates take effect. Returns a function that unsubscribes. */
-  onMaterial(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
   }
 
   /** Reads the TLS files now, and switches to their contents if they have changed and are usable. */
@@ -97,14 +71,12 @@ export class TlsFiles implements Disposable {
     const [fault] = validityProblems(material.certificates);
     if (fault !== undefined) throw new FlotillaError('CONFIG_INVALID', fault);
     this.#bytes = bytes;
-    this.#material = material;
-    this.#clientContext = undefined;
-    for (const listener of this.#listeners) listener();
+    this.replace(material);
     this.#options.onChange?.(undefined);
   }
 
-  [Symbol.dispose](): void {
+  override [Symbol.dispose](): void {
     clearInterval(this.#timer);
-    this.#listeners.clear();
+    super[Symbol.dispose]();
   }
 }

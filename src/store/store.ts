@@ -75,6 +75,8 @@ export class Store implements AsyncDisposable {
   readonly discards: Discards = new Discards();
   readonly filterLoad: FilterLoad = new FilterLoad();
   readonly skipped: SkippedRecords | undefined;
+  /** Called after each applied entry, before its requests get their responses, and after `install`. */
+  onApplied: (() => void) | undefined;
   #file: StateFile;
   readonly #openFile: () => Promise<StateFile>;
   readonly #segmentBytes: number;
@@ -223,6 +225,7 @@ export class Store implements AsyncDisposable {
     if (count > 0) this.discards.record({ topic: '', reader: '', reason: 'skipped-record', count });
     this.#state.apply(this.skipped?.skip(batch) ?? batch);
     this.#unsavedBytes += batch.bytes;
+    this.onApplied?.();
   }
 
   /**
@@ -260,6 +263,7 @@ export class Store implements AsyncDisposable {
     this.#replaced = true;
     this.#waiting = undefined;
     this.queues.drop(() => true);
+    this.onApplied?.();
   }
 
   /**

@@ -1,27 +1,20 @@
 import { randomBytes } from 'node:crypto';
-import { done, refused, type Checked } from '../../errors/outcome.ts';
+import { done, type Checked } from '../../errors/outcome.ts';
 import type { AccessRule } from '../../model/identity/access.ts';
 import { sessionOwner, type PasswordHash } from '../../model/identity/devices.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { User } from '../../store/settings/access-codec.ts';
-import type { DeviceRow, DeviceTable } from '../../store/devices/device-table.ts';
+import type { DeviceRecord } from '../../store/settings/device-record.ts';
 import type { GatewayLogger } from '../logger.ts';
+import type { AccountSource, FoundDevice } from './account-source.ts';
 import { wrongPassword } from './authenticator.ts';
-import { keylessLogin, type Login, type UserSource } from './login.ts';
+import { keylessLogin, type Login } from './login.ts';
 import { hashPassword, openHash } from './password-hash.ts';
 import { PasswordVerifier } from './password-verifier.ts';
 import type { Dependencies, Rights } from './rights.ts';
 import type { SecretBox } from './secret-box.ts';
 
-/** A broker's copy of the users and devices. */
-export interface AccountSource {
-  readonly users: UserSource;
-  readonly devices: () => DeviceTable;
-  /** Whether the broker group is new, and has not fetched all devices from the other broker groups yet. */
-  readonly isSyncing: () => boolean;
-}
-
-const notLoaded = refused('NO_LEADER', "this broker has not loaded the cluster's devices yet; retry later");
+const failingMax = 100_000;
 
 /** Authenticates MQTT devices by their imported passwords. */
 export class DeviceAuthenticator {
@@ -31,8 +24,8 @@ export class DeviceAuthenticator {
   readonly #verifier: PasswordVerifier;
   /** An unknown name is verified against this hash, so that it takes as long as a device with the default cost. */
   readonly #decoy = hashPassword(randomBytes(32));
-  /** The devices whose latest password was wrong. */
-  readonly #failing = new WeakSet<DeviceRow>();
+  /** The versions and names of the devices whose latest password was wrong. */
+  readonly #failing = new Set<string>();
   readonly #dependencies = new WeakMap<User, Dependencies>();
   #hasReportedKey = false;
 
@@ -48,44 +41,53 @@ export class DeviceAuthenticator {
   }
 
   /** Returns `USER/DEVICE`, or undefined if no device has this name. */
-  identify(name: string): string | undefined {
-    const row = this.#source.devices().find(name);
-    return row && sessionOwner(row.user, name);
+  async identify(name: string): Promise<string | undefined> {
+    const found = await this.#source.findDevice(name);
+    return found.kind === 'done' ? found.value && sessionOwner(found.value.record.user, name) : undefined;
   }
 
   async authenticate(name: string, password: Buffer, hasLeft: () => boolean): Promise<Checked<Rights>> {
-    const row = this.#source.devices().find(name);
-    if (row === undefined && this.#source.isSyncing()) return notLoaded;
-    const user = row && this.#source.users()?.get(row.user);
+    const found = await this.#source.findDevice(name);
+    if (found.kind !== 'done') return found;
     // The login is created first, so that it notices a revocation during the verification.
-    const login = row && user?.enabled === true ? this.#logIn(row, user) : undefined;
-    const matches = await this.#verify(row, password, hasLeft);
+    const login = found.value && this.#logIn(found.value);
+    const matches = await this.#verify(found.value?.record, password, hasLeft);
     if (matches.kind !== 'done') return matches;
     return matches.value && login?.isRevoked === false ? done(login) : wrongPassword;
   }
 
-  #logIn(row: DeviceRow, user: User): DeviceLogin {
-    const { users, devices } = this.#source;
+  #logIn({ record, user, isReplaced }: FoundDevice): DeviceLogin | undefined {
+    const { users } = this.#source;
+    const current = users()?.get(record.user);
+    if (user?.enabled !== true || current === undefined) return undefined;
+    // The login starts from the user at the time of the lookup, so that it notices if the user has been created again since.
+    return new DeviceLogin(record.name, keylessLogin(user, users), isReplaced, this.#dependenciesOf(current));
+  }
+
+  #dependenciesOf(user: User): Dependencies {
+    const { users, deviceVersions } = this.#source;
     const dependencies =
-      this.#dependencies.get(user) ?? (() => [users()?.get(row.user), devices(), devices().revision]);
+      this.#dependencies.get(user) ?? (() => [users()?.get(user.name), ...deviceVersions()]);
     this.#dependencies.set(user, dependencies);
-    return new DeviceLogin(row, user, this.#source, dependencies);
+    return dependencies;
   }
 
   /** Wrong passwords have a share of their own, so that they cannot lock out the other devices of the same user. */
   async #verify(
-    row: DeviceRow | undefined,
+    row: DeviceRecord | undefined,
     password: Buffer,
     hasLeft: () => boolean,
   ): Promise<Checked<boolean>> {
     if (row === undefined) return this.#verifier.verify(password, this.#decoy, { share: '', hasLeft });
-    const share = this.#failing.has(row) ? `${row.user}/failing` : row.user;
+    const key = `${row.versionMs} ${row.name}`;
+    const share = this.#failing.has(key) ? `${row.user}/failing` : row.user;
     const matches = await this.#verifier.verify(password, this.#hashOf(row), { share, hasLeft });
-    if (matches.kind === 'done') this.#failing[matches.value ? 'delete' : 'add'](row);
+    if (this.#failing.size >= failingMax) this.#failing.clear();
+    if (matches.kind === 'done') this.#failing[matches.value ? 'delete' : 'add'](key);
     return matches;
   }
 
-  #hashOf(row: DeviceRow): PasswordHash {
+  #hashOf(row: DeviceRecord): PasswordHash {
     const hash = openHash(this.#secrets, row);
     if (hash !== undefined) return hash;
     if (!this.#hasReportedKey)
@@ -107,25 +109,23 @@ class DeviceLogin implements Rights {
   readonly user: string;
   readonly device: string;
   readonly dependencies: Dependencies;
-  readonly #row: DeviceRow;
-  readonly #devices: () => DeviceTable;
   readonly #userLogin: Login;
+  readonly #isReplaced: () => boolean;
 
-  constructor(row: DeviceRow, user: User, { users, devices }: AccountSource, dependencies: Dependencies) {
-    this.user = row.user;
-    this.device = row.name;
-    this.#row = row;
+  constructor(device: string, userLogin: Login, isReplaced: () => boolean, dependencies: Dependencies) {
+    this.user = userLogin.user;
+    this.device = device;
     this.dependencies = dependencies;
-    this.#devices = devices;
-    this.#userLogin = keylessLogin(user, users);
+    this.#userLogin = userLogin;
+    this.#isReplaced = isReplaced;
   }
 
   get isRevoked(): boolean {
-    return this.#isReplaced || this.#userLogin.isRevoked;
+    return this.#isReplaced() || this.#userLogin.isRevoked;
   }
 
   get rules(): readonly AccessRule[] | undefined {
-    const all = this.#isReplaced ? undefined : this.#userLogin.rules;
+    const all = this.#isReplaced() ? undefined : this.#userLogin.rules;
     if (all === undefined) return undefined;
     if (!mqttRules.has(all))
       mqttRules.set(
@@ -137,11 +137,5 @@ class DeviceLogin implements Rights {
 
   may(): boolean {
     return false;
-  }
-
-  /** Every import encrypts the hash with a new nonce, so a device that is deleted and imported again counts as replaced. */
-  get #isReplaced(): boolean {
-    const row = this.#devices().get(this.#row.topic, this.device);
-    return row !== this.#row && row?.sealedHash.equals(this.#row.sealedHash) !== true;
   }
 }

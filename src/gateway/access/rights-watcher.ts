@@ -61,10 +61,13 @@ export class RightsWatcher {
     const watch = { rights, onChange, rules: rights.rules };
     this.#watches.add(watch);
     this.#timer ??= this.#clock.every(checkEveryMs, () => this.#check(), { ref: false });
-    return () => {
-      this.#watches.delete(watch);
-      if (rights.dependencies !== undefined) this.#dormant.get(rights.dependencies)?.watches.delete(watch);
-    };
+    return () => this.#unwatch(watch);
+  }
+
+  #unwatch(watch: Watch): void {
+    const { dependencies } = watch.rights;
+    this.#watches.delete(watch);
+    if (dependencies !== undefined) this.#dormant.get(dependencies)?.watches.delete(watch);
   }
 
   /** Calls `end` once, when a change of the user makes `authorize` return a refusal. */
@@ -111,10 +114,11 @@ export class RightsWatcher {
     for (const [key, { untilMs }] of this.#holdings) if (untilMs < nowMs) this.#forget(key);
     this.#wake();
     for (const watch of this.#watches) {
+      // In a gateway worker, any read can apply a change, so the dependencies must be read before the rights.
+      this.#suspend(watch);
       const { rules } = watch.rights;
       const isRevoked = rules === undefined && watch.rights.isRevoked === true;
-      if (isRevoked) this.#watches.delete(watch);
-      else this.#suspend(watch);
+      if (isRevoked) this.#unwatch(watch);
       if (!isRevoked && (rules === undefined || rules === watch.rules)) continue;
       watch.rules = rules;
       try {

@@ -1,10 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
-import { decodeText } from '../../config/text-file.ts';
 import type { AuthSettings, Sabotage, SecuritySettings } from '../../config/types.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import { ConnectionLog, type Connection } from '../../net/connection-log.ts';
 import { validityProblems, type CertificateStatus, type Diagnostics } from '../../model/diagnostics.ts';
 import { plainDialer, signingDialer, type Dialer } from '../../net/dialer.ts';
@@ -12,13 +9,14 @@ import { SniffingPort, type PortTls } from '../../net/sniffing-port.ts';
 import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
 import { subnetMatcher } from '../../net/subnets.ts';
 import { TlsFiles } from '../../net/tls-files.ts';
-import type { TlsPaths } from '../../net/tls-material.ts';
+import type { TlsHolder } from '../../net/tls-holder.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { GatewayLogger } from '../logger.ts';
 import { noAuthentication, UserAuthenticator, type Authenticator } from './authenticator.ts';
+import { loadKeyMaterial, type KeyMaterial, type KeyTexts, type LoadOptions } from './key-material.ts';
 import { SecretBox } from './secret-box.ts';
 import type { UserSource } from './login.ts';
-import { Issuer } from './subjects/issuer.ts';
+import type { IssuerKeys } from './subjects/issuer.ts';
 import { SubjectAuthenticator, type SubjectAuthenticatorDeps } from './subjects/subject-authenticator.ts';
 import { TokenVerifier } from './subjects/token-verifier.ts';
 
@@ -28,19 +26,12 @@ interface Authentication {
   readonly clockSkewMs: number;
 }
 
-interface Subjects extends Pick<
-  SubjectAuthenticatorDeps,
-  'tokens' | 'certificates' | 'allowsPlaintextTokens'
-> {
-  readonly issuers: readonly Issuer[];
-}
+type Subjects = Pick<SubjectAuthenticatorDeps, 'tokens' | 'certificates' | 'allowsPlaintextTokens'>;
 
-interface OpenOptions {
-  readonly clock: Clock;
-  readonly stack: ResourceStack;
+interface OpenOptions extends LoadOptions {
   readonly logger?: Logger;
-  /** Only checks the files: no issuer is contacted, and the result accepts no tokens or certificates. @default false */
-  readonly isOffline?: boolean;
+  /** The keys and certificates that another process has loaded. @default this process loads them */
+  readonly inherited?: KeyMaterial;
 }
 
 interface Parts {
@@ -50,7 +41,7 @@ interface Parts {
   readonly clientPort: PortTls;
   readonly peerPort: PortTls | undefined;
   readonly peerPorts: Dialer;
-  readonly files: readonly TlsFiles[];
+  readonly material: KeyMaterial;
   readonly connections: ConnectionLog;
   /**
    * The settings for connecting to the client ports of other servers. This dialer does not sign calls; use `dialerOf` for one
@@ -77,40 +68,28 @@ export class Security {
    * when it is disposed.
    * @throws FlotillaError CONFIG_INVALID
    */
-  static async open(
-    settings: SecuritySettings,
-    { clock, stack, logger, isOffline }: OpenOptions,
-  ): Promise<Security> {
-    const watch = async (section: string, paths: TlsPaths | undefined): Promise<TlsFiles | undefined> =>
-      paths &&
-      stack.use(
-        await TlsFiles.open({ paths, section, onChange: (problem) => report(logger, paths, problem) }),
-      );
-    const watchCa = (section: string, caFile: string | undefined): Promise<TlsFiles | undefined> =>
-      watch(section, caFile === undefined ? undefined : { caFile });
-    const { auth, tls, namesrvCaFile, peerTls, trustedProxies } = settings;
-    const authentication = auth && (await readAuthentication(auth));
-    const client = await watch('tls', tls && { certFile: tls.certFile, keyFile: tls.keyFile });
-    const authorities = await watchCa('auth.certificates', auth?.certificates?.caFile);
-    const peer = await watch('peerTls', peerTls);
-    const namesrv = await watchCa('tls', namesrvCaFile);
+  static async open(settings: SecuritySettings, options: OpenOptions): Promise<Security> {
+    const { clock, logger, isOffline, inherited } = options;
+    const { auth, tls, trustedProxies } = settings;
+    const material = inherited ?? (await loadKeyMaterial(settings, options));
+    const peer = material.tls.get('peer');
     const connections = new ConnectionLog(logger);
     const rejected = (kind: Connection['kind']) => (address: string, cause: string) =>
       connections.failed({ kind, address }, cause);
-    const dialer = (files: TlsFiles | undefined): Dialer => ({
+    const dialer = (files: TlsHolder | undefined): Dialer => ({
       ...plainDialer,
       connections,
       ...(files && { credentials: files.channelCredentials() }),
     });
     const security = new Security({
       clock,
-      authentication,
-      subjects: isOffline === true ? undefined : auth && (await openSubjects(clock, auth, stack, logger)),
+      authentication: auth && material.texts && parseAuthentication(auth, material.texts),
+      subjects: isOffline === true ? undefined : auth && (await openSubjects(clock, auth, material.issuers)),
       clientPort: {
-        files: client,
+        files: material.tls.get('client'),
         required: tls?.required === true,
         clientCertificates: false,
-        clientAuthorities: authorities,
+        clientAuthorities: material.tls.get('authorities'),
         isTrustedProxy: trustedProxies && subnetMatcher(trustedProxies),
         onRejected: rejected('clientPort'),
         onOverload: (address, ms) => connections.overloaded(address, ms),
@@ -123,19 +102,27 @@ export class Security {
         onOverload: (address, ms) => connections.overloaded(address, ms),
       },
       peerPorts: dialer(peer),
-      clientPorts: dialer(namesrv),
-      files: [client, authorities, peer, namesrv].filter((files) => files !== undefined),
+      clientPorts: dialer(material.tls.get('namesrv')),
+      material,
       connections,
       logger,
     });
-    for (const fault of validityProblems(security.certificates))
-      logger?.error(`${fault}; TLS connections fail until the file is replaced`);
+    if (inherited === undefined) security.#reportInvalidCertificates();
     return security;
+  }
+
+  #reportInvalidCertificates(): void {
+    for (const fault of validityProblems(this.certificates))
+      this.#parts.logger?.error(`${fault}; TLS connections fail until the file is replaced`);
+  }
+
+  get material(): KeyMaterial {
+    return this.#parts.material;
   }
 
   /** The validity period of each certificate file that this process uses. */
   get certificates(): readonly CertificateStatus[] {
-    const all = this.#parts.files.flatMap(({ material }) => material.certificates);
+    const all = [...this.material.tls.values()].flatMap(({ material }) => material.certificates);
     return [...new Map(all.map((certificate) => [certificate.file, certificate])).values()];
   }
 
@@ -143,8 +130,8 @@ export class Security {
     return this.#parts.clock;
   }
 
-  get issuers(): readonly Issuer[] {
-    return this.#parts.subjects?.issuers ?? [];
+  get issuers(): readonly IssuerKeys[] {
+    return this.material.issuers;
   }
 
   get connections(): ConnectionLog {
@@ -154,7 +141,9 @@ export class Security {
   diagnostics(authenticator: Authenticator): Diagnostics {
     return {
       certificates: this.certificates,
-      rejectedFiles: this.#parts.files.flatMap(({ rejection }) => rejection ?? []),
+      rejectedFiles: [...this.material.tls.values()].flatMap((tls) =>
+        tls instanceof TlsFiles ? (tls.rejection ?? []) : [],
+      ),
       failedConnections: this.connections.current,
       lockedOutUsers: authenticator instanceof UserAuthenticator ? authenticator.countLockedOut() : 0,
       issuers: this.issuers.map(({ status }) => status),
@@ -239,19 +228,13 @@ export class Security {
 async function openSubjects(
   clock: Clock,
   auth: AuthSettings,
-  stack: ResourceStack,
-  logger: Logger | undefined,
+  issuers: readonly IssuerKeys[],
 ): Promise<Subjects> {
-  const issuers = (auth.issuers ?? []).map((settings) => stack.use(new Issuer(clock, settings, logger)));
-  return {
-    ...auth,
-    issuers,
-    tokens: issuers.length === 0 ? undefined : await TokenVerifier.open(clock, issuers),
-  };
+  return { ...auth, tokens: issuers.length === 0 ? undefined : await TokenVerifier.open(clock, issuers) };
 }
 
-async function readAuthentication(auth: AuthSettings): Promise<Authentication> {
-  const administrator = parseKeyPair(await readText(auth, 'adminFile'), auth.adminFile);
+function parseAuthentication(auth: AuthSettings, texts: KeyTexts): Authentication {
+  const administrator = parseKeyPair(texts.adminFile, auth.adminFile);
   const mappings = [...(auth.issuers ?? []), auth.certificates].flatMap((source) => source?.users ?? []);
   if (mappings.some(({ user }) => user === administrator.accessKey))
     throw new FlotillaError(
@@ -260,28 +243,7 @@ async function readAuthentication(auth: AuthSettings): Promise<Authentication> {
     );
   return {
     administrator,
-    secrets: SecretBox.parse(await readText(auth, 'secretsKeyFile'), auth.secretsKeyFile),
+    secrets: SecretBox.parse(texts.secretsKeyFile, auth.secretsKeyFile),
     clockSkewMs: auth.clockSkewMs,
   };
-}
-
-async function readText(auth: AuthSettings, key: 'adminFile' | 'secretsKeyFile'): Promise<string> {
-  const path = auth[key];
-  let bytes: Buffer;
-  try {
-    bytes = await readFile(path);
-  } catch (error) {
-    throw new FlotillaError('CONFIG_INVALID', `auth.${key}: cannot read ${path}`, { cause: error });
-  }
-  return decodeText(bytes, path);
-}
-
-function report(logger: GatewayLogger | undefined, paths: TlsPaths, problem: Error | undefined): void {
-  if (problem === undefined)
-    logger?.warn({ ...paths }, 'TLS files changed and are in use for new connections');
-  else
-    logger?.error(
-      { ...paths, err: problem },
-      'TLS files changed and cannot be used; the old ones stay in use',
-    );
 }

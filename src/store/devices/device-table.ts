@@ -9,7 +9,7 @@ import {
   writeDevice,
   type DeviceRecord,
 } from '../settings/device-record.ts';
-import { partOf, RecordSums } from '../settings/record-sums.ts';
+import { partCount, partOf, RecordSums } from '../settings/record-sums.ts';
 
 /** The row's `topic` names its hash bucket, and is never the name of a real topic. */
 export type DeviceRow = DeviceRecord & RowKey;
@@ -37,6 +37,8 @@ export class DeviceTable extends RowTable<DeviceRow> {
   count = 0;
   /** Increases with every change of a row. */
   revision = 0;
+  /** Called when a device is deleted or gets another password. */
+  onReplaced: ((name: string) => void) | undefined;
   readonly #access: AccessTable;
   readonly #tombstonesByBucket = new Map<string, Set<DeviceRow>>();
   /** The other rows, by their user's name and creation time. */
@@ -67,6 +69,20 @@ export class DeviceTable extends RowTable<DeviceRow> {
     return user?.deleted === false && user.stamp.ms === row.userCreatedMs;
   }
 
+  /** Every import encrypts the hash with a new nonce, so a device that is deleted and imported again counts as replaced. */
+  hasReplaced(old: DeviceRow): boolean {
+    const row = this.get(old.topic, old.name);
+    return row !== old && !isTombstone(old) && row?.sealedHash.equals(old.sealedHash) !== true;
+  }
+
+  /** Returns the names of the devices in another table that this table has replaced. */
+  *replacedOf(before: DeviceTable): Iterable<string> {
+    for (let part = 0; part < partCount; part++) {
+      if (this.sums.isSame(part, before.sums.bytes)) continue;
+      for (const row of before.bucket(part).values()) if (this.hasReplaced(row)) yield row.name;
+    }
+  }
+
   /** Returns up to `limit` devices of deleted users. A user that has not been synced yet does not count as deleted. */
   orphans(limit: number): readonly DeviceRow[] {
     const found: DeviceRow[] = [];
@@ -93,6 +109,7 @@ export class DeviceTable extends RowTable<DeviceRow> {
     this.revision += 1;
     if (old !== undefined) this.#index(old, -1);
     if (row !== undefined) this.#index(row, 1);
+    if (old !== undefined && this.hasReplaced(old)) this.onReplaced?.(old.name);
   }
 
   #index(row: DeviceRow, sign: 1 | -1): void {

@@ -6,6 +6,8 @@ import { changedUser, decodeUserRecord, userForm, userOf, type UserRecord } from
 /** The table of users and their access rules, which is part of the replicated state (docs/security.md). */
 export class AccessTable {
   readonly records = new SyncedRecords(userForm);
+  /** Called when a user is created, changed or deleted. */
+  onChange: ((name: string) => void) | undefined;
   readonly #users = new Map<string, User>();
   #digest: string | undefined;
 
@@ -48,6 +50,7 @@ export class AccessTable {
     if (user === undefined) this.#users.delete(name);
     else this.#users.set(name, user);
     this.#digest = undefined;
+    this.onChange?.(name);
   }
 }
 

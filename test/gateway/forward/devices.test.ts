@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { defaultQuotas } from '../../../src/config/quotas.ts';
+import { accountsIn } from '../../../src/gateway/access/account-source.ts';
 import { DeviceAuthenticator } from '../../../src/gateway/access/device-authenticator.ts';
 import { SecretBox } from '../../../src/gateway/access/secret-box.ts';
 import { deleteDevices, importDevices } from '../../../src/gateway/admin/devices.ts';
@@ -59,7 +60,11 @@ async function logsIn(
   password = '1234',
   box = secrets,
 ): Promise<boolean> {
-  const source = { users: () => state.access.users, devices: () => state.devices, isSyncing: () => false };
+  const source = accountsIn({
+    users: () => state.access.users,
+    devices: () => state.devices,
+    isSyncing: () => false,
+  });
   return (
     (
       await new DeviceAuthenticator(systemClock, source, box, undefined).authenticate(
@@ -138,7 +143,11 @@ test('importing a device again encrypts it with a new key', async (t) => {
 
 test('a new broker group does not report a wrong password for a device that it may not have fetched yet', async (t) => {
   const access = new AccessTable();
-  const source = { users: () => access.users, devices: () => new DeviceTable(access), isSyncing: () => true };
+  const source = accountsIn({
+    users: () => access.users,
+    devices: () => new DeviceTable(access),
+    isSyncing: () => true,
+  });
   t.like(
     await new DeviceAuthenticator(systemClock, source, secrets, undefined).authenticate(
       'a',
@@ -155,7 +164,11 @@ test('a storm of wrong passwords or unknown names does not delay the other devic
   const { groups, put } = await start(t, 'g0');
   await put(['wrong', 'right']);
   const { state } = groups.world('g0').store;
-  const source = { users: () => state.access.users, devices: () => state.devices, isSyncing: () => false };
+  const source = accountsIn({
+    users: () => state.access.users,
+    devices: () => state.devices,
+    isSyncing: () => false,
+  });
   const devices = new DeviceAuthenticator(systemClock, source, secrets, undefined);
   const finished: string[] = [];
   const logIn = async (name: string): Promise<void> => {

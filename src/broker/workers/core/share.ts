@@ -10,8 +10,10 @@ import type { Metrics } from '../../../metrics/metrics.ts';
 import type { SendTimes } from '../../../metrics/send-times.ts';
 import type { OpenPort } from '../../../net/tcp-port.ts';
 import { systemClock } from '../../../runtime/clock.ts';
+import { accountsOf } from '../../accounts.ts';
 import type { BrokerState } from '../../client-service.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { shareAccounts } from '../shared/accounts.ts';
 import { pushBrokerState } from '../shared/broker-state.ts';
 import { pushConfig } from '../shared/config.ts';
 import { serveLocalProcess, type CoreProcess } from '../shared/local-process.ts';
@@ -20,6 +22,7 @@ import { serveStatistics } from '../shared/statistics.ts';
 import { collectDiscards } from '../shared/discards.ts';
 import { collectMetrics } from '../shared/metrics.ts';
 import { collectNotices } from '../shared/notices.ts';
+import { copyKeys, shareKeys } from '../shared/keys.ts';
 import { pushView } from '../shared/view.ts';
 import { Handovers } from './handovers.ts';
 import { WorkerPool, type PoolOptions } from './pool.ts';
@@ -58,8 +61,17 @@ export async function startWorkers(count: number, parts: CoreParts): Promise<Run
       logger,
       auditLogger,
       acceptStream,
-      setup: () => ({ config: config$.value, logLevel: logger.level, auditLevel: auditLogger.level }),
+      setup: () => ({
+        config: config$.value,
+        keys: copyKeys(parts.security.material),
+        logLevel: logger.level,
+        auditLevel: auditLogger.level,
+      }),
     }),
+  );
+  shareKeys(pool, parts.security.material);
+  stack.use(
+    shareAccounts(pool, parts.replica.store, accountsOf(config$.value.group, parts.replica, parts.directory)),
   );
   stack.use(pushConfig(pool, config$));
   stack.use(pushView(pool, parts.directory));

@@ -1,5 +1,6 @@
 // The calls with which a core starts, watches and stops a worker. See docs/internals/gateway-workers.md.
 import type { BrokerConfig } from '../../../config/types.ts';
+import type { CoreKeys } from './core-keys.ts';
 import { method } from './link.ts';
 
 /** A worker's file descriptors. Node.js passes client connections on number 3. */
@@ -7,6 +8,7 @@ export const descriptors = { control: 4, forward: 5 } as const;
 
 export interface WorkerSetup {
   readonly config: BrokerConfig;
+  readonly keys: CoreKeys;
   readonly logLevel: string;
   readonly auditLevel: string;
 }

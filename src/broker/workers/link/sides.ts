@@ -26,6 +26,9 @@ export interface Workers {
 /** The core, as a worker sees it. */
 export interface CoreLink {
   readonly link: Link;
-  /** Applies the updates that have arrived, and blocks until the worker is current. Every getter of pushed state must call it. */
-  catchUp(): void;
+  /**
+   * Applies the updates that have arrived, and blocks until the worker is current. Every getter of pushed state must call it.
+   * @param withinMs the call does nothing if the worker has caught up this recently
+   */
+  catchUp(withinMs?: number): void;
 }

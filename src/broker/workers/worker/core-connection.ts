@@ -6,7 +6,7 @@ import type { CoreLink } from '../link/sides.ts';
 
 /** A worker is current while the core's newest heartbeat is at most this old. */
 export const staleMs = 1000;
-/** `catchUp` reads the socket at most this often. */
+/** By default, `catchUp` reads the socket at most this often. */
 const readEveryMs = 20;
 const sleepMs = 5;
 const chunkBytes = 64 * 1024;
@@ -32,9 +32,9 @@ export class CoreConnection implements CoreLink {
     this.link.follow(heartbeat, (sentMs) => void (this.#heartbeatMs = sentMs));
   }
 
-  catchUp(): void {
+  catchUp(withinMs = readEveryMs): void {
     const nowMs = machineMs();
-    if (nowMs - this.#readMs < readEveryMs) return;
+    if (nowMs - this.#readMs < withinMs) return;
     this.#readMs = nowMs;
     for (this.#readAll(); machineMs() - this.#heartbeatMs > staleMs; this.#readAll())
       Atomics.wait(sleeper, 0, 0, sleepMs);

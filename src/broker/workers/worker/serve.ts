@@ -13,18 +13,18 @@ import { RpcTimes } from '../../../metrics/rpc-times.ts';
 import { SendTimes } from '../../../metrics/send-times.ts';
 import { memoryBudget } from '../../../net/memory/budget.ts';
 import { systemClock as clock } from '../../../runtime/clock.ts';
-import { AccessTable } from '../../../store/settings/access.ts';
-import { DeviceTable } from '../../../store/devices/device-table.ts';
 import { createGateway, serveFronts } from '../../client-service.ts';
 import { ownAddresses } from '../../discovery.ts';
 import { channelsOn } from '../link/forwarding.ts';
 import { descriptors, report, type Handover, type WorkerSetup } from '../link/protocol.ts';
 import type { CoreLink } from '../link/sides.ts';
+import { followAccounts } from '../shared/accounts.ts';
 import { followBrokerState } from '../shared/broker-state.ts';
 import { followConfig } from '../shared/config.ts';
 import { coreProcess } from '../shared/local-process.ts';
 import { joinSiblings } from '../shared/siblings.ts';
 import { coreStatistics } from '../shared/statistics.ts';
+import { followKeys } from '../shared/keys.ts';
 import { followView } from '../shared/view.ts';
 import { AdoptedPorts } from './adopted-ports.ts';
 import { monitorWorker } from './monitor.ts';
@@ -34,12 +34,13 @@ const reportMs = 250;
 /** Runs the gateway and the fronts of a broker in a worker. Disposing the result closes its connections gracefully. */
 export async function serveInWorker(
   core: CoreLink,
-  { config }: WorkerSetup,
+  { config, keys }: WorkerSetup,
   { logger, auditLogger }: Readonly<Record<'logger' | 'auditLogger', Logger>>,
 ): Promise<AsyncDisposable> {
   const stack = new ResourceStack();
   memoryBudget.configure(config.memoryBudgetBytes);
-  const security = await Security.open(config.security, { clock, stack, logger });
+  const inherited = followKeys(core, keys);
+  const security = await Security.open(config.security, { clock, stack, logger, inherited });
   const [metrics, refusals] = [new Metrics(), new Refusals()];
   const [sendTimes, rpcTimes] = [new SendTimes(), new RpcTimes()];
   const state = followBrokerState(core);
@@ -56,13 +57,11 @@ export async function serveInWorker(
       memory: memoryBudget,
     }),
   );
-  const devices = new DeviceTable(new AccessTable());
-  const accounts = { users: () => undefined, devices: () => devices, isSyncing: () => true };
   const running = followConfig(core, config);
   const { gateway } = createGateway(config, {
     router,
     security,
-    accounts,
+    accounts: followAccounts(core),
     state,
     refusals,
     logger,

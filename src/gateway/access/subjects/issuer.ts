@@ -18,12 +18,17 @@ export interface IssuerTimes {
 
 export type HeldKey = SigningKey & { isWithdrawn: boolean };
 
+/** The signing keys of one issuer. */
+export type IssuerKeys = Pick<Issuer, 'settings' | 'status' | 'find' | 'refresh' | 'fetched'>;
+
 const defaultTimes: IssuerTimes = { everyMs: 5 * 60_000, pauseMs: 5000, waitMs: 2000, timeoutMs: 10_000 };
 const unknownIdsMax = 1000;
 
 /** Keeps the signing keys of one issuer up to date in the background. While the issuer fails, the last keys stay valid. */
 export class Issuer implements Disposable {
   readonly settings: IssuerSettings;
+  /** Called after each fetch, before the requests that wait for it resume. */
+  onFetched: (() => void) | undefined;
   readonly #clock: Clock;
   readonly #times: IssuerTimes;
   readonly #logger: GatewayLogger | undefined;
@@ -55,9 +60,18 @@ export class Issuer implements Disposable {
     return { issuer: this.settings.issuer, keys: this.#keys.length, problem: this.#problem };
   }
 
+  get keys(): readonly SigningKey[] {
+    return this.#keys;
+  }
+
+  /** The key ids that the issuer is known to lack, unless `keys` has them. */
+  get absentIds(): readonly (string | undefined)[] {
+    return [...this.#unknownIds].flatMap(([id, isAbsent]) => (isAbsent ? [id] : []));
+  }
+
   /** Returns the keys that may have signed a token with this key id, or undefined until a fetch has shown whether any exists. */
   find(id: string | undefined): readonly HeldKey[] | undefined {
-    const keys = this.#keys.filter((key) => id === undefined || key.id === id);
+    const keys = keysWithId(this.#keys, id);
     if (keys.length > 0) return keys;
     if (this.#unknownIds.size >= unknownIdsMax) this.#unknownIds.clear();
     if (!this.#unknownIds.has(id)) this.#unknownIds.set(id, false);
@@ -113,20 +127,16 @@ export class Issuer implements Disposable {
     const isSettled =
       this.#problem === '' && [...this.#unknownIds].every(([id, isAbsent]) => isAbsent || this.#has(id));
     this.#schedule(this.#startedMs + (isSettled ? this.#times.everyMs : this.#times.pauseMs));
+    this.onFetched?.();
   }
 
   #has(id: string | undefined): boolean {
-    return this.#keys.some((key) => id === undefined || key.id === id);
+    return keysWithId(this.#keys, id).length > 0;
   }
 
   #replace(keys: readonly SigningKey[]): void {
-    const held = keys.map(
-      (key) => this.#keys.find((old) => isSameKey(old, key)) ?? { ...key, isWithdrawn: false },
-    );
-    for (const old of this.#keys) {
-      old.isWithdrawn = !held.includes(old);
-      if (old.isWithdrawn) this.#unknownIds.set(old.id, true);
-    }
+    const held = replaceKeys(this.#keys, keys);
+    for (const old of this.#keys) if (old.isWithdrawn) this.#unknownIds.set(old.id, true);
     this.#keys = held;
   }
 
@@ -137,6 +147,18 @@ export class Issuer implements Disposable {
     else
       this.#logger?.error(this.status, "cannot load the issuer's signing keys; any earlier keys stay valid");
   }
+}
+
+/** Returns the keys that may have signed a token with this key id. */
+export function keysWithId(keys: readonly HeldKey[], id: string | undefined): readonly HeldKey[] {
+  return keys.filter((key) => id === undefined || key.id === id);
+}
+
+/** Returns the keys to hold from now on. Unchanged keys keep their identity, and the other old keys are marked as withdrawn. */
+export function replaceKeys(before: readonly HeldKey[], keys: readonly SigningKey[]): readonly HeldKey[] {
+  const held = keys.map((key) => before.find((old) => isSameKey(old, key)) ?? { ...key, isWithdrawn: false });
+  for (const old of before) old.isWithdrawn = !held.includes(old);
+  return held;
 }
 
 function isSameKey(a: SigningKey, b: SigningKey): boolean {

@@ -12,7 +12,7 @@ import {
 } from '../../../model/identity/subjects.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { lapseOf, mapSubject, type Grant, type LoginRefusal } from './grant.ts';
-import type { HeldKey, Issuer } from './issuer.ts';
+import type { HeldKey, IssuerKeys } from './issuer.ts';
 import { algorithms } from './signing-keys.ts';
 
 const cachedTokensMax = 50_000;
@@ -32,18 +32,18 @@ const notJwt = unauthorized('the token is not a JSON Web Token; have the provide
 /** Verifies tokens synchronously, with the keys that the issuers have published. No refusal contains the token. */
 export class TokenVerifier {
   readonly #clock: Clock;
-  readonly #issuers: readonly Issuer[];
+  readonly #issuers: readonly IssuerKeys[];
   readonly #verify: typeof verify;
   /** The grants by the hash of their token, oldest first. */
   readonly #cache = new Map<string, Grant>();
 
-  private constructor(clock: Clock, issuers: readonly Issuer[], verifySignature: typeof verify) {
+  private constructor(clock: Clock, issuers: readonly IssuerKeys[], verifySignature: typeof verify) {
     this.#clock = clock;
     this.#issuers = issuers;
     this.#verify = verifySignature;
   }
 
-  static async open(clock: Clock, issuers: readonly Issuer[]): Promise<TokenVerifier> {
+  static async open(clock: Clock, issuers: readonly IssuerKeys[]): Promise<TokenVerifier> {
     return new TokenVerifier(clock, issuers, (await import('jsonwebtoken')).default.verify);
   }
 
@@ -123,7 +123,7 @@ export class TokenVerifier {
 }
 
 /** Checks the claims of a token whose signature is valid. The caller checks the expiry time, as it must for a cached grant. */
-function grantOf(clock: Clock, { settings }: Issuer, claims: Claims, key: HeldKey): Grant | LoginRefusal {
+function grantOf(clock: Clock, { settings }: IssuerKeys, claims: Claims, key: HeldKey): Grant | LoginRefusal {
   const { issuer, subjectClaim, clockSkew, users } = settings;
   // A service's token often lacks the claim that names a person.
   const [name = ''] = [...claimValues(claims, subjectClaim), ...claimValues(claims, 'sub')];
