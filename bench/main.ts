@@ -6,14 +6,16 @@ import { Command, Option } from 'commander';
 import { LocalCluster } from '../src/local-cluster/local-cluster.ts';
 import { FlotillaError } from '../src/errors/flotilla-error.ts';
 import { cases } from './cases/all.ts';
+import { cores, coresLoadNames } from './cases/cores.ts';
 import { loads } from './overload/loads.ts';
 import { rocketMqSetups, type RocketMqSetup } from './rocketmq/rocketmq-cluster.ts';
 import type { BenchCase, CaseContext } from './support/case.ts';
 import { killStarted } from './support/child.ts';
-import { positive, size } from './support/flags.ts';
+import { counts, positive, size } from './support/flags.ts';
 import { formatNumbers, type CaseResult } from './support/result.ts';
 import { Rig } from './support/rig.ts';
 import { warmUp } from './support/warm-up.ts';
+import { workersVariable } from './support/workers.ts';
 
 interface Flags {
   readonly only?: readonly string[];
@@ -27,6 +29,9 @@ interface Flags {
   readonly rocketmqSetup?: RocketMqSetup;
   readonly loads?: readonly string[];
   readonly factors: readonly number[];
+  readonly workers?: readonly number[];
+  readonly baseline?: string;
+  readonly quota?: number;
   readonly profileDir?: string;
 }
 
@@ -60,7 +65,7 @@ const program = new Command('bench')
     new Option('--rocketmq-setup <name>', 'compare with only this RocketMQ setup').choices(rocketMqSetups),
   )
   .addOption(
-    new Option('--loads <names...>', 'run only these loads of the overload case').choices(Object.keys(loads)),
+    new Option('--loads <names...>', 'run only these loads of the overload and cores cases').choices([...Object.keys(loads), ...coresLoadNames]),
   )
   .addOption(
     new Option('--factors <list>', 'what the overload case offers, as multiples of the capacity')
@@ -72,6 +77,9 @@ const program = new Command('bench')
       )
       .default([0.5, 1, 2, 5], '0.5,1,2,5'),
   )
+  .option('--workers <n>', 'gateway workers per broker; the cores case compares a list (default: 0, or 0,4 for cores)', counts)
+  .option('--baseline <dir>', 'a built checkout with which the cores case compares (default: this one, without workers)')
+  .option('--quota <percent>', 'the share of a core for each main thread in the cores case (default: what fits the machine)', positive)
   .option('--profile-dir <dir>', 'directory in which each broker writes a CPU profile on exit')
   .action(main);
 
@@ -84,6 +92,11 @@ async function main(flags: Flags): Promise<void> {
   const chosen = cases.filter(({ name, onDemand }) =>
     flags.only === undefined ? onDemand !== true : flags.only.includes(name),
   );
+  if (flags.workers !== undefined && chosen.some((one) => one !== cores)) {
+    if (flags.workers.length > 1) program.error('error: only the cores case accepts a list for --workers');
+    // The brokers of every case inherit this process's environment.
+    process.env[workersVariable] = String(flags.workers[0]);
+  }
   const folder = await mkdtemp(
     join(flags.dataDir === undefined ? tmpdir() : resolve(flags.dataDir), 'bench-'),
   );
@@ -108,7 +121,7 @@ async function measure(chosen: readonly BenchCase[], flags: Flags, folder: strin
     dataDir: folder,
     durability: flags.durability,
     logLevel: 'warn',
-    env: brokerEnv,
+    env: chosen.every((one) => one.startsOwnBrokers === true) ? { ...brokerEnv, [workersVariable]: '' } : brokerEnv,
   });
   using rig = new Rig(cluster, flags.seconds * 1000);
   const results: CaseResult[] = [];
@@ -129,6 +142,9 @@ async function measure(chosen: readonly BenchCase[], flags: Flags, folder: strin
         rocketMqSetups: flags.rocketmqSetup === undefined ? rocketMqSetups : [flags.rocketmqSetup],
         loads: flags.loads,
         factors: flags.factors,
+        workers: flags.workers,
+        baselineDir: flags.baseline,
+        quotaPercent: flags.quota,
         brokerEnv,
       })),
     );
@@ -185,6 +201,7 @@ function report(flags: Flags, results: readonly CaseResult[]): object {
     cores: cpus().length,
     memoryBytes: totalmem(),
     durability: flags.durability,
+    workers: flags.workers,
     secondsPerCase: flags.seconds,
     results,
   };

@@ -5,6 +5,7 @@ import { classic, rocketmq } from './official-clients.ts';
 import type { BenchCase } from '../support/case.ts';
 import { consumeBacklog, consumeTail, endToEnd } from './consume.ts';
 import { consumeStream, sdkConsume, sdkRead } from './consume-stream.ts';
+import { cores } from './cores.ts';
 import { dashboard } from './dashboard.ts';
 import { deepBacklog } from './deep-backlog.ts';
 import { features } from './features.ts';
@@ -69,6 +70,7 @@ export const cases: readonly BenchCase[] = [
   sdkStart,
   features,
   threads,
+  cores,
   failoverKill,
   failoverPause,
   scaleOut,

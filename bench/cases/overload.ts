@@ -18,6 +18,7 @@ export const overload: BenchCase = {
   title: 'sends and connects in an open loop, below and above the capacity of limited brokers',
   onDemand: true,
   skipsWarmUp: true,
+  startsOwnBrokers: true,
   async run(rig, context) {
     const results: CaseResult[] = [];
     for (const [key, load] of Object.entries(loads)) {

@@ -19,18 +19,28 @@ export function fleetDevices(iterations: number): DeviceCredentials[] {
   return Array.from({ length: deviceCount }, (_, device) => ({ name: nameOf(device), passwordHash }));
 }
 
+interface FleetOptions {
+  /** Whether devices disconnect at once, because an unlimited broker would admit thousands of them. */
+  readonly isWarmUp: boolean;
+  /** How long an attempt waits for its CONNACK. @default 5000 */
+  readonly timeoutMs?: number;
+}
+
 /** Each request connects another MQTT device, with a full TLS handshake and a persistent session. The device then stays online. */
 export class Fleet implements Client {
   disconnects = 0;
+  /** The number of attempts that failed, by reason. */
+  readonly failedAttempts: Map<Outcome, number> = new Map();
   readonly #address: string;
   readonly #secureContext: SecureContext;
   readonly #isWarmUp: boolean;
+  readonly #timeoutMs: number;
   readonly #sockets = new Set<TLSSocket>();
   #devices = 0;
   #isDisposed = false;
 
-  /** @param isWarmUp whether devices disconnect at once, because an unlimited broker would admit thousands of them */
-  constructor(address: string, ca: string | undefined, { isWarmUp }: { readonly isWarmUp: boolean }) {
+  constructor(address: string, ca: string | undefined, { isWarmUp, timeoutMs = connectTimeoutMs }: FleetOptions) {
+    this.#timeoutMs = timeoutMs;
     this.#isWarmUp = isWarmUp;
     this.#address = address;
     // The host's OpenSSL configuration may prefer a slower curve, on which the load generator would spend most of its time.
@@ -49,7 +59,11 @@ export class Fleet implements Client {
     });
     return withRetries(
       attemptsMax,
-      () => this.#attempt(login),
+      async () => {
+        const outcome = await this.#attempt(login);
+        if (outcome !== done) this.failedAttempts.set(outcome, (this.failedAttempts.get(outcome) ?? 0) + 1);
+        return outcome;
+      },
       () => 500 + 1000 * Math.random(),
     );
   }
@@ -72,7 +86,7 @@ export class Fleet implements Client {
         if (!isOnline) socket.destroy();
         resolve(outcome);
       };
-      const timer = setTimeout(finish, connectTimeoutMs, timedOut);
+      const timer = setTimeout(finish, this.#timeoutMs, timedOut);
       socket.setNoDelay().on('error', () => undefined);
       socket.once('secureConnect', () => socket.write(login));
       socket.once('data', ([, , , code]: Buffer) => finish(code === 0 ? done : `CONNACK ${code}`));

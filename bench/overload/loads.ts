@@ -47,11 +47,11 @@ export interface Load {
   start(options: ClusterOptions, resources: ResourceStack): Promise<Scene>;
 }
 
-type Open = (producer: Producer) => Client | Promise<Client>;
+export type Open = (producer: Producer) => Client | Promise<Client>;
 
-const classicProducer: Open = (producer) => new ClassicProducer(producer);
+export const classicProducer: Open = (producer) => new ClassicProducer(producer);
 
-function windowed(open: (producer: Producer, listener: ChannelListener) => Channel): Open {
+export function windowed(open: (producer: Producer, listener: ChannelListener) => Channel): Open {
   return (producer) => WindowedClient.connect((listener) => open(producer, listener));
 }
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { closedLoad } from '../support/load.ts';
-import { readMetric } from '../support/metrics.ts';
+import { highestMetric, termMetric } from '../support/metrics.ts';
 import { ownCpuMicros, peakRssBytes } from '../support/proc.ts';
 import { until } from '../support/until.ts';
 import { done, type Client } from './client.ts';
@@ -57,7 +57,7 @@ export async function measureCapacity(
 /** Offers each load in turn, without a pause in which the brokers could catch up, and then drops the load. */
 export async function record({ cluster, client, quiet }: Scene, plan: Plan): Promise<Recording> {
   const { capacity, factors, measureMs } = plan;
-  const firstTerm = await highest(cluster, /^flotilla_raft_term$/u);
+  const firstTerm = await highestMetric(cluster, termMetric);
   using budget = new BudgetWatch(cluster);
   using load = new OpenLoop(client);
   using quietLoad = new OpenLoop(quiet);
@@ -82,7 +82,7 @@ export async function record({ cluster, client, quiet }: Scene, plan: Plan): Pro
     quiet: quietLoad.samples,
     recoverySeconds,
     disconnects: client.disconnects,
-    elections: (await highest(cluster, /^flotilla_raft_term$/u)) - firstTerm,
+    elections: (await highestMetric(cluster, termMetric)) - firstTerm,
     budgetUsedMiB: budget.peakBytes / 2 ** 20,
     residentMiB: Math.max(...cluster.brokers.map(({ pid = 0 }) => peakRssBytes(pid))) / 2 ** 20,
   };
@@ -100,11 +100,6 @@ async function recoveryMs({ samples }: OpenLoop): Promise<number> {
   }
 }
 
-async function highest({ brokers }: LocalCluster, metric: RegExp): Promise<number> {
-  const values = await Promise.all(brokers.map(({ adminAddress }) => readMetric(adminAddress, metric)));
-  return Math.max(...values.map((value) => value ?? Number.NaN));
-}
-
 /** Samples how much of its memory budget each broker uses. */
 class BudgetWatch implements Disposable {
   /** NaN if a broker did not return the metric, so that the target is missed. */
@@ -120,7 +115,7 @@ class BudgetWatch implements Disposable {
   }
 
   async #sample(cluster: LocalCluster): Promise<void> {
-    const bytes = await highest(cluster, /^flotilla_memory_used_bytes$/u).catch(() => Number.NaN);
+    const bytes = await highestMetric(cluster, /^flotilla_memory_used_bytes$/u).catch(() => Number.NaN);
     this.peakBytes = Math.max(this.peakBytes, bytes);
   }
 }

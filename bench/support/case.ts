@@ -17,10 +17,16 @@ export interface CaseContext {
   readonly backlogBytes: number;
   /** The RocketMQ setups to compare with. */
   readonly rocketMqSetups: readonly RocketMqSetup[];
-  /** The names of the overload case's loads to run. Undefined selects all. */
+  /** The names of the loads that the overload and cores cases run. Undefined selects all. */
   readonly loads: readonly string[] | undefined;
   /** What the overload case offers, as ascending multiples of the capacity. */
   readonly factors: readonly number[];
+  /** The numbers of gateway workers that the cores case compares. */
+  readonly workers: readonly number[] | undefined;
+  /** A built checkout whose brokers are the baseline of the cores case. */
+  readonly baselineDir: string | undefined;
+  /** The share of a core that each main thread gets in the cores case. */
+  readonly quotaPercent: number | undefined;
   /** The environment for brokers that a case starts itself, so that `--profile-dir` applies to them. */
   readonly brokerEnv: Readonly<Record<string, string>>;
 }
@@ -40,5 +46,10 @@ export interface BenchCase {
    * @default false
    */
   readonly skipsWarmUp?: boolean;
+  /**
+   * Whether the case sends nothing to the shared brokers, which then need no gateway workers.
+   * @default false
+   */
+  readonly startsOwnBrokers?: boolean;
   run(rig: Rig, context: CaseContext): Promise<readonly CaseResult[]>;
 }

@@ -1,6 +1,7 @@
 import { ControlGroup, type GroupScope } from '../../chaos/host/process/control-group.ts';
 import type { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
 import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+import { workerPids } from './proc.ts';
 
 /** A short CPU quota period makes a broker uniformly slow instead of pausing it periodically. */
 const periodMicros = 20_000;
@@ -8,7 +9,7 @@ const periodMicros = 20_000;
 const shares = 100_000;
 
 /**
- * Limits each broker to this percentage of one core, until `resources` is disposed.
+ * Limits each broker, and each of its gateway workers, to this percentage of one core, until `resources` is disposed.
  * @throws HostError if the host cannot set the limit
  */
 export async function limitCpu(
@@ -24,8 +25,10 @@ export async function limitCpu(
   };
   for (const { name, pid } of cluster.brokers) {
     if (pid === undefined) throw new Error(`${name} is not running`);
-    const around = { controller: 'cpu', name: `flotilla-bench-${process.pid}-${pid}`, scope } as const;
-    const group = await ControlGroup.around(pid, around, quota);
+    for (const member of [pid, ...workerPids(pid)]) {
+    const around = { controller: 'cpu', name: `flotilla-bench-${process.pid}-${member}`, scope } as const;
+    const group = await ControlGroup.around(member, around, quota);
     resources.defer(() => group.remove());
+    }
   }
 }

@@ -41,6 +41,11 @@ export function pathHeader(path: string): Buffer {
   return Buffer.concat([Buffer.of(0x04), text(path)]);
 }
 
+/** Encodes a header without adding it to the dynamic table. */
+export function literalHeader(name: string, value: string): Buffer {
+  return Buffer.concat([Buffer.of(0), text(name), text(value)]);
+}
+
 function text(value: string): Buffer {
   return Buffer.concat([lengthPrefix(value.length), Buffer.from(value)]);
 }

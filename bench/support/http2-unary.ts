@@ -39,6 +39,7 @@ interface Call {
 export class Http2Sender implements Disposable {
   readonly #socket: Socket;
   readonly #repeated: ReturnType<typeof repeatedHeaders>;
+  readonly #callHeaders: (() => Buffer) | undefined;
   /** The encoded headers, by method. */
   readonly #headers = new Map<string, Buffer>();
   readonly #frames = new FrameReader();
@@ -57,8 +58,12 @@ export class Http2Sender implements Disposable {
   #ungrantedBytes = 0;
   #unwritten: Buffer[] = [];
 
-  /** @param headers further headers of every call */
-  constructor(address: string, clientId: string, headers: Readonly<Record<string, string>> = {}) {
+  /**
+   * @param headers further headers of every call
+   * @param callHeaders encodes the headers that differ between calls
+   */
+  constructor(address: string, clientId: string, headers: Readonly<Record<string, string>> = {}, callHeaders?: () => Buffer) {
+    this.#callHeaders = callHeaders;
     this.#repeated = repeatedHeaders({
       ':method': 'POST',
       ':scheme': 'http',
@@ -132,7 +137,8 @@ export class Http2Sender implements Disposable {
     const stream = (this.#lastStream += 2);
     const head = { type: frameType.headers, flags: frameFlag.endHeaders, stream };
     this.#calls.set(stream, call);
-    this.#write(frame(head, this.#headersOf(method)));
+    const [common, own] = [this.#headersOf(method), this.#callHeaders?.()];
+    this.#write(frame(head, own === undefined ? common : Buffer.concat([common, own])));
     this.#waiting.set(stream, request);
     this.#flush();
   }

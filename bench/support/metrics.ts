@@ -1,3 +1,6 @@
+import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
+
+export const termMetric: RegExp = /^flotilla_raft_term$/u;
 /** Prometheus's default timeout. */
 const scrapeMs = 10_000;
 
@@ -11,4 +14,10 @@ export async function readMetric(adminAddress: string, name: RegExp): Promise<nu
     sum = (sum ?? 0) + Number(value);
   }
   return sum;
+}
+
+/** Returns the highest value among the brokers, or NaN if one of them does not expose the metric. */
+export async function highestMetric({ brokers }: LocalCluster, name: RegExp): Promise<number> {
+  const values = await Promise.all(brokers.map(({ adminAddress }) => readMetric(adminAddress, name)));
+  return Math.max(...values.map((value) => value ?? Number.NaN));
 }

@@ -4,6 +4,7 @@ import type { Threads } from './threads.ts';
 // Linux reports CPU time in ticks of this rate, regardless of the kernel's timer frequency.
 const ticksPerSecond = 100;
 const pageBytes = 4096;
+const workerProgram = 'broker/workers/worker/main.js';
 
 interface ProcessUse {
   /** User and system time, in microseconds. */
@@ -11,14 +12,37 @@ interface ProcessUse {
   readonly rssBytes: number;
 }
 
-/** Returns a process's total CPU time across all threads, and its resident memory. */
-export function processUse(pid: number): ProcessUse {
-  return readUse(`/proc/${pid}`);
+/** Returns the process ids of a broker's gateway workers. */
+export function workerPids(brokerPid: number): number[] {
+  function isWorker(pid: number): boolean {
+    try {
+      const dir = `/proc/${pid}`;
+      return Number(statFields(dir)[1]) === brokerPid && readFileSync(`${dir}/cmdline`, 'latin1').includes(workerProgram);
+    } catch {
+      // The process has exited since the directory was listed.
+      return false;
+    }
+  }
+  return readdirSync('/proc').map(Number).filter(Number.isInteger).filter(isWorker);
 }
 
-/** Returns the most resident memory that a process has had since it started. */
+/** Returns the total CPU time and resident memory of a process and its gateway workers. */
+export function processUse(pid: number): ProcessUse {
+  return [pid, ...workerPids(pid)]
+    .map((member) => readUse(`/proc/${member}`))
+    .reduce((a, b) => ({ cpuMicros: a.cpuMicros + b.cpuMicros, rssBytes: a.rssBytes + b.rssBytes }));
+}
+
+/** Returns the sum of the peak resident memory of a process and of each of its gateway workers. */
 export function peakRssBytes(pid: number): number {
-  return 1024 * Number(/^VmHWM:\s+(\d+)/mu.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]);
+  const peakKiB = (member: number): number =>
+    Number(/^VmHWM:\s+(\d+)/mu.exec(readFileSync(`/proc/${member}/status`, 'latin1'))?.[1]);
+  return 1024 * [pid, ...workerPids(pid)].reduce((sum, member) => sum + peakKiB(member), 0);
+}
+
+/** Returns the CPU time of a process's main thread in microseconds, from the scheduler's exact count. */
+export function mainThreadMicros(pid: number): number {
+  return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'latin1'), 10) / 1000;
 }
 
 /** Returns the CPU time and the written bytes of each thread of a process. */
@@ -31,10 +55,15 @@ export function threadUse(pid: number): Threads {
   );
 }
 
-function readUse(dir: string): ProcessUse {
+/** Returns the fields of a `stat` file, from the third. */
+function statFields(dir: string): string[] {
   const stat = readFileSync(`${dir}/stat`, 'latin1');
   // The second field is the program's name in parentheses and may contain spaces.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
+function readUse(dir: string): ProcessUse {
+  const fields = statFields(dir);
   const [utime = 0, stime = 0] = fields.slice(11, 13).map(Number);
   return {
     cpuMicros: ((utime + stime) / ticksPerSecond) * 1e6,
