@@ -65,7 +65,10 @@ const program = new Command('bench')
     new Option('--rocketmq-setup <name>', 'compare with only this RocketMQ setup').choices(rocketMqSetups),
   )
   .addOption(
-    new Option('--loads <names...>', 'run only these loads of the overload and cores cases').choices([...Object.keys(loads), ...coresLoadNames]),
+    new Option('--loads <names...>', 'run only these loads of the overload and cores cases').choices([
+      ...Object.keys(loads),
+      ...coresLoadNames,
+    ]),
   )
   .addOption(
     new Option('--factors <list>', 'what the overload case offers, as multiples of the capacity')
@@ -77,9 +80,20 @@ const program = new Command('bench')
       )
       .default([0.5, 1, 2, 5], '0.5,1,2,5'),
   )
-  .option('--workers <n>', 'gateway workers per broker; the cores case compares a list (default: 0, or 0,4 for cores)', counts)
-  .option('--baseline <dir>', 'a built checkout with which the cores case compares (default: this one, without workers)')
-  .option('--quota <percent>', 'the share of a core for each main thread in the cores case (default: what fits the machine)', positive)
+  .option(
+    '--workers <n>',
+    'gateway workers per broker; the cores case compares a list (default: 0, or 0,4 for cores)',
+    counts,
+  )
+  .option(
+    '--baseline <dir>',
+    'a built checkout with which the cores case compares (default: this one, without workers)',
+  )
+  .option(
+    '--quota <percent>',
+    'the share of a core for each main thread in the cores case (default: what fits the machine)',
+    positive,
+  )
   .option('--profile-dir <dir>', 'directory in which each broker writes a CPU profile on exit')
   .action(main);
 
@@ -121,7 +135,9 @@ async function measure(chosen: readonly BenchCase[], flags: Flags, folder: strin
     dataDir: folder,
     durability: flags.durability,
     logLevel: 'warn',
-    env: chosen.every((one) => one.startsOwnBrokers === true) ? { ...brokerEnv, [workersVariable]: '' } : brokerEnv,
+    env: chosen.every((one) => one.startsOwnBrokers === true)
+      ? { ...brokerEnv, [workersVariable]: '' }
+      : brokerEnv,
   });
   using rig = new Rig(cluster, flags.seconds * 1000);
   const results: CaseResult[] = [];

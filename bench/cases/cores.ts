@@ -86,7 +86,8 @@ async function prepare(
 ): Promise<Plan> {
   const options = { dataDir: shared.dataDir, env, signal, mqtt: true, amqp: true, stomp: true };
   const setups: RunningSetup[] = [];
-  for (const setup of wanted) setups.push({ ...setup, cluster: await startCluster(setup, options, resources) });
+  for (const setup of wanted)
+    setups.push({ ...setup, cluster: await startCluster(setup, options, resources) });
   try {
     await using trial = new ResourceStack();
     await limitCpu(shared, quotaPercent, trial, 'main thread');
@@ -116,15 +117,19 @@ async function compare(topic: string, load: Load, plan: Plan): Promise<Rows> {
       await settle(brokers);
     }
   }
-  for (const setup of setups) contenders.push(await Contender.open(setup, load, { topic, measureMs }, resources));
+  for (const setup of setups)
+    contenders.push(await Contender.open(setup, load, { topic, measureMs }, resources));
   await inTurn(async ({ run }) => {
     for (let turn = 0; turn < warmUpTurns; turn++) await run(measureMs / 2);
   });
-  for (let round = 0; round < rounds; round++) await inTurn((contender) => contender.turn(measureMs / rounds));
+  for (let round = 0; round < rounds; round++)
+    await inTurn((contender) => contender.turn(measureMs / rounds));
   if (quotaPercent !== undefined && load.staysInCore !== true)
     await inTurn((contender) => contender.limitedTurn(measureMs, quotaPercent, signal));
   const finished = await Promise.all(
-    contenders.map(async (contender) => [contender.setup.name, await contender.finish(measureMs / 4)] as const),
+    contenders.map(
+      async (contender) => [contender.setup.name, await contender.finish(measureMs / 4)] as const,
+    ),
   );
   return finished.map(([name, own]) => [name, summary(load, own, finished[0]?.[1] ?? own)]);
 }

@@ -57,7 +57,8 @@ function unlimitedNumbers({ workers, turns, idle }: Recording): Numbers {
 
 function limitedNumbers({ workers, limited, idle }: Recording): Numbers {
   if (limited === undefined) return {};
-  const used = (...micros: number[]): number => (10 * Math.max(...micros)) / limited.ms / limited.quotaPercent;
+  const used = (...micros: number[]): number =>
+    (10 * Math.max(...micros)) / limited.ms / limited.quotaPercent;
   const workerUse = {
     'busiest worker % of quota': used(...limited.workers),
     'idlest worker % of quota': used(Math.min(...limited.workers)),
@@ -86,7 +87,11 @@ function ratios(own: Recording, baseline: Recording): Numbers {
   };
 }
 
-function goals({ goal, coreGoal, staysInCore }: Omit<Load, 'open'>, workers: number, numbers: Numbers): TargetVerdict[] {
+function goals(
+  { goal, coreGoal, staysInCore }: Omit<Load, 'open'>,
+  workers: number,
+  numbers: Numbers,
+): TargetVerdict[] {
   const ratio = numbers[staysInCore === true ? 'x baseline' : 'quota x baseline'];
   const coreRatio = numbers['core time x baseline'];
   const ratioMin = workers === 0 ? unchangedRatioMin : workers === goalWorkers ? goal : undefined;

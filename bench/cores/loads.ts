@@ -42,7 +42,11 @@ export const loads: Readonly<Record<string, Load>> = {
     goal: 3,
     open: grpcReceives,
   },
-  'mqtt-fan-out': { title: 'MQTT deliveries at QoS 1 to 1,000 subscribers of each of four topics', goal: 3.5, open: mqttFanOut },
+  'mqtt-fan-out': {
+    title: 'MQTT deliveries at QoS 1 to 1,000 subscribers of each of four topics',
+    goal: 3.5,
+    open: mqttFanOut,
+  },
   'mqtt-publish': {
     title: 'MQTT publishes at QoS 1, one in flight on each of 1,000 connections',
     open: mqttPublishes,
@@ -54,7 +58,9 @@ export const loads: Readonly<Record<string, Load>> = {
   'amqp-queue': {
     title: 'AMQP sends and receives of 1 KiB, with four senders and four receivers',
     open({ broker, topic }, resources) {
-      const load = resources.use(new QueueLoad({ server: amqpAddressOf(broker), address: `/queue/${topic}` }));
+      const load = resources.use(
+        new QueueLoad({ server: amqpAddressOf(broker), address: `/queue/${topic}` }),
+      );
       return Promise.resolve((ms) => load.run(ms));
     },
   },
@@ -78,7 +84,10 @@ export const loads: Readonly<Record<string, Load>> = {
     async open({ broker, topic: name, measureMs }, resources) {
       const flotilla = resources.use(await connect({ addresses: [broker.clientAddress] }));
       const topic = { name, bodyBytes };
-      const { messages } = await sendMessages(flotilla, topic, { messages: batchedMessagesMax, ms: measureMs });
+      const { messages } = await sendMessages(flotilla, topic, {
+        messages: batchedMessagesMax,
+        ms: measureMs,
+      });
       const read = async (): Promise<number> =>
         (await readBacklog(flotilla, topic, { messages, ms: measureMs })).messages;
       return (ms) => repeat([read], 1, (progress) => progress.ms < ms);

@@ -29,7 +29,8 @@ export function setupsOf({
   const setupOf = (count: number): Setup => ({ name: `w${count}`, workers: count });
   if (baselineDir === undefined) return [...new Set([0, ...workers])].map(setupOf);
   const program = resolve(baselineDir, 'dist/src/cli/main.js');
-  if (!existsSync(program)) throw new Error(`${program} does not exist; run "npm run build" in ${baselineDir}`);
+  if (!existsSync(program))
+    throw new Error(`${program} does not exist; run "npm run build" in ${baselineDir}`);
   return [{ name: 'base', workers: 0, program }, ...workers.map(setupOf)];
 }
 

@@ -41,7 +41,9 @@ export async function measureTlsConnects(
   await sleep(electionMs);
   const elections = (await highestMetric(cluster, termMetric)) - firstTerm;
   const failed = outcomes.filter((outcome) => outcome !== done).length;
-  const retried = [...fleet.failedAttempts].map(([reason, count]) => [`attempts (${reason})`, count] as const);
+  const retried = [...fleet.failedAttempts].map(
+    ([reason, count]) => [`attempts (${reason})`, count] as const,
+  );
   return {
     numbers: {
       elections,

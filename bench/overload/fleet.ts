@@ -39,7 +39,11 @@ export class Fleet implements Client {
   #devices = 0;
   #isDisposed = false;
 
-  constructor(address: string, ca: string | undefined, { isWarmUp, timeoutMs = connectTimeoutMs }: FleetOptions) {
+  constructor(
+    address: string,
+    ca: string | undefined,
+    { isWarmUp, timeoutMs = connectTimeoutMs }: FleetOptions,
+  ) {
     this.#timeoutMs = timeoutMs;
     this.#isWarmUp = isWarmUp;
     this.#address = address;

@@ -26,9 +26,9 @@ export async function limitCpu(
   for (const { name, pid } of cluster.brokers) {
     if (pid === undefined) throw new Error(`${name} is not running`);
     for (const member of [pid, ...workerPids(pid)]) {
-    const around = { controller: 'cpu', name: `flotilla-bench-${process.pid}-${member}`, scope } as const;
-    const group = await ControlGroup.around(member, around, quota);
-    resources.defer(() => group.remove());
+      const around = { controller: 'cpu', name: `flotilla-bench-${process.pid}-${member}`, scope } as const;
+      const group = await ControlGroup.around(member, around, quota);
+      resources.defer(() => group.remove());
     }
   }
 }

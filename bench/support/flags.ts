@@ -8,7 +8,8 @@ export function positive(text: string): number {
 }
 
 export function counts(text: string): number[] {
-  if (!/^\d+(?:,\d+)*$/u.test(text)) throw new InvalidArgumentError('not a list of integers, such as 4 or 0,2,4');
+  if (!/^\d+(?:,\d+)*$/u.test(text))
+    throw new InvalidArgumentError('not a list of integers, such as 4 or 0,2,4');
   return [...new Set(text.split(',').map(Number))];
 }
 

@@ -62,7 +62,12 @@ export class Http2Sender implements Disposable {
    * @param headers further headers of every call
    * @param callHeaders encodes the headers that differ between calls
    */
-  constructor(address: string, clientId: string, headers: Readonly<Record<string, string>> = {}, callHeaders?: () => Buffer) {
+  constructor(
+    address: string,
+    clientId: string,
+    headers: Readonly<Record<string, string>> = {},
+    callHeaders?: () => Buffer,
+  ) {
     this.#callHeaders = callHeaders;
     this.#repeated = repeatedHeaders({
       ':method': 'POST',

@@ -17,7 +17,10 @@ export function workerPids(brokerPid: number): number[] {
   function isWorker(pid: number): boolean {
     try {
       const dir = `/proc/${pid}`;
-      return Number(statFields(dir)[1]) === brokerPid && readFileSync(`${dir}/cmdline`, 'latin1').includes(workerProgram);
+      return (
+        Number(statFields(dir)[1]) === brokerPid &&
+        readFileSync(`${dir}/cmdline`, 'latin1').includes(workerProgram)
+      );
     } catch {
       // The process has exited since the directory was listed.
       return false;
