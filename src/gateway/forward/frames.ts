@@ -51,7 +51,7 @@ export class FramePacker {
   readonly #pinned: (readonly Buffer[])[] = [];
   /**
    * The initial size in bytes of the next frame's buffer. It is derived from the size of the previous frame, because growing a
-   * buffer requires a copy.
+   * buffer requires a copy. A full frame always exceeds `frameBytesTarget`, by a part of its last entry.
    */
   #capacity = 4096;
 
@@ -109,7 +109,7 @@ export class FramePacker {
     if (writer === undefined) return undefined;
     for (const records of this.#pinned.splice(0)) for (const record of records) unpin(record);
     const { length } = writer;
-    this.#capacity = Math.min(Math.ceil(length * 1.25), frameBytesTarget);
+    this.#capacity = Math.min(Math.ceil(length * 1.25), 2 * frameBytesTarget);
     const frame = finishFrame(writer);
     const payload = frame.subarray(frame.length - length);
     payload.writeUInt32LE(crc32(payload.subarray(crcEnd)), crcAt);
