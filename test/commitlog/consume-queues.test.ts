@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert';
 import {
   appendFileSync,
   existsSync,
@@ -10,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import type { QueueUnits } from '../../src/store/sources.ts';
 import { ConsumeQueues } from '../../src/commitlog/queues/consume-queues.ts';
 import { systemDisk, type Disk } from '../../src/runtime/disk.ts';
@@ -441,3 +442,49 @@ for (const isJournaled of [false, true])
       await again.close();
     }
   });
+
+/** Opens queues in which the topic `t` has 3,000 units, of which the first 1,976 are only in a file. */
+async function withBacklog(t: ExecutionContext): Promise<ConsumeQueues> {
+  const queues = await ConsumeQueues.open({ ...onDisk(tempDir(t)), ...small, unitsPerFile: 10_000 });
+  t.teardown(() => queues.close());
+  fill(queues, 't', 0, 3000);
+  await queues.flush();
+  return queues;
+}
+
+/** Reads 32 units from each offset in turn, and returns the offsets that needed a file read. */
+async function fileReads(queues: ConsumeQueues, offsets: readonly number[]): Promise<number[]> {
+  const found: number[] = [];
+  for (const from of offsets) {
+    const read = queues.read('t', 1, from, 32);
+    if (read instanceof Promise) found.push(from);
+    const units: QueueUnits = await read;
+    deepStrictEqual([units.count, units.recordOffset(31)], [32, (from + 31) * 1000]);
+  }
+  return found;
+}
+
+test('small sequential reads share a file read, but a repeated read goes to the file again', async (t) => {
+  const queues = await withBacklog(t);
+  const offsets = Array.from({ length: 40 }, (_, batch) => 32 * batch);
+  t.deepEqual(await fileReads(queues, offsets), [0, 32, 544, 1056]);
+  t.deepEqual(await fileReads(queues, [1248]), [1248]);
+});
+
+test('prefetched units are discarded when their queue is damaged, replayed or deleted', async (t) => {
+  const changes: ((queues: ConsumeQueues) => void)[] = [
+    (queues) => queues.distrust('t', 1),
+    (queues) => fill(queues, 't', 2999, 3000),
+    (queues) => {
+      queues.drop(() => true);
+      fill(queues, 't', 0, 3000);
+    },
+  ];
+  for (const change of changes) {
+    const queues = await withBacklog(t);
+    t.deepEqual(await fileReads(queues, [0, 32, 64]), [0, 32]);
+    change(queues);
+    await queues.flush();
+    t.deepEqual(await fileReads(queues, [96]), [96]);
+  }
+});

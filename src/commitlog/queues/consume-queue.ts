@@ -83,6 +83,10 @@ export class ConsumeQueue {
   get isDropped(): boolean {
     return this.#dropped;
   }
+  /** Changes whenever units are replaced. */
+  get revision(): number {
+    return this.#restarts;
+  }
   get isVerified(): boolean {
     return this.#unverifiedFrom === undefined;
   }

@@ -8,6 +8,7 @@ import { IndexFlusher } from './index-flusher.ts';
 import { defaultJournalLimits, IndexJournal, type JournalLimits } from './index-journal.ts';
 import { TopicFolders } from './topic-folders.ts';
 import { UnitFolder, type IndexHome } from './unit-folder.ts';
+import { UnitPrefetch } from './unit-prefetch.ts';
 import { Units } from './units.ts';
 import type { BlockUnits } from '../queue-files/block-units.ts';
 import type { OffsetRange, QueueName } from '../queue-files/queue-file.ts';
@@ -66,6 +67,7 @@ export class ConsumeQueues implements AsyncDisposable {
   /** The queues of each topic, indexed by queue id and created on first use. */
   readonly #topics = new Map<string, ConsumeQueue[]>();
   readonly #files: FilePool;
+  readonly #prefetch = new UnitPrefetch();
   readonly #folders: TopicFolders;
   readonly #journal: IndexJournal;
   readonly #flusher: IndexFlusher;
@@ -148,13 +150,14 @@ export class ConsumeQueues implements AsyncDisposable {
    * Returns up to `maxUnits` units (index entries) starting at queue offset `from`. The result is empty only if retention has
    * deleted the message at `from`, or if `from` is beyond the end of the queue.
    *
-   * If the units are not in memory, returns a promise and reads them from one file, so the result may be shorter. The promise
+   * If the units are neither in memory nor prefetched, returns a promise and reads them from one file, so the result may be shorter. The promise
    * rejects with DATA_CORRUPT if the units are missing from the file.
    */
   read(topic: string, queueId: number, from: number, maxUnits: number): AnyUnits | Promise<AnyUnits> {
-    const units = this.#kept(topic, queueId).readMemory(from, maxUnits);
+    const queue = this.#kept(topic, queueId);
+    const units = queue.readMemory(from, maxUnits) ?? this.#prefetched(queue, from, maxUnits);
     if (units !== undefined) return this.#orBelowFloor(topic, queueId, units, maxUnits);
-    return this.#readFile(topic, queueId, from, maxUnits).then((read) =>
+    return this.#readFile(queue, from, maxUnits).then((read) =>
       this.#orBelowFloor(topic, queueId, read, maxUnits),
     );
   }
@@ -209,6 +212,7 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   #distrust(queue: ConsumeQueue): void {
+    this.#prefetch.clear();
     if (queue.isDistrusted || queue.maxOffset === 0) return;
     if (this.#isJournaled) this.#flusher.markChanged(queue);
     else queue.folder.markDistrusted();
@@ -258,6 +262,7 @@ export class ConsumeQueues implements AsyncDisposable {
     this.#verify(this.#queue(queue.topic, queue.queueId));
     await writeUnits(disk, { ...write, sync: true, folders }, false);
     this.#files.drop((known) => known === write.path);
+    this.#prefetch.clear();
     for (const folder of folders) await disk.syncDirectoryAsync(folder);
   }
 
@@ -296,6 +301,7 @@ export class ConsumeQueues implements AsyncDisposable {
       this.#topics.delete(topic);
     }
     this.#files.drop(() => true);
+    this.#prefetch.clear();
     this.#folders.drop(isGone);
   }
 
@@ -361,28 +367,34 @@ export class ConsumeQueues implements AsyncDisposable {
     return queue;
   }
 
-  async #readFile(topic: string, queueId: number, from: number, maxUnits: number): Promise<Units> {
-    const queue = this.#queue(topic, queueId);
-    const bytes = await this.#readVerified(queue, from, maxUnits).catch((error: unknown) => {
-      // The file is gone because retention has deleted the unit, or because the topic was deleted.
-      if (from < queue.minOffset) return Buffer.alloc(0);
-      throw storageError(error, `the ConsumeQueue ${topic}/${queueId} cannot be read at the moment`);
-    });
-    const damaged = (offset: number): Error => {
-      this.#distrust(queue);
-      return new FlotillaError(
-        'DATA_CORRUPT',
-        `the ConsumeQueue ${topic}/${queueId} has lost unit ${offset}`,
-      );
-    };
+  #prefetched(queue: ConsumeQueue, from: number, count: number): Units | undefined {
+    const bytes = this.#prefetch.take(queue, from, count);
+    return bytes && new Units(from, bytes, (offset) => this.#lostUnit(queue, offset));
+  }
+
+  async #readFile(queue: ConsumeQueue, from: number, count: number): Promise<Units> {
+    const { topic, queueId } = queue;
+    const bytes = await this.#prefetch
+      .read(queue, { from, count }, (maxUnits) => this.#readVerified(queue, from, maxUnits))
+      .catch((error: unknown) => {
+        // The file is gone because retention has deleted the unit, or because the topic was deleted.
+        if (from < queue.minOffset) return Buffer.alloc(0);
+        throw storageError(error, `the ConsumeQueue ${topic}/${queueId} cannot be read at the moment`);
+      });
     const units = new Units(
       from,
       bytes.subarray(0, bytes.length - (bytes.length % consumeQueueUnit.bytes)),
-      damaged,
+      (offset) => this.#lostUnit(queue, offset),
     );
     if (units.count > 0 || from < queue.minOffset) return units;
     // Fail instead of returning no units, which the caller would interpret as a message deleted by retention.
-    throw damaged(from);
+    throw this.#lostUnit(queue, from);
+  }
+
+  #lostUnit(queue: ConsumeQueue, offset: number): Error {
+    this.#distrust(queue);
+    const { topic, queueId } = queue;
+    return new FlotillaError('DATA_CORRUPT', `the ConsumeQueue ${topic}/${queueId} has lost unit ${offset}`);
   }
 
   /** Reads nothing from incomplete files, because later writes may have filled their gaps with zeros. */
