@@ -105,6 +105,7 @@ export const dataFormats = {
   hostChoices: 9,
   blockedParking: 9,
   sendTimeouts: 9,
+  combinedSends: 9,
   streamEpochs: 9,
   onePerGroup: 9,
   restoredTopics: 9,

@@ -38,6 +38,18 @@ export interface SendRequest {
   /** How long an overloaded leader may take to respond, if the sender prefers waiting to a refusal. @default the send is shed early */
   readonly holdMs?: number | undefined;
 }
+
+/** Independent sends to one topic, each with one message. */
+export interface CombinedSends<Req> {
+  readonly topic: string;
+  /** The records of all sends, in order. Each request's `records` is a view of this buffer. */
+  readonly records: Buffer;
+  readonly requests: readonly Req[];
+}
+
+/** Receives the outcome of each of several combined sends exactly once, in any order. */
+export type ReplyToEach<T> = (index: number, outcome: Outcome<T>) => void;
+
 /**
  * The placeholder that the dedup window stores as the queue offset of an expired transaction's message. The leader uses the
  * placeholder to distinguish an expired transaction from a rolled-back transaction.

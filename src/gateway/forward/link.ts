@@ -4,6 +4,7 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { heldBytes, requiredFormat, type AnyOperation } from '../operations/operation.ts';
+import { combinedBytesMax, combinedSendsCode, writeCombined } from './combined-sends.ts';
 import {
   formatQueryId,
   FramePacker,
@@ -34,10 +35,11 @@ interface Request {
   readonly bytes: number;
   sent: boolean;
 }
-/** Queued requests that are sent as one (see `Operation.combiner`). Each of them can still be withdrawn separately. */
+/** Queued requests that are sent as one (see `Operation.combiner` and `asSingleSend`). Each can still be withdrawn separately. */
 interface Combination {
   readonly key: string;
   readonly members: Request[];
+  bytes: number;
 }
 interface Notice {
   readonly code: number;
@@ -160,19 +162,19 @@ export class ForwardLink {
 
   /** A combination keeps the place of its first member, so no request waits longer or is overtaken because it was combined. */
   #enqueueRequest(filed: Request): void {
-    const { operation, request } = filed;
-    const subject = operation?.combiner?.keyOf(request);
-    if (operation === undefined || subject === undefined) {
-      // A later acknowledgement must not overtake this request, which may concern the same lease.
-      if (operation?.route.to === 'handle' && this.#joinable.size > 0) this.#joinable.clear();
+    const { operation, bytes } = filed;
+    const key = keyOf(filed);
+    if (key === undefined) {
+      if (this.#joinable.size > 0 && isBarrier(operation)) this.#joinable.clear();
       this.#enqueue(filed);
       return;
     }
-    const key = `${operation.code} ${subject}`;
-    const members = this.#joinable.get(key)?.members;
-    if (members !== undefined && members.length < membersMax) members.push(filed);
-    else {
-      const combination = { key, members: [filed] };
+    const open = this.#joinable.get(key);
+    if (open !== undefined && mayJoin(open, filed)) {
+      open.members.push(filed);
+      open.bytes += bytes;
+    } else {
+      const combination = { key, members: [filed], bytes };
       this.#joinable.set(key, combination);
       this.#enqueue(combination);
     }
@@ -262,7 +264,7 @@ export class ForwardLink {
     if (first === undefined) return;
     const { operation } = first;
     if (others.length === 0 || operation?.combiner === undefined) {
-      this.#pack(first);
+      if (!this.#packSends(operation, members)) for (const member of members) this.#pack(member);
       return;
     }
     const combined = operation.combiner.combine([first.request, ...others.map(({ request }) => request)]);
@@ -286,6 +288,24 @@ export class ForwardLink {
     this.#file(whole);
     this.#pack(whole);
     for (const member of members) member.sent = whole.sent;
+  }
+
+  /** Writes several sends as one entry. Returns false if each needs its own. */
+  #packSends(operation: AnyOperation | undefined, members: readonly Request[]): boolean {
+    if (operation === undefined || members.length < 2 || this.#format < dataFormats.combinedSends)
+      return false;
+    const entry = this.#packer.begin(combinedSendsCode, 0);
+    try {
+      writeCombined(entry.writer, operation, members);
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      // An out-of-range number must fail only its own send.
+      this.#packer.drop(entry);
+      return false;
+    }
+    this.#packer.end(entry);
+    for (const member of members) member.sent = true;
+    return true;
   }
 
   #pack(item: Request | Notice): void {
@@ -379,4 +399,25 @@ export class ForwardLink {
       reply(sent ? unknown(reason) : refused('UNREACHABLE', reason), undefined);
     }
   }
+}
+
+/** Requests with the same key can be combined. All sends to a topic share a key, so that they stay in order. */
+function keyOf({ operation, request }: Request): string | undefined {
+  if (operation === undefined) return undefined;
+  const send = operation.asSingleSend?.(request);
+  if (send !== undefined) return `send ${send.topic}`;
+  const subject = operation.combiner?.keyOf(request);
+  return subject === undefined ? undefined : `${operation.code} ${subject}`;
+}
+
+function mayJoin({ members, bytes }: Combination, { operation, bytes: more }: Request): boolean {
+  if (members[0]?.operation !== operation) return false;
+  return operation?.asSingleSend === undefined
+    ? members.length < membersMax
+    : bytes + more <= combinedBytesMax;
+}
+
+/** Whether later requests must not overtake this one by joining an earlier combination. It may concern the same lease or producer. */
+function isBarrier(operation: AnyOperation | undefined): boolean {
+  return operation?.route.to === 'handle' || (operation?.changes === true && operation.waits !== true);
 }

@@ -8,9 +8,11 @@ export interface RequestLimits {
   readonly polls?: number | undefined;
 }
 
-interface Sized {
+export interface Sized {
   readonly operation: Pick<AnyOperation, 'waits'> | undefined;
   readonly bytes: number;
+  /** The number of requests, if several are counted together. @default 1 */
+  readonly count?: number;
 }
 
 const pollBytesMax = 2048;
@@ -32,15 +34,15 @@ export class RequestBudget {
   /** @param share the requests of the same owner, which may not hold more than is still free */
   hasRoom(request: Sized, share?: RequestBudget): boolean {
     if (this.#isPoll(request)) return this.#fits('polls', 1, share);
-    return this.#fits('requests', 1, share) && this.#fits('bytes', request.bytes, share);
+    return this.#fits('requests', request.count ?? 1, share) && this.#fits('bytes', request.bytes, share);
   }
 
-  add(request: Sized, count: 1 | -1): void {
+  add(request: Sized, sign: 1 | -1): void {
     const { requests, bytes, polls } = this.#used;
-    if (this.#isPoll(request)) polls.held += count;
+    if (this.#isPoll(request)) polls.held += sign;
     else {
-      requests.held += count;
-      bytes.held += count * request.bytes;
+      requests.held += sign * (request.count ?? 1);
+      bytes.held += sign * request.bytes;
     }
   }
 

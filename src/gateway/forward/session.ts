@@ -7,6 +7,7 @@ import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { operationsByCode } from '../operations/by-code.ts';
 import type { AnyOperation } from '../operations/operation.ts';
 import { giveBackLeases } from '../operations/receive.ts';
+import { combinedSendsCode, readCombined, type ReceivedSends } from './combined-sends.ts';
 import {
   noHint,
   noticeCode,
@@ -19,7 +20,7 @@ import {
 } from './frames.ts';
 import { RecentResponses } from './recent-responses.ts';
 import { ReplyFrames } from './reply-frames.ts';
-import { RequestBudget } from './request-budget.ts';
+import { RequestBudget, type Sized } from './request-budget.ts';
 import type { ForwardLimits, ForwardServiceDeps } from './service-deps.ts';
 import type { AcceptedStream, StreamEvents } from './streams.ts';
 
@@ -133,6 +134,7 @@ export class ForwardSession implements StreamEvents {
 
   #onEntry(group: string, entry: Entry): void {
     if (this.#ended) return;
+    if (entry.code === combinedSendsCode) return this.#onSends(group, readCombined(entry.body, group));
     const operation = operationsByCode.get(entry.code);
     if (operation === undefined) {
       this.#onNotice(group, entry);
@@ -144,6 +146,51 @@ export class ForwardSession implements StreamEvents {
     if (this.#held.has(entry.id)) throw new DecodeError(`request id ${entry.id} is in use`);
     this.#deps.stats.requests += 1;
     this.#run(this.#leader(group), { operation, request, id: entry.id, bytes });
+  }
+
+  #onSends(group: string, sends: ReceivedSends): void {
+    const { operation, ids, requests } = sends;
+    const used = ids.find((id) => this.#held.has(id));
+    if (used !== undefined) throw new DecodeError(`request id ${used} is in use`);
+    this.#deps.stats.requests += ids.length;
+    const leader = this.#leader(group);
+    if (leader !== undefined && this.#runCombined(leader, sends)) return;
+    for (const [at, request] of requests.entries())
+      this.#run(leader, { operation, request, id: ids[at] ?? 0, bytes: request.records.length });
+  }
+
+  /** Returns false if the sends must run one by one. They share a buffer, so all of them count until the last one has ended. */
+  #runCombined(leader: BrokerGroupLeader, sends: ReceivedSends): boolean {
+    const { operation, ids, records } = sends;
+    const what = { operation, bytes: records.length, count: ids.length };
+    if (!this.#budget.hasRoom(what)) return false;
+    const id = ids[0] ?? 0;
+    let left = ids.length;
+    const held = this.#hold(id, what);
+    const isAccepted = leader.runCombined?.(operation, sends, (at, outcome) => {
+      left -= 1;
+      if (left === 0) this.#release(id, what, held);
+      if (!this.#ended) this.#respond(ids[at] ?? 0, operation, outcome);
+    });
+    if (isAccepted !== true) this.#release(id, what, held);
+    return isAccepted === true;
+  }
+
+  #hold(id: number, what: Sized): Held {
+    // The memory budget ignores small requests, and only those are combined.
+    const held: Held = { bytes: what.count === undefined ? what.bytes : 0, cancel: undefined };
+    this.#held.set(id, held);
+    this.#budget.add(what, 1);
+    this.#deps.memory?.addRequest(held.bytes);
+    return held;
+  }
+
+  /** Returns false if the stream has ended, which has already released the request. */
+  #release(id: number, what: Sized, held: Held): boolean {
+    if (!this.#held.delete(id)) return false;
+    this.#budget.add(what, -1);
+    this.#deps.memory?.addRequest(-held.bytes);
+    return true;
   }
 
   #onNotice(group: string, entry: Entry): void {
@@ -171,7 +218,7 @@ export class ForwardSession implements StreamEvents {
     leader: BrokerGroupLeader | undefined,
     what: { operation: AnyOperation; request: unknown; id: number; bytes: number },
   ): void {
-    const { operation, id, bytes } = what;
+    const { operation, id } = what;
     const { stats } = this.#deps;
     if (leader === undefined) {
       this.#respond(id, operation, refused('NOT_LEADER', 'this broker is not the leader of the group'));
@@ -187,14 +234,9 @@ export class ForwardSession implements StreamEvents {
       );
       return;
     }
-    const held: Held = { bytes, cancel: undefined };
-    this.#held.set(id, held);
-    this.#budget.add(what, 1);
-    this.#deps.memory?.addRequest(bytes);
+    const held = this.#hold(id, what);
     held.cancel = leader.run(operation, what.request, (outcome) => {
-      if (!this.#held.delete(id)) return;
-      this.#budget.add(what, -1);
-      this.#deps.memory?.addRequest(-bytes);
+      if (!this.#release(id, what, held)) return;
       const isUnwanted =
         outcome.kind === 'done' && this.#isFull && this.#isDroppable(operation, outcome.value);
       const clientId =

@@ -37,7 +37,7 @@ import {
 } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 import { timeoutAfter, withTimeout, type SendTimeout } from './send-timeout.ts';
-import { checkRecords, unassigned, pulledRecords } from './records.ts';
+import { checkRecords, isOneSmallMessage, unassigned, pulledRecords } from './records.ts';
 import type { ByUser } from '../../model/quotas.ts';
 import type { GroupTopic } from '../../model/groups.ts';
 
@@ -70,7 +70,16 @@ export const sendToQueue: Operation<Placed<QueueSendRequest>, QueueSendResult> =
       ({ records, count }) => checkRecords(records, count),
     ),
   ),
-  result: struct({ queue: varint, queueOffset: varint, physicalOffsets: numbers }),
+  // This codec is written by hand, because it runs for every message.
+  result: {
+    write: (writer, { queue, queueOffset, physicalOffsets }) =>
+      void writer.varint(queue).varint(queueOffset).varint(physicalOffsets.length).varints(physicalOffsets),
+    read: (reader, brokerGroup) => ({
+      queue: reader.varint(),
+      queueOffset: reader.varint(),
+      physicalOffsets: numbers.read(reader, brokerGroup),
+    }),
+  },
   extraBytes: ({ records }) => records.length,
   forRetry: (request, elapsedMs) => ({
     ...request,
@@ -78,6 +87,8 @@ export const sendToQueue: Operation<Placed<QueueSendRequest>, QueueSendResult> =
     records: unassigned(request.records),
   }),
   run: ({ classic }, request, reply) => classic.sends.send(request, reply),
+  asSingleSend: (request) => (isOneSmallMessage(request) ? request : undefined),
+  runCombined: ({ classic }, combined, reply) => classic.sends.sendCombined(combined, reply),
 };
 
 /** This codec is written by hand, because it runs for every pulled message. */

@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../errors/codes.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import type { Reader, Writer } from '../../bytes/bytes.ts';
-import type { Delivery, GiveBackRequest, ReceiveRequest } from '../../store/api.ts';
+import type { Delivery, GiveBackRequest, ReceiveRequest, SendRequest } from '../../store/api.ts';
 import type { LeaderRequest } from '../../store/leader/leader.ts';
 import type { Placement } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
@@ -219,6 +219,8 @@ export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
    * have moved on through another gateway (S122). This costs a round trip to the leader. Admin changes always expire.
    */
   readonly expires?: true;
+  /** Returns the request if it is a send that may share an entry with others. Unlike with `combiner`, each gets its own response. */
+  asSingleSend?(request: Req): SendRequest | undefined;
   /** Estimates the bytes of memory that a pending request holds in addition to the fixed `smallRequestBytes`. */
   extraBytes?(request: Req): number;
   /**

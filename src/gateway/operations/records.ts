@@ -1,10 +1,11 @@
 import { recordKind } from '../../commitlog/format/layout.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
 import type { PullResult } from '../../model/classic/queues.ts';
-import type { Delivery, ReadMessagesResult } from '../../store/api.ts';
+import type { Delivery, ReadMessagesResult, SendRequest } from '../../store/api.ts';
 import { isWholePack } from '../../store/messages/packed-message.ts';
 import { isPack, packRecord } from '../../model/message/pack/layout.ts';
 import { messageRecord } from '../../model/message/message-record.ts';
+import { smallBytes } from '../../net/memory/budget.ts';
 import type { ResultRecords } from './operation.ts';
 
 /**
@@ -19,7 +20,12 @@ export function checkRecords(records: Buffer, count: number): void {
     throw new DecodeError('the records do not match the message count of the send');
 }
 
-function recordEnd(records: Buffer, at: number): number {
+export function isOneSmallMessage({ records, count }: Pick<SendRequest, 'records' | 'count'>): boolean {
+  return count === 1 && records.length <= smallBytes && !isPack(records);
+}
+
+/** Returns the end of the message record at byte `at`. Throws `DecodeError` if there is none. */
+export function recordEnd(records: Buffer, at: number): number {
   const room = records.length - at;
   if (room < messageRecord.fixedBytes) throw new DecodeError('truncated record');
   const bytes = records.readUInt32LE(at + messageRecord.bytes);

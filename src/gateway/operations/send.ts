@@ -9,7 +9,7 @@ import { unpacked } from '../../store/messages/packed-message.ts';
 import { isPack } from '../../model/message/pack/layout.ts';
 import { sendElsewhere, sliceMoved } from '../../store/leader/refusals.ts';
 import { queryDuplicate } from '../../store/leader/send/duplicate-query.ts';
-import { checkRecords, unassigned } from './records.ts';
+import { checkRecords, isOneSmallMessage, unassigned } from './records.ts';
 import { timeoutAfter, withTimeout } from './send-timeout.ts';
 import { slicesInOrder } from './slices.ts';
 import { formatOfRecipients } from '../../model/message/recipient.ts';
@@ -56,7 +56,7 @@ const sendCodecs: Pick<
   result: {
     write(writer, { queueIds, queueOffsets, duplicates }) {
       writer.varint(queueIds.length);
-      for (const [at, queueId] of queueIds.entries()) writer.u32(queueId).u64(queueOffsets[at] ?? 0);
+      for (let at = 0; at < queueIds.length; at++) writer.u32(queueIds[at] ?? 0).u64(queueOffsets[at] ?? 0);
       if (duplicates !== undefined) numbers.write(writer, duplicates);
     },
     read(reader, brokerGroup) {
@@ -138,6 +138,12 @@ export const send: Operation<SendRequest, SendResult> = {
     if (request.isRedirectable === true) redirects.sendOrRedirect(request, reply);
     else sends.send(request, reply);
   },
+  asSingleSend(request) {
+    const { placement = 0, isRedirectable, checksIds } = request;
+    const isPlain = placement === 0 && isRedirectable !== true && checksIds !== true;
+    return isPlain && isOneSmallMessage(request) ? request : undefined;
+  },
+  runCombined: ({ sends }, combined, reply) => sends.sendCombined(combined, reply),
 };
 
 export const recall: Operation<RecallRequest, null> = {

@@ -5,7 +5,7 @@ import { pageTopic } from '../../model/delayed-messages.ts';
 import { noTopic } from './refusals.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
-import type { Reply } from '../api.ts';
+import type { CombinedSends, Reply, ReplyToEach } from '../api.ts';
 import { AccessProcessor } from './settings/access.ts';
 import { DeviceProcessor } from './settings/devices.ts';
 import { QuotaSettingsProcessor } from './settings/quota-settings.ts';
@@ -75,11 +75,19 @@ export interface LeaderRequest<Req, Res> extends Routed<Req> {
   readonly name: string;
   /** Serves the request and replies exactly once. For a long-running request, returns a function that cancels it. */
   run(leader: Leader, request: Req, reply: Reply<Res>): (() => void) | void;
+  /** Serves several sends exactly as `run` would serve each, but faster. Returns false, without any effect, if they need `run`. */
+  runCombined?(leader: Leader, combined: CombinedSends<Req>, reply: ReplyToEach<Res>): boolean;
 }
 
 /** The interface through which gateways call a broker group's leader. The simulation and tests wrap or replace this interface. */
 export interface BrokerGroupLeader {
   run<Req, Res>(what: LeaderRequest<Req, Res>, request: Req, reply: Reply<Res>): (() => void) | undefined;
+  /** Returns false if the caller must pass each send to `run` instead. */
+  runCombined?<Req, Res>(
+    what: LeaderRequest<Req, Res>,
+    combined: CombinedSends<Req>,
+    reply: ReplyToEach<Res>,
+  ): boolean;
   /** Records that the client is connected, which extends its auto-renewed leases. The call is not replicated. */
   clientAlive(clientId: string): void;
   /** Records that the client has signed off. Its waiting receives end, and its auto-renewed leases expire soon afterwards. */
@@ -383,6 +391,19 @@ export class Leader implements BrokerGroupLeader {
       return what.run(this, request, relocation.guard(what, request, reply)) ?? undefined;
     reply(refusal);
     return undefined;
+  }
+  runCombined<Req, Res>(
+    what: LeaderRequest<Req, Res>,
+    combined: CombinedSends<Req>,
+    reply: ReplyToEach<Res>,
+  ): boolean {
+    const { relocation } = this.#context;
+    const [first] = combined.requests;
+    if (first === undefined || combined.topic === pageTopic || relocation.refusal(what, first) !== undefined)
+      return false;
+    const guarded: ReplyToEach<Res> = (index, outcome) =>
+      reply(index, relocation.guarded(what, first, outcome));
+    return what.runCombined?.(this, combined, guarded) === true;
   }
   /**
    * Moves the delayed and uncommitted messages below a CommitLog position to pages or to the end of the log. Replies with false if some

@@ -170,12 +170,15 @@ export class RelocationGate {
 
   /** Makes the gateway retry a request that a freeze has overtaken, as it would after an election. */
   guard<Req, Res>(what: Routed<Req>, request: Req, reply: Reply<Res>): Reply<Res> {
-    return (outcome: Outcome<Res>) => {
-      const refusal = this.refusal(what, request);
-      if (refusal === undefined) reply(outcome);
-      else if (outcome.kind === 'refused') reply(refusal);
-      else reply(refusal === frozen && !this.isSealed ? outcome : unknown(movingText));
-    };
+    return (outcome) => reply(this.guarded(what, request, outcome));
+  }
+
+  /** Returns the outcome that `guard` would report. */
+  guarded<Req, Res>(what: Routed<Req>, request: Req, outcome: Outcome<Res>): Outcome<Res> {
+    const refusal = this.refusal(what, request);
+    if (refusal === undefined) return outcome;
+    if (outcome.kind === 'refused') return refusal;
+    return refusal === frozen && !this.isSealed ? outcome : unknown(movingText);
   }
 }
 

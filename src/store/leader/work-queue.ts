@@ -40,6 +40,13 @@ export interface Work {
   readonly since?: number;
   /** Set only for a producer's send. Other requests may overtake such a send, and it may be shed. */
   readonly timing?: SendTiming | undefined;
+  /** The number of producers' sends, if the request combines several. */
+  readonly sends?: number;
+  /**
+   * Returns one request for each of the combined sends. They take this request's place if it cannot be written whole, which includes
+   * the case that `emit` returns false.
+   */
+  split?(): readonly Work[];
   /** Whether all messages of a producer's send are already stored or in flight. */
   isDuplicate?(): boolean;
   /**
@@ -185,6 +192,12 @@ export class WorkQueue {
     return true;
   }
 
+  /** Whether `submit` would accept a topic's sends of this total size one by one, without putting any in the backlog. */
+  keepsUpWith(share: Share, bytes: number): boolean {
+    // Each send raises its topic's share and lowers the remaining room, so it counts twice.
+    return this.#backlog.size === 0 && maySpend(share, 2 * bytes, this.#sendRoom);
+  }
+
   /**
    * Returns a reply that holds back a success until no earlier send can still be stored. A change that forbids sends must be confirmed
    * this way, because it overtakes the backlog. The earlier sends that are still there after `waitMsMin` are shed.
@@ -250,9 +263,12 @@ export class WorkQueue {
 
   #hasRoom({ bytes, share }: Work): boolean {
     if (this.#pendingBytes === 0 || bytes === 0) return true;
-    const max = this.#options.maxPendingBytes;
-    if (share === undefined) return this.#pendingBytes + bytes <= max;
-    return maySpend(share, bytes, max * (1 - reservedPart) - this.#pendingBytes);
+    if (share === undefined) return this.#pendingBytes + bytes <= this.#options.maxPendingBytes;
+    return maySpend(share, bytes, this.#sendRoom);
+  }
+
+  get #sendRoom(): number {
+    return this.#options.maxPendingBytes * (1 - reservedPart) - this.#pendingBytes;
   }
 
   #release({ bytes, share }: Work): void {
@@ -295,10 +311,27 @@ export class WorkQueue {
   }
 
   #takeWaiting(entry: Entry): void {
-    for (let work = this.#peek(); work !== undefined && this.#fits(entry, work); work = this.#peek()) {
-      this.#head += 1;
-      this.#emit(entry, work);
+    for (let work = this.#peek(); work !== undefined; work = this.#peek()) {
+      if (work.split === undefined) {
+        if (!this.#fits(entry, work)) return;
+        this.#head += 1;
+        this.#emit(entry, work);
+      } else if (this.#emitWhole(entry, work)) this.#head += 1;
+      else this.#waiting.splice(this.#head, 1, ...work.split());
     }
+  }
+
+  /** Adds combined sends to the entry if all of them fit and none has expired. Returns whether it did. */
+  #emitWhole(entry: Entry, work: Work): boolean {
+    const { builder, works, bytesMax, sendBytes, startedMs } = entry;
+    const roomBytes = Math.min(bytesMax - builder.bytes, this.#window.bytes / 2 - sendBytes);
+    const hasExpired = (work.timing?.expiresAtMs ?? Infinity) < startedMs;
+    if (work.bytes > roomBytes || works.length >= worksPerEntry || hasExpired || !work.emit(builder))
+      return false;
+    works.push(work);
+    this.#waitingBytes -= work.bytes;
+    entry.sendBytes += work.bytes;
+    return true;
   }
 
   #takeBacklog(entry: Entry): void {
@@ -310,7 +343,7 @@ export class WorkQueue {
   }
 
   #moveToBacklog(nowMs: number): void {
-    for (const work of this.#waiting.splice(this.#head))
+    for (const work of this.#waiting.splice(this.#head).flatMap((each) => each.split?.() ?? each))
       if (isNewSend(work)) this.#backlog.add(work, nowMs);
       else this.#waiting.push(work);
   }
@@ -375,7 +408,10 @@ export class WorkQueue {
     for (let flight = this.#flights[0]; flight !== undefined && flight.index <= index;) {
       this.#flights.shift();
       this.#commitMs = this.#options.elapsedMs() - flight.proposedMs;
-      const sends = flight.works.reduce((count, { timing }) => count + (timing === undefined ? 0 : 1), 0);
+      const sends = flight.works.reduce(
+        (count, work) => count + (work.timing === undefined ? 0 : (work.sends ?? 1)),
+        0,
+      );
       this.#window.record(flight.windowBytes, sends, this.#commitMs);
       for (const work of flight.works) {
         this.#release(work);

@@ -88,6 +88,12 @@ export class Isolation {
     );
   }
 
+  /** Whether the disk has so much room that `check` would admit any sends of this total size. */
+  hasRoomFor(sendBytes: number): boolean {
+    const expectedBytes = this.#disk.dataBytes() + this.#context.workQueue.pendingBytes + sendBytes;
+    return allowanceOf(this.#disk, this.#heldBytes + sendBytes) === Infinity && this.#endsWait(expectedBytes);
+  }
+
   /** Returns the topic because of which sends to `topic` are refused: the topic itself, or a dead-letter topic that it feeds. */
   culpritFor(topic: TopicState, queuedBytes = 0): TopicState | undefined {
     if (!this.#isActive) return undefined;
@@ -131,8 +137,20 @@ export class Isolation {
   }
 
   get #allowance(): number {
+    return allowanceOf(this.#disk, this.#heldBytes);
+  }
+
+  get #heldBytes(): number {
     const unreadBytes = Math.min(this.holdings.unreadBytes, this.#disk.roomBytes * unreadShare);
-    return allowanceOf(this.#disk, this.holdings.bytes + unreadBytes + this.#context.workQueue.pendingBytes);
+    return this.holdings.bytes + unreadBytes + this.#context.workQueue.pendingBytes;
+  }
+
+  /** Returns whether cleanup keeps up with a log of this size, and ends the wait for it if so. */
+  #endsWait(expectedBytes: number): boolean {
+    const { roomBytes, cleanupBytes } = this.#disk;
+    const keepsUp = expectedBytes < roomBytes - (roomBytes - cleanupBytes) / 3;
+    if (keepsUp) this.#waiting = undefined;
+    return keepsUp;
   }
 
   #outrunsCleanup(topic: TopicState, sendBytes: number): boolean {
@@ -140,10 +158,7 @@ export class Isolation {
     const { workQueue, state, elapsedMs, format } = this.#context;
     const storedBytes = dataBytes();
     const expectedBytes = storedBytes + workQueue.pendingBytes;
-    if (expectedBytes < roomBytes - (roomBytes - cleanupBytes) / 3) {
-      this.#waiting = undefined;
-      return false;
-    }
+    if (this.#endsWait(expectedBytes)) return false;
     const floor = state.floor.position;
     if (this.#waiting?.floor !== floor || storedBytes < this.#waiting.storedBytes) {
       const budgetBytes = (roomBytes - expectedBytes) * admittedShare;

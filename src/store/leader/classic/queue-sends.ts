@@ -1,8 +1,16 @@
+import { assert } from '../../../errors/flotilla-error.ts';
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { QueueSendResult } from '../../../model/classic/queues.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
 import { shareOf } from '../../../model/placement.ts';
-import { notInQueue, type Reply, type SendRequest, type SendResult } from '../../api.ts';
+import {
+  notInQueue,
+  type CombinedSends,
+  type Reply,
+  type ReplyToEach,
+  type SendRequest,
+  type SendResult,
+} from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { LeaderContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
@@ -36,18 +44,41 @@ export class QueueSends {
     const problem = this.#problem(topic, request);
     if (problem !== undefined) return reply(problem);
     const { placement } = this.#sends.tail(topic);
-    // RocketMQ's brokers store every classic message, whatever the topic's type is.
-    return this.#sends.send({ ...request, placement, allowsAnyType: true }, (outcome) => {
-      if (outcome.kind === 'done') this.#locate(topic, request, outcome.value, reply);
-      // The placement changed while the send waited in the write queue, so the new placement decides.
-      else if (
-        outcome.kind === 'refused' &&
-        outcome.code === 'SLICE_MOVED' &&
-        this.#sends.tail(topic).placement > placement
-      )
-        this.send(request, reply);
-      else reply(outcome);
+    const send = toSend(request, placement);
+    return this.#sends.send(send, (outcome) => this.#respond(topic, send, outcome, reply));
+  }
+
+  /** Like `SendProcessor.sendCombined`. */
+  sendCombined(
+    { topic: name, records, requests }: CombinedSends<QueueSendRequest>,
+    reply: ReplyToEach<QueueSendResult>,
+  ): boolean {
+    const topic = this.#sends.topic(name);
+    if (topic === undefined || classicRefusal(this.#context) !== undefined) return false;
+    if (requests.some((request) => this.#problem(topic, request) !== undefined)) return false;
+    const sends = requests.map((request) => toSend(request, 0));
+    return this.#sends.sendCombined({ topic: name, records, requests: sends }, (index, outcome) => {
+      const send = sends[index];
+      assert(send !== undefined, 'an outcome belongs to none of the combined sends');
+      this.#respond(topic, send, outcome, (result) => reply(index, result));
     });
+  }
+
+  #respond(
+    topic: TopicState,
+    send: SendRequest,
+    outcome: Outcome<SendResult>,
+    reply: Reply<QueueSendResult>,
+  ): void {
+    if (outcome.kind === 'done') this.#locate(topic, send, outcome.value, reply);
+    // The placement changed while the send waited in the write queue, so the new placement decides.
+    else if (
+      outcome.kind === 'refused' &&
+      outcome.code === 'SLICE_MOVED' &&
+      this.#sends.tail(topic).placement > (send.placement ?? 0)
+    )
+      this.send(send, reply);
+    else reply(outcome);
   }
 
   #problem({ config }: TopicState, { queue = 0, records }: QueueSendRequest): Outcome<never> | undefined {
@@ -96,4 +127,13 @@ export class QueueSends {
     const units = this.#context.queues.read(topic.config.name, queueId, queueOffset, count);
     return units instanceof Promise ? void units.then(respond, () => respond()) : respond(units);
   }
+}
+
+/** Lists the fields, because an object spread would cost more than the rest of the send's admission. */
+function toSend(
+  { topic, records, count, queue, timeoutMs, holdMs }: QueueSendRequest,
+  placement: number,
+): SendRequest {
+  // RocketMQ's brokers store every classic message, whatever the topic's type is.
+  return { topic, records, count, queue, timeoutMs, holdMs, placement, allowsAnyType: true };
 }

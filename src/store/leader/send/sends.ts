@@ -1,5 +1,5 @@
 import type { Outcome } from '../../../errors/outcome.ts';
-import type { Reply, SendRequest, SendResult } from '../../api.ts';
+import type { CombinedSends, Reply, ReplyToEach, SendRequest, SendResult } from '../../api.ts';
 import { DedupWindow } from '../../messages/dedup-window.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import { asSingleMessages } from '../../messages/packed-message.ts';
@@ -18,7 +18,7 @@ import type { TopicConfig } from '../../../model/topics.ts';
 import { RedirectedSends } from './redirected-sends.ts';
 import { timingOf } from '../send-backlog.ts';
 import { SendWork, type SendHost } from './send-work.ts';
-import { doubtOf, hasOnlyDuplicates, isKnown, refusalOf, type PendingType } from './dedup.ts';
+import { doubtOf, hasOnlyDuplicates, isKnown, pendingTypeOf, refusalOf, type PendingType } from './dedup.ts';
 import { BacklogLimit } from '../backlogs/backlog-limit.ts';
 import { Isolation } from '../backlogs/isolation.ts';
 import { hasBacklogLimit } from '../backlogs/reader-backlogs.ts';
@@ -27,6 +27,7 @@ import { Counts, type Meter, type Quota } from '../../quota.ts';
 import { PagedIds } from '../paged-ids/paged-ids.ts';
 import type { Member } from '../prefix-quotas/account.ts';
 import { awaitingMeasurement, PrefixQuotaProcessor } from '../prefix-quotas/prefix-quotas.ts';
+import { CombinedWork } from './combined-work.ts';
 import { DelayLimits } from './delay-limits.ts';
 
 const maxIdsInFlight = 1 << 22;
@@ -84,6 +85,48 @@ export class SendProcessor implements SendHost {
     const timing = timingOf(request, this.context.elapsedMs());
     const send = { request, reply, redirectedBefore: this.redirected.count, timing };
     if (!this.#take(send, isTurn) && !this.#slowed.add(send)) this.#refuse(request, reply);
+  }
+
+  /** Queues the sends as one request if `send` would queue each of them at once. Otherwise returns false. */
+  sendCombined(combined: CombinedSends<SendRequest>, reply: ReplyToEach<SendResult>): boolean {
+    const topic = this.topic(combined.topic);
+    if (topic === undefined) return false;
+    const tail = this.tail(topic);
+    const isValid = (request: SendRequest): boolean =>
+      this.check(request, topic) === undefined && pendingTypeOf(request.records, 0) === undefined;
+    if (
+      !this.#isUnrestricted(topic, tail) ||
+      !this.#hasRoom(tail, combined) ||
+      !combined.requests.every(isValid)
+    )
+      return false;
+    const replyToFirst = this.context.avoidance.timed<SendResult>((outcome) => reply(0, outcome));
+    const timed: ReplyToEach<SendResult> = (index, outcome) =>
+      index === 0 ? replyToFirst(outcome) : reply(index, outcome);
+    this.context.workQueue.submit(new CombinedWork(this, combined, tail, timed));
+    return true;
+  }
+
+  /** Whether no placement, quota, backlog limit, waiting send or page of delayed messages concerns the topic's next send. */
+  #isUnrestricted(topic: TopicState, tail: Tail): boolean {
+    const { name } = topic.config;
+    return (
+      tail.placement === 0 &&
+      !hasQuota(topic.config) &&
+      this.prefixQuotas.member(name) === undefined &&
+      this.#limit(topic, tail) === undefined &&
+      !this.#slowed.isWaiting(name) &&
+      this.context.state.delayed.paged.rowOf(name) === undefined
+    );
+  }
+
+  #hasRoom({ share }: Tail, combined: CombinedSends<SendRequest>): boolean {
+    const bytes = combined.records.length;
+    return (
+      (this.refusal() ?? this.#tooLarge(combined)) === undefined &&
+      this.isolation.hasRoomFor(bytes) &&
+      this.context.workQueue.keepsUpWith(share, bytes)
+    );
   }
 
   /** A MIXED_FIFO topic accepts packs, but stores single messages, because ordered delivery tracks each message separately. */
@@ -258,7 +301,7 @@ export class SendProcessor implements SendHost {
     return position < this.context.host.disk.copiesBelow ? undefined : diskFull;
   }
 
-  #tooLarge({ records }: SendRequest): Outcome<never> | undefined {
+  #tooLarge({ records }: Pick<SendRequest, 'records'>): Outcome<never> | undefined {
     return tooLarge(records, this.context.limits.maxEntryBytes - copyRoomBytes);
   }
 
