@@ -12,15 +12,13 @@ export interface Responses<Result> {
 }
 
 /** Passes a call to `Siblings.handle` in every other process of the broker. */
-export interface SiblingTransport {
+interface SiblingTransport {
   /** Never rejects. */
   ask(name: string, args: readonly unknown[]): Promise<Responses<unknown>>;
   tell(name: string, args: readonly unknown[]): void;
 }
 
-interface Handler {
-  run(...args: unknown[]): unknown;
-}
+type Handler = (...args: unknown[]) => unknown;
 
 /**
  * The gateways in the other processes of this broker, which exist only with `gateway.workers`. Any connection can reach any of these
@@ -43,8 +41,8 @@ export class Siblings {
     call: SiblingCall<Args, Result>,
     run: (...args: NoInfer<Args>) => NoInfer<Result> | Promise<NoInfer<Result>>,
   ): void;
-  serve({ name }: { readonly name: string }, run: Handler['run']): void {
-    this.#handlers.set(name, { run });
+  serve({ name }: { readonly name: string }, run: Handler): void {
+    this.#handlers.set(name, run);
   }
 
   /** Runs the call in the other processes, and collects their results. */
@@ -63,6 +61,6 @@ export class Siblings {
 
   /** Runs a call from another process. A front that this process has not opened has no state, so its calls have no effect. */
   handle(name: string, args: readonly unknown[]): unknown {
-    return this.#handlers.get(name)?.run(...args);
+    return this.#handlers.get(name)?.(...args);
   }
 }

@@ -14,7 +14,7 @@ const windows = {
   day: { ticks: 360, steps: 24 },
 } as const;
 
-export type WindowName = keyof typeof windows;
+type WindowName = keyof typeof windows;
 
 interface Growth {
   readonly sum: number;
