@@ -6,7 +6,19 @@ export interface MemorySample {
   readonly heapBytes: number;
   /** Buffers, and the native memory of objects such as TLS connections. */
   readonly externalBytes: number;
+  /** The samples of the process's gateway workers, which share its memory limit. */
+  readonly workers?: readonly MemorySample[];
 }
+
+/** The memory of a gateway worker, as its core sees it. */
+export interface WorkerMemory {
+  sample: MemorySample;
+  /** Resolves when `sample` has been taken after a full garbage collection, or the worker has ended. */
+  collected(): Promise<unknown>;
+}
+
+/** The running gateway workers of this process. */
+export const workerMemories: Set<WorkerMemory> = new Set();
 
 export interface ProcessMemory {
   /** The container's limit, or the machine's memory. */
@@ -26,9 +38,9 @@ export function processMemory(limitBytes: number): ProcessMemory {
     heapLimitBytes: oldSpaceBytes(flags),
     sample() {
       const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
-      return { heapBytes, externalBytes };
+      return { heapBytes, externalBytes, workers: Array.from(workerMemories, ({ sample }) => sample) };
     },
-    collected: () => measureMemory(),
+    collected: () => Promise.all([measureMemory(), ...Array.from(workerMemories, (each) => each.collected())]),
   };
 }
 

@@ -43,6 +43,24 @@ export function expectedHeapBytes({ topics, groups, sessions, retained }: Replic
   );
 }
 
+/** The memory of a broker's core and its gateway workers. */
+interface Measurement {
+  /** The core's heap. */
+  readonly heapBytes: number;
+  /** The buffers of all processes, which share one budget. */
+  readonly externalBytes: number;
+  /** What the workers need apart from their buffers. */
+  readonly workerBytes: number;
+}
+
+function measurementOf({ heapBytes, externalBytes, workers = [] }: MemorySample): Measurement {
+  return {
+    heapBytes,
+    externalBytes: workers.reduce((sum, worker) => sum + worker.externalBytes, externalBytes),
+    workerBytes: workers.reduce((sum, worker) => sum + nativeBytes + heapGrowth * worker.heapBytes, 0),
+  };
+}
+
 export interface GaugeParts {
   readonly process: ProcessMemory;
   /** How large the memory budget and the log's cache may grow. */
@@ -61,6 +79,7 @@ export class MemoryGauge {
   /** How far the measured heap exceeded the state's estimate. Creations and deletions therefore count before the next sample. */
   #otherHeapBytes = 0;
   #externalBytes = 0;
+  #workerBytes = 0;
   #isCollecting = false;
 
   constructor(parts: GaugeParts) {
@@ -70,40 +89,42 @@ export class MemoryGauge {
   /** @param addedBytes the heap of items that are not in the state yet */
   use(addedBytes = 0): MemoryUse {
     const heapBytes = Math.max(heapCosts.idleBroker, this.#otherHeapBytes) + this.#parts.expected();
-    return this.#useOf({ heapBytes: heapBytes + addedBytes, externalBytes: this.#externalBytes });
+    return this.#useOf({ heapBytes: heapBytes + addedBytes, externalBytes: this.#externalBytes, workerBytes: this.#workerBytes });
   }
 
   /** Like `use`, but without the memory that idle items may need later. */
   measuredUse(addedBytes = 0): MemoryUse {
     const heapBytes = this.#otherHeapBytes + this.#parts.expected() + addedBytes;
-    return this.#useOf({ heapBytes, externalBytes: this.#externalBytes });
+    return this.#useOf({ heapBytes, externalBytes: this.#externalBytes, workerBytes: this.#workerBytes });
   }
 
   /** Takes a sample. A high one may be mostly garbage, so it raises the figures only if a full garbage collection confirms it. */
   measure(): void {
     const { process: memory, expected } = this.#parts;
-    const sample = memory.sample();
+    const sample = measurementOf(memory.sample());
     if (this.#useOf(sample).ratio <= memoryWarningRatio) return this.#accept(sample);
     this.#otherHeapBytes = Math.min(this.#otherHeapBytes, sample.heapBytes - expected());
     this.#externalBytes = Math.min(this.#externalBytes, sample.externalBytes);
+    this.#workerBytes = Math.min(this.#workerBytes, sample.workerBytes);
     if (this.#isCollecting) return;
     this.#isCollecting = true;
     const confirm = (): void => {
       this.#isCollecting = false;
-      this.#accept(memory.sample());
+      this.#accept(measurementOf(memory.sample()));
     };
     void memory.collected().then(confirm, confirm);
   }
 
-  #accept({ heapBytes, externalBytes }: MemorySample): void {
+  #accept({ heapBytes, externalBytes, workerBytes }: Measurement): void {
     this.#otherHeapBytes = heapBytes - this.#parts.expected();
     this.#externalBytes = externalBytes;
+    this.#workerBytes = workerBytes;
   }
 
-  #useOf({ heapBytes, externalBytes }: MemorySample): MemoryUse {
+  #useOf({ heapBytes, externalBytes, workerBytes }: Measurement): MemoryUse {
     const { limitBytes, heapLimitBytes } = this.#parts.process;
     const buffers = Math.max(externalBytes, Math.min(this.#parts.bufferBytes, reserveMax * limitBytes));
-    const ratio = (nativeBytes + heapGrowth * heapBytes + buffers) / limitBytes;
+    const ratio = (nativeBytes + heapGrowth * heapBytes + buffers + workerBytes) / limitBytes;
     const heapRatio = heapBytes / (usableHeap * heapLimitBytes);
     return heapRatio > ratio
       ? { of: 'heap', limitBytes: heapLimitBytes, ratio: heapRatio }

@@ -36,7 +36,7 @@ export class Admission {
     const memory = this.#memory;
     const { buffers } = memory;
     const shared = records.map((record) => buffers.deduplicate(record));
-    const isRefused = this.#areHeld(shared) ? memory.isOverrun : memory.isFull;
+    const isRefused = this.#areHeld(shared) ? memory.isOverrun : memory.mustWait;
     if (isRefused && this.#state !== 'reserved') return this.#wait(sizeOf(records));
     for (const record of shared) memory.charge(buffers.add(record));
     setImmediate(() => {

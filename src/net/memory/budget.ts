@@ -21,10 +21,49 @@ export const smallBytes: number = 16 * 1024;
 
 const zeros = (): Record<MemoryUse, number> => ({ uploads: 0, sends: 0, transactions: 0, deliveries: 0 });
 
-/** Accounts for the memory that the clients of all fronts occupy (S46). See docs/reference/resources.md. */
+function sumOf({ uploads, sends, transactions, deliveries }: Record<MemoryUse, number>): number {
+  return uploads + sends + transactions + deliveries;
+}
+
+/**
+ * Whether a process must leave freed memory to the `rivals`, which are the other processes that have waiting clients. A process
+ * is the first to see the memory that it frees, so it would otherwise keep that memory for its own clients.
+ */
+export function holdsEqualShare(heldBytes: number, limitBytes: number, rivals: number): boolean {
+  return rivals > 0 && heldBytes >= limitBytes / (rivals + 1);
+}
+
+/** The size classes of uploads. */
+export type UploadSize = 'large' | 'medium';
+/** The queues in which clients wait for memory. */
+export type MemoryQueue = UploadSize | 'deliveries';
+
+/** What one process, or several together, hold of a budget. */
+export interface BudgetUsage {
+  /** The bytes of each use, and the part of `sends` that each size class has reserved. */
+  readonly bytes: Record<MemoryUse | UploadSize, number>;
+  /** The number of processes that have clients in each queue. */
+  readonly waiting: Record<MemoryQueue, number>;
+}
+
+export function noUsage(): BudgetUsage {
+  return { bytes: { ...zeros(), large: 0, medium: 0 }, waiting: { large: 0, medium: 0, deliveries: 0 } };
+}
+
+/**
+ * Accounts for the memory that the clients of all fronts occupy (S46). A broker's core and its gateway workers share one limit, so
+ * each counts what the others have reported. See README.md in this folder.
+ */
 export class MemoryBudget {
   limitBytes: number;
+  /** What this process holds. */
   readonly used: Record<MemoryUse, number> = zeros();
+  /** What the broker's other processes hold. */
+  others: BudgetUsage = noUsage();
+  /** In a gateway worker, how far each use may grow before the core has confirmed the worker's next report. */
+  ceilings: Record<MemoryUse, number> | undefined;
+  /** Called whenever the usage or a queue of this process may have changed. */
+  onChange: (() => void) | undefined;
   /** How often a client had to wait for memory. */
   readonly waits: Record<MemoryUse, number> = zeros();
   /** How often a client was refused or disconnected for lack of memory. */
@@ -42,11 +81,17 @@ export class MemoryBudget {
   /** Counts memory without checking the limit. A negative number releases it. */
   add(use: MemoryUse, bytes: number): void {
     this.used[use] += bytes;
+    this.onChange?.();
+  }
+
+  /** Returns what all processes hold together. */
+  total(use: MemoryUse): number {
+    return this.used[use] + this.others.bytes[use];
   }
 
   /** Counts memory if it fits. Otherwise counts a refusal and returns false. */
   tryAdd(use: MemoryUse, bytes: number): boolean {
-    const fits = this.used[use] + bytes <= this.limitOf(use);
+    const fits = this.total(use) + bytes <= this.limitOf(use);
     if (fits) this.add(use, bytes);
     else this.refusals[use] += 1;
     return fits;
@@ -59,13 +104,18 @@ export class MemoryBudget {
 
   /** Returns how much a use may hold now: its share, or up to half of the budget if the other uses leave room. */
   limitOf(use: MemoryUse): number {
-    const { limitBytes, used } = this;
-    const others = used.uploads + used.sends + used.transactions + used.deliveries - used[use];
-    return Math.max(limitBytes * shares[use], Math.min(limitBytes - others, limitBytes / 2));
+    const { limitBytes } = this;
+    const otherUses = sumOf(this.used) + sumOf(this.others.bytes) - this.total(use);
+    return Math.max(limitBytes * shares[use], Math.min(limitBytes - otherUses, limitBytes / 2));
   }
 
   isFull(use: MemoryUse): boolean {
-    return this.used[use] >= this.limitOf(use);
+    return this.total(use) >= this.limitOf(use);
+  }
+
+  /** Whether a use has reached its ceiling. Clients may wait for this reason, but must not be refused. */
+  awaitsConfirmation(use: MemoryUse): boolean {
+    return this.ceilings !== undefined && this.used[use] >= this.ceilings[use];
   }
 
   /** Whether a connection with this size of sends in flight must stop reading until some of them have completed. */
@@ -84,5 +134,5 @@ export function defaultBudgetBytes(available = availableBytes()): number {
   return Math.min(Math.max(Math.floor(available / 4), 64 * MiB), 512 * MiB);
 }
 
-/** The budget of this process. */
+/** The budget as this process sees it. */
 export const memoryBudget = new MemoryBudget(defaultBudgetBytes());

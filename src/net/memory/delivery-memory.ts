@@ -1,5 +1,5 @@
 import { largeBytes } from '../../bytes/shared-bytes.ts';
-import { memoryBudget, type MemoryBudget } from './budget.ts';
+import { holdsEqualShare, memoryBudget, type MemoryBudget } from './budget.ts';
 import { HeldBuffers } from './held-buffers.ts';
 
 export const deliveryMemoryLimits = {
@@ -46,6 +46,8 @@ export class DeliveryMemory {
   backlogs = 0;
   readonly #waiters: Waiter[] = [];
   #servesNewest = false;
+  /** Whether the last search for stalled clients found any, so that there may be more. */
+  #isEvicting = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(budget: MemoryBudget) {
@@ -56,9 +58,23 @@ export class DeliveryMemory {
     return this.budget.isFull('deliveries');
   }
 
+  /** Whether a consumer must wait. It can also have to wait below the limit, if the broker has several processes. */
+  get mustWait(): boolean {
+    const { budget } = this;
+    return (
+      this.isFull ||
+      budget.awaitsConfirmation('deliveries') ||
+      holdsEqualShare(budget.used.deliveries, budget.limitOf('deliveries'), budget.others.waiting.deliveries)
+    );
+  }
+
+  get hasWaiters(): boolean {
+    return this.#waiters.length > 0;
+  }
+
   /** Whether memory that needs no admission, such as small or decompressed messages, has grown well beyond the limit. */
   get isOverrun(): boolean {
-    return this.budget.used.deliveries > overrunRatio * this.budget.limitOf('deliveries');
+    return this.budget.total('deliveries') > overrunRatio * this.budget.limitOf('deliveries');
   }
 
   /** How many bytes one client may pass to its socket at a time. */
@@ -87,12 +103,22 @@ export class DeliveryMemory {
   enqueue(waiter: Waiter): void {
     this.budget.waits.deliveries += 1;
     this.#waiters.push(waiter);
+    this.budget.onChange?.();
     this.#startTicks();
   }
 
   dequeue(waiter: Waiter): void {
     const index = this.#waiters.indexOf(waiter);
     if (index >= 0) this.#waiters.splice(index, 1);
+    this.budget.onChange?.();
+  }
+
+  /** Called when the usage of the broker's other processes has changed. */
+  wake(): void {
+    this.#grant();
+    if (!this.isFull) return;
+    this.#startTicks();
+    if (this.#isEvicting && this.#stallLimitMs < Infinity) this.#evictStalled();
   }
 
   /** Runs every second at the limit. It disconnects stalled clients, largest first, for as long as their memory is needed. */
@@ -104,19 +130,26 @@ export class DeliveryMemory {
       return;
     }
     for (const recipient of this.recipients) recipient.stalledMs += tickMs;
+    this.#evictStalled();
+  }
+
+  #evictStalled(): void {
+    this.#isEvicting = false;
     const stalled = [...this.recipients]
       .filter(({ stalledMs }) => stalledMs >= this.#stallLimitMs)
       .map((recipient) => ({ recipient, bytes: recipient.retainedBytes() }));
     for (const { recipient, bytes } of stalled.sort((a, b) => b.bytes - a.bytes)) {
       if (bytes < deliveryMemoryLimits.smallBytes || recipient.stalledMs < this.#stallLimitMs) continue;
       this.budget.refusals.deliveries += 1;
+      this.#isEvicting = true;
       recipient.evict();
     }
   }
 
   get #stallLimitMs(): number {
     if (this.isOverrun) return deliveryMemoryLimits.overrunStallMs;
-    return this.#waiters.length > 0 ? deliveryMemoryLimits.stallMs : Infinity;
+    const isWanted = this.hasWaiters || this.budget.others.waiting.deliveries > 0;
+    return isWanted && this.isFull ? deliveryMemoryLimits.stallMs : Infinity;
   }
 
   #startTicks(): void {
@@ -125,7 +158,7 @@ export class DeliveryMemory {
 
   /** Alternates between the oldest waiter, so that none starves, and the newest, so that a fast consumer can pass many slow ones. */
   #grant(): void {
-    while (this.#waiters.length > 0 && !this.isFull) {
+    while (this.#waiters.length > 0 && !this.mustWait) {
       (this.#servesNewest ? this.#waiters.pop() : this.#waiters.shift())?.grant();
       this.#servesNewest = !this.#servesNewest;
     }

@@ -1,5 +1,5 @@
 import { refused, type Refusal } from '../../errors/outcome.ts';
-import { memoryBudget, smallBytes, type MemoryBudget } from './budget.ts';
+import { holdsEqualShare, memoryBudget, smallBytes, type MemoryBudget, type UploadSize } from './budget.ts';
 import { readLimiter, type ReadLimiter } from './read-limiter.ts';
 
 export const uploadLimits = {
@@ -81,6 +81,7 @@ type Limiter = Pick<ReadLimiter, 'onRead' | 'delayMs'>;
 
 /** The uploads of one range of sizes. */
 class SizeClass {
+  readonly name: UploadSize;
   /** The part of the limit for sends that this class may reserve. */
   readonly share: number;
   readonly waiting: Upload[] = [];
@@ -88,7 +89,8 @@ class SizeClass {
   reservedBytes = 0;
   #takesOldest = false;
 
-  constructor(share: number) {
+  constructor(name: UploadSize, share: number) {
+    this.name = name;
     this.share = share;
   }
 
@@ -106,8 +108,8 @@ class SizeClass {
 export class Uploads {
   readonly #budget: MemoryBudget;
   readonly #limiter: Limiter;
-  readonly #large = new SizeClass(3 / 4);
-  readonly #medium = new SizeClass(1 / 4);
+  readonly #large = new SizeClass('large', 3 / 4);
+  readonly #medium = new SizeClass('medium', 1 / 4);
   readonly #throttled = new Set<Upload>();
   #throttledMs = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -143,32 +145,58 @@ export class Uploads {
     this.#charge(upload);
   }
 
-  /** Passes free memory to the waiting uploads. A timer calls this method while any upload is paused. */
+  usageOf(size: UploadSize): { readonly reservedBytes: number; readonly hasWaiters: boolean } {
+    const { reservedBytes, waiting } = size === 'large' ? this.#large : this.#medium;
+    return { reservedBytes, hasWaiters: waiting.length > 0 };
+  }
+
+  /** Called when the usage of the broker's other processes has changed. */
+  wake(): void {
+    this.#admit(this.#large);
+    this.#admit(this.#medium);
+    this.#schedule();
+  }
+
+  /** Passes free memory to the waiting uploads. A timer calls this method while any upload of the broker is paused. */
   tick(elapsedMs: number): void {
     for (const sizes of [this.#large, this.#medium]) {
-      while (sizes.waiting.length > 0 && this.#hasRoom(sizes)) {
-        const upload = sizes.takeNext();
-        if (upload === undefined) break;
-        this.#reserve(upload);
-        upload.source.proceed();
-      }
-      if (sizes.waiting.length > 0)
+      this.#admit(sizes);
+      if (this.#hasQueue(sizes))
         for (const upload of sizes.reserved) this.#checkProgress(upload, elapsedMs);
     }
     this.#unthrottle(elapsedMs);
     this.#shed();
   }
 
+  #admit(sizes: SizeClass): void {
+    while (sizes.waiting.length > 0 && this.#hasRoom(sizes)) {
+      const upload = sizes.takeNext();
+      if (upload === undefined) break;
+      this.#reserve(upload);
+      upload.source.proceed();
+    }
+  }
+
   get #isShort(): boolean {
-    const { used, limitBytes } = this.#budget;
+    const budget = this.#budget;
     return (
-      used.uploads > limitBytes * shortShares.uploads ||
-      this.#inFlightBytes > limitBytes * shortShares.inFlight
+      budget.total('uploads') > budget.limitBytes * shortShares.uploads ||
+      this.#inFlightBytes > budget.limitBytes * shortShares.inFlight ||
+      budget.awaitsConfirmation('uploads')
     );
   }
 
   get #inFlightBytes(): number {
-    return this.#budget.used.sends - this.#large.reservedBytes - this.#medium.reservedBytes;
+    return this.#budget.total('sends') - this.#totalReserved(this.#large) - this.#totalReserved(this.#medium);
+  }
+
+  #totalReserved({ name, reservedBytes }: SizeClass): number {
+    return reservedBytes + this.#budget.others.bytes[name];
+  }
+
+  /** Whether uploads of this class are waiting in any process. */
+  #hasQueue({ name, waiting }: SizeClass): boolean {
+    return waiting.length + this.#budget.others.waiting[name] > 0;
   }
 
   #classOf({ size }: Upload): SizeClass {
@@ -176,15 +204,19 @@ export class Uploads {
   }
 
   /** The next request's size is ignored, so that even a request that exceeds the limit gets its turn. */
-  #hasRoom({ reservedBytes, share }: SizeClass): boolean {
+  #hasRoom(sizes: SizeClass): boolean {
+    const { name, share } = sizes;
     const limit = this.#budget.limitOf('sends');
+    if (this.#budget.awaitsConfirmation('sends')) return false;
+    if (holdsEqualShare(sizes.reservedBytes, limit * share, this.#budget.others.waiting[name])) return false;
+    const reservedBytes = this.#totalReserved(sizes);
     return reservedBytes < limit * share && reservedBytes + this.#inFlightBytes < limit;
   }
 
   #request(upload: Upload, size: number): void {
     upload.size = size;
     const sizes = this.#classOf(upload);
-    if (sizes.waiting.length === 0 && this.#hasRoom(sizes)) return this.#reserve(upload);
+    if (!this.#hasQueue(sizes) && this.#hasRoom(sizes)) return this.#reserve(upload);
     upload.state = 'waiting';
     sizes.waiting.push(upload);
     this.#budget.waits.uploads += 1;
@@ -268,12 +300,20 @@ export class Uploads {
    * because uploads that hold less memory would otherwise take every free place from those over gRPC.
    */
   #shed(): void {
-    while (this.#budget.isFull('uploads')) {
+    while (this.#budget.isFull('uploads') && this.#mayShed) {
       const newest = this.#newestOfFlood() ?? this.#large.waiting.at(-1) ?? this.#medium.waiting.at(-1);
       if (newest === undefined) return;
-      if (this.#budget.used.uploads - newest.chargedBytes < this.#budget.limitOf('uploads')) return;
+      if (this.#budget.total('uploads') - newest.chargedBytes < this.#budget.limitOf('uploads')) return;
       this.#refuse(newest, queueFull);
     }
+  }
+
+  /** If uploads wait in several processes, those with the longest queues refuse theirs. */
+  get #mayShed(): boolean {
+    const budget = this.#budget;
+    if (budget.awaitsConfirmation('sends')) return false;
+    const rivals = Math.max(budget.others.waiting.large, budget.others.waiting.medium);
+    return rivals === 0 || holdsEqualShare(budget.used.uploads, budget.limitOf('uploads'), rivals);
   }
 
   /** Returns the newest waiting upload of a topic that exceeds `floodShare`, so that one topic cannot crowd out the others. */
@@ -298,8 +338,8 @@ export class Uploads {
   }
 
   #schedule(): void {
-    const paused = this.#large.waiting.length + this.#medium.waiting.length + this.#throttled.size;
-    if (this.#timer !== undefined || paused === 0) return;
+    const isAnyPaused = this.#hasQueue(this.#large) || this.#hasQueue(this.#medium) || this.#throttled.size > 0;
+    if (this.#timer !== undefined || !isAnyPaused) return;
     const startMs = performance.now();
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
