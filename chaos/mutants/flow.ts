@@ -12,7 +12,7 @@ export const flowMutants: readonly Mutant[] = [
     name: 'large messages are delivered beyond the memory budget',
     rule: 'S47',
     file: 'src/net/memory/admission.ts',
-    old: 'memory.isOverrun : memory.isFull',
+    old: 'memory.isOverrun : memory.mustWait',
     new: 'memory.isOverrun : false',
   },
   {
@@ -189,7 +189,7 @@ export const flowMutants: readonly Mutant[] = [
     test: 'test/net/uploads.test.ts',
     rule: 'S46',
     file: 'src/net/memory/uploads.ts',
-    old: 'this.#budget.used.uploads - newest.chargedBytes <',
-    new: 'this.#budget.used.uploads <',
+    old: "this.#budget.total('uploads') - newest.chargedBytes <",
+    new: "this.#budget.total('uploads') <",
   },
 ];

@@ -1,5 +1,6 @@
 import type { Clock } from '../runtime/clock.ts';
 import { ClassicState } from './classic/classic-state.ts';
+import type { ClassicUsage } from './classic/classic-usage.ts';
 import { done, type Checked, type Refusal } from '../errors/outcome.ts';
 import { Refusals } from '../metrics/refusals.ts';
 import { FilterCache } from '../model/filter/filter-cache.ts';
@@ -121,6 +122,10 @@ export class Gateway {
 
   /** Returns the broker group's time. Fronts use it for delays and expiration, because the local clock may be wrong (S52). */
   readonly wallMs = (): number => this.#state.wallMs();
+
+  get classicUsage(): ClassicUsage {
+    return this.#state.classic.usage;
+  }
 
   /** The identity providers for `flotilla login`. They are public, because a client needs them to obtain its credentials. */
   get loginProviders(): readonly LoginProvider[] {

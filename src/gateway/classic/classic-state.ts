@@ -3,6 +3,7 @@ import type { PullRequest, PullResult } from '../../model/classic/queues.ts';
 import type { MessageFilter } from '../../model/filter/message-filter.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { SiblingCall, Siblings } from '../siblings.ts';
+import { ClassicUsage } from './classic-usage.ts';
 import { ClientReporter } from './client-reporter.ts';
 import { Flusher } from './flusher.ts';
 import { OffsetCommitter } from './offset-committer.ts';
@@ -27,6 +28,7 @@ export interface ClassicGroupState {
 /** Holds the `ClassicGroupState` of each broker group. A broker normally has classic clients only for its own broker group. */
 export class ClassicState {
   readonly requests: PendingRequests;
+  readonly usage: ClassicUsage = new ClassicUsage();
   /** The automatic topic creations in flight, by topic. Concurrent sends share one, so that it leaves one audit record. */
   readonly creations = new Map<string, Promise<Outcome<unknown>>>();
   readonly #backend: ClusterBackend;
@@ -58,7 +60,8 @@ export class ClassicState {
   of(brokerGroup: string): ClassicGroupState {
     let state = this.#groups.get(brokerGroup);
     if (state === undefined) {
-      const reporter = new ClientReporter(this.#backend, brokerGroup, this.#onFailed, this.#quotas);
+      const limits = { quotas: this.#quotas, usage: this.usage };
+      const reporter = new ClientReporter(this.#backend, brokerGroup, this.#onFailed, limits);
       if (this.#isClosed) reporter.close();
       this.#groups.set(
         brokerGroup,

@@ -19,7 +19,7 @@ import { pollNotices, reportClients, respondToCall } from '../operations/classic
 import { formatOf } from '../../model/cluster.ts';
 import { Flusher } from './flusher.ts';
 import { defaultQuotas, shareLimit, userShare, type QuotaLimits } from '../../config/quotas.ts';
-import { Usage } from '../../model/quotas.ts';
+import { ClassicUsage } from './classic-usage.ts';
 
 /** A connection on which the server can send requests to a classic client. */
 export interface ClientPeer {
@@ -40,12 +40,17 @@ interface Registration {
   readonly rights: Rights;
 }
 
+interface ReporterLimits {
+  readonly quotas?: QuotaLimits | undefined;
+  readonly usage?: ClassicUsage;
+}
+
 type Change = ClientReport['changes'][number];
 
 const pollMs = 10_000;
 const timeoutMs = 2000;
 const pauseMs = 250;
-/** The maximum size of one report, and of the descriptions of all clients of this gateway, in characters. */
+/** The maximum size of one report, and of the descriptions of all clients of this server, in characters. */
 const reportCharsMax = 2 * 1024 * 1024;
 export const charsMax = 80 * 1024 * 1024;
 
@@ -58,6 +63,7 @@ export class ClientReporter {
   readonly #brokerGroup: string;
   readonly #onFailed: (error: unknown) => void;
   readonly #quotas: QuotaLimits;
+  readonly #usage: ClassicUsage;
   readonly #id = randomUUID();
   readonly #registered = new Map<ClientPeer, Registration>();
   readonly #byClientId = new MultiMap<string, ClientPeer>();
@@ -72,7 +78,6 @@ export class ClientReporter {
   #isLegacy = false;
   #sequence = 0;
   #connections = 0;
-  readonly #chars = new Usage();
   #checks = 0;
   #isPolling = false;
 
@@ -80,8 +85,9 @@ export class ClientReporter {
     backend: ClusterBackend,
     brokerGroup: string,
     onFailed: (error: unknown) => void,
-    quotas = defaultQuotas,
+    { quotas = defaultQuotas, usage = new ClassicUsage() }: ReporterLimits,
   ) {
+    this.#usage = usage;
     this.#quotas = quotas;
     this.#backend = backend;
     this.#brokerGroup = brokerGroup;
@@ -97,8 +103,6 @@ export class ClientReporter {
     const text = JSON.stringify(client);
     const refusal = this.#checkLimits(old, text, rights);
     if (refusal !== undefined) return refusal;
-    if (old !== undefined) this.#chars.add(old.rights.user, -1, -old.text.length);
-    this.#chars.add(rights.user, 1, text.length);
     const registration = {
       peer,
       connection: old?.connection ?? (this.#connections += 1),
@@ -106,6 +110,8 @@ export class ClientReporter {
       text,
       rights,
     };
+    if (old !== undefined) this.#count(old, -1);
+    this.#count(registration, 1);
     this.#registered.set(peer, registration);
     if (old?.text !== text) {
       if (old !== undefined) this.#index('delete', old);
@@ -117,16 +123,21 @@ export class ClientReporter {
     return undefined;
   }
 
+  #count({ rights: { user }, text }: Registration, rows: 1 | -1): void {
+    this.#usage.add({ brokerGroup: this.#brokerGroup, user, rows, bytes: rows * text.length });
+  }
+
   #checkLimits(old: Registration | undefined, text: string, rights: Rights): Refusal | undefined {
+    const usage = this.#usage.of(this.#brokerGroup);
     const growth = text.length - (old?.text.length ?? 0);
-    if (this.#chars.total.bytes + growth > charsMax)
+    if (growth > 0 && usage.total.bytes + growth > charsMax)
       return refused('OVERLOADED', 'the subscriptions of the classic clients of this server exceed 80 MiB');
-    if (this.#chars.of(rights.user).bytes + growth > charsMax * userShare)
+    if (growth > 0 && usage.of(rights.user).bytes + growth > charsMax * userShare)
       return refused(
         'LIMIT_EXCEEDED',
         `the classic clients of user ${rights.user} have too many subscriptions on this server; stop unused clients`,
       );
-    if (old?.rights.user !== rights.user && this.#chars.of(rights.user).rows >= this.#connectionsPerUser())
+    if (old?.rights.user !== rights.user && usage.of(rights.user).rows >= this.#connectionsPerUser())
       return refused(
         'LIMIT_EXCEEDED',
         `user ${rights.user} has too many classic connections to this server; stop unused clients, or raise limits.classicConnectionsPerUser`,
@@ -147,7 +158,7 @@ export class ClientReporter {
     if (registration === undefined) return;
     this.#registered.delete(peer);
     this.#index('delete', registration);
-    this.#chars.add(registration.rights.user, -1, -registration.text.length);
+    this.#count(registration, -1);
     this.#changed.set(registration.connection, undefined);
     void this.#flusher.flush();
   }

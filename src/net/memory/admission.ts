@@ -51,6 +51,9 @@ export class Admission {
     if (isSmall(records)) return records;
     const shared = records.map((record) => this.#memory.buffers.deduplicate(record));
     if (this.#areHeld(shared)) await pace(sizeOf(shared));
+    // The core confirms a report within one round trip, which costs less than giving the messages back and reading them again.
+    while (this.#memory.budget.awaitsConfirmation('deliveries') && !this.#memory.isFull)
+      await this.#memory.woken();
     return this.admitNow(shared);
   }
 

@@ -45,6 +45,7 @@ export class DeliveryMemory {
   /** The number of outboxes with a large backlog. */
   backlogs = 0;
   readonly #waiters: Waiter[] = [];
+  readonly #onWake: (() => void)[] = [];
   #servesNewest = false;
   /** Whether the last search for stalled clients found any, so that there may be more. */
   #isEvicting = false;
@@ -113,8 +114,14 @@ export class DeliveryMemory {
     this.budget.onChange?.();
   }
 
+  /** Resolves at the next call of `wake`. */
+  woken(): Promise<void> {
+    return new Promise((resolve) => void this.#onWake.push(resolve));
+  }
+
   /** Called when the usage of the broker's other processes has changed. */
   wake(): void {
+    for (const resolve of this.#onWake.splice(0)) resolve();
     this.#grant();
     if (!this.isFull) return;
     this.#startTicks();

@@ -312,7 +312,7 @@ export class Uploads {
   get #mayShed(): boolean {
     const budget = this.#budget;
     if (budget.awaitsConfirmation('sends')) return false;
-    const rivals = Math.max(budget.others.waiting.large, budget.others.waiting.medium);
+    const rivals = budget.others.waiting.large + budget.others.waiting.medium;
     return rivals === 0 || holdsEqualShare(budget.used.uploads, budget.limitOf('uploads'), rivals);
   }
 

@@ -95,7 +95,7 @@ test("each broker admits only its part of a user's share of the classic connecti
     new FakeBackend(brokers),
     'g0',
     (error) => t.fail(String(error)),
-    quotas,
+    { quotas },
   );
   // Admission does not involve the leader, so the reporter does not need to report.
   reporter.close();
