@@ -40,7 +40,8 @@ export function processMemory(limitBytes: number): ProcessMemory {
       const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
       return { heapBytes, externalBytes, workers: Array.from(workerMemories, ({ sample }) => sample) };
     },
-    collected: () => Promise.all([measureMemory(), ...Array.from(workerMemories, (each) => each.collected())]),
+    collected: () =>
+      Promise.all([measureMemory(), ...Array.from(workerMemories, (each) => each.collected())]),
   };
 }
 

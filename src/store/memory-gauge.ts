@@ -89,7 +89,11 @@ export class MemoryGauge {
   /** @param addedBytes the heap of items that are not in the state yet */
   use(addedBytes = 0): MemoryUse {
     const heapBytes = Math.max(heapCosts.idleBroker, this.#otherHeapBytes) + this.#parts.expected();
-    return this.#useOf({ heapBytes: heapBytes + addedBytes, externalBytes: this.#externalBytes, workerBytes: this.#workerBytes });
+    return this.#useOf({
+      heapBytes: heapBytes + addedBytes,
+      externalBytes: this.#externalBytes,
+      workerBytes: this.#workerBytes,
+    });
   }
 
   /** Like `use`, but without the memory that idle items may need later. */

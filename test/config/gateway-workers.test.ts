@@ -4,6 +4,7 @@ import { availableCores } from '../../src/config/cpu-limit.ts';
 import { autoWorkers, resolveWorkers, thisMachine } from '../../src/config/gateway-workers.ts';
 import { namesrvKeys } from '../../src/config/keys.ts';
 import { resolve } from '../../src/config/resolve.ts';
+import { heapGrowthBytes } from '../../src/net/memory/heap.ts';
 
 const GiB = 2 ** 30;
 const members = ['a=127.0.0.1:10912,127.0.0.1:10911'];
@@ -39,6 +40,11 @@ test('auto leaves memory for the core and the budget', (t) => {
   const workers = [0.5, 1, 2, 3].map((size) => autoWorkers({ cores: 64, memoryBytes: size * GiB }));
   t.deepEqual(workers, [0, 0, 3, 8]);
   t.is(autoWorkers({ cores: 64, memoryBytes: 3 * GiB, budgetBytes: 2 * GiB }), 1);
+});
+
+test('the heaps of a core and its workers may together grow by an eighth of the memory', (t) => {
+  const growth = [0, 1, 3, 7].map((workers) => heapGrowthBytes(2 * GiB, workers) / 2 ** 20);
+  t.deepEqual(growth, [128, 128, 64, 32]);
 });
 
 test('on Windows, auto is 0 and a number of workers is an error', (t) => {

@@ -25,6 +25,7 @@ export async function startBroker(options: Record<string, unknown>): Promise<voi
     what: 'broker',
     logger,
     untilStdinEnds,
+    gatewayWorkers: config.gatewayWorkers,
     stopTimeoutMs: config.stopTimeoutMs,
     start: async () => {
       const broker = await Broker.start(config, logger, {

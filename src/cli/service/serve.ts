@@ -26,6 +26,7 @@ interface Serve {
   readonly untilStdinEnds: boolean;
   /** Timeout for a graceful shutdown, after which the process exits immediately. */
   readonly stopTimeoutMs: number;
+  readonly gatewayWorkers?: number | undefined;
 }
 
 function codeOf(error: unknown): number {
@@ -93,7 +94,7 @@ function standAlone({ logger, what }: Serve): void {
 /** Runs a broker or NameServer until it fails or is asked to stop, and then exits the process. */
 export async function serve(options: Serve): Promise<void> {
   const { logger, what } = options;
-  relaxHeapGrowth();
+  relaxHeapGrowth(options.gatewayWorkers);
   disablePretenuring();
   standAlone(options);
   watchOpenFiles(logger);

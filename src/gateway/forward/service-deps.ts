@@ -50,5 +50,5 @@ export interface ForwardServiceDeps {
   /** Counts requests that are refused because a limit is reached. */
   readonly refusals?: Refusals;
   /** The budget against which large requests count while they are in flight. @default none */
-  readonly memory?: MemoryBudget;
+  readonly memory?: MemoryBudget | undefined;
 }

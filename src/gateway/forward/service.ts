@@ -9,7 +9,7 @@ interface ForwardService {
   readonly definition: ServiceDefinition;
   readonly implementation: UntypedServiceImplementation;
   readonly stats: Readonly<ForwardStats>;
-  /** Serves a stream that does not arrive over gRPC. */
+  /** Serves a stream from one of this broker's gateway workers, which counts its requests in the shared memory budget itself. */
   readonly accept: (stream: AcceptedStream) => StreamEvents;
 }
 
@@ -21,7 +21,8 @@ export function createForwardService(deps: ForwardServiceDeps): ForwardService {
   const stats: ForwardStats = { streams: 0, requests: 0, overloaded: 0, malformed: 0 };
   const limits = deps.limits ?? defaultForwardLimits;
   const accept = (accepted: AcceptedStream): StreamEvents =>
-    new ForwardSession(accepted, { ...deps, limits, stats });
-  const stream = (call: ServerDuplexStream<Buffer, Buffer>): void => acceptGrpc(call, accept);
+    new ForwardSession(accepted, { ...deps, limits, stats, memory: undefined });
+  const stream = (call: ServerDuplexStream<Buffer, Buffer>): void =>
+    acceptGrpc(call, (accepted) => new ForwardSession(accepted, { ...deps, limits, stats }));
   return { definition: { Stream: forwardMethod }, implementation: { Stream: stream }, stats, accept };
 }

@@ -53,7 +53,7 @@ export class Admission {
     if (this.#areHeld(shared)) await pace(sizeOf(shared));
     // The core confirms a report within one round trip, which costs less than giving the messages back and reading them again.
     while (this.#memory.budget.awaitsConfirmation('deliveries') && !this.#memory.isFull)
-      await this.#memory.woken();
+      await this.#memory.nextChange();
     return this.admitNow(shared);
   }
 

@@ -45,7 +45,7 @@ export class DeliveryMemory {
   /** The number of outboxes with a large backlog. */
   backlogs = 0;
   readonly #waiters: Waiter[] = [];
-  readonly #onWake: (() => void)[] = [];
+  readonly #onNextChange: (() => void)[] = [];
   #servesNewest = false;
   /** Whether the last search for stalled clients found any, so that there may be more. */
   #isEvicting = false;
@@ -114,14 +114,13 @@ export class DeliveryMemory {
     this.budget.onChange?.();
   }
 
-  /** Resolves at the next call of `wake`. */
-  woken(): Promise<void> {
-    return new Promise((resolve) => void this.#onWake.push(resolve));
+  /** Resolves when memory has been freed, or the other processes' usage has changed. */
+  nextChange(): Promise<void> {
+    return new Promise((resolve) => void this.#onNextChange.push(resolve));
   }
 
   /** Called when the usage of the broker's other processes has changed. */
   wake(): void {
-    for (const resolve of this.#onWake.splice(0)) resolve();
     this.#grant();
     if (!this.isFull) return;
     this.#startTicks();
@@ -165,6 +164,7 @@ export class DeliveryMemory {
 
   /** Alternates between the oldest waiter, so that none starves, and the newest, so that a fast consumer can pass many slow ones. */
   #grant(): void {
+    if (this.#onNextChange.length > 0) for (const resolve of this.#onNextChange.splice(0)) resolve();
     while (this.#waiters.length > 0 && !this.mustWait) {
       (this.#servesNewest ? this.#waiters.pop() : this.#waiters.shift())?.grant();
       this.#servesNewest = !this.#servesNewest;

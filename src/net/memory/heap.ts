@@ -2,12 +2,18 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { availableBytes } from './budget.ts';
 
-/** How much the heap should grow after a full garbage collection before V8 starts the next one. */
-const growthBytes = Math.min(128 * 1024 * 1024, availableBytes() / 16);
 const adjustMs = 1000;
 
+/**
+ * Returns how much a heap should grow after a full garbage collection before V8 starts the next one. A broker's core and its
+ * gateway workers share one memory limit, of which they get an eighth together.
+ */
+export function heapGrowthBytes(limitBytes: number, workers: number): number {
+  return Math.min(128 * 1024 * 1024, limitBytes / 16, limitBytes / 8 / (1 + workers));
+}
+
 /** Returns V8's growth setting for a heap of this size: a multiple of 50 from 50 to 400 percent. */
-function growthPercent(heapBytes: number): number {
+function growthPercent(heapBytes: number, growthBytes: number): number {
   return 50 * Math.min(8, Math.max(1, Math.round((2 * growthBytes) / heapBytes)));
 }
 
@@ -16,11 +22,13 @@ function growthPercent(heapBytes: number): number {
  * every few MiB of traffic triggers a full collection. Those collections cost up to a third of a busy broker's CPU
  * (docs/internals/architecture.md). V8 accepts only a percentage, so the setting follows the heap's size. Otherwise a broker with many
  * clients would hold several times their memory in garbage.
+ * @param workers the number of gateway workers of the broker to which this process belongs
  */
-export function relaxHeapGrowth(): void {
+export function relaxHeapGrowth(workers = 0): void {
+  const growthBytes = heapGrowthBytes(availableBytes(), workers);
   let current = 0;
   const adjust = (): void => {
-    const percent = growthPercent(getHeapStatistics().used_heap_size);
+    const percent = growthPercent(getHeapStatistics().used_heap_size, growthBytes);
     if (percent !== current) setFlagsFromString(`--heap-growing-percent=${(current = percent)}`);
   };
   adjust();

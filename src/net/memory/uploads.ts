@@ -161,8 +161,7 @@ export class Uploads {
   tick(elapsedMs: number): void {
     for (const sizes of [this.#large, this.#medium]) {
       this.#admit(sizes);
-      if (this.#hasQueue(sizes))
-        for (const upload of sizes.reserved) this.#checkProgress(upload, elapsedMs);
+      if (this.#hasQueue(sizes)) for (const upload of sizes.reserved) this.#checkProgress(upload, elapsedMs);
     }
     this.#unthrottle(elapsedMs);
     this.#shed();
@@ -338,7 +337,8 @@ export class Uploads {
   }
 
   #schedule(): void {
-    const isAnyPaused = this.#hasQueue(this.#large) || this.#hasQueue(this.#medium) || this.#throttled.size > 0;
+    const isAnyPaused =
+      this.#hasQueue(this.#large) || this.#hasQueue(this.#medium) || this.#throttled.size > 0;
     if (this.#timer !== undefined || !isAnyPaused) return;
     const startMs = performance.now();
     this.#timer = setTimeout(() => {

@@ -98,7 +98,8 @@ async function broker(limitBytes = 32 * messageBytes) {
   return { core, a, b, clock };
 }
 
-const reserved = (uploads: readonly Upload[]): Upload[] => uploads.filter(({ state }) => state === 'reserved');
+const reserved = (uploads: readonly Upload[]): Upload[] =>
+  uploads.filter(({ state }) => state === 'reserved');
 
 test('one worker can use the whole limit for deliveries, which a dead worker releases', async (t) => {
   const { core, a, b, clock } = await broker();
@@ -131,6 +132,14 @@ test("a consumer keeps its messages while it waits for the core's confirmation",
   await settle(clock);
   t.is((await admitted)?.length, 1);
   t.is(a.budget.waits.deliveries, 0);
+});
+
+test('a consumer that waits for a confirmation continues if the memory is freed before it is reported', async (t) => {
+  const { a } = await broker();
+  a.deliveries.charge(messageBytes);
+  const admitted = new Admission(() => t.fail(), a.deliveries).admit([randomBytes(messageBytes)]);
+  a.deliveries.refund(messageBytes);
+  t.is((await admitted)?.length, 1);
 });
 
 test('a process with many waiting consumers leaves an equal share to another', async (t) => {
@@ -215,7 +224,14 @@ test('a flood of uploads in one process neither starves nor displaces those of a
 test("a user's classic connections count across workers, and a dead worker's are released", async (t) => {
   const [clock, pool, coreUsage] = [new FakeClock(), fakePool(), new ClassicUsage()];
   const quotas = { ...defaultQuotas, classicConnectionsPerUser: 3 };
-  const client = { clientId: 'app', address: '', language: '', version: 0, producerGroups: [], consumers: [] };
+  const client = {
+    clientId: 'app',
+    address: '',
+    language: '',
+    version: 0,
+    producerGroups: [],
+    consumers: [],
+  };
   const connect = async (usage: ClassicUsage, user: string): Promise<string | undefined> => {
     const backend = new FakeBackend([{ name: 'b0', address: '', live: true }]);
     const reporter = new ClientReporter(backend, 'g0', (error) => t.fail(String(error)), { quotas, usage });

@@ -91,12 +91,9 @@ const newPeer = (): ClientPeer => ({
 test("each broker admits only its part of a user's share of the classic connections", async (t) => {
   const brokers = Array.from({ length: 3 }, (_, at) => ({ name: `b${at}`, address: '', live: true }));
   const quotas = configuredQuotas('limits.classicConnectionsPerUser=3000');
-  const reporter = new ClientReporter(
-    new FakeBackend(brokers),
-    'g0',
-    (error) => t.fail(String(error)),
-    { quotas },
-  );
+  const reporter = new ClientReporter(new FakeBackend(brokers), 'g0', (error) => t.fail(String(error)), {
+    quotas,
+  });
   // Admission does not involve the leader, so the reporter does not need to report.
   reporter.close();
   const client = {

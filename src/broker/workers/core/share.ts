@@ -15,6 +15,7 @@ import type { BrokerState } from '../../client-service.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { shareAccounts } from '../shared/accounts.ts';
 import { pushBrokerState } from '../shared/broker-state.ts';
+import { shareClassicUsage } from '../shared/classic-usage.ts';
 import { pushConfig } from '../shared/config.ts';
 import { serveLocalProcess, type CoreProcess } from '../shared/local-process.ts';
 import { relaySiblingCalls } from '../shared/siblings.ts';
@@ -23,6 +24,8 @@ import { collectDiscards } from '../shared/discards.ts';
 import { collectMetrics } from '../shared/metrics.ts';
 import { collectNotices } from '../shared/notices.ts';
 import { copyKeys, shareKeys } from '../shared/keys.ts';
+import { budgetHub } from '../shared/memory-budget.ts';
+import { watchWorkerMemory } from '../shared/process-memory.ts';
 import { pushView } from '../shared/view.ts';
 import { Handovers } from './handovers.ts';
 import { WorkerPool, type PoolOptions } from './pool.ts';
@@ -80,6 +83,9 @@ export async function startWorkers(count: number, parts: CoreParts): Promise<Run
   serveStatistics(pool, parts.statistics);
   relaySiblingCalls(pool, parts.gateway.siblings, systemClock);
   monitorWorkers(pool, count, parts);
+  pool.onStart((worker) => budgetHub.add(worker));
+  watchWorkerMemory(pool);
+  shareClassicUsage(pool, parts.gateway.classicUsage, systemClock);
   await pool.start();
   return {
     openPort: new Handovers(pool, systemClock).openPort,

@@ -63,7 +63,9 @@ function sum(usages: readonly BudgetUsage[]): BudgetUsage {
 function differs(now: BudgetUsage, sent: BudgetUsage, stepBytes: number): boolean {
   return (
     queues.some((queue) => now.waiting[queue] !== sent.waiting[queue]) ||
-    byteKeys.some((key) => Math.abs(now.bytes[key] - sent.bytes[key]) > (now.bytes[key] === 0 ? 0 : stepBytes))
+    byteKeys.some(
+      (key) => Math.abs(now.bytes[key] - sent.bytes[key]) > (now.bytes[key] === 0 ? 0 : stepBytes),
+    )
   );
 }
 

@@ -21,13 +21,13 @@ function loggerAt(level: string, isAudit: boolean): Logger {
 
 // A terminal or a supervisor signals all processes of the broker, but only the core knows when its workers may stop.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
-relaxHeapGrowth();
 disablePretenuring();
 // gRPC's own log would print malformed headers, including any secrets in them.
 setLogVerbosity(logVerbosity.NONE);
 
 const core = new CoreConnection(new Socket({ fd: descriptors.control }), descriptors.control, die);
 const setup = await core.link.call(setUp);
+relaxHeapGrowth(setup.config.gatewayWorkers);
 const logger = loggerAt(setup.logLevel, false);
 process.removeAllListeners('warning');
 process.on('warning', (warning) => logger.warn({ err: warning }, 'Node.js warning'));

@@ -11,8 +11,9 @@ import { Metrics } from '../../../metrics/metrics.ts';
 import { Refusals } from '../../../metrics/refusals.ts';
 import { RpcTimes } from '../../../metrics/rpc-times.ts';
 import { SendTimes } from '../../../metrics/send-times.ts';
-import { memoryBudget } from '../../../net/memory/budget.ts';
+import { availableBytes, memoryBudget } from '../../../net/memory/budget.ts';
 import { systemClock as clock } from '../../../runtime/clock.ts';
+import { processMemory } from '../../../runtime/process-memory.ts';
 import { createGateway, serveFronts } from '../../client-service.ts';
 import { ownAddresses } from '../../discovery.ts';
 import { channelsOn } from '../link/forwarding.ts';
@@ -20,11 +21,14 @@ import { descriptors, report, type Handover, type WorkerSetup } from '../link/pr
 import type { CoreLink } from '../link/sides.ts';
 import { followAccounts } from '../shared/accounts.ts';
 import { followBrokerState } from '../shared/broker-state.ts';
+import { joinClassicUsage } from '../shared/classic-usage.ts';
 import { followConfig } from '../shared/config.ts';
 import { coreProcess } from '../shared/local-process.ts';
 import { joinSiblings } from '../shared/siblings.ts';
 import { coreStatistics } from '../shared/statistics.ts';
 import { followKeys } from '../shared/keys.ts';
+import { joinBudget } from '../shared/memory-budget.ts';
+import { reportProcessMemory } from '../shared/process-memory.ts';
 import { followView } from '../shared/view.ts';
 import { AdoptedPorts } from './adopted-ports.ts';
 import { monitorWorker } from './monitor.ts';
@@ -41,6 +45,8 @@ export async function serveInWorker(
   memoryBudget.configure(config.memoryBudgetBytes);
   const inherited = followKeys(core, keys);
   const security = await Security.open(config.security, { clock, stack, logger, inherited });
+  stack.use(joinBudget(core.link, clock));
+  stack.use(reportProcessMemory(core.link, processMemory(availableBytes()), clock));
   const [metrics, refusals] = [new Metrics(), new Refusals()];
   const [sendTimes, rpcTimes] = [new SendTimes(), new RpcTimes()];
   const state = followBrokerState(core);
@@ -69,6 +75,7 @@ export async function serveInWorker(
     local: coreProcess(core.link, { clock, config: running, view: () => router.view }),
   });
   joinSiblings(core.link, gateway.siblings);
+  joinClassicUsage(core.link, gateway.classicUsage, clock);
   const ports = new AdoptedPorts();
   const monitoring = monitorWorker(core, { metrics, logger, stack });
   const served = await serveFronts(running, {
