@@ -7,7 +7,7 @@ import { LocalCluster, type LocalBroker } from '../../src/local-cluster/local-cl
 import type { LocalClusterOptions } from '../../src/local-cluster/options.ts';
 import type { CaseContext } from '../support/case.ts';
 import { killOnAbort } from '../support/child.ts';
-import { workerPids } from '../support/proc.ts';
+import { readMetric } from '../support/metrics.ts';
 import { workersVariable } from '../support/workers.ts';
 
 const defaultWorkers = [0, 4];
@@ -48,11 +48,11 @@ export async function startCluster(
     await LocalCluster.start({ ...options, brokers: 3, logLevel: 'warn', dataDir, env, program }),
   );
   resources.use(killOnAbort(cluster, options.signal));
-  const hasWorkers = ({ pid = 0 }: LocalBroker): boolean => workerPids(pid).length === workers;
-  await waitFor(`${workers} workers per broker`, async () => cluster.brokers.every(hasWorkers), {
-    timeoutMs: workersStartMs,
-    everyMs: 200,
-  });
+  for (const { name, adminAddress } of cluster.brokers) {
+    const hasWorkers = async (): Promise<boolean> =>
+      ((await readMetric(adminAddress, /^flotilla_gateway_workers$/u)) ?? 0) === workers;
+    await waitFor(`the workers of ${name}`, hasWorkers, { timeoutMs: workersStartMs, everyMs: 200 });
+  }
   return cluster;
 }
 
