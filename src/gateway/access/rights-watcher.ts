@@ -67,7 +67,9 @@ export class RightsWatcher {
   #unwatch(watch: Watch): void {
     const { dependencies } = watch.rights;
     this.#watches.delete(watch);
-    if (dependencies !== undefined) this.#dormant.get(dependencies)?.watches.delete(watch);
+    if (dependencies === undefined) return;
+    const watches = this.#dormant.get(dependencies)?.watches;
+    if (watches?.delete(watch) === true && watches.size === 0) this.#dormant.delete(dependencies);
   }
 
   /** Calls `end` once, when a change of the user makes `authorize` return a refusal. */
@@ -144,8 +146,7 @@ export class RightsWatcher {
   /** Resumes the watches whose dependencies have changed. */
   #wake(): void {
     for (const [dependencies, { values, watches }] of this.#dormant) {
-      const isUnchanged = dependencies().every((value, at) => value === values[at]);
-      if (isUnchanged && watches.size > 0) continue;
+      if (dependencies().every((value, at) => value === values[at])) continue;
       this.#dormant.delete(dependencies);
       for (const watch of watches) this.#watches.add(watch);
     }

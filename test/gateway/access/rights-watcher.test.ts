@@ -16,7 +16,7 @@ test('a login is checked once, and then only after one of its dependencies has c
     },
   };
   const watcher = new RightsWatcher(clock, (error) => t.fail(String(error)));
-  const state = { revision: 0, reads: 0, isRevoked: false };
+  const state = { revision: 0, reads: 0, isRevoked: false, onRead: (): unknown => undefined };
   const rules: Rights['rules'] = [];
   const rights: Rights = {
     ...allRights,
@@ -26,7 +26,9 @@ test('a login is checked once, and then only after one of its dependencies has c
     },
     get rules() {
       state.reads += 1;
-      return state.isRevoked ? undefined : rules;
+      const current = state.isRevoked ? undefined : rules;
+      state.onRead();
+      return current;
     },
   };
   const notified: string[] = [];
@@ -40,4 +42,11 @@ test('a login is checked once, and then only after one of its dependencies has c
   Object.assign(state, { revision: 1, isRevoked: true });
   check?.();
   t.deepEqual([notified, check], [['online'], undefined]);
+
+  state.isRevoked = false;
+  watcher.onChange(rights, () => void notified.push('raced'));
+  state.onRead = () => Object.assign(state, { revision: 2, isRevoked: true });
+  check?.();
+  check?.();
+  t.deepEqual(notified, ['online', 'raced'], 'a change that is applied during a check is not missed');
 });
